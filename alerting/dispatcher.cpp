@@ -104,7 +104,7 @@ void Dispatcher::go_on_unwritten(WallTime wall, Instant now) {
   restore(wall, now);
   noted_ = take_waiting();
   unwritten_ = true;
-  mandate_.led_at(now);
+  leader_lease_.led_at(now);
   write_at_ = now + kWriteAgain;
   if (old_ || outbox_.size() >= kUnwrittenMax) return;
   for (ChangeAlerts& change : intake_.take_changes()) {
@@ -138,14 +138,14 @@ void Dispatcher::on_written(bool written, Instant now) {
       ended_.insert(ended_.end(), change->ended.begin(), change->ended.end());
   }
   outbox_.erase(outbox_.begin(), behind);
-  mandate_.led_at(done.at);
+  leader_lease_.led_at(done.at);
   written_ = true;
   unwritten_ = false;
 }
 
 bool Dispatcher::take_question(Instant now) {
-  if (noted_.empty() || mandate_.holds(now) || now < mandate_.question_due()) return false;
-  mandate_.on_asked(now);
+  if (noted_.empty() || leader_lease_.holds(now) || now < leader_lease_.question_due()) return false;
+  leader_lease_.on_asked(now);
   return true;
 }
 
@@ -308,7 +308,7 @@ void Dispatcher::drain(const ClusterState& state) {
 // An alert that nobody was told of leaves the state with its end. A note that comes just then finds
 // nothing, and the alert may be back before the note is answered.
 void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant now) {
-  mandate_.on_used();
+  leader_lease_.on_used();
   for (const std::uint64_t flow : std::exchange(noted_, {})) {
     const auto lost = [&](std::string_view id) {
       const auto kept = state.alerts.find(id);
@@ -360,7 +360,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   }
   await_nodes(state, now);
   muting_stale_ = muting_stale_ || !muting_.holds_for(state, wall);
-  const auto sends = [&] { return !noted_.empty() && mandate_.holds(now); };
+  const auto sends = [&] { return !noted_.empty() && leader_lease_.holds(now); };
   do {
     const bool due = sends() || now >= muted_at_ + kMuteEvery;
     if (muting_stale_ && due) mute_anew(state, wall, now);
@@ -397,7 +397,7 @@ Instant Dispatcher::deadline() const {
   if (muting_stale_) next = std::min(next, muted_at_ + kMuteEvery);
   if (forwarding_) next = std::min(next, forwarding_->deadline());
   if (options_.document->heartbeat && !old_ && !beat_due_) next = std::min(next, beat_at_);
-  if (!noted_.empty()) next = std::min(next, mandate_.question_due());
+  if (!noted_.empty()) next = std::min(next, leader_lease_.question_due());
   if (!writing_ && !outbox_.empty()) next = std::min(next, write_at_);
   return next;
 }

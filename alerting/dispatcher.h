@@ -15,7 +15,7 @@
 
 #include "alerting/forwarding.h"
 #include "alerting/intake.h"
-#include "alerting/mandate.h"
+#include "alerting/leader_lease.h"
 #include "alerting/muting.h"
 #include "alerting/pipeline.h"
 #include "alerting/silence_matching.h"
@@ -53,7 +53,7 @@ class Dispatcher {
   [[nodiscard]] std::vector<CommandBody> take_commands(Instant now);
   // True: a quorum is to confirm from now on that this master leads. One on_confirmed() answers.
   [[nodiscard]] bool take_question(Instant now);
-  void on_confirmed(bool leads, Instant now) { mandate_.on_answer(leads, now); }
+  void on_confirmed(bool leads, Instant now) { leader_lease_.on_answer(leads, now); }
   [[nodiscard]] std::vector<Deliver> take_deliveries() { return std::exchange(deliveries_, {}); }
 
  private:
@@ -108,7 +108,7 @@ class Dispatcher {
   };
   std::optional<Writing> writing_;
   std::vector<std::uint64_t> noted_;  // flows that wait for nothing but mandate_
-  Mandate mandate_;
+  LeaderLease leader_lease_;
   bool failing_ = false;    // the last commands were not written
   bool unwritten_ = false;  // go_on_unwritten(), until something is written again
   Instant write_at_{};      // not before

@@ -5,7 +5,7 @@
 namespace muster::configuration {
 namespace {
 
-const Supply* supply_called(const Stock& stock, const std::string& name) {
+const Supply* supply_called(const ConfigCache& stock, const std::string& name) {
   const auto found = stock.supplies.find(name);
   return found == stock.supplies.end() ? nullptr : &found->second;
 }
@@ -59,13 +59,13 @@ void expand(WorkloadSpec& spec, const std::string& variable, const std::string& 
 
 }  // namespace
 
-const Supply* supply_of(const Stock& stock, const Pins& pins, FileSource source,
+const Supply* supply_of(const ConfigCache& stock, const Pins& pins, FileSource source,
                         std::string_view name) {
   const Pin* pin = find_pin(pins, source, name);
   return pin == nullptr || pin->version == 0 ? nullptr : supply_called(stock, supply_name(*pin));
 }
 
-std::uint64_t stamp_of(const Stock& stock, const Pins& pins) {
+std::uint64_t stamp_of(const ConfigCache& stock, const Pins& pins) {
   std::uint64_t stamp = digest_of(pins);  // the names and modes in a directory may change alone
   const auto add = [&](std::uint64_t one) { stamp = fnv1a64(std::to_string(one) + " ", stamp); };
   for (const Pin& pin : pins) {
@@ -82,7 +82,7 @@ std::uint64_t stamp_of(const Stock& stock, const Pins& pins) {
 }
 
 std::vector<Composed> compose(const std::map<std::string, FileSpec>& files, const Pins& pins,
-                              const Stock& stock, const std::map<std::string, std::string>& node,
+                              const ConfigCache& stock, const std::map<std::string, std::string>& node,
                               const Render& render, const Variables& variables) {
   Sources sources{
       [&](const std::string& key) { return bytes_of(supply_called(stock, key_supply_name(key))); },
@@ -151,7 +151,7 @@ void set_artifacts_directory(const std::string& directory, std::vector<std::stri
 }
 
 std::map<std::string, Result<std::string>> secret_variables(const WorkloadSpec& spec,
-                                                            const Stock& stock, const Pins& pins) {
+                                                            const ConfigCache& stock, const Pins& pins) {
   constexpr std::size_t kVariableBytesMax = std::size_t{127} << 10;  // below Linux's MAX_ARG_STRLEN
   const FindSecret find = [&](const std::string& name) {
     return bytes_of(supply_of(stock, pins, FileSource::Secret, name)).get();
@@ -169,7 +169,7 @@ std::map<std::string, Result<std::string>> secret_variables(const WorkloadSpec& 
   return variables;
 }
 
-DownloadSecrets secrets_in(const Stock& stock, const Pins& pins) {
+DownloadSecrets secrets_in(const ConfigCache& stock, const Pins& pins) {
   DownloadSecrets secrets;
   for (const Pin& pin : pins) {
     const Supply* supply = supply_of(stock, pins, FileSource::Secret, pin.name);

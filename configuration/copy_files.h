@@ -14,15 +14,15 @@
 namespace muster::configuration {
 
 // What files are made of on one node. Copying it costs some pointers.
-struct Stock {
+struct ConfigCache {
   Supplies supplies;
   discovery::ServiceList services;
 };
 // Null: it has not come.
-[[nodiscard]] const Supply* supply_of(const Stock& stock, const Pins& pins, FileSource source,
+[[nodiscard]] const Supply* supply_of(const ConfigCache& stock, const Pins& pins, FileSource source,
                                       std::string_view name);
 // Another one whenever something has changed that the files or variables with these pins rest on.
-[[nodiscard]] std::uint64_t stamp_of(const Stock& stock, const Pins& pins);
+[[nodiscard]] std::uint64_t stamp_of(const ConfigCache& stock, const Pins& pins);
 
 struct Composed {
   std::string name;
@@ -33,7 +33,7 @@ struct Composed {
   bool has_own_mode = false;  // the workload names it
 };
 [[nodiscard]] std::vector<Composed> compose(const std::map<std::string, FileSpec>& files,
-                                            const Pins& pins, const Stock& stock,
+                                            const Pins& pins, const ConfigCache& stock,
                                             const std::map<std::string, std::string>& node,
                                             const Render& render, const Variables& variables = {});
 
@@ -60,10 +60,10 @@ void set_artifacts_directory(const std::string& directory, std::vector<std::stri
 // The variables that hold or contain secrets. NotFound: a secret has not arrived. Exhausted: the
 // value is too long for a variable.
 [[nodiscard]] std::map<std::string, Result<std::string>> secret_variables(const WorkloadSpec& spec,
-                                                                          const Stock& stock,
+                                                                          const ConfigCache& stock,
                                                                           const Pins& pins);
 
 // The values of those secrets among `pins` that have arrived.
-[[nodiscard]] DownloadSecrets secrets_in(const Stock& stock, const Pins& pins);
+[[nodiscard]] DownloadSecrets secrets_in(const ConfigCache& stock, const Pins& pins);
 
 }  // namespace muster::configuration

@@ -16,20 +16,20 @@ bool is_same(const AgentsConfig& one, const AgentsConfig& other) {
 
 }  // namespace
 
-Trial::Trial(KeepTrial kept) : kept_(std::move(kept)), in_use_(kept_.good), asked_(kept_.good) {
+ConfigProbation::ConfigProbation(KeepTrial kept) : kept_(std::move(kept)), in_use_(kept_.good), asked_(kept_.good) {
   if (kept_.report.verdict == Verdict::Trying) give_up("crashed", "crashed with it");
   // Its report was forgotten. Without one it would pass for an agent that uses no version.
   if (kept_.report == AgentsReport{}) kept_.report.version = kept_.good.version;
 }
 
-void Trial::tell(Verdict verdict, std::string why) {
+void ConfigProbation::tell(Verdict verdict, std::string why) {
   kept_.report.verdict = verdict;
   kept_.report.why = std::move(why);
   effects_.emplace_back(kept_);
   effects_.emplace_back(kept_.report);
 }
 
-void Trial::give_up(const char* reason, const std::string& why) {
+void ConfigProbation::give_up(const char* reason, const std::string& why) {
   ends_ = kNever;
   const std::string_view line =
       std::string_view(why).substr(0, std::min(why.find('\n'), kWhyBytesMax));
@@ -43,7 +43,7 @@ void Trial::give_up(const char* reason, const std::string& why) {
   if (!is_same(in_use_, asked_)) effects_.emplace_back(UseAgentsConfig{asked_});
 }
 
-void Trial::on_wanted(const AgentsConfig& wanted) {
+void ConfigProbation::on_wanted(const AgentsConfig& wanted) {
   const AgentsReport& last = kept_.report;
   const bool known = last.attempt == wanted.attempt && last.version == wanted.version;
   if (known && (wanted.attempt != 0 || is_same(wanted, asked_))) return;
@@ -55,7 +55,7 @@ void Trial::on_wanted(const AgentsConfig& wanted) {
   effects_.emplace_back(UseAgentsConfig{wanted});
 }
 
-void Trial::on_used(const AgentsConfig& config, const Status& used, Instant now) {
+void ConfigProbation::on_used(const AgentsConfig& config, const Status& used, Instant now) {
   if (used) in_use_ = config;
   if (!is_same(config, asked_) || kept_.report.verdict != Verdict::Trying) return;
   if (!used) return give_up("refused", "refuses it: " + used.error().text);
@@ -63,11 +63,11 @@ void Trial::on_used(const AgentsConfig& config, const Status& used, Instant now)
   tick(now);
 }
 
-void Trial::on_coordinator(bool there, Instant now) {
+void ConfigProbation::on_coordinator(bool there, Instant now) {
   alone_since_ = there ? kNever : std::min(alone_since_, now);
 }
 
-void Trial::tick(Instant now) {
+void ConfigProbation::tick(Instant now) {
   if (now < deadline()) return;
   if (in_use_.attempt != 0 && alone_since_ != kNever)
     return give_up("alone", "found no coordinator with it");
@@ -77,11 +77,11 @@ void Trial::tick(Instant now) {
   tell(Verdict::Good);
 }
 
-Instant Trial::deadline() const {
+Instant ConfigProbation::deadline() const {
   const bool alone = ends_ != kNever && in_use_.attempt != 0 && alone_since_ != kNever;
   return alone ? alone_since_ + kAloneMax : ends_;
 }
 
-std::vector<TrialEffect> Trial::take_effects() { return std::exchange(effects_, {}); }
+std::vector<TrialEffect> ConfigProbation::take_effects() { return std::exchange(effects_, {}); }
 
 }  // namespace muster::configuration

@@ -37,9 +37,9 @@ struct TrialFailed {   // for people and metrics
 // An AgentsReport is for the coordinator.
 using TrialEffect = std::variant<KeepTrial, UseAgentsConfig, AgentsReport, TrialFailed>;
 
-class Trial {
+class ConfigProbation {
  public:
-  explicit Trial(KeepTrial kept);  // its good version is in use
+  explicit ConfigProbation(KeepTrial kept);  // its good version is in use
 
   void on_wanted(const AgentsConfig& wanted);
   void on_used(const AgentsConfig& config, const Status& used, Instant now);

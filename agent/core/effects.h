@@ -74,9 +74,9 @@ struct TakeSamples {  // these alone from now on; answered by a SamplesTaken eac
 struct WatchLinks {  // these alone from now on; answered by LinkChanged
   std::vector<std::string> interfaces;
 };
-struct CheckStart {  // pulls its image, and starts nothing; answered by one StartCheckEnded
-  rpc::StartCheck check;
-  configuration::Stock stock{};
+struct RunPreflight {  // pulls its image, and starts nothing; answered by one PreflightEnded
+  rpc::Preflight check;
+  configuration::ConfigCache stock{};
   std::map<std::string, std::string> node{};  // configuration::node_names()
 };
 struct SetDownloads {  // these alone from now on; not answered
@@ -90,7 +90,7 @@ struct EndConnections {  // of this node, to a floating IP that has moved; not a
 };
 // From now on, finds out which of these still get traffic from this node. Answered by a
 // DrainsChecked whenever that changes.
-struct CheckDrains {
+struct InspectDrains {
   std::uint64_t round = 0;
   std::vector<Drain> items{};
 };
@@ -129,13 +129,13 @@ using Effect =
     Variant<health::SendPacket, health::StartSync, health::AnswerSync, health::StartStreamPing,
             health::AnswerStreamPing, OpenStream, SendFrame, CloseStream, failover::SaveVote,
             failover::AppendLog, failover::PutSnapshot, SaveInstance, ForgetStored, StartProcess,
-            SignalProcess, WatchProcess, RunCheck, RunHook, EndHook, alerting::Deliver, WriteDone,
+            SignalProcess, WatchProcess, RunProbe, RunHook, EndHook, alerting::Deliver, WriteDone,
             ReadDone, AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts,
             MakeCertificateRequest, StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard,
             Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies,
             configuration::KeepTrial, configuration::UseAgentsConfig, TakeSamples, BeginLeaving,
-            WatchLinks, CheckStart, health::RunProbe, health::RunAction, health::KeepChecks,
-            SetDownloads, EndConnections, ReadOutput, CheckDrains, SetCertificates>;
+            WatchLinks, RunPreflight, health::RunCheck, health::RunAction, health::KeepChecks,
+            SetDownloads, EndConnections, ReadOutput, InspectDrains, SetCertificates>;
 
 }  // namespace muster::agent
 

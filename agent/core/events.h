@@ -174,7 +174,7 @@ struct ProcessKilled {
   InstanceId instance = 0;
   std::int64_t pid = 0;
 };
-struct CheckEnded {
+struct ProbeEnded {
   InstanceId instance = 0;
   health::ProbeRole role = health::ProbeRole::Liveness;
   std::uint64_t id = 0;
@@ -280,7 +280,7 @@ struct SamplesTaken {
 struct RequestsCounted {  // by the load balancer of this node
   TrafficReport report;
 };
-struct DrainsChecked {  // of a CheckDrains
+struct DrainsInspected {  // of a CheckDrains
   std::uint64_t round = 0;
   std::set<std::uint64_t> open{};  // the ids of those that still get traffic
 };
@@ -295,8 +295,8 @@ struct LinkChanged {  // of an interface in WatchLinks; the first only if it has
   std::string interface;
   enum class State { Up, Down, Missing } state = State::Up;
 };
-struct StartCheckEnded {  // of a CheckStart
-  rpc::StartChecked result;
+struct PreflightEnded {  // of a RunPreflight
+  rpc::PreflightResult result;
 };
 struct LeaveRequested {};    // answered by Halt{0} when everything has ended
 struct RestartRequested {};  // answered by Halt{0}; workloads run on
@@ -307,14 +307,14 @@ using Event =
             StreamPingEnded, GossipUnreachable, Strained, StreamReached, StreamOpened,
             StreamAccepted, NobodyListens, StreamClosed, FrameArrived, LogDurable, LogHealth,
             SnapshotEncoded, FactsStored, CertificateRequestMade, CertificateStored, InstanceSaved,
-            ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited, CheckEnded, HookEnded,
+            ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited, ProbeEnded, HookEnded,
             DeliveryEnded, WriteRequested, ReadRequested, MastersChangeRequested, JoinRequested,
             RotationRequested, CertifyRequested, WallRead, SettingsChanged, DriverChanged,
             LeaveRequested, RestartRequested, Tick, AddressChanged, FencersChanged, RulesEvaluated,
             MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
-            PauseFailed, StateDirectoryChecked, LinkChanged, StartCheckEnded, health::ProbeEnded,
+            PauseFailed, StateDirectoryChecked, LinkChanged, PreflightEnded, health::CheckEnded,
             health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
-            InputDelayed, LongTurn, OutputRead, RequestsCounted, DrainsChecked>;
+            InputDelayed, LongTurn, OutputRead, RequestsCounted, DrainsInspected>;
 // What drivers call with each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 

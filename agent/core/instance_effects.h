@@ -63,7 +63,7 @@ struct WatchProcess {  // adopted: ProcessExited must follow when it ends
   std::uint64_t start_time = 0;
   WorkloadSpec spec;
 };
-struct RunCheck {  // answered by CheckEnded; an answer after give_up_at does no harm
+struct RunProbe {  // answered by ProbeEnded; an answer after give_up_at does no harm
   InstanceId instance = 0;
   health::ProbeRole role = health::ProbeRole::Liveness;
   std::uint64_t id = 0;
@@ -97,7 +97,7 @@ struct WriteFiles {  // answered by one FilesWritten; they go with ForgetStored
   InstanceId instance = 0;
   WorkloadSpec spec;
   Pins pins;
-  configuration::Stock stock;
+  configuration::ConfigCache stock;
   configuration::Variables variables{};
   std::map<std::string, std::string> env{};  // for validateFiles
 };
@@ -130,7 +130,7 @@ struct ProbeCounted {  // for metrics
   Duration took{};  // from the order to the answer
 };
 using InstanceEffect =
-    Variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunCheck,
+    Variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunProbe,
             RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard, HoldAddress,
             DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer, ReadOutput>;
 
@@ -143,7 +143,7 @@ struct InstanceContext {
   Rng& rng;
   std::vector<InstanceEffect>& effects;
   health::Busy busy{};  // this machine
-  configuration::Stock stock{};
+  configuration::ConfigCache stock{};
   discovery::Naming naming{};
   std::string files_dir{};  // has a directory for each copy with files
   Instant started{};        // this agent

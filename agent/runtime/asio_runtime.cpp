@@ -16,7 +16,7 @@
 #include "agent/runtime/asio_wiring.h"
 #include "agent/runtime/host/posix_abort_record.h"
 #include "agent/runtime/host/posix_held_signals.h"
-#include "agent/runtime/host/posix_self_check.h"
+#include "agent/runtime/host/posix_self_inspection.h"
 #include "agent/runtime/host/posix_urgency.h"
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/service_status.h"
@@ -261,7 +261,7 @@ void Runtime::chores() {
 }
 
 void Runtime::start_self_check() {
-  const auto check = std::make_shared<PosixSelfCheck>(config_, source_.file, source_.read);
+  const auto check = std::make_shared<PosixSelfInspection>(config_, source_.file, source_.read);
   self_check_.emplace("muster-check", views_, [this, check](const View& view) {
     for (PartChanged& one : check->run(view, snapshot_interval_)) {
       const auto known = view.components.find(one.part);

@@ -132,23 +132,23 @@ Status AsioServices::open_dns() {
 
 // A round is answered when every way has looked at it.
 DrainWatch AsioServices::watch_drains(bool Drain::*way) {
-  const auto on_checked = [this, own = drains_checked_.size()](DrainsChecked checked) {
-    DrainsChecked all{checked.round};
+  const auto on_checked = [this, own = drains_checked_.size()](DrainsInspected checked) {
+    DrainsInspected all{checked.round};
     drains_checked_[own] = std::move(checked);
-    for (const DrainsChecked& one : drains_checked_) {
+    for (const DrainsInspected& one : drains_checked_) {
       if (one.round != all.round) return;
       all.open.insert(one.open.begin(), one.open.end());
     }
     happened_(all);
   };
   drains_checked_.emplace_back();
-  return {drains_, way, [this, on_checked](DrainsChecked checked) {
+  return {drains_, way, [this, on_checked](DrainsInspected checked) {
             asio::post(io_, [on_checked, checked = std::move(checked)] { on_checked(checked); });
           }};
 }
 
-void AsioServices::act(CheckDrains& effect) {
-  drains_.publish(std::make_shared<const CheckDrains>(std::move(effect)));
+void AsioServices::act(InspectDrains& effect) {
+  drains_.publish(std::make_shared<const InspectDrains>(std::move(effect)));
   wake_followers();
 }
 

@@ -40,7 +40,7 @@ class AsioServices {
   // Answers the DNS queries of containers, on port 53 of their gateway. A failure is a fault of
   // this node only if it `is_needed` by a container with `uses`.
   Status serve_containers(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed);
-  void act(CheckDrains& effect);
+  void act(InspectDrains& effect);
   void act(SetCertificates& effect);
 
  private:
@@ -69,8 +69,8 @@ class AsioServices {
     IpPrefix subnet;
   };
   Published<Bridge> containers_{nullptr};  // null: there are none
-  Published<CheckDrains> drains_{std::make_shared<const CheckDrains>()};
-  std::vector<DrainsChecked> drains_checked_;  // the last report of each DrainWatch
+  Published<InspectDrains> drains_{std::make_shared<const InspectDrains>()};
+  std::vector<DrainsInspected> drains_checked_;  // the last report of each DrainWatch
   Published<RouteCertificates> certificates_{nullptr};
   std::unique_ptr<discovery::PosixDnsServer> dns_;
   std::unique_ptr<discovery::PosixDnsServer> container_dns_;

@@ -12,7 +12,7 @@
 #include "agent/runtime/host/posix_held_signals.h"
 #include "agent/runtime/host/posix_lock.h"
 #include "agent/runtime/host/posix_masters.h"
-#include "agent/runtime/host/posix_self_check.h"
+#include "agent/runtime/host/posix_self_inspection.h"
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"

@@ -121,27 +121,27 @@ struct LeaseAnswer {
 };
 // Before a working instance is stopped for a successor, the successor's node prepares its start.
 // Coordinator to agents of kConditionsSince: always all that are wanted of the node.
-struct StartCheck {
+struct Preflight {
   std::uint64_t revision = 0;
   WorkloadSpec spec;
   Pins pins{};  // the node is supplied with these for as long as it is asked
-  bool operator==(const StartCheck&) const = default;
+  bool operator==(const Preflight&) const = default;
 };
-struct StartChecks {
-  std::vector<StartCheck> items;
-  bool operator==(const StartChecks&) const = default;
+struct Preflights {
+  std::vector<Preflight> items;
+  bool operator==(const Preflights&) const = default;
 };
-inline constexpr std::size_t kStartChecksMax = 32;  // of one node at once
-struct StartChecked {
+inline constexpr std::size_t kPreflightsMax = 32;  // of one node at once
+struct PreflightResult {
   std::string workload;
   std::uint64_t revision = 0;
   std::string failure{};  // for people; empty: nothing speaks against a start
   bool waits = false;     // with `failure`: for a service that has no ready instance now
-  bool operator==(const StartChecked&) const = default;
+  bool operator==(const PreflightResult&) const = default;
 };
 struct NodeHealth {  // since kConditionsSince
   NodeConditions conditions{};
-  std::vector<StartChecked> checked{};
+  std::vector<PreflightResult> checked{};
   std::string blocked{};    // a port or protocol that does not get through, for people
   std::string downloads{};  // as NodeRecord::downloads
   // These two: since kOutagesSince.
@@ -412,7 +412,7 @@ using Frame =
             WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts, FactsInstalled, Join,
             Renew, Rotate, CertifyUser, Parting, AlertRules, NodeAlerts, ServiceUpdate,
             ConfigUpdate, AgentsConfig, AgentsReport, SamplesWanted, Readings, Dismissal,
-            StartChecks, CheckOrders, CheckReports, IdleRules, NodeUpdate, WitnessRequest,
+            Preflights, CheckOrders, CheckReports, IdleRules, NodeUpdate, WitnessRequest,
             WitnessReport, AddressHolders, TrafficReport, Exclusions, ReachOrders, ReachSeries,
             ReachResults, DrainRequests, DrainQuestions, DrainAnswers, DrainsDone>;
 

@@ -66,7 +66,7 @@ struct Circumstances {
   std::function<bool(const NodeName&, InstanceId)> is_gone{};
   // What a node has answered to Plan::start_checks; nothing: it has not yet. Without the function
   // every node can start everything.
-  std::function<std::optional<rpc::StartChecked>(const NodeName&, const WorkloadRecord&)>
+  std::function<std::optional<rpc::PreflightResult>(const NodeName&, const WorkloadRecord&)>
       start_check{};
   // Why its new revision fails more requests than the old one; empty, or none: it does not.
   std::function<std::string(const WorkloadRecord&)> why_canary_failed{};

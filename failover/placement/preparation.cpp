@@ -14,7 +14,7 @@ Preparation prepare(PlanDraft& draft, const WorkloadRecord& record, const NodeNa
     return {State::Waits, "there is no " + missing};
   const auto& start_check = draft.circumstances().start_check;
   if (!start_check) return {};
-  const std::optional<rpc::StartChecked> answer = start_check(node, record);
+  const std::optional<rpc::PreflightResult> answer = start_check(node, record);
   draft.plan().start_checks[node].insert(record.spec.name);
   if (!answer) return {State::Asked, node + " prepares the start"};
   if (answer->failure.empty()) return {};

@@ -220,7 +220,7 @@ void CheckRunner::start(Check& check, Instant now) {
   }
   ++check.running;
   check.started_at = now;
-  effects_.emplace_back(RunProbe{check.order, ++last_run_});
+  effects_.emplace_back(RunCheck{check.order, ++last_run_});
 }
 
 void CheckRunner::start_queued(Instant now) {
@@ -236,7 +236,7 @@ void CheckRunner::start_queued(Instant now) {
   }
 }
 
-void CheckRunner::on(const ProbeEnded& event, Instant now) {
+void CheckRunner::on(const CheckEnded& event, Instant now) {
   program_runs_.erase(event.run);
   start_queued(now);
   const auto found = checks_.find(event.check);

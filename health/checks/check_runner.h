@@ -25,7 +25,7 @@ namespace muster::health {
 
 using SharedOrder = std::shared_ptr<const CheckOrder>;  // never null
 
-struct RunProbe {  // answered by one ProbeEnded
+struct RunCheck {  // answered by one CheckEnded
   SharedOrder order;
   std::uint64_t run = 0;
 };
@@ -42,9 +42,9 @@ using KeptChecks = CowMap<std::string, KeptCheck>;  // by check
 struct KeepChecks {  // these alone, for the next agent; not answered. Precedes each RunAction
   KeptChecks checks;
 };
-using CheckEffect = std::variant<RunProbe, RunAction, KeepChecks>;
+using CheckEffect = std::variant<RunCheck, RunAction, KeepChecks>;
 
-struct ProbeEnded {
+struct CheckEnded {
   std::string check;
   std::uint64_t run = 0;
   ProbeResult result;
@@ -87,7 +87,7 @@ class CheckRunner {
   void on_orders(const CheckOrders& orders, Instant now);
   void on_registered(Instant now);  // a coordinator knows nothing of them
   void on_coordinator_lost(Instant now);
-  void on(const ProbeEnded& event, Instant now);
+  void on(const CheckEnded& event, Instant now);
   void on(const ActionEnded& event, Instant now);
   void on(const TtlUpdated& event, Instant now);  // ignored unless it is a TTL check of this node
   void tick(Instant now);

@@ -85,7 +85,7 @@ void ReachProber::report(ReachResult result, Instant by) {
   report_at_ = std::min(report_at_, by);
 }
 
-bool ReachProber::on(const ProbeEnded& event, Instant now) {
+bool ReachProber::on(const CheckEnded& event, Instant now) {
   if (event.check != kCheckName) return false;
   const auto run = runs_.extract(event.run);
   const auto found = run ? targets_.find(run.mapped().id) : targets_.end();
@@ -114,8 +114,8 @@ Instant ReachProber::deadline() const {
   return std::min(report_at_, agenda_.empty() ? kNever : agenda_.begin()->first);
 }
 
-std::vector<RunProbe> ReachProber::take_due(Instant now) {
-  std::vector<RunProbe> due;
+std::vector<RunCheck> ReachProber::take_due(Instant now) {
+  std::vector<RunCheck> due;
   while (!agenda_.empty() && agenda_.begin()->first <= now) {
     const ReachId id = agenda_.begin()->second;
     Target& target = targets_.at(id);

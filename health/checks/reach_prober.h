@@ -24,10 +24,10 @@ class ReachProber {
   void on_series(const ReachSeries& series, Instant now);
   void drop_all();
   // False: the probe was a check's.
-  [[nodiscard]] bool on(const ProbeEnded& event, Instant now);
+  [[nodiscard]] bool on(const CheckEnded& event, Instant now);
 
   [[nodiscard]] Instant deadline() const;
-  [[nodiscard]] std::vector<RunProbe> take_due(Instant now);
+  [[nodiscard]] std::vector<RunCheck> take_due(Instant now);
   [[nodiscard]] std::optional<ReachResults> take_results(Instant now);
 
  private:

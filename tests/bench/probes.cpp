@@ -147,13 +147,13 @@ class Probing {
  private:
   void carry_out() {
     for (const InstanceEffect& effect : supervisor_.take_effects()) {
-      const auto* check = get_if<RunCheck>(&effect);
+      const auto* check = get_if<RunProbe>(&effect);
       if (check == nullptr) continue;
       prober_.run({check->probe}, [this, instance = check->instance, role = check->role,
                                    probe = check->probe,
                                    id = check->id](const health::ProbeResult& found) {
         auto [result, text] = health::for_workload(probe, found);
-        asio::post(io_, [this, event = CheckEnded{instance, role, id, result, std::move(text)}] {
+        asio::post(io_, [this, event = ProbeEnded{instance, role, id, result, std::move(text)}] {
           ++results_[std::string(to_text(event.result))];
           supervisor_.on(event, control_now());
           carry_out();

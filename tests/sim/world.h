@@ -230,7 +230,7 @@ class World {
   void read_wall_clock(HostId id);
 
   // world_drains.cpp
-  void check_drains(HostId id, std::uint64_t life, agent::CheckDrains order, bool is_new);
+  void check_drains(HostId id, std::uint64_t life, agent::InspectDrains order, bool is_new);
 
   // world_network.cpp
   [[nodiscard]] bool reaches(HostId from, HostId to) const;
@@ -299,7 +299,7 @@ class World {
   void act(HostId id, Host& host, agent::StartProcess& effect);
   void act(HostId id, Host& host, agent::SignalProcess& effect);
   void act(HostId id, Host& host, agent::WatchProcess& effect);
-  void act(HostId id, Host& host, agent::RunCheck& effect);
+  void act(HostId id, Host& host, agent::RunProbe& effect);
   void act(HostId id, Host& host, agent::ReadOutput& effect);
   void act(HostId id, Host& host, agent::RunHook& effect);
   void act(HostId id, Host& host, agent::EndHook& effect);
@@ -312,14 +312,14 @@ class World {
   void act(HostId id, Host& host, agent::TakeSamples& effect);
   void act(HostId id, Host& host, agent::BeginLeaving& effect);
   void act(HostId id, Host& host, agent::WatchLinks& effect);
-  void act(HostId id, Host& host, agent::CheckStart& effect);
-  void act(HostId id, Host& host, health::RunProbe& effect);
+  void act(HostId id, Host& host, agent::RunPreflight& effect);
+  void act(HostId id, Host& host, health::RunCheck& effect);
   void act(HostId id, Host& host, health::RunAction& effect);
   void act(HostId id, Host& host, health::KeepChecks& effect);
   void act(HostId /*id*/, Host& /*host*/, agent::SetDownloads& /*effect*/) {}    // no cache here
   void act(HostId /*id*/, Host& /*host*/, agent::EndConnections& /*effect*/) {}  // nor clients
   void act(HostId id, Host& host, agent::WriteFiles& effect);
-  void act(HostId id, Host& host, agent::CheckDrains& effect);
+  void act(HostId id, Host& host, agent::InspectDrains& effect);
   void act(HostId /*id*/, Host& /*host*/, agent::SetCertificates& /*effect*/) {}
   void act(HostId id, Host& host, agent::NudgeProcess& effect);
   void act(HostId id, Host& host, agent::KeepSupplies& effect);

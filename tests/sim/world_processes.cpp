@@ -132,14 +132,14 @@ void World::act(HostId id, Host& host, agent::WatchProcess& effect) {
   post(id, host.life, options_.exec, agent::ProcessExited{effect.instance, effect.pid, true, ""});
 }
 
-void World::act(HostId id, Host& host, agent::RunCheck& effect) {
+void World::act(HostId id, Host& host, agent::RunProbe& effect) {
   const bool runs =
       std::any_of(host.processes.begin(), host.processes.end(), [&](const auto& entry) {
         return entry.second.instance == effect.instance && answers(names_[id], entry.second);
       });
   const auto result = runs ? health::CheckResult::Passed : health::CheckResult::Failed;
   post(id, host.life, kCheck,
-       agent::CheckEnded{effect.instance, effect.role, effect.id, result, ""});
+       agent::ProbeEnded{effect.instance, effect.role, effect.id, result, ""});
 }
 
 // Each ends well, if its agent lives; one that is called "flaky" three times in four,

@@ -57,14 +57,14 @@ void World::act(HostId id, Host& host, agent::WatchLinks& effect) {
 }
 
 // Whether it could fork, no check tells.
-void World::act(HostId id, Host& host, agent::CheckStart& effect) {
+void World::act(HostId id, Host& host, agent::RunPreflight& effect) {
   const WorkloadSpec& spec = effect.check.spec;
   const char* failure = host.disk_full                           ? "its disk is full"
                         : spec.floating_address && !host.link_up ? "its link is down"
                         : refuses && refuses(names_[id], spec)   ? "no such file"
                                                                  : "";
   post(id, host.life, options_.exec,
-       agent::StartCheckEnded{{spec.name, effect.check.revision, failure}});
+       agent::PreflightEnded{{spec.name, effect.check.revision, failure}});
 }
 
 void World::act(HostId id, Host& host, agent::ReadOutput& effect) {
@@ -72,12 +72,12 @@ void World::act(HostId id, Host& host, agent::ReadOutput& effect) {
 }
 
 // The targets of checks are outside the world, and well.
-void World::act(HostId id, Host& host, health::RunProbe& effect) {
+void World::act(HostId id, Host& host, health::RunCheck& effect) {
   const CheckSpec& spec = effect.order->spec;
   health::ProbeResult result{host.link_up ? CheckState::Passing : CheckState::Failing};
   result.has_no_connection = misses && misses(names_[id], spec.probe.host);
   if (result.has_no_connection) result.took = spec.probe.timeout;
-  post(id, host.life, options_.exec, health::ProbeEnded{spec.name, effect.run, std::move(result)});
+  post(id, host.life, options_.exec, health::CheckEnded{spec.name, effect.run, std::move(result)});
 }
 
 void World::act(HostId id, Host& host, health::RunAction& effect) {

@@ -164,8 +164,8 @@ configuration::Supplier::Parcel AgentUpdates::parcel_for(StreamId stream,
   const auto add = [&](const Pins& more) { pins.insert(pins.end(), more.begin(), more.end()); };
   add(sent.certificates);
   for (const auto& [instance, needs] : sent.needs) add(needs.pins);
-  if (const auto asked = start_checks_.find(stream); asked != start_checks_.end()) {
-    for (const rpc::StartCheck& check : asked->second.items) add(check.pins);
+  if (const auto asked = preflights_.find(stream); asked != preflights_.end()) {
+    for (const rpc::Preflight& check : asked->second.items) add(check.pins);
   }
   return supplier_.assign(stream, pins, state);
 }
@@ -195,12 +195,12 @@ void AgentUpdates::push_samples_wanted() {
 
 void AgentUpdates::push_start_checks(const ClusterState& state,
                                      const std::map<NodeName, std::set<std::string>>& wanted) {
-  auto before = std::exchange(start_checks_, {});
+  auto before = std::exchange(preflights_, {});
   for (const auto& [node, workloads] : wanted) {
     const AgentSession* agent = sessions_.of_node(node);
     if (agent == nullptr || agent->info.state_version < kConditionsSince) continue;
     const StreamId stream = sessions_.stream_of(node);
-    rpc::StartChecks& asked = start_checks_[stream];
+    rpc::Preflights& asked = preflights_[stream];
     for (const std::string& name : workloads) {
       const WorkloadRecord& record = state.workloads.at(name);
       Pins pins = record.pins;
@@ -209,7 +209,7 @@ void AgentUpdates::push_start_checks(const ClusterState& state,
           pins.insert(std::ranges::lower_bound(pins, pin), pin);
       }
       asked.items.push_back({record.revision, record.spec, std::move(pins)});
-      if (asked.items.size() == rpc::kStartChecksMax) break;
+      if (asked.items.size() == rpc::kPreflightsMax) break;
     }
     if (const auto sent = before.extract(stream); sent && sent.mapped() == asked) continue;
     supply_again(stream, state);
@@ -217,7 +217,7 @@ void AgentUpdates::push_start_checks(const ClusterState& state,
   }
   for (const auto& [stream, asked] : before) {
     if (sessions_.registered(stream) == nullptr) continue;
-    effects_.emplace_back(SendFrame{stream, rpc::StartChecks{}});
+    effects_.emplace_back(SendFrame{stream, rpc::Preflights{}});
     supply_again(stream, state);
   }
 }

@@ -98,7 +98,7 @@ class AgentUpdates {
   Pacer prefetch_pacer_;
   Rollout rollout_;                                    // of the same state
   CowMap<std::string, SecretRecord> secrets_;          // of the same state
-  std::map<StreamId, rpc::StartChecks> start_checks_;  // as sent
+  std::map<StreamId, rpc::Preflights> preflights_;  // as sent
   configuration::Supplier supplier_;
   failover::RouteCertificatePins certificates_;
   std::set<StreamId> owed_;  // supplies, and heard since they got some

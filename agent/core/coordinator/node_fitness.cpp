@@ -96,13 +96,13 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, st
   return changes;
 }
 
-std::optional<rpc::StartChecked> NodeFitness::start_check(const NodeName& node,
+std::optional<rpc::PreflightResult> NodeFitness::start_check(const NodeName& node,
                                                           const WorkloadRecord& record) const {
   const AgentSession* agent = sessions_.of_node(node);
   if (agent == nullptr) return std::nullopt;
   if (agent->info.state_version < kConditionsSince)
-    return rpc::StartChecked();  // it cannot be asked
-  for (const rpc::StartChecked& one : agent->beat.health.checked) {
+    return rpc::PreflightResult();  // it cannot be asked
+  for (const rpc::PreflightResult& one : agent->beat.health.checked) {
     if (one.workload == record.spec.name && one.revision == record.revision) return one;
   }
   return std::nullopt;

@@ -32,7 +32,7 @@ class NodeFitness {
   [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state,
                                                       std::uint32_t version, WallTime now);
   // As failover::Circumstances::start_check.
-  [[nodiscard]] std::optional<rpc::StartChecked> start_check(const NodeName& node,
+  [[nodiscard]] std::optional<rpc::PreflightResult> start_check(const NodeName& node,
                                                              const WorkloadRecord& record) const;
 
   // Cheap: it looks again only once a second. Returns what the journal is to say.

@@ -23,9 +23,9 @@ void ServiceFeed::send(StreamId stream, const std::vector<NodeUpdate>& frames) {
 
 // Nodes come first, so that an agent knows the node of each endpoint.
 void ServiceFeed::push(const ClusterState& state, Instant now) {
-  if (!herald_) herald_.emplace(state);
-  const std::optional<ServiceUpdate> news = herald_->take_news(state, now);
-  const std::vector<NodeUpdate> node_news = herald_->take_node_news(now);
+  if (!publisher_) publisher_.emplace(state);
+  const std::optional<ServiceUpdate> news = publisher_->take_news(state, now);
+  const std::vector<NodeUpdate> node_news = publisher_->take_node_news(now);
   if (news || !node_news.empty()) {
     for (const auto& [stream, wants_nodes] : greeted_) {
       if (ahead_.contains(stream)) continue;
@@ -43,23 +43,23 @@ void ServiceFeed::greet() {
     if (session == sessions_.all().end() || !session->second.registered ||
         !greeted_.emplace(stream, has.nodes != 0).second)
       continue;
-    if (has.nodes != 0) send(stream, herald_->node_greeting(has.nodes));
-    effects_.emplace_back(SendFrame{stream, herald_->greeting(has.services)});
+    if (has.nodes != 0) send(stream, publisher_->node_greeting(has.nodes));
+    effects_.emplace_back(SendFrame{stream, publisher_->greeting(has.services)});
   }
 }
 
 // An agent that is ahead is sent what changes at its own node at once. It rejoins the others when
 // they are told, with whatever it still lacks.
 void ServiceFeed::push_ahead() {
-  const discovery::Listing& newest = herald_->newest();
-  const bool services_told = newest.services().shares_all_with(herald_->told());
-  const bool nodes_told = newest.nodes().shares_all_with(herald_->nodes_told());
+  const discovery::Listing& newest = publisher_->newest();
+  const bool services_told = newest.services().shares_all_with(publisher_->told());
+  const bool nodes_told = newest.nodes().shares_all_with(publisher_->nodes_told());
   std::set<StreamId> registering;
-  for (const NodeName& node : herald_->take_registering()) {
+  for (const NodeName& node : publisher_->take_registering()) {
     const StreamId stream = sessions_.stream_of(node);
     if (!greeted_.contains(stream)) continue;
     registering.insert(stream);
-    ahead_.try_emplace(stream, Lists{herald_->told(), herald_->nodes_told()});
+    ahead_.try_emplace(stream, Lists{publisher_->told(), publisher_->nodes_told()});
   }
   for (auto& [stream, has] : ahead_) {
     const bool is_due = registering.contains(stream) || services_told ||

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "agent/core/coordinator/agent_sessions.h"
-#include "discovery/herald.h"
+#include "discovery/service_publisher.h"
 
 namespace muster::agent {
 
@@ -22,7 +22,7 @@ class ServiceFeed {
   void on_registered(StreamId stream, const rpc::Register& registration);
   void on_closed(StreamId stream);
   void push(const ClusterState& state, Instant now);
-  [[nodiscard]] Instant deadline() const { return herald_ ? herald_->deadline() : kNever; }
+  [[nodiscard]] Instant deadline() const { return publisher_ ? publisher_->deadline() : kNever; }
 
  private:
   struct Digests {  // as in rpc::Register
@@ -39,7 +39,7 @@ class ServiceFeed {
 
   const AgentSessions& sessions_;
   CoordinatorEffects& effects_;
-  std::optional<discovery::Herald> herald_;  // from the first push()
+  std::optional<discovery::ServicePublisher> publisher_;  // from the first push()
   std::map<StreamId, Digests> ungreeted_;
   std::map<StreamId, bool> greeted_;  // true: it also gets the nodes
   std::map<StreamId, Lists> ahead_;   // what these have, instead of what all others have

@@ -84,7 +84,7 @@ class Instance {
   void on(const ProcessKilled& event, Instant now);
   void on(const ProcessExited& event, Instant now);
   // `late`: this agent was stalled, so an overdue check says nothing about the process.
-  void on(const CheckEnded& event, bool late, Instant now);
+  void on(const ProbeEnded& event, bool late, Instant now);
   void on(const HookEnded& event, Instant now);
   void on(const AddressChanged& event, Instant now);
   void on(const PauseFailed& event, Instant now);

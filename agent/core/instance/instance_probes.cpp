@@ -29,7 +29,7 @@ using health::ProbeRole;
 
 }  // namespace
 
-std::optional<InstanceProbes::Check>& InstanceProbes::check_of(ProbeRole role) {
+std::optional<InstanceProbes::Probe>& InstanceProbes::check_of(ProbeRole role) {
   return role == ProbeRole::Startup    ? startup_
          : role == ProbeRole::Liveness ? liveness_
                                        : readiness_;
@@ -45,7 +45,7 @@ void InstanceProbes::make_check(const ProbeSpec& spec, ProbeRole role, Instant s
     resolved.host = workloads::served_at(assignment_.spec, resolved.port, context_.address);
   }
   check_of(role).emplace(
-      Check{health::Probe(resolved, role, since, context_.rng, spread), resolved});
+      Probe{health::Probe(resolved, role, since, context_.rng, spread), resolved});
 }
 
 void InstanceProbes::drop_fatal() {
@@ -86,8 +86,8 @@ void InstanceProbes::assume_ready() {
   if (readiness_) readiness_->probe.adopt(true);
 }
 
-bool InstanceProbes::on(const CheckEnded& event, bool late, Instant now) {
-  std::optional<Check>& check = check_of(event.role);
+bool InstanceProbes::on(const ProbeEnded& event, bool late, Instant now) {
+  std::optional<Probe>& check = check_of(event.role);
   if (!check || check->asked != event.id) return false;
   const CheckResult result = late ? CheckResult::NotMade : event.result;
   if (!late) {
@@ -116,7 +116,7 @@ bool InstanceProbes::on(const CheckEnded& event, bool late, Instant now) {
 
 std::optional<Probed> InstanceProbes::probed() const {
   std::optional<Probed> worst;
-  for (const std::optional<Check>* one : {&startup_, &liveness_, &readiness_}) {
+  for (const std::optional<Probe>* one : {&startup_, &liveness_, &readiness_}) {
     const std::optional<Probed> last = *one ? (*one)->probed : std::nullopt;
     if (last) worst = worse_of(worst.value_or(*last), *last);
   }
@@ -134,7 +134,7 @@ std::string InstanceProbes::unready(const InstanceStatus& status, bool up) const
 }
 
 std::string InstanceProbes::unasked() const {
-  for (const std::optional<Check>* one : {&startup_, &liveness_}) {
+  for (const std::optional<Probe>* one : {&startup_, &liveness_}) {
     if (!*one || (*one)->excuse.empty()) continue;
     const std::string_view role =
         to_text(one == &startup_ ? ProbeRole::Startup : ProbeRole::Liveness);
@@ -143,7 +143,7 @@ std::string InstanceProbes::unasked() const {
   }
   const bool asked = !liveness_ || liveness_->result != CheckResult::NotMade;
   if (!asked) return "liveness unknown: " + liveness_->answer;
-  for (const std::optional<Check>* one : {&liveness_, &readiness_, &startup_}) {
+  for (const std::optional<Probe>* one : {&liveness_, &readiness_, &startup_}) {
     const bool warns = *one && (*one)->result == CheckResult::Passed && !(*one)->answer.empty();
     if (warns) return (*one)->answer;
   }
@@ -151,7 +151,7 @@ std::string InstanceProbes::unasked() const {
 }
 
 std::string InstanceProbes::blind() const {
-  for (const std::optional<Check>* one : {&startup_, &liveness_, &readiness_}) {
+  for (const std::optional<Probe>* one : {&startup_, &liveness_, &readiness_}) {
     if (*one && !(*one)->blind.empty()) return (*one)->blind;
   }
   return "";
@@ -183,7 +183,7 @@ bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
 }
 
 std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role, Instant now) {
-  Check& check = *check_of(role);
+  Probe& check = *check_of(role);
   std::vector<Action> actions;
   for (const health::ProbeEffect& effect : check.probe.take_effects()) {
     if (const auto* verdict = std::get_if<health::VerdictChanged>(&effect)) {
@@ -195,14 +195,14 @@ std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role,
     check.running = start.id;
     check.asked = ++last_check_;
     check.asked_at = now;
-    actions.emplace_back(RunCheck{
+    actions.emplace_back(RunProbe{
         assignment_.instance, role, check.asked, start.give_up_at - now, check.resolved, {}, {}});
   }
   return actions;
 }
 
 std::vector<InstanceProbes::Action> InstanceProbes::tick(ProbeRole role, Instant now) {
-  std::optional<Check>& check = check_of(role);
+  std::optional<Probe>& check = check_of(role);
   if (!check || now < check->probe.deadline()) return {};
   check->probe.tick(now);
   return take_actions(role, now);

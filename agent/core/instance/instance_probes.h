@@ -25,7 +25,7 @@ class InstanceProbes {
     std::string answer;
     Duration termination_grace;  // of that probe; 0: the workload's
   };
-  using Action = std::variant<RunCheck, Verdict>;  // an exec probe's still lacks spec and env
+  using Action = std::variant<RunProbe, Verdict>;  // an exec probe's still lacks spec and env
 
   // Pre: both outlive it.
   InstanceProbes(InstanceContext& context, const rpc::Assignment& assignment)
@@ -43,7 +43,7 @@ class InstanceProbes {
   [[nodiscard]] const Exclusion& exclusion() const { return exclusion_; }
 
   // False: it is the answer to an older check. `late`: this agent was stalled.
-  [[nodiscard]] bool on(const CheckEnded& event, bool late, Instant now);
+  [[nodiscard]] bool on(const ProbeEnded& event, bool late, Instant now);
   [[nodiscard]] std::vector<Action> tick(health::ProbeRole role, Instant now);
   [[nodiscard]] std::vector<Action> take_actions(health::ProbeRole role, Instant now);
   [[nodiscard]] Instant deadline(bool ending) const;  // `ending`: only readiness is still asked
@@ -62,7 +62,7 @@ class InstanceProbes {
   [[nodiscard]] bool update(InstanceStatus& status, bool up, Instant now);  // true: it has changed
 
  private:
-  struct Check {
+  struct Probe {
     health::Probe probe;
     ProbeSpec resolved;
     std::uint64_t running = 0;  // the last check started, by the probe's count
@@ -77,7 +77,7 @@ class InstanceProbes {
     std::string blind{};             // why, once that has lasted for a minute
   };
 
-  [[nodiscard]] std::optional<Check>& check_of(health::ProbeRole role);
+  [[nodiscard]] std::optional<Probe>& check_of(health::ProbeRole role);
   void make_check(const ProbeSpec& spec, health::ProbeRole role, Instant since,
                   bool spread = false);
   [[nodiscard]] std::string unready(const InstanceStatus& status,
@@ -88,9 +88,9 @@ class InstanceProbes {
 
   InstanceContext& context_;
   const rpc::Assignment& assignment_;
-  std::optional<Check> startup_;
-  std::optional<Check> liveness_;
-  std::optional<Check> readiness_;
+  std::optional<Probe> startup_;
+  std::optional<Probe> liveness_;
+  std::optional<Probe> readiness_;
   Exclusion exclusion_;
   std::uint64_t last_check_ = 0;  // over all its processes: an answer about an old one is known
   std::string unasked_;           // as the status says it

@@ -12,7 +12,7 @@ Phase Instance::phase_up() const {
   return probes_.starting() || probes_.has_readiness() ? Phase::Running : Phase::Ready;
 }
 
-void Instance::on(const CheckEnded& event, bool late, Instant now) {
+void Instance::on(const ProbeEnded& event, bool late, Instant now) {
   if (!probes_.on(event, late, now)) return;
   carry_out(probes_.take_actions(event.role, now), now);
   report_probes(now);
@@ -69,7 +69,7 @@ void Instance::report_probes(Instant now) {
 
 void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant now) {
   for (InstanceProbes::Action& action : actions) {
-    auto* order = get_if<RunCheck>(&action);
+    auto* order = get_if<RunProbe>(&action);
     if (order == nullptr) {
       on_verdict(std::get<InstanceProbes::Verdict>(action), now);
       continue;

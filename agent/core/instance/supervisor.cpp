@@ -123,7 +123,7 @@ void Supervisor::on_exclusions(const Exclusions& exclusions, Instant now) {
   }
 }
 
-void Supervisor::begin(configuration::Stock stock, const discovery::Naming& naming, Instant now) {
+void Supervisor::begin(configuration::ConfigCache stock, const discovery::Naming& naming, Instant now) {
   context_.stock = std::move(stock);
   context_.naming = naming;
   tell_stock({}, now);
@@ -261,7 +261,7 @@ void Supervisor::on(const ProcessNotStarted& event, Instant now) { tell(filtered
 void Supervisor::on(const ProcessChanged& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessKilled& event, Instant now) { tell(event, now); }
 void Supervisor::on(const ProcessExited& event, Instant now) { tell(event, now); }
-void Supervisor::on(const CheckEnded& event, Instant now) { tell(filtered(event), now, late(now)); }
+void Supervisor::on(const ProbeEnded& event, Instant now) { tell(filtered(event), now, late(now)); }
 void Supervisor::on(const HookEnded& event, Instant now) { tell(filtered(event), now); }
 void Supervisor::on(const OutputRead& event, Instant now) { tell(event, now); }
 void Supervisor::on(const FilesWritten& event, Instant now) { tell(event, now); }

@@ -267,7 +267,7 @@ Instant Node::deadline() const {
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
-                   start_checks_.deadline(), checks_.deadline(can_report_checks()),
+                   preflights_.deadline(), checks_.deadline(can_report_checks()),
                    reports_.deadline(), reach_.deadline()});
   if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
   if (own_address_) next = std::min(next, own_address_->deadline());

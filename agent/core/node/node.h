@@ -29,7 +29,7 @@
 #include "agent/core/node/own_drains.h"
 #include "agent/core/node/questions.h"
 #include "agent/core/node/session.h"
-#include "agent/core/node/start_checks.h"
+#include "agent/core/node/preflights.h"
 #include "agent/core/node/status_reports.h"
 #include "agent/core/node/trust.h"
 #include "agent/core/node/witness.h"
@@ -168,7 +168,7 @@ class Node {
   void on(const ProcessChanged& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessKilled& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessExited& event, Instant now) { supervisor_.on(event, now); }
-  void on(const CheckEnded& event, Instant now) { supervisor_.on(event, now); }
+  void on(const ProbeEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const HookEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const PauseFailed& event, Instant now) { supervisor_.on(event, now); }
 
@@ -207,12 +207,12 @@ class Node {
   void on(const Downloaded& event, Instant /*now*/) { conditions_.on(event); }
   void on(const StateDirectoryChecked& event, Instant /*now*/) { conditions_.on(event); }
   void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
-  void on(const StartCheckEnded& event, Instant now) { start_checks_.on_ended(event.result, now); }
+  void on(const PreflightEnded& event, Instant now) { preflights_.on_ended(event.result, now); }
   void on(const PartChanged& event, Instant now);
   void on(const OutputRead& event, Instant now);
   void report_health(Instant now);
   void on(const RequestsCounted& event, Instant now);
-  void on(const health::ProbeEnded& event, Instant now) {
+  void on(const health::CheckEnded& event, Instant now) {
     if (!reach_.on(event, now)) checks_.on(event, now);
   }
   void on(const health::ActionEnded& event, Instant now) { checks_.on(event, now); }
@@ -229,7 +229,7 @@ class Node {
   void on_address_holders(const rpc::AddressHolders& holders);
   bool request_drains(Instant now);  // true: instances were told that none will be confirmed
   void on_drain_questions(const DrainQuestions& questions);
-  void on(const DrainsChecked& event, Instant now);
+  void on(const DrainsInspected& event, Instant now);
   void note_takeover(const InstanceStatus& status);
   void heed_in_services(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
@@ -292,13 +292,13 @@ class Node {
   Supervisor supervisor_;
   OwnConditions conditions_;
   OwnComponents components_{wall_};
-  StartChecks start_checks_;
+  Preflights preflights_;
   health::CheckRunner checks_{wall_};
   health::ReachProber reach_{options_.seed};
   BlockedPorts blocked_;
   discovery::Directory directory_;
   std::map<IpAddress, NodeName> address_holders_;  // of floating IPs, as last heard
-  configuration::Trial trial_;
+  configuration::ConfigProbation trial_;
   Instant last_heard_{};  // of any other member, by gossip
   discovery::Announcements announcements_;
   bool tried_announced_ = false;                        // since it was last registered

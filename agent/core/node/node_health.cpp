@@ -41,14 +41,14 @@ void Node::on(const RequestsCounted& event, Instant /*now*/) {
 void Node::report_health(Instant now) {
   conditions_.tick(now);
   if (std::optional<WatchLinks> watch = conditions_.take_watch()) emit(std::move(*watch));
-  for (CheckStart& check : start_checks_.take_due(supervisor_.stock(), options_.info, now))
+  for (RunPreflight& check : preflights_.take_due(supervisor_.stock(), options_.info, now))
     emit(std::move(check));
   if (blocked_.look(session_, swim_, now)) {
     emit(blocked_.text().empty()
              ? Notice{Level::Info, "this agent reaches the others again"}
              : Notice{Level::Warning, blocked_.text() + "; check the firewall"});
   }
-  rpc::NodeHealth health{conditions_.current(), start_checks_.results(), blocked_.text(),
+  rpc::NodeHealth health{conditions_.current(), preflights_.results(), blocked_.text(),
                          conditions_.downloads()};
   components_.report(health, now);
   if (health.conditions != session_.health().conditions) {
@@ -63,7 +63,7 @@ void Node::report_health(Instant now) {
 void Node::drain_checks(Instant now) {
   for (health::CheckEffect& effect : checks_.take_effects())
     std::visit([&](auto& order) { emit(std::move(order)); }, effect);
-  for (health::RunProbe& probe : reach_.take_due(now)) emit(std::move(probe));
+  for (health::RunCheck& probe : reach_.take_due(now)) emit(std::move(probe));
   if (std::optional<ReachResults> results = reach_.take_results(now))
     session_.send(std::move(*results));
   if (!can_report_checks()) return;

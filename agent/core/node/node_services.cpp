@@ -38,10 +38,10 @@ bool Node::request_drains(Instant now) {
 }
 
 void Node::on_drain_questions(const DrainQuestions& questions) {
-  if (std::optional<CheckDrains> order = drains_.on_questions(questions)) emit(std::move(*order));
+  if (std::optional<InspectDrains> order = drains_.on_questions(questions)) emit(std::move(*order));
 }
 
-void Node::on(const DrainsChecked& event, Instant /*now*/) {
+void Node::on(const DrainsInspected& event, Instant /*now*/) {
   if (std::optional<DrainAnswers> answers = drains_.on_checked(event))
     session_.send(std::move(*answers));
 }

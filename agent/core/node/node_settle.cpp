@@ -155,7 +155,7 @@ bool Node::drain_session(Instant now) {
                             {.node = up.coordinator}});
                 supervisor_.on_registering(now);
                 conditions_.on_registered(now);
-                start_checks_.on_asked({}, now);
+                preflights_.on_asked({}, now);
                 checks_.on_registered(now);
                 reach_.drop_all();
                 // An older coordinator would not keep the list of nodes up to date.

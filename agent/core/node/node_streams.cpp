@@ -328,8 +328,8 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_assignments(*assignments, now);
   } else if (const auto* request = get_if<rpc::WitnessRequest>(&frame)) {
     witness_.on_request(*request, now);
-  } else if (const auto* checks = get_if<rpc::StartChecks>(&frame)) {
-    start_checks_.on_asked(*checks, now);
+  } else if (const auto* checks = get_if<rpc::Preflights>(&frame)) {
+    preflights_.on_asked(*checks, now);
   } else if (const auto* orders = get_if<CheckOrders>(&frame)) {
     checks_.on_orders(*orders, now);
   } else if (const auto* targets = get_if<ReachOrders>(&frame)) {

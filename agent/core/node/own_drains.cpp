@@ -15,13 +15,13 @@ std::optional<DrainRequests> OwnDrains::take_requests(const CowMap<std::uint64_t
   return requests;
 }
 
-std::optional<CheckDrains> OwnDrains::on_questions(const DrainQuestions& questions) {
+std::optional<InspectDrains> OwnDrains::on_questions(const DrainQuestions& questions) {
   const std::uint64_t latest = questions.items.empty() ? 0 : questions.items.back().id;
   if (std::exchange(latest_, latest) == 0 && latest == 0) return std::nullopt;
-  return CheckDrains{++round_, questions.items};
+  return InspectDrains{++round_, questions.items};
 }
 
-std::optional<DrainAnswers> OwnDrains::on_checked(const DrainsChecked& checked) const {
+std::optional<DrainAnswers> OwnDrains::on_checked(const DrainsInspected& checked) const {
   if (checked.round != round_ || latest_ == 0) return std::nullopt;
   DrainAnswers answers{latest_};
   for (const std::uint64_t id : checked.open) answers.open.push_back({id});

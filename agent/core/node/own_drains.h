@@ -22,9 +22,9 @@ class OwnDrains {
   void on_registering() { requested_ = {}; }
 
   // Nothing: there is nothing to check, as before.
-  [[nodiscard]] std::optional<CheckDrains> on_questions(const DrainQuestions& questions);
+  [[nodiscard]] std::optional<InspectDrains> on_questions(const DrainQuestions& questions);
   // Nothing: other questions have come since.
-  [[nodiscard]] std::optional<DrainAnswers> on_checked(const DrainsChecked& checked) const;
+  [[nodiscard]] std::optional<DrainAnswers> on_checked(const DrainsInspected& checked) const;
 
  private:
   CowMap<std::uint64_t, Drain> requested_;

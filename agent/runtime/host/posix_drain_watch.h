@@ -17,28 +17,28 @@ namespace muster::agent {
 
 class DrainWatch {
  public:
-  using Report = std::function<void(DrainsChecked)>;  // any thread
+  using Report = std::function<void(DrainsInspected)>;  // any thread
   using FindOpen = std::function<std::set<std::uint64_t>(const std::vector<Drain>&)>;
 
   // `way` selects the drains that concern it. `orders` outlives it, and is never null.
-  DrainWatch(const Published<CheckDrains>& orders, bool Drain::*way, Report report)
+  DrainWatch(const Published<InspectDrains>& orders, bool Drain::*way, Report report)
       : orders_(orders), way_(way), report_(std::move(report)) {}
 
   // Reports each new round, and each change within one. A drain that was confirmed stays so.
   void look(const FindOpen& find_open) {
-    const std::shared_ptr<const CheckDrains> order = orders_.read();
+    const std::shared_ptr<const InspectDrains> order = orders_.read();
     const bool is_new = std::exchange(round_, order->round) != order->round;
     if (is_new) {
       open_ = order->items;
       std::erase_if(open_, [&](const Drain& drain) { return !(drain.*way_); });
     }
-    DrainsChecked checked{round_, open_.empty() ? std::set<std::uint64_t>() : find_open(open_)};
+    DrainsInspected checked{round_, open_.empty() ? std::set<std::uint64_t>() : find_open(open_)};
     const auto is_closed = [&](const Drain& drain) { return !checked.open.contains(drain.id); };
     if (std::erase_if(open_, is_closed) != 0 || is_new) report_(std::move(checked));
   }
 
  private:
-  const Published<CheckDrains>& orders_;
+  const Published<InspectDrains>& orders_;
   bool Drain::*way_;
   Report report_;
   std::uint64_t round_ = 0;

@@ -19,7 +19,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "workloads/addresses/posix_addresses.h"
 #include "workloads/addresses/posix_connections.h"
-#include "workloads/addresses/posix_duplicate_check.h"
+#include "workloads/addresses/posix_duplicate_detection.h"
 
 namespace muster::agent {
 
@@ -67,7 +67,7 @@ class AsioAddresses::Impl {
     bool there = false;  // on its interface, at the last look
     workloads::Interface interface;
     // Before it is added, and afterwards for as long as another host answers for it.
-    std::optional<workloads::DuplicateCheck> check;
+    std::optional<workloads::DuplicateDetection> check;
     Instant probe_at{};  // likewise afterwards
     std::size_t announced = 0;
     Instant announce_at{};
@@ -128,7 +128,7 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
 void AsioAddresses::Impl::end_connections(const EndConnections& order) {
   asio::post(closing_, [order, told_at = control_now()] {
     // The new holder has probed for the address, so the former one has been silent for that long.
-    const Duration probing = workloads::DuplicateCheck::kProbes * kProbeEvery - Ms{10};
+    const Duration probing = workloads::DuplicateDetection::kProbes * kProbeEvery - Ms{10};
     const auto is_dead = [&](const workloads::TcpConnection& one) {
       return one.remote_ip == order.ip && !one.is_connecting &&
              one.silent_for - probing - (control_now() - told_at) >= order.moved_ago;
@@ -217,11 +217,11 @@ Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
 Result<Duration> AsioAddresses::Impl::check(const Held& claim, const Present& present) {
   using Check = HoldAddress::Check;
   if (!claim->check) {
-    auto begun = workloads::DuplicateCheck::begin(claim->interface, claim->prefix.ip);
+    auto begun = workloads::DuplicateDetection::begin(claim->interface, claim->prefix.ip);
     if (!begun) return tl::unexpected(begun.error());
     claim->check = std::move(*begun);
   }
-  workloads::DuplicateCheck& check = *claim->check;
+  workloads::DuplicateDetection& check = *claim->check;
   const Instant now = control_now();
   const HoldAddress& order = claim->order;
   check.step(voice_, now);

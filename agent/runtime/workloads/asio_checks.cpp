@@ -62,9 +62,9 @@ void AsioChecks::post(Event event) {
   asio::post(io_, [this, event = std::move(event)] { happened_(event); });
 }
 
-RunCheck AsioChecks::program_of(const CheckSpec& spec, const std::vector<std::string>& command,
+RunProbe AsioChecks::program_of(const CheckSpec& spec, const std::vector<std::string>& command,
                                 Duration timeout) const {
-  RunCheck order;
+  RunProbe order;
   order.timeout = order.probe.timeout = timeout;
   order.probe.command = command;
   order.spec.user = spec.user;
@@ -76,20 +76,20 @@ RunCheck AsioChecks::program_of(const CheckSpec& spec, const std::vector<std::st
   return order;
 }
 
-void AsioChecks::run_plugin(const health::RunProbe& effect) {
+void AsioChecks::run_plugin(const health::RunCheck& effect) {
   const CheckSpec& spec = effect.order->spec;
   const auto ended = [this, effect,
                       began = control_now()](const Result<workloads::CommandEnd>& end) {
     ProbeResult result = plugin_result(end, effect.order->spec.probe);
     result.took = control_now() - began;
-    post(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
+    post(health::CheckEnded{effect.order->spec.name, effect.run, std::move(result)});
   };
   const auto permitted = gate_->program(program_of(spec, spec.probe.command, spec.probe.timeout));
   if (!permitted) return ended(tl::unexpected(permitted.error()));
   plugins_.run(*permitted, workloads::CommandKind::Plugin, ended);
 }
 
-void AsioChecks::act(health::RunProbe& effect) {
+void AsioChecks::act(health::RunCheck& effect) {
   const CheckOrder& order = *effect.order;
   if (order.spec.probe.kind == ProbeKind::Exec) return run_plugin(effect);
   // The probe of an external endpoint is a workload's, with its defaults.
@@ -97,13 +97,13 @@ void AsioChecks::act(health::RunProbe& effect) {
   const auto permitted = gate_->probe({order.spec.probe, is_own, order.secrets}, order.spec.user);
   if (!permitted) {
     return post(
-        health::ProbeEnded{order.spec.name, effect.run, health::not_made(permitted.error().text)});
+        health::CheckEnded{order.spec.name, effect.run, health::not_made(permitted.error().text)});
   }
   prober_.run(*permitted, [this, effect, is_own](ProbeResult result) {
     if (!is_own && result.state == CheckState::Warning && !effect.order->spec.probe.options)
       result.state = CheckState::Passing;
     if (effect.order->spec.registered) judge_as_consul(result);
-    happened_(health::ProbeEnded{effect.order->spec.name, effect.run, std::move(result)});
+    happened_(health::CheckEnded{effect.order->spec.name, effect.run, std::move(result)});
   });
 }
 
@@ -150,7 +150,7 @@ void AsioChecks::run_action(const health::RunAction& effect) {
     return prober_.restart(*permitted, kActionTimeout,
                            [ended](const ProbeResult& result) { ended(result.message); });
   }
-  RunCheck order = program_of(spec, spec.on_failure->run, kActionTimeout);
+  RunProbe order = program_of(spec, spec.on_failure->run, kActionTimeout);
   order.env["MUSTER_CHECK_MESSAGE"] = effect.message;
   const auto permitted = gate_->program(order);
   if (!permitted) return ended(permitted.error().text);
@@ -171,7 +171,7 @@ std::vector<health::ProbeResult> run_checks_once(
   const auto work = asio::make_work_guard(io);
   std::size_t ended = 0;
   AsioChecks runner(io, around, [&](const Event& event) {
-    const auto& probe = get<health::ProbeEnded>(event);
+    const auto& probe = get<health::CheckEnded>(event);
     results[probe.run] = probe.result;
     results[probe.run].message = health::shown_message(probe.result.message, secrets);
     ++ended;
@@ -181,7 +181,7 @@ std::vector<health::ProbeResult> run_checks_once(
       io.run_one();
       continue;
     }
-    health::RunProbe order{
+    health::RunCheck order{
         std::make_shared<const CheckOrder>(CheckOrder{checks[begun], 0, secrets}), begun};
     runner.act(order);
     ++begun;

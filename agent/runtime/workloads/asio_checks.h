@@ -26,14 +26,14 @@ class AsioChecks {
   // Pre: `io` outlives this object.
   AsioChecks(asio::io_context& io, const Surroundings& around, Happened happened);
 
-  void act(health::RunProbe& effect);
+  void act(health::RunCheck& effect);
   void act(health::RunAction& effect);
   void act(health::KeepChecks& effect);
 
  private:
-  [[nodiscard]] RunCheck program_of(const CheckSpec& spec, const std::vector<std::string>& command,
+  [[nodiscard]] RunProbe program_of(const CheckSpec& spec, const std::vector<std::string>& command,
                                     Duration timeout) const;
-  void run_plugin(const health::RunProbe& effect);
+  void run_plugin(const health::RunCheck& effect);
   void post(Event event);  // any thread
   void save_next();
   void run_waiting_actions();

@@ -38,8 +38,8 @@ std::vector<workloads::ProcStat> marked_in(const std::string& group, const std::
 using health::CheckResult;
 
 std::uint64_t AsioContainerCommands::run(const std::string& container, std::string group,
-                                         const Permitted<RunCheck>& permitted, Done done) {
-  const RunCheck& order = permitted.order();
+                                         const Permitted<RunProbe>& permitted, Done done) {
+  const RunProbe& order = permitted.order();
   const std::uint64_t id = ++last_command;
   if (commands_.size() >= at_once_) {
     done(CheckResult::NotMade, std::to_string(at_once_) + " programs run in containers already");

@@ -36,7 +36,7 @@ class AsioContainerCommands {
   // that is looked for in the control group `group`, or everywhere if this is empty.
   // Returns what cancel() takes.
   std::uint64_t run(const std::string& container, std::string group,
-                    const Permitted<RunCheck>& permitted, Done done);
+                    const Permitted<RunProbe>& permitted, Done done);
   // Kills it. Nobody hears of its end.
   void cancel(std::uint64_t id);
   // A value of kExecMarkVariable that nothing has had.

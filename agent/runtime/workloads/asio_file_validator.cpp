@@ -27,7 +27,7 @@ void redirect(WriteFiles& order, const std::string& directory) {
 
 // In a container of its own, because the instance may have none yet. Secrets stay out of the
 // command line: podman takes a variable without a value from its own environment.
-void wrap_in_podman(RunCheck& check, const std::string& socket) {
+void wrap_in_podman(RunProbe& check, const std::string& socket) {
   const WorkloadSpec spec = std::exchange(check.spec, {});
   std::vector<std::string> words{"podman",
                                  "--url=unix://" + socket,
@@ -111,7 +111,7 @@ void AsioFileValidator::validate(WriteFiles order, std::map<std::string, std::st
 }
 
 void AsioFileValidator::run(InstanceId number, const WriteFiles& order, const Done& done) {
-  RunCheck check;
+  RunProbe check;
   check.instance = order.instance;
   check.timeout = kValidationTimeout;
   check.probe.command = order.spec.validate_files;

@@ -12,7 +12,7 @@ namespace muster::agent {
 namespace {
 
 constexpr std::chrono::milliseconds kLinksEvery{250};
-constexpr std::chrono::seconds kStartCheckMax{10};
+constexpr std::chrono::seconds kPreflightTimeout{10};
 
 // Nothing: it cannot be told now.
 std::optional<LinkChanged::State> state_of_link(const std::string& name) {
@@ -22,7 +22,7 @@ std::optional<LinkChanged::State> state_of_link(const std::string& name) {
   return std::nullopt;
 }
 
-Status render_files(const CheckStart& order, const configuration::Variables& variables) {
+Status render_files(const RunPreflight& order, const configuration::Variables& variables) {
   for (const configuration::Composed& file :
        configuration::compose(order.check.spec.files, order.check.pins, order.stock, order.node,
                               configuration::render_template, variables)) {
@@ -50,7 +50,7 @@ std::string why_not_startable(const WorkloadSpec& spec, const std::string& data_
   start.env = spec.env;
   start.user = is_process ? spec.user : "";
   start.working_dir = is_process ? spec.working_dir : "";
-  const Status possible = workloads::check_start(start);
+  const Status possible = workloads::run_preflight(start);
   return possible ? "" : possible.error().text;
 }
 
@@ -88,14 +88,14 @@ void AsioFitness::look_at_links() {
   });
 }
 
-void AsioFitness::check(const CheckStart& order, const configuration::Variables& variables,
+void AsioFitness::check(const RunPreflight& order, const configuration::Variables& variables,
                         Checked done) {
-  const rpc::StartChecked hangs{order.check.spec.name, order.check.revision,
+  const rpc::PreflightResult hangs{order.check.spec.name, order.check.revision,
                                 "the file system of its program or its working directory hangs"};
   if (overdue_.contains({hangs.workload, hangs.revision}))
     return asio::post(io_, [done, hangs] { done(hangs); });
   const auto waiting = std::make_shared<Checked>(std::move(done));
-  const auto timer = std::make_shared<asio::steady_timer>(io_, kStartCheckMax);
+  const auto timer = std::make_shared<asio::steady_timer>(io_, kPreflightTimeout);
   timer->async_wait([this, timer, waiting, hangs](const asio::error_code& error) {
     if (error || !*waiting) return;
     overdue_.emplace(hangs.workload, hangs.revision);
@@ -103,7 +103,7 @@ void AsioFitness::check(const CheckStart& order, const configuration::Variables&
   });
   checks_.run([this, order, variables, waiting, data_dir = data_dir_]() -> PosixLane::Finish {
     const WorkloadSpec& spec = order.check.spec;
-    rpc::StartChecked result{spec.name, order.check.revision, why_not_startable(spec, data_dir)};
+    rpc::PreflightResult result{spec.name, order.check.revision, why_not_startable(spec, data_dir)};
     if (const Status made = result.failure.empty() ? render_files(order, variables) : Status();
         !made) {
       result.failure = made.error().text;
@@ -115,8 +115,8 @@ void AsioFitness::check(const CheckStart& order, const configuration::Variables&
   });
 }
 
-void AsioFitness::on_checked(const std::shared_ptr<Checked>& done, const CheckStart& order,
-                             const rpc::StartChecked& result) {
+void AsioFitness::on_checked(const std::shared_ptr<Checked>& done, const RunPreflight& order,
+                             const rpc::PreflightResult& result) {
   overdue_.erase({result.workload, result.revision});
   const Checked answer = std::exchange(*done, nullptr);
   if (!answer) return;

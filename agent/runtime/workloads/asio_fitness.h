@@ -28,15 +28,15 @@ class AsioFitness {
   ~AsioFitness();
 
   void watch(const WatchLinks& order);
-  using Checked = std::function<void(rpc::StartChecked)>;
+  using Checked = std::function<void(rpc::PreflightResult)>;
   // `variables`: for its templates.
-  void check(const CheckStart& order, const configuration::Variables& variables, Checked done);
+  void check(const RunPreflight& order, const configuration::Variables& variables, Checked done);
 
  private:
   void look_at_links();  // on links_thread_, which has links_timer_ and links_
   // Of the checks that need the file systems. Nothing happens if it is answered already.
-  void on_checked(const std::shared_ptr<Checked>& done, const CheckStart& order,
-                  const rpc::StartChecked& result);
+  void on_checked(const std::shared_ptr<Checked>& done, const RunPreflight& order,
+                  const rpc::PreflightResult& result);
 
   asio::io_context& io_;
   AsioImages& images_;

@@ -92,32 +92,32 @@ void AsioWorkloads::act(SetDownloads& effect) {
   prefetch_artifacts();
 }
 
-void AsioWorkloads::act(CheckStart& effect) {
+void AsioWorkloads::act(RunPreflight& effect) {
   const WorkloadSpec& spec = effect.check.spec;
   if (const Status allowed = gate_->allows(start_action_of(spec)); !allowed) {
-    const StartCheckEnded refused{{spec.name, effect.check.revision, allowed.error().text}};
+    const PreflightEnded refused{{spec.name, effect.check.revision, allowed.error().text}};
     return asio::post(io_, [this, refused] { happened_(refused); });
   }
-  if (spec.artifacts.empty()) return check_start(effect);
+  if (spec.artifacts.empty()) return run_preflight(effect);
   artifacts_.need(
       spec.artifacts, configuration::secrets_in(effect.stock, effect.check.pins),
       [this, order = effect](const Status& got) mutable {
-        rpc::StartCheck& check = order.check;
+        rpc::Preflight& check = order.check;
         if (!got)
-          return happened_(StartCheckEnded{{check.spec.name, check.revision, got.error().text}});
+          return happened_(PreflightEnded{{check.spec.name, check.revision, got.error().text}});
         std::map<std::string, std::string> env;
         add_artifacts(check.spec, env);
-        check_start(order);
+        run_preflight(order);
       });
 }
 
-void AsioWorkloads::check_start(const CheckStart& order) {
-  const rpc::StartCheck& check = order.check;
+void AsioWorkloads::run_preflight(const RunPreflight& order) {
+  const rpc::Preflight& check = order.check;
   const auto variables =
       configuration::example_variables(check.spec, order.node, files_dir_ + "/0");
-  fitness_.check(order, variables, [this, order, variables](rpc::StartChecked result) {
+  fitness_.check(order, variables, [this, order, variables](rpc::PreflightResult result) {
     if (!result.failure.empty() || order.check.spec.validate_files.empty())
-      return happened_(StartCheckEnded{std::move(result)});
+      return happened_(PreflightEnded{std::move(result)});
     const DownloadSecrets secrets = configuration::secrets_in(order.stock, order.check.pins);
     WriteFiles files{0, configuration::with_variables(order.check.spec, variables),
                      order.check.pins, order.stock, variables};
@@ -131,7 +131,7 @@ void AsioWorkloads::check_start(const CheckStart& order) {
     }
     validate_files(std::move(files), order.node, secrets, [this, result](const Status& verdict) {
       happened_(
-          StartCheckEnded{{result.workload, result.revision, verdict ? "" : verdict.error().text}});
+          PreflightEnded{{result.workload, result.revision, verdict ? "" : verdict.error().text}});
     });
   });
 }
@@ -246,7 +246,7 @@ void AsioWorkloads::act(WatchProcess& effect) {
   if (InstanceDriver* driver = driver_of(effect.spec)) driver->watch(effect);
 }
 
-AsioWorkloads::EndProgram AsioWorkloads::run_beside(const Result<Permitted<RunCheck>>& permitted,
+AsioWorkloads::EndProgram AsioWorkloads::run_beside(const Result<Permitted<RunProbe>>& permitted,
                                                     PosixExecProber& host,
                                                     AsioContainerCommands& inside,
                                                     const PosixExecProber::Done& done,
@@ -255,7 +255,7 @@ AsioWorkloads::EndProgram AsioWorkloads::run_beside(const Result<Permitted<RunCh
     done(health::CheckResult::NotMade, permitted.error().text);
     return [] {};
   }
-  const RunCheck& order = permitted->order();
+  const RunProbe& order = permitted->order();
   if (order.spec.driver != "podman") {
     return [&host, id = host.check(*permitted, done, before)] { host.cancel(id); };
   }
@@ -265,7 +265,7 @@ AsioWorkloads::EndProgram AsioWorkloads::run_beside(const Result<Permitted<RunCh
 }
 
 // Further runs would only pile up behind it. One a minute is made, in case that they would pass.
-bool AsioWorkloads::still_hangs(const RunCheck& order) {
+bool AsioWorkloads::still_hangs(const RunProbe& order) {
   constexpr Duration kOverdueAfter = std::chrono::seconds(2);
   constexpr Duration kRunsAgainAfter = std::chrono::minutes(1);
   const Instant now = control_now();
@@ -275,12 +275,12 @@ bool AsioWorkloads::still_hangs(const RunCheck& order) {
   return now >= due + kOverdueAfter;
 }
 
-void AsioWorkloads::act(RunCheck& effect) {
-  const CheckEnded asked{effect.instance, effect.role, effect.id, {}, {}};
+void AsioWorkloads::act(RunProbe& effect) {
+  const ProbeEnded asked{effect.instance, effect.role, effect.id, {}, {}};
   if (effect.probe.kind == ProbeKind::Exec) {
     if (still_hangs(effect)) {
       return asio::post(io_, [this, asked, program = effect.probe.command.front()] {
-        happened_(CheckEnded{asked.instance, asked.role, asked.id, health::CheckResult::Failed,
+        happened_(ProbeEnded{asked.instance, asked.role, asked.id, health::CheckResult::Failed,
                              program + ": an earlier run hangs, and cannot be killed"});
       });
     }
@@ -291,7 +291,7 @@ void AsioWorkloads::act(RunCheck& effect) {
                                              effect.probe.command);
     run_beside(gate_->program(std::move(effect)), exec_prober_, container_probes_,
                [this, asked](health::CheckResult result, const std::string& text) {
-                 CheckEnded event = asked;
+                 ProbeEnded event = asked;
                  event.result = result;
                  event.text = (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
                  asio::post(io_, [this, event = std::move(event)] {
@@ -309,7 +309,7 @@ void AsioWorkloads::act(RunCheck& effect) {
   }
   const auto answer = [this, asked,
                        probe = std::move(effect.probe)](const health::ProbeResult& result) {
-    CheckEnded event = asked;
+    ProbeEnded event = asked;
     std::tie(event.result, event.text) = health::for_workload(probe, result);
     event.certificate_ends = result.certificate_ends();
     event.body = result.body;
@@ -328,7 +328,7 @@ void AsioWorkloads::act(RunHook& effect) {
 
 void AsioWorkloads::run_hook(RunHook effect) {
   add_artifacts(effect.spec, effect.env);
-  RunCheck order;
+  RunProbe order;
   order.instance = effect.instance;
   order.timeout = effect.timeout;
   order.probe.kind = ProbeKind::Exec;
@@ -386,11 +386,11 @@ Result<AsioWorkloads::Beside> AsioWorkloads::beside(InstanceId instance, Workloa
                                                     std::map<std::string, std::string> env,
                                                     std::vector<std::string> command, bool terminal,
                                                     Duration timeout) {
-  RunCheck order;
+  RunProbe order;
   order.instance = instance;
   order.timeout = timeout;
   const auto permitted = [&](std::function<void()> clean_up) {
-    return gate_->program(std::move(order)).map([&](Permitted<RunCheck> program) {
+    return gate_->program(std::move(order)).map([&](Permitted<RunProbe> program) {
       return Beside{std::move(program), std::move(clean_up)};
     });
   };

@@ -40,14 +40,14 @@ class AsioWorkloads {
   void act(StartProcess& effect);
   void act(SignalProcess& effect);
   void act(WatchProcess& effect);
-  void act(RunCheck& effect);
+  void act(RunProbe& effect);
   void act(RunHook& effect);
   void act(EndHook& effect);
   void act(Guard& effect) { fencers_.guard(effect); }
   void act(Unguard& effect) { fencers_.unguard(effect); }
   void act(HoldAddress& effect) { addresses_.hold(effect); }
   void act(WatchLinks& effect) { fitness_.watch(effect); }
-  void act(CheckStart& effect);
+  void act(RunPreflight& effect);
   void act(SetDownloads& effect);
   void act(DropAddress& effect) { addresses_.drop(effect); }
   void act(EndConnections& effect) { addresses_.end_connections(effect); }
@@ -64,7 +64,7 @@ class AsioWorkloads {
 
   // How a program of the operator runs beside an instance, with its variables `env`.
   struct Beside {
-    Permitted<RunCheck> order;
+    Permitted<RunProbe> order;
     std::function<void()> clean_up{};  // to be called when it is over; may be empty
   };
   [[nodiscard]] Result<Beside> beside(InstanceId instance, WorkloadSpec spec,
@@ -75,18 +75,18 @@ class AsioWorkloads {
  private:
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
                       const DownloadSecrets& secrets, AsioFileValidator::Done done);
-  void check_start(const CheckStart& order);
+  void run_preflight(const RunPreflight& order);
   void start(StartProcess& effect);
   void start_when_kept(StartProcess effect);
   void fetch_and_start(StartProcess effect);
   void refuse(InstanceId instance, std::uint64_t attempt, Error why);
   void add_artifacts(WorkloadSpec& spec, std::map<std::string, std::string>& env) const;
-  [[nodiscard]] bool still_hangs(const RunCheck& order);  // an earlier run of this exec probe
+  [[nodiscard]] bool still_hangs(const RunProbe& order);  // an earlier run of this exec probe
   void run_hook(RunHook effect);
   using EndProgram = std::function<void()>;
   // Runs a program beside its instance: in its container, where it is one. Returns what ends it.
   // If the gate has refused it, `done` is called at once.
-  EndProgram run_beside(const Result<Permitted<RunCheck>>& permitted, PosixExecProber& host,
+  EndProgram run_beside(const Result<Permitted<RunProbe>>& permitted, PosixExecProber& host,
                         AsioContainerCommands& inside, const PosixExecProber::Done& done,
                         const PosixExecProber::BeforeStart& before = {});
   void prefetch_artifacts();

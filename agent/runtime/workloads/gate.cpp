@@ -31,12 +31,12 @@ Result<Permitted<StartProcess>> Gate::instance(StartProcess order) const {
   return pass(action, std::move(order));
 }
 
-Result<Permitted<RunCheck>> Gate::program(RunCheck order) const {
+Result<Permitted<RunProbe>> Gate::program(RunProbe order) const {
   const NodeAction action{NodeAction::Kind::Run, user_beside(order.spec)};
   return pass(action, std::move(order));
 }
 
-Result<Permitted<RunCheck>> Gate::hook(RunCheck order, Hook hook) const {
+Result<Permitted<RunProbe>> Gate::hook(RunProbe order, Hook hook) const {
   if (hook == Hook::PostStart || hook == Hook::Promote || hook == Hook::Acquire)
     return program(std::move(order));
   const NodeAction action{NodeAction::Kind::Finish, user_beside(order.spec)};

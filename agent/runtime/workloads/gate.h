@@ -28,8 +28,8 @@ class Gate {
   // All fail with PermissionDenied.
   [[nodiscard]] Result<Permitted<StartProcess>> instance(StartProcess order) const;
   // An exec probe, a plugin, a repair action, validateFiles or `muster exec`.
-  [[nodiscard]] Result<Permitted<RunCheck>> program(RunCheck order) const;
-  [[nodiscard]] Result<Permitted<RunCheck>> hook(RunCheck order, Hook hook) const;
+  [[nodiscard]] Result<Permitted<RunProbe>> program(RunProbe order) const;
+  [[nodiscard]] Result<Permitted<RunProbe>> hook(RunProbe order, Hook hook) const;
   // Any other probe, of a workload or of a check with this user.
   [[nodiscard]] Result<Permitted<health::ProbeOrder>> probe(health::ProbeOrder order,
                                                             const WorkloadSpec& workload) const;

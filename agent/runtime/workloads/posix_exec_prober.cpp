@@ -38,9 +38,9 @@ std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are n
 
 // A probe gets what an instance gets, beside it: one that is out of memory does not end the
 // instance.
-workloads::Launch launch_of(std::uint64_t id, const Permitted<RunCheck>& permitted,
+workloads::Launch launch_of(std::uint64_t id, const Permitted<RunProbe>& permitted,
                             const Surroundings& around, workloads::CommandKind kind) {
-  const RunCheck& order = permitted.order();
+  const RunProbe& order = permitted.order();
   ProcessStart start;
   start.command = order.probe.command;
   start.env = order.env;
@@ -115,7 +115,7 @@ PosixExecProber::~PosixExecProber() {
   for (auto& [id, wanted] : wanted_) wanted.reset();
 }
 
-std::uint64_t PosixExecProber::check(const Permitted<RunCheck>& order, const Done& done,
+std::uint64_t PosixExecProber::check(const Permitted<RunProbe>& order, const Done& done,
                                      const BeforeStart& before) {
   const auto judge = [done, probe = order.order().probe](const Result<CommandEnd>& end) {
     if (!end) return done(CheckResult::NotMade, end.error().text);
@@ -125,7 +125,7 @@ std::uint64_t PosixExecProber::check(const Permitted<RunCheck>& order, const Don
   return run(order, workloads::CommandKind::Probe, judge, before);
 }
 
-std::uint64_t PosixExecProber::run(const Permitted<RunCheck>& order, workloads::CommandKind kind,
+std::uint64_t PosixExecProber::run(const Permitted<RunProbe>& order, workloads::CommandKind kind,
                                    const Ended& ended, const BeforeStart& before) {
   const std::uint64_t id = ++last_id;
   if (before) before(group_of(id, around_));
@@ -136,7 +136,7 @@ std::uint64_t PosixExecProber::run(const Permitted<RunCheck>& order, workloads::
   return id;
 }
 
-std::uint64_t PosixExecProber::run_interactive(const Permitted<RunCheck>& order, int streams,
+std::uint64_t PosixExecProber::run_interactive(const Permitted<RunProbe>& order, int streams,
                                                std::int64_t unit_pid, const Ended& ended) {
   const std::uint64_t id = ++last_id;
   workloads::Launch launch = launch_of(id, order, around_, workloads::CommandKind::Interactive);

@@ -38,16 +38,16 @@ class PosixExecProber {
   // its exit status it passed or failed; it failed also when it took longer than order.timeout.
   // NotMade: it could not be started, or there was no room for it, which is said within check().
   // Returns what cancel() takes.
-  std::uint64_t check(const Permitted<RunCheck>& order, const Done& done,
+  std::uint64_t check(const Permitted<RunProbe>& order, const Done& done,
                       const BeforeStart& before = {});
   // The same for who wants all of how it ended. An error: it could not be started.
   using Ended = std::function<void(const Result<workloads::CommandEnd>&)>;
-  std::uint64_t run(const Permitted<RunCheck>& order, workloads::CommandKind kind,
+  std::uint64_t run(const Permitted<RunProbe>& order, workloads::CommandKind kind,
                     const Ended& ended, const BeforeStart& before = {});
   // The same for CommandKind::Interactive with this socket, which stays open until `ended` goes.
   // `unit_pid`: not 0: the main process of a systemd unit, whose user, directory and mounts it
   // gets.
-  std::uint64_t run_interactive(const Permitted<RunCheck>& order, int streams,
+  std::uint64_t run_interactive(const Permitted<RunProbe>& order, int streams,
                                 std::int64_t unit_pid, const Ended& ended);
   // Nobody wants to know any more: kills the program, and waits for nothing. `done` may have begun.
   void cancel(std::uint64_t check);

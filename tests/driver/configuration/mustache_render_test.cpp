@@ -73,7 +73,7 @@ TEST(Rendering, NestingAndSizeHaveTheirLimits) {
 }
 
 TEST(Rendering, TheTemplatesOfOneCopyHaveALimitTogether) {
-  Stock stock;
+  ConfigCache stock;
   const Pin pin{FileSource::Template, "a/b", 1, "digest"};
   stock.supplies.put(supply_name(pin),
                      {1, std::make_shared<const std::string>(kSmallFileBytesMax, '\n')});

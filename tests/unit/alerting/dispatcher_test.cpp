@@ -251,11 +251,11 @@ TEST_F(DispatcherTest, MastersThatAreAlwaysSlowTellInTheEnd) {
 }
 
 TEST(MandateTest, AnAnswerThatIsReadAfterAStallNeverCounts) {
-  Mandate mandate;
+  LeaderLease mandate;
   Instant now{100s};
-  for (int answer = 1; answer <= Mandate::kLateAnswersMax; ++answer) {
+  for (int answer = 1; answer <= LeaderLease::kLateAnswersMax; ++answer) {
     mandate.on_asked(now);
-    mandate.on_answer(true, now += answer < Mandate::kLateAnswersMax ? 1s : 90s);
+    mandate.on_answer(true, now += answer < LeaderLease::kLateAnswersMax ? 1s : 90s);
     EXPECT_FALSE(mandate.holds(now));
   }
 }

@@ -32,7 +32,7 @@ struct OnTrial : testing::Test {
 
   Instant now{1h};
   KeepTrial disk{{0, 1, {{"a", "one"}}}, {0, 1}};
-  Trial trial{disk};
+  ConfigProbation trial{disk};
   Status answer;
   std::string reasons;
 };
@@ -51,7 +51,7 @@ TEST_F(OnTrial, AVersionIsTheLastGoodOneOnlyWhenItsTimeIsOver) {
 
 TEST_F(OnTrial, AfterACrashItIsNotTriedAgainUntilTheNextAttempt) {
   want();
-  trial = Trial(disk);
+  trial = ConfigProbation(disk);
   want();
   EXPECT_EQ(trial.version(), 1U);
   EXPECT_EQ(trial.report(), (AgentsReport{7, 2, Verdict::Failed, "crashed with it"}));
@@ -89,7 +89,7 @@ TEST_F(OnTrial, OneThatOthersHaveFoundGoodNeedsNoTime) {
 TEST(TrialAfterARestart, SaysWhichVersionItUsesAlthoughItsReportWasForgotten) {
   KeepTrial kept;
   kept.good.version = 2;
-  EXPECT_EQ(Trial(kept).report(), (AgentsReport{0, 2, Verdict::Good}));
+  EXPECT_EQ(ConfigProbation(kept).report(), (AgentsReport{0, 2, Verdict::Good}));
 }
 
 }  // namespace

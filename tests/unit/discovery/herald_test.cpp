@@ -1,4 +1,4 @@
-#include "discovery/herald.h"
+#include "discovery/service_publisher.h"
 
 #include <gtest/gtest.h>
 
@@ -50,7 +50,7 @@ struct HeraldOfAState : testing::Test {
 
 TEST_F(HeraldOfAState, TellsTheFirstChangeAtOnceAndThenFourTimesASecondOnlyWhatHasChanged) {
   place("web", "n1");
-  Herald herald(state);
+  ServicePublisher herald(state);
   const Instant now{};
   EXPECT_FALSE(herald.take_news(state, now));
   const InstanceId second = place("web", "n2");
@@ -68,7 +68,7 @@ TEST_F(HeraldOfAState, TellsTheFirstChangeAtOnceAndThenFourTimesASecondOnlyWhatH
 TEST_F(HeraldOfAState, GreetsWithTheWholeButWhoHasWhatTheTermBeganWith) {
   place("web", "n1");
   Services first = listed();
-  Herald herald(state);
+  ServicePublisher herald(state);
   place("web", "n2");
   ASSERT_TRUE(herald.take_news(state, Instant{}));
   EXPECT_EQ(herald.greeting(0), (ServiceUpdate{true, listed()}));

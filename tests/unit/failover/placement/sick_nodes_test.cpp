@@ -24,7 +24,7 @@ struct SickNodesTest : StateTest {
     for (int round = 0; round < 60; ++round) {
       Circumstances beside;
       beside.start_check = [&](const NodeName& node, const WorkloadRecord&) {
-        return rpc::StartChecked{"", 0, unprepared.contains(node) ? "no such program" : ""};
+        return rpc::PreflightResult{"", 0, unprepared.contains(node) ? "no such program" : ""};
       };
       Plan next = plan(state, wall, beside);
       waits = std::move(next.waits);

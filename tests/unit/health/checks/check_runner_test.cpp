@@ -15,17 +15,17 @@ struct CheckRunnerTest : testing::Test {
   }
   void order(std::uint64_t stamp = 1) { runner.on_orders({.run = {{spec, stamp}}}, now); }
   // The probes that start by then.
-  std::vector<RunProbe> pass(Duration time) {
-    std::vector<RunProbe> probes;
+  std::vector<RunCheck> pass(Duration time) {
+    std::vector<RunCheck> probes;
     const Instant until = now + time;
     for (; runner.deadline(false) <= until; take(probes))
       runner.tick(now = std::max(now, runner.deadline(false)));
     now = until;
     return probes;
   }
-  void take(std::vector<RunProbe>& probes) {
+  void take(std::vector<RunCheck>& probes) {
     for (CheckEffect& effect : runner.take_effects()) {
-      if (auto* probe = get_if<RunProbe>(&effect)) probes.push_back(*probe);
+      if (auto* probe = get_if<RunCheck>(&effect)) probes.push_back(*probe);
       if (auto* action = get_if<RunAction>(&effect)) actions.push_back(*action);
       if (auto* keep = get_if<KeepChecks>(&effect)) kept = keep->checks;
     }
@@ -33,13 +33,13 @@ struct CheckRunnerTest : testing::Test {
   // One run for each result; returns what the coordinator knows then.
   CheckReport run(std::initializer_list<CheckState> results) {
     for (const CheckState result : results) {
-      std::vector<RunProbe> probes = pass(1s);
+      std::vector<RunCheck> probes = pass(1s);
       runner.on(
-          ProbeEnded{
+          CheckEnded{
               spec.name, probes.at(probes.size() - 1).run, {result, std::string(to_text(result))}},
           now);
       for (std::size_t i = 0; i + 1 < probes.size(); ++i)
-        runner.on(ProbeEnded{spec.name, probes[i].run, {}}, now);
+        runner.on(CheckEnded{spec.name, probes[i].run, {}}, now);
       take(probes);
     }
     runner.on_registered(now);
@@ -92,8 +92,8 @@ TEST_F(CheckRunnerTest, InPlannedDowntimeNothingIsRepairedOrHeldAgainstTheTarget
 TEST_F(CheckRunnerTest, AfterARetryACheckReturnsToItsPlaceInThePeriod) {
   spec.probe.period = 1h;
   order();
-  runner.on(ProbeEnded{spec.name, pass(1s).at(0).run, {Failing}}, now);
-  runner.on(ProbeEnded{spec.name, pass(30s).at(0).run, {Passing}}, now);
+  runner.on(CheckEnded{spec.name, pass(1s).at(0).run, {Failing}}, now);
+  runner.on(CheckEnded{spec.name, pass(30s).at(0).run, {Passing}}, now);
   EXPECT_TRUE(pass(1h - 32s).empty());
   EXPECT_EQ(pass(2s).size(), 1U);
 }
@@ -103,8 +103,8 @@ TEST_F(CheckRunnerTest, ADailyCheckFailsWithinMinutes) {
   order();
   for (int failures = 0; failures < spec.probe.failure_threshold;) {
     ASSERT_LT(now, Instant(1h + 2min));
-    for (const RunProbe& probe : pass(100ms)) {
-      runner.on(ProbeEnded{spec.name, probe.run, {Failing, "down"}}, now);
+    for (const RunCheck& probe : pass(100ms)) {
+      runner.on(CheckEnded{spec.name, probe.run, {Failing, "down"}}, now);
       ++failures;
     }
   }
@@ -121,7 +121,7 @@ TEST_F(CheckRunnerTest, RunsStoredChecksWhenNoCoordinatorAnswers) {
   with_secret.probe.options = options;
   runner.restore({{{spec, 1}}, {{with_secret, 1}}}, now);
   EXPECT_TRUE(pass(2900ms).empty());
-  const std::vector<RunProbe> probes = pass(500ms);
+  const std::vector<RunCheck> probes = pass(500ms);
   ASSERT_EQ(probes.size(), 1U);
   EXPECT_EQ(probes[0].order->spec.name, "shop");
 }
@@ -133,13 +133,13 @@ TEST_F(CheckRunnerTest, ProgramsQueueForTheirFirstRunAndAreSpreadAfterIt) {
     spec.name = "plugin-" + std::to_string(i);
     order();
   }
-  std::vector<RunProbe> probes = pass(1s);
+  std::vector<RunCheck> probes = pass(1s);
   EXPECT_EQ(probes.size(), CheckRunner::kProgramsAtOnce);
   std::set<std::string> ran;
   const auto end_all = [&] {
     for (std::size_t i = 0; i < probes.size(); ++i) {
       ran.insert(probes[i].order->spec.name);
-      runner.on(ProbeEnded{probes[i].order->spec.name, probes[i].run, {Passing}}, now);
+      runner.on(CheckEnded{probes[i].order->spec.name, probes[i].run, {Passing}}, now);
       take(probes);
     }
   };
@@ -158,17 +158,17 @@ TEST_F(CheckRunnerTest, AQuickProgramDoesNotWaitBehindAllThatHang) {
   spec.probe.period = 10s;
   spec.name = "quick";
   order();
-  const RunProbe first = pass(10ms).at(0);
-  runner.on(ProbeEnded{"quick", first.run, {}}, now);
+  const RunCheck first = pass(10ms).at(0);
+  runner.on(CheckEnded{"quick", first.run, {}}, now);
   for (int i = 0; i < 600; ++i) {
     spec.name = "hangs-" + std::to_string(i);
     order();
   }
-  const std::vector<RunProbe> hanging = pass(11s);
+  const std::vector<RunCheck> hanging = pass(11s);
   ASSERT_EQ(hanging.size(), CheckRunner::kProgramsAtOnce);
-  std::vector<RunProbe> next;
-  for (const RunProbe& ended : {hanging[0], hanging[1]}) {
-    runner.on(ProbeEnded{ended.order->spec.name, ended.run, {}}, now);
+  std::vector<RunCheck> next;
+  for (const RunCheck& ended : {hanging[0], hanging[1]}) {
+    runner.on(CheckEnded{ended.order->spec.name, ended.run, {}}, now);
     take(next);
   }
   ASSERT_EQ(next.size(), 2U);
@@ -251,7 +251,7 @@ TEST_F(CheckRunnerTest, ASlowTargetDoesNotStretchThePeriodAndRunsAreBounded) {
 TEST_F(CheckRunnerTest, APluginThatNeverEndsMakesItUnknown) {
   spec.probe.kind = ProbeKind::Exec;
   order();
-  runner.on(ProbeEnded{spec.name, pass(10ms).at(0).run, {Passing}}, now);
+  runner.on(CheckEnded{spec.name, pass(10ms).at(0).run, {Passing}}, now);
   EXPECT_EQ(pass(10s).size(), 1U);
   EXPECT_EQ(run({}).state, Unknown);
 }
@@ -259,9 +259,9 @@ TEST_F(CheckRunnerTest, APluginThatNeverEndsMakesItUnknown) {
 TEST_F(CheckRunnerTest, AResultOfAnEarlierSpecIsIgnored) {
   spec.probe.failure_threshold = 1;
   order();
-  const RunProbe old = pass(10ms).at(0);
+  const RunCheck old = pass(10ms).at(0);
   order(2);
-  runner.on(ProbeEnded{spec.name, old.run, {Failing}}, now);
+  runner.on(CheckEnded{spec.name, old.run, {Failing}}, now);
   EXPECT_FALSE(run({}).decided);
 }
 

@@ -24,8 +24,8 @@ struct Answer {
   std::string text;
 };
 
-RunCheck order(const std::string& script, Duration timeout = seconds(20)) {
-  RunCheck order;
+RunProbe order(const std::string& script, Duration timeout = seconds(20)) {
+  RunProbe order;
   order.instance = 7;
   order.timeout = timeout;
   order.probe.kind = ProbeKind::Exec;
@@ -34,9 +34,9 @@ RunCheck order(const std::string& script, Duration timeout = seconds(20)) {
   return order;
 }
 
-Permitted<RunCheck> permitted(const RunCheck& order) { return Gate().program(order).value(); }
+Permitted<RunProbe> permitted(const RunProbe& order) { return Gate().program(order).value(); }
 
-std::future<Answer> ask(PosixExecProber& prober, const RunCheck& order) {
+std::future<Answer> ask(PosixExecProber& prober, const RunProbe& order) {
   auto promise = std::make_shared<std::promise<Answer>>();
   prober.check(permitted(order), [promise](CheckResult result, std::string text) {
     promise->set_value({result, std::move(text)});
@@ -58,7 +58,7 @@ TEST(PosixExecProberTest, JudgesByTheExitStatusAndSaysWhatTheProgramSaid) {
 
 TEST(PosixExecProberTest, WhatCannotBeStartedSaysNothingOfTheWorkload) {
   PosixExecProber prober;
-  RunCheck missing = order("");
+  RunProbe missing = order("");
   missing.probe.command = {"/nowhere/check"};
   const Answer answer = ask(prober, missing).get();
   EXPECT_EQ(answer.result, CheckResult::NotMade);

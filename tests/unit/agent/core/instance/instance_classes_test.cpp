@@ -49,9 +49,9 @@ TEST_F(InstanceClassesTest, ReadinessIsAskedAtTheInstancesPortAndGivesAVerdict) 
   InstanceProbes probes(context, assignment);
   probes.begin(now, false, false, now);
   now = probes.deadline(false);
-  const RunCheck check = get<RunCheck>(probes.tick(kRole, now).at(0));
+  const RunProbe check = get<RunProbe>(probes.tick(kRole, now).at(0));
   EXPECT_EQ(std::tuple(check.probe.host, check.probe.port), std::tuple("10.0.0.1", 80));
-  CheckEnded answer;
+  ProbeEnded answer;
   answer.role = kRole;
   answer.result = health::CheckResult::Passed;
   answer.id = check.id + 1;

@@ -14,9 +14,9 @@ struct ContractTest : SupervisorTest {
     return item;
   }
   // The next check of this role; what others ask meanwhile passes.
-  RunCheck asked(ProbeRole role) {
+  RunProbe asked(ProbeRole role) {
     for (int i = 0; i < 100; ++i) {
-      for (next(); const RunCheck& one : only<RunCheck>()) {
+      for (next(); const RunProbe& one : only<RunProbe>()) {
         if (one.role == role) return one;
         check(one, true);
       }
@@ -28,7 +28,7 @@ struct ContractTest : SupervisorTest {
     std::set<ProbeRole> roles;
     for (const Instant end = now + time; supervisor->deadline() < end;) {
       next();
-      for (const RunCheck& one : only<RunCheck>()) {
+      for (const RunProbe& one : only<RunProbe>()) {
         roles.insert(one.role);
         check(one, true);
       }

@@ -66,8 +66,8 @@ TEST_F(Driven, ProbesBeginWhenItIsUpAndAnewWithAnotherProcess) {
   EXPECT_EQ(supervisor->deadline(), kNever);
   changed(100, Progress::Up);
   tick_at(now + 1s);
-  ASSERT_EQ(only<RunCheck>().size(), 1U);
-  const RunCheck of_the_first = only<RunCheck>()[0];
+  ASSERT_EQ(only<RunProbe>().size(), 1U);
+  const RunProbe of_the_first = only<RunProbe>()[0];
   changed(100, Progress::Up);  // once more
   EXPECT_TRUE(effects.empty());
   changed(102, Progress::Up, 1);
@@ -100,7 +100,7 @@ TEST_F(Driven, WhatIsToBeKnownOfItIsSaidWhileItIsReady) {
   changed(100, Progress::Up, 0, "it is enabled");
   EXPECT_EQ(status().why, "");
   next();
-  check(only<RunCheck>()[0], true);
+  check(only<RunProbe>()[0], true);
   EXPECT_EQ(phase(), Phase::Ready);
   EXPECT_EQ(status().why, "it is enabled");
   changed(100, Progress::Up);

@@ -67,12 +67,12 @@ struct SupervisorTest : testing::Test {
     take();
   }
   void next() { tick_at(supervisor->deadline()); }
-  void check(const RunCheck& asked, CheckResult result) {
+  void check(const RunProbe& asked, CheckResult result) {
     const char* const text = result == CheckResult::Passed ? "" : "HTTP 500";
-    supervisor->on(CheckEnded{asked.instance, asked.role, asked.id, result, text}, now);
+    supervisor->on(ProbeEnded{asked.instance, asked.role, asked.id, result, text}, now);
     take();
   }
-  void check(const RunCheck& asked, bool passed) {
+  void check(const RunProbe& asked, bool passed) {
     check(asked, passed ? CheckResult::Passed : CheckResult::Failed);
   }
   void hook_ended(const RunHook& asked, bool passed, const std::string& text = "exit 1") {

@@ -37,13 +37,13 @@ TEST_F(HooksTest, ACopyIsReadyWhenItsPostStartHasEndedWell) {
   ASSERT_EQ(only<SaveInstance>().size(), 1U);
   EXPECT_TRUE(only<SaveInstance>()[0].stored.post_start_due);
   tick_at(now + 60s);
-  EXPECT_TRUE(only<RunCheck>().empty()) << "it has not started yet";
+  EXPECT_TRUE(only<RunProbe>().empty()) << "it has not started yet";
   hook_ended(hook, true);
   EXPECT_FALSE(only<SaveInstance>().at(0).stored.post_start_due);
   next();
-  ASSERT_EQ(only<RunCheck>().size(), 1U) << "however long the hook took";
-  EXPECT_EQ(only<RunCheck>()[0].role, ProbeRole::Startup);
-  check(only<RunCheck>()[0], true);
+  ASSERT_EQ(only<RunProbe>().size(), 1U) << "however long the hook took";
+  EXPECT_EQ(only<RunProbe>()[0].role, ProbeRole::Startup);
+  check(only<RunProbe>()[0], true);
   EXPECT_EQ(phase(), Phase::Ready);
 }
 
@@ -133,7 +133,7 @@ TEST_F(HooksTest, APreStopRunsOnceForAnEndHoweverOftenThatIsAskedFor) {
   item.spec.liveness = probe(1);
   running(item);
   next();
-  check(only<RunCheck>()[0], false);
+  check(only<RunProbe>()[0], false);
   const RunHook hook = only_hook(Hook::PreStop);
   EXPECT_TRUE(only<SignalProcess>().empty());
   assign({run(1, Wanted::Stop)});

@@ -88,10 +88,10 @@ TEST_F(SupervisorPauses, ItIsNotProbedMeanwhile) {
   probed.spec.liveness = probe(1);
   paused(probed);
   tick_at(now + 10s);
-  EXPECT_TRUE(only<RunCheck>().empty());
+  EXPECT_TRUE(only<RunProbe>().empty());
   grant();
   tick_at(now + 1s);
-  EXPECT_EQ(only<RunCheck>().size(), 1U);
+  EXPECT_EQ(only<RunProbe>().size(), 1U);
 }
 
 TEST_F(SupervisorPauses, TheNextAgentKeepsWhatTheKeeperHasPaused) {

@@ -11,13 +11,13 @@ TEST_F(SupervisorTest, IsReadyOnlyWhenItsProbeSaysSo) {
   running(item);
   EXPECT_EQ(phase(), Phase::Running);
   next();
-  ASSERT_EQ(only<RunCheck>().size(), 1U);
-  EXPECT_EQ(only<RunCheck>()[0].probe.host, "10.0.0.1");
-  EXPECT_EQ(only<RunCheck>()[0].probe.port, 8080);
-  check(only<RunCheck>()[0], true);
+  ASSERT_EQ(only<RunProbe>().size(), 1U);
+  EXPECT_EQ(only<RunProbe>()[0].probe.host, "10.0.0.1");
+  EXPECT_EQ(only<RunProbe>()[0].probe.port, 8080);
+  check(only<RunProbe>()[0], true);
   EXPECT_EQ(phase(), Phase::Ready);
   next();
-  check(only<RunCheck>()[0], false);
+  check(only<RunProbe>()[0], false);
   EXPECT_EQ(phase(), Phase::Running);
   EXPECT_EQ(status().why, "not ready: HTTP 500");
   EXPECT_EQ(status().pid, 100) << "readiness kills nothing";
@@ -30,7 +30,7 @@ TEST_F(SupervisorTest, AFailedLivenessEndsItWithGraceThenKillThenBackOff) {
   for (int failures = 0; failures < 2; ++failures) {
     EXPECT_TRUE(only<SignalProcess>().empty());
     next();
-    check(only<RunCheck>()[0], false);
+    check(only<RunProbe>()[0], false);
   }
   ASSERT_EQ(only<SignalProcess>().size(), 1U);
   EXPECT_EQ(only<SignalProcess>()[0].signal, Signal::Terminate);
@@ -50,7 +50,7 @@ TEST_F(SupervisorTest, ACleanEndAfterAFailedLivenessIsAFailureAllTheSame) {
   item.spec.restart.when = RestartWhen::OnFailure;
   running(item);
   next();
-  check(only<RunCheck>()[0], false);
+  check(only<RunProbe>()[0], false);
   exited(100, false, "exit 0");
   EXPECT_EQ(phase(), Phase::Backoff);
 }
@@ -63,20 +63,20 @@ TEST_F(SupervisorTest, NobodyAsksWhetherItLivesBeforeItHasStarted) {
   EXPECT_EQ(phase(), Phase::Running) << "it has no readiness probe, and has not started";
   for (int i = 0; i < 20; ++i) {
     next();
-    for (const RunCheck& asked : only<RunCheck>()) {
+    for (const RunProbe& asked : only<RunProbe>()) {
       EXPECT_EQ(asked.role, ProbeRole::Startup);
       check(asked, false);
     }
   }
   EXPECT_EQ(status().probe, "startup probe: HTTP 500");
-  for (next(); only<RunCheck>().empty();) next();
-  check(only<RunCheck>()[0], true);
+  for (next(); only<RunProbe>().empty();) next();
+  check(only<RunProbe>()[0], true);
   EXPECT_EQ(phase(), Phase::Ready);
   EXPECT_EQ(status().probe, "");
   next();
-  ASSERT_EQ(only<RunCheck>().size(), 1U);
-  EXPECT_EQ(only<RunCheck>()[0].role, ProbeRole::Liveness);
-  check(only<RunCheck>()[0], false);
+  ASSERT_EQ(only<RunProbe>().size(), 1U);
+  EXPECT_EQ(only<RunProbe>()[0].role, ProbeRole::Liveness);
+  check(only<RunProbe>()[0], false);
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
 }
 
@@ -88,7 +88,7 @@ TEST_F(SupervisorTest, WhatDoesNotStartIsEndedWithTheGraceOfThatProbe) {
   const Instant began = now;
   do {  // extra checks come in between, and do not count
     next();
-    check(only<RunCheck>()[0], false);
+    check(only<RunProbe>()[0], false);
   } while (only<SignalProcess>().empty() && now - began < 1min);
   EXPECT_GE(now - began, item.spec.startup->period * 49 / 50);
   ASSERT_EQ(only<SignalProcess>().size(), 1U);
@@ -109,8 +109,8 @@ TEST_F(SupervisorTest, WhatRunsForLongerThanAStartMayTakeHasStarted) {
   for (const auto& [age, role] : {std::pair{2s, ProbeRole::Startup}, {4s, ProbeRole::Liveness}}) {
     begin({RecoveredInstance{{item, 100, 5, 0}, true, age}});
     next();
-    ASSERT_EQ(only<RunCheck>().size(), 1U);
-    EXPECT_EQ(only<RunCheck>()[0].role, role) << age.count();
+    ASSERT_EQ(only<RunProbe>().size(), 1U);
+    EXPECT_EQ(only<RunProbe>()[0].role, role) << age.count();
   }
 }
 
@@ -120,7 +120,7 @@ TEST_F(SupervisorTest, TheNextAgentDoesNotAskAgainWhetherAYoungCopyHasStarted) {
   running(item);
   EXPECT_FALSE(only<SaveInstance>().at(0).stored.started);
   next();
-  check(only<RunCheck>().at(0), true);
+  check(only<RunProbe>().at(0), true);
   begin({RecoveredInstance{only<SaveInstance>().at(0).stored, true, 2s}});
   EXPECT_EQ(phase(), Phase::Ready);
   EXPECT_EQ(supervisor->deadline(), kNever);
@@ -140,7 +140,7 @@ TEST_F(SupervisorTest, ADoomedProcessDoesNotBecomeReady) {
   item.spec.readiness = probe(1);
   running(item);
   next();
-  const auto asked = only<RunCheck>();
+  const auto asked = only<RunProbe>();
   ASSERT_EQ(asked.size(), 2U);
   check(asked[0].role == ProbeRole::Liveness ? asked[0] : asked[1], false);
   check(asked[0].role == ProbeRole::Readiness ? asked[0] : asked[1], true);
@@ -153,14 +153,14 @@ TEST_F(SupervisorTest, ACheckThatCouldNotBeMadeKillsNothingAndIsCounted) {
   running(item);
   next();
   for (int attempt = 0; attempt < 4; ++attempt) {
-    ASSERT_EQ(only<RunCheck>().size(), 1U) << attempt;
-    check(only<RunCheck>()[0], CheckResult::NotMade);
+    ASSERT_EQ(only<RunProbe>().size(), 1U) << attempt;
+    check(only<RunProbe>()[0], CheckResult::NotMade);
     ASSERT_EQ(only<ProbeCounted>().size(), 1U);
     EXPECT_EQ(only<ProbeCounted>()[0].result, CheckResult::NotMade);
     EXPECT_TRUE(only<SignalProcess>().empty());
     next();
   }
-  check(only<RunCheck>()[0], CheckResult::Failed);
+  check(only<RunProbe>()[0], CheckResult::Failed);
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
 }
 
@@ -173,7 +173,7 @@ TEST_F(SupervisorTest, ACopyThatIsNotReadySaysWhatItsProbeAnswersOnceForTheSameA
   while (now < began + 30s) {
     next();
     told += static_cast<int>(only<StatusChanged>().size());
-    for (const RunCheck& asked : only<RunCheck>()) {
+    for (const RunProbe& asked : only<RunProbe>()) {
       check(asked, false);
       told += static_cast<int>(only<StatusChanged>().size());
     }
@@ -181,8 +181,8 @@ TEST_F(SupervisorTest, ACopyThatIsNotReadySaysWhatItsProbeAnswersOnceForTheSameA
   EXPECT_EQ(told, 1);
   EXPECT_EQ(status().probe, "HTTP 500");
   EXPECT_EQ(phase(), Phase::Running);
-  for (next(); only<RunCheck>().empty();) next();
-  check(only<RunCheck>()[0], true);
+  for (next(); only<RunProbe>().empty();) next();
+  check(only<RunProbe>()[0], true);
   EXPECT_EQ(phase(), Phase::Ready);
   EXPECT_EQ(status().probe, "");
 }
@@ -196,8 +196,8 @@ TEST_F(SupervisorTest, AnswersThatKeepChangingAreToldLessAndLessOften) {
   for (int answers = 0; now < began + 600s;) {
     next();
     told += only<StatusChanged>().size();
-    for (const RunCheck& asked : only<RunCheck>()) {
-      supervisor->on(CheckEnded{asked.instance, asked.role, asked.id, CheckResult::Failed,
+    for (const RunProbe& asked : only<RunProbe>()) {
+      supervisor->on(ProbeEnded{asked.instance, asked.role, asked.id, CheckResult::Failed,
                                 "answer " + std::to_string(++answers)},
                      now);
       take();
@@ -215,13 +215,13 @@ TEST_F(SupervisorTest, ALivenessProbeThatCannotBeAskedIsSaidAndOverWhenItCan) {
   const Instant began = now;
   while (now < began + 5s) {
     next();
-    for (const RunCheck& asked : only<RunCheck>()) check(asked, CheckResult::NotMade);
+    for (const RunProbe& asked : only<RunProbe>()) check(asked, CheckResult::NotMade);
   }
   EXPECT_EQ(phase(), Phase::Ready);
   EXPECT_EQ(status().why, "liveness unknown: HTTP 500");
   while (now < began + 15s) {
     next();
-    for (const RunCheck& asked : only<RunCheck>()) check(asked, true);
+    for (const RunProbe& asked : only<RunProbe>()) check(asked, true);
   }
   EXPECT_EQ(status().why, "");
 }
@@ -233,7 +233,7 @@ TEST_F(SupervisorTest, AStalledAgentKillsNothing) {
   next();
   tick_at(supervisor->deadline() + 501ms);
   EXPECT_TRUE(only<SignalProcess>().empty());
-  EXPECT_EQ(only<RunCheck>().size(), 1U) << "it is asked anew";
+  EXPECT_EQ(only<RunProbe>().size(), 1U) << "it is asked anew";
 }
 
 TEST_F(SupervisorTest, AnAnswerThatAStalledAgentReadsLateIsNoFailure) {
@@ -242,12 +242,12 @@ TEST_F(SupervisorTest, AnAnswerThatAStalledAgentReadsLateIsNoFailure) {
     item.spec.liveness = probe(1);
     running(item);
     next();
-    const RunCheck asked = only<RunCheck>()[0];
+    const RunProbe asked = only<RunProbe>()[0];
     now = supervisor->deadline() + 501ms;
     check(asked, passed);
     EXPECT_TRUE(only<SignalProcess>().empty());
     next();
-    EXPECT_EQ(only<RunCheck>().size(), 1U) << "it is asked anew";
+    EXPECT_EQ(only<RunProbe>().size(), 1U) << "it is asked anew";
   }
 }
 
@@ -258,12 +258,12 @@ TEST_F(SupervisorTest, AnAnswerAboutTheProcessBeforeCountsForNothing) {
   item.spec.liveness->period = 60s;
   running(item);
   next();
-  const RunCheck old = only<RunCheck>()[0];
+  const RunProbe old = only<RunProbe>()[0];
   exited(100);
   next();
   started(1, 2, 101);
   next();
-  ASSERT_EQ(only<RunCheck>().size(), 1U);
+  ASSERT_EQ(only<RunProbe>().size(), 1U);
   check(old, false);
   EXPECT_TRUE(only<SignalProcess>().empty());
 }
@@ -288,8 +288,8 @@ TEST_F(SupervisorTest, ReadinessOfAnAdoptedProcessIsAskedWithinASecondLivenessAf
   item.spec.readiness->initial_delay = 30s;
   begin({{{item, 100, 5, 0}, true}});
   tick_at(now + 1s);
-  ASSERT_EQ(only<RunCheck>().size(), 1U);
-  EXPECT_EQ(only<RunCheck>()[0].role, ProbeRole::Readiness);
+  ASSERT_EQ(only<RunProbe>().size(), 1U);
+  EXPECT_EQ(only<RunProbe>()[0].role, ProbeRole::Readiness);
 }
 
 TEST_F(SupervisorTest, ANewAgentDoesNotAskAllItsCopiesAtTheSameMoment) {
@@ -303,9 +303,9 @@ TEST_F(SupervisorTest, ANewAgentDoesNotAskAllItsCopiesAtTheSameMoment) {
   begin(found);
   std::size_t most = 0;
   std::size_t all = 0;
-  for (const Instant end = now + 1s; supervisor->deadline() < end; all += only<RunCheck>().size()) {
+  for (const Instant end = now + 1s; supervisor->deadline() < end; all += only<RunProbe>().size()) {
     tick_at(std::max(supervisor->deadline(), now + 10ms));
-    most = std::max(most, only<RunCheck>().size());
+    most = std::max(most, only<RunProbe>().size());
   }
   EXPECT_EQ(all, 1000U);
   EXPECT_LT(most, 30U);
@@ -361,7 +361,7 @@ TEST_F(SupervisorTest, ABusyMachineKillsNobodyAndSaysSoOnce) {
     supervisor->on(Strained{{0ms, 1, 0, 0}}, now);
     next();
     told += only<StatusChanged>().size();
-    for (const RunCheck& asked : only<RunCheck>()) {
+    for (const RunProbe& asked : only<RunProbe>()) {
       check(asked, false);
       EXPECT_TRUE(only<SignalProcess>().empty());
       told += only<StatusChanged>().size();
@@ -371,7 +371,7 @@ TEST_F(SupervisorTest, ABusyMachineKillsNobodyAndSaysSoOnce) {
   EXPECT_EQ(phase(), Phase::Ready);
   EXPECT_EQ(told, 1U);
   tick_at(now + 10s);  // it is over
-  check(only<RunCheck>().at(0), false);
+  check(only<RunProbe>().at(0), false);
   EXPECT_EQ(only<SignalProcess>().size(), 1U) << "it hangs";
 }
 

@@ -47,12 +47,12 @@ TEST_F(Notices, ACopyThatIsNoLongerReadyIsAWarning) {
   happen(InstanceSaved{7, {}});
   happen(ProcessStarted{7, 1, 42, 5});
   happen(Tick{});
-  happen(CheckEnded{7, health::ProbeRole::Readiness, 1, health::CheckResult::Passed, ""});
+  happen(ProbeEnded{7, health::ProbeRole::Readiness, 1, health::CheckResult::Passed, ""});
   EXPECT_EQ(lines.back().text, "instance 7 of web is ready, pid 42");
   EXPECT_EQ(lines.back().level, Level::Info) << "nor was it a warning that it was not ready before";
   now += 10s;
   happen(Tick{});
-  happen(CheckEnded{7, health::ProbeRole::Readiness, 2, health::CheckResult::Failed, "HTTP 503"});
+  happen(ProbeEnded{7, health::ProbeRole::Readiness, 2, health::CheckResult::Failed, "HTTP 503"});
   EXPECT_EQ(lines.back().text, "instance 7 of web is running, pid 42: not ready: HTTP 503");
   EXPECT_EQ(lines.back().level, Level::Warning);
 }

@@ -1,4 +1,4 @@
-#include "discovery/herald.h"
+#include "discovery/service_publisher.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 
 namespace muster::discovery {
 
-Herald::Herald(const ClusterState& state) {
+ServicePublisher::ServicePublisher(const ClusterState& state) {
   listing_.follow(state);
   first_ = told_ = listing_.services();
   first_digest_ = digest_of(first_);
@@ -15,7 +15,7 @@ Herald::Herald(const ClusterState& state) {
   static_cast<void>(listing_.take_registering());  // the greetings have all that
 }
 
-std::optional<ServiceUpdate> Herald::take_news(const ClusterState& state, Instant now) {
+std::optional<ServiceUpdate> ServicePublisher::take_news(const ClusterState& state, Instant now) {
   listing_.follow(state);
   untold_ = !listing_.services().shares_all_with(told_);
   if (!untold_ || now < not_before_) return std::nullopt;
@@ -26,11 +26,11 @@ std::optional<ServiceUpdate> Herald::take_news(const ClusterState& state, Instan
   return news;
 }
 
-ServiceUpdate Herald::greeting(std::uint64_t digest) const {
+ServiceUpdate ServicePublisher::greeting(std::uint64_t digest) const {
   return digest == first_digest_ ? news_between(first_, told_) : ServiceUpdate{true, told_};
 }
 
-std::vector<NodeUpdate> Herald::take_node_news(Instant now) {
+std::vector<NodeUpdate> ServicePublisher::take_node_news(Instant now) {
   nodes_untold_ = !listing_.nodes().shares_all_with(nodes_told_);
   if (!nodes_untold_ || now < nodes_not_before_) return {};
   nodes_untold_ = false;
@@ -38,7 +38,7 @@ std::vector<NodeUpdate> Herald::take_node_news(Instant now) {
   return node_news(std::exchange(nodes_told_, listing_.nodes()), listing_.nodes());
 }
 
-std::vector<NodeUpdate> Herald::node_greeting(std::uint64_t digest) const {
+std::vector<NodeUpdate> ServicePublisher::node_greeting(std::uint64_t digest) const {
   return digest == first_nodes_digest_ ? node_news(first_nodes_, nodes_told_)
                                        : node_news({}, nodes_told_, true);
 }

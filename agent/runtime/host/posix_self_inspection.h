@@ -18,10 +18,10 @@ namespace muster::agent {
 
 inline constexpr std::chrono::seconds kSelfCheckEvery{2};
 
-class PosixSelfCheck {
+class PosixSelfInspection {
  public:
   // `read` loads `file`; empty: the agent has none. Pre: `config` outlives this object.
-  PosixSelfCheck(const Config& config, std::string file, std::function<Result<Config>()> read);
+  PosixSelfInspection(const Config& config, std::string file, std::function<Result<Config>()> read);
 
   // The state of each component. `snapshot_interval`: the one in force. It also leaves
   // a sign of life, from which the outage after a power cut is counted.

@@ -13,22 +13,22 @@
 
 namespace muster::agent {
 
-class StartChecks {
+class Preflights {
  public:
-  void on_asked(const rpc::StartChecks& asked, Instant now);
-  void on_ended(const rpc::StartChecked& result, Instant now);
-  [[nodiscard]] std::vector<CheckStart> take_due(const configuration::Stock& stock,
+  void on_asked(const rpc::Preflights& asked, Instant now);
+  void on_ended(const rpc::PreflightResult& result, Instant now);
+  [[nodiscard]] std::vector<RunPreflight> take_due(const configuration::ConfigCache& stock,
                                                  const NodeInfo& node, Instant now);
   [[nodiscard]] Instant deadline() const;
-  [[nodiscard]] std::vector<rpc::StartChecked> results() const;
+  [[nodiscard]] std::vector<rpc::PreflightResult> results() const;
 
  private:
-  struct Check {
-    rpc::StartCheck asked;
+  struct Entry {
+    rpc::Preflight asked;
     Instant due = kNever;
-    std::optional<rpc::StartChecked> result{};
+    std::optional<rpc::PreflightResult> result{};
   };
-  std::map<std::string, Check> checks_;  // by workload
+  std::map<std::string, Entry> checks_;  // by workload
 };
 
 }  // namespace muster::agent

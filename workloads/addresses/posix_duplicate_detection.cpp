@@ -1,4 +1,4 @@
-#include "workloads/addresses/posix_duplicate_check.h"
+#include "workloads/addresses/posix_duplicate_detection.h"
 
 #include <algorithm>
 #include <utility>
@@ -12,13 +12,13 @@ constexpr Duration kConnectEvery = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Result<DuplicateCheck> DuplicateCheck::begin(const Interface& interface, const IpAddress& ip) {
+Result<DuplicateDetection> DuplicateDetection::begin(const Interface& interface, const IpAddress& ip) {
   Result<Descriptor> listener = listen_to_neighbours(interface, ip);
   if (!listener) return tl::unexpected(listener.error());
-  return DuplicateCheck(interface, ip, std::move(*listener));
+  return DuplicateDetection(interface, ip, std::move(*listener));
 }
 
-void DuplicateCheck::step(NeighbourVoice& voice, Instant now) {
+void DuplicateDetection::step(NeighbourVoice& voice, Instant now) {
   if (const auto rival = rival_heard(listener_, interface_, ip_)) {
     rival_ = "another host, " + mac_text(rival->mac) +
              (rival->interest == Interest::Has ? ", answers for " : ", is about to take ") +
@@ -31,7 +31,7 @@ void DuplicateCheck::step(NeighbourVoice& voice, Instant now) {
   if (!free_ && voice.probe(interface_, ip_)) ++unanswered_;
 }
 
-void DuplicateCheck::try_port(std::uint16_t port, Instant now) {
+void DuplicateDetection::try_port(std::uint16_t port, Instant now) {
   if (take_answer(connection_)) contested_since_ = now;
   if (now < connect_at_) return;
   connect_at_ = now + kConnectEvery;

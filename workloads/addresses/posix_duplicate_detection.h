@@ -11,12 +11,12 @@
 
 namespace muster::workloads {
 
-class DuplicateCheck {
+class DuplicateDetection {
  public:
   // An address is free when so many probes in a row had no answer.
   static constexpr int kProbes = 3;
 
-  [[nodiscard]] static Result<DuplicateCheck> begin(const Interface& interface,
+  [[nodiscard]] static Result<DuplicateDetection> begin(const Interface& interface,
                                                     const IpAddress& ip);
 
   // Reads the answers to the last probe, and sends the next.
@@ -31,7 +31,7 @@ class DuplicateCheck {
   [[nodiscard]] Instant contested_since() const { return contested_since_; }  // kNever: likewise
 
  private:
-  DuplicateCheck(Interface interface, const IpAddress& ip, Descriptor listener)
+  DuplicateDetection(Interface interface, const IpAddress& ip, Descriptor listener)
       : interface_(std::move(interface)), ip_(ip), listener_(std::move(listener)) {}
 
   Interface interface_;

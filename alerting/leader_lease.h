@@ -13,7 +13,7 @@
 
 namespace muster::alerting {
 
-class Mandate {
+class LeaderLease {
  public:
   // In so long no successor is elected, writes an end down and tells it.
   static constexpr Duration kLasts = std::chrono::milliseconds(500);

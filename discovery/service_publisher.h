@@ -16,9 +16,9 @@
 
 namespace muster::discovery {
 
-class Herald {
+class ServicePublisher {
  public:
-  explicit Herald(const ClusterState& state);
+  explicit ServicePublisher(const ClusterState& state);
 
   // For all who were greeted: what has changed since they were last told; at once after a calm, and
   // then every kServiceNewsEvery at most.

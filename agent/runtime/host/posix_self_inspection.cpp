@@ -1,4 +1,4 @@
-#include "agent/runtime/host/posix_self_check.h"
+#include "agent/runtime/host/posix_self_inspection.h"
 
 #include <filesystem>
 #include <tuple>
@@ -68,7 +68,7 @@ WallTime authority_ends(const ClusterState& state) {
   return {};
 }
 
-PosixSelfCheck::PosixSelfCheck(const Config& config, std::string file,
+PosixSelfInspection::PosixSelfInspection(const Config& config, std::string file,
                                std::function<Result<Config>()> read)
     : config_(config),
       file_(std::move(file)),
@@ -76,7 +76,7 @@ PosixSelfCheck::PosixSelfCheck(const Config& config, std::string file,
       loaded_(stamp_of(file_)),
       is_system_service_(runs_as_system_service()) {}
 
-std::vector<PartChanged> PosixSelfCheck::run(const View& view, Duration snapshot_interval) {
+std::vector<PartChanged> PosixSelfInspection::run(const View& view, Duration snapshot_interval) {
   leave_sign_of_life(config_.data_dir);
   std::vector<PartChanged> found;
   if (read_) found.push_back({"configuration", file_trouble()});
@@ -95,7 +95,7 @@ std::vector<PartChanged> PosixSelfCheck::run(const View& view, Duration snapshot
   return found;
 }
 
-std::string PosixSelfCheck::file_trouble() {
+std::string PosixSelfInspection::file_trouble() {
   const std::optional<FileStamp> stamp = stamp_of(file_);
   std::error_code missing;
   if (stamp == loaded_ || std::filesystem::is_other(file_, missing)) return {};  // a pipe
@@ -111,7 +111,7 @@ std::string PosixSelfCheck::file_trouble() {
 }
 
 // A node renews its certificate when a third of its lifetime is left.
-void PosixSelfCheck::check_certificate(const View& view, std::vector<PartChanged>& found) const {
+void PosixSelfInspection::check_certificate(const View& view, std::vector<PartChanged>& found) const {
   if (!view.certificate_ends) return;
   const WallTime ends = *view.certificate_ends;
   const Duration left = ends - wall_now();
@@ -121,7 +121,7 @@ void PosixSelfCheck::check_certificate(const View& view, std::vector<PartChanged
   found.push_back({"identity.renewal", is_late ? "it expires at " + utc_text(ends) : ""});
 }
 
-std::string PosixSelfCheck::snapshots_trouble(Duration interval) const {
+std::string PosixSelfInspection::snapshots_trouble(Duration interval) const {
   if (interval != Duration::zero()) return {};
   const std::string& directory = config_.snapshots.dir;
   const auto newest = failover::newest_snapshot(

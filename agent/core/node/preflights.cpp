@@ -1,4 +1,4 @@
-#include "agent/core/node/start_checks.h"
+#include "agent/core/node/preflights.h"
 
 #include <algorithm>
 #include <utility>
@@ -14,16 +14,16 @@ constexpr std::size_t kFailureBytesMax = 500;
 
 }  // namespace
 
-void StartChecks::on_asked(const rpc::StartChecks& asked, Instant now) {
-  std::map<std::string, Check> before = std::exchange(checks_, {});
-  for (const rpc::StartCheck& one : asked.items) {
+void Preflights::on_asked(const rpc::Preflights& asked, Instant now) {
+  std::map<std::string, Entry> before = std::exchange(checks_, {});
+  for (const rpc::Preflight& one : asked.items) {
     const auto known = before.find(one.spec.name);
     const bool same = known != before.end() && known->second.asked == one;
-    checks_.emplace(one.spec.name, same ? known->second : Check{one, now});
+    checks_.emplace(one.spec.name, same ? known->second : Entry{one, now});
   }
 }
 
-void StartChecks::on_ended(const rpc::StartChecked& result, Instant now) {
+void Preflights::on_ended(const rpc::PreflightResult& result, Instant now) {
   const auto found = checks_.find(result.workload);
   if (found == checks_.end() || found->second.asked.revision != result.revision) return;
   const std::string_view failure = std::string_view(result.failure).substr(0, kFailureBytesMax);
@@ -31,9 +31,9 @@ void StartChecks::on_ended(const rpc::StartChecked& result, Instant now) {
   found->second.due = failure.empty() ? kNever : now + kCheckAgain;
 }
 
-std::vector<CheckStart> StartChecks::take_due(const configuration::Stock& stock,
+std::vector<RunPreflight> Preflights::take_due(const configuration::ConfigCache& stock,
                                               const NodeInfo& node, Instant now) {
-  std::vector<CheckStart> due;
+  std::vector<RunPreflight> due;
   for (auto& [workload, check] : checks_) {
     if (now < check.due) continue;
     const Pins& pins = check.asked.pins;
@@ -46,14 +46,14 @@ std::vector<CheckStart> StartChecks::take_due(const configuration::Stock& stock,
   return due;
 }
 
-Instant StartChecks::deadline() const {
+Instant Preflights::deadline() const {
   Instant next = kNever;
   for (const auto& [workload, check] : checks_) next = std::min(next, check.due);
   return next;
 }
 
-std::vector<rpc::StartChecked> StartChecks::results() const {
-  std::vector<rpc::StartChecked> all;
+std::vector<rpc::PreflightResult> Preflights::results() const {
+  std::vector<rpc::PreflightResult> all;
   for (const auto& [workload, check] : checks_) {
     if (check.result) all.push_back(*check.result);
   }

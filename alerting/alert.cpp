@@ -6,7 +6,7 @@ namespace muster::alerting {
 namespace {
 
 AlertSource source_of(const AlertRecord& record) {
-  return record.source == AlertSource::Unsaid ? AlertSource::Cluster : record.source;
+  return record.source == AlertSource::Unspecified ? AlertSource::Cluster : record.source;
 }
 
 WallTime acknowledged_until(const AlertRecord& record) {

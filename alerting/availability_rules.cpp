@@ -11,51 +11,55 @@
 namespace muster::alerting {
 namespace {
 
-constexpr std::chrono::seconds kServedFor{5};  // ends an outage
+constexpr std::chrono::seconds kServedFor{5};  // an outage ends after this much service
 constexpr std::chrono::seconds kUnhealthyFor{10};
 constexpr std::chrono::minutes kMasterMissingFor{1};
 constexpr std::chrono::hours kRevertedFor{1};
 constexpr std::size_t kReasonsMax = 5;
-constexpr std::size_t kSweptAtOnce = 10'000;  // workloads; some 20 ms
+constexpr std::size_t kSweptAtOnce = 10'000;  // workloads; takes about 20 ms
 
-// The last change that may have begun the outage: a new coordinator has seen none of them.
+// Returns the time of the last change that may have started the outage. A new coordinator needs
+// this estimate, because it did not see the change happen.
 WallTime last_change(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
   WallTime last = record.applied_at;
-  for (const Placement* copy : placements_of(state, record.spec.name)) {
-    const auto node = state.nodes.find(copy->node);
+  for (const Placement* placement : placements_of(state, record.spec.name)) {
+    const auto node = state.nodes.find(placement->node);
     if (node == state.nodes.end() || node->second.cut_off) return now;
-    last = std::max(
-        {last, copy->placed_at, copy->status.at, node->second.since, node->second.unhealthy_since});
+    last = std::max({last, placement->placed_at, placement->status.at, node->second.since,
+                     node->second.unhealthy_since});
   }
   return std::min(last, now);
 }
 
-std::string how_it_is(const ClusterState& state, const WorkloadRecord& record,
-                      const Placement& copy) {
-  const std::string which = "instance " + std::to_string(copy.instance) + " on " + copy.node;
-  const auto node = state.nodes.find(copy.node);
-  if (copy.lost || node == state.nodes.end()) return which + " is lost with its node";
+std::string describe_instance(const ClusterState& state, const WorkloadRecord& record,
+                              const Placement& placement) {
+  const std::string which =
+      "instance " + std::to_string(placement.instance) + " on " + placement.node;
+  const auto node = state.nodes.find(placement.node);
+  if (placement.lost || node == state.nodes.end()) return which + " is lost with its node";
   if (node->second.cut_off) return which + " is cut off from the coordinator";
-  if (const NodeCondition* link = link_trouble(node->second, record.spec))
+  if (const NodeCondition* link = link_condition(node->second, record.spec))
     return which + ": " + link->text;
-  const std::string& why = copy.status.probe.empty() ? copy.status.why : copy.status.probe;
-  return which + (copy.status.phase == Phase::Backoff ? " is in " : " is ") +
-         std::string(to_text(copy.status.phase)) + (why.empty() ? "" : ": " + why);
+  const std::string& why =
+      placement.status.probe.empty() ? placement.status.why : placement.status.probe;
+  return which + (placement.status.phase == Phase::Backoff ? " is in " : " is ") +
+         std::string(to_text(placement.status.phase)) + (why.empty() ? "" : ": " + why);
 }
 
 std::string why_down(const ClusterState& state, const WorkloadRecord& record,
-                     const Surroundings& around) {
+                     const AvailabilityContext& context) {
   const std::string& name = record.spec.name;
   std::vector<std::string> reasons;
-  const Placements copies = placements_of(state, name);
-  for (auto copy = copies.rbegin(); copy != copies.rend() && reasons.size() < kReasonsMax; ++copy)
-    reasons.push_back(how_it_is(state, record, **copy));
+  const Placements placements = placements_of(state, name);
+  for (auto placement = placements.rbegin();
+       placement != placements.rend() && reasons.size() < kReasonsMax; ++placement)
+    reasons.push_back(describe_instance(state, record, **placement));
   if (const auto stuck = state.unplaceable.find(name); stuck != state.unplaceable.end()) {
     reasons.emplace_back("no node can take it");
     for (std::size_t i = 0; i < std::min(stuck->second.size(), kReasonsMax); ++i)
       reasons.push_back(stuck->second[i]);
-  } else if (around.waits != nullptr && around.waits->contains(name)) {
-    const std::string& why = around.waits->at(name);
+  } else if (context.waits != nullptr && context.waits->contains(name)) {
+    const std::string& why = context.waits->at(name);
     if (std::ranges::count(reasons, why) == 0) reasons.push_back(why);
   }
   std::string text;
@@ -63,19 +67,21 @@ std::string why_down(const ClusterState& state, const WorkloadRecord& record,
   return text;
 }
 
-// Between two crashes, an instance says nothing about the cause.
+// Whether an instance is between two crashes. Its status does not show the cause then.
 bool is_restarting(const ClusterState& state, const std::string& workload) {
-  return std::ranges::any_of(placements_of(state, workload), [](const Placement* copy) {
-    const InstanceStatus& status = copy->status;
-    return status.restarts != 0 && !copy->lost && status.why.empty() && status.probe.empty();
+  return std::ranges::any_of(placements_of(state, workload), [](const Placement* placement) {
+    const InstanceStatus& status = placement->status;
+    return status.restarts != 0 && !placement->lost && status.why.empty() && status.probe.empty();
   });
 }
 
-// A missing interface is remembered for a while after a typo was rolled back.
-bool is_harmful(const ClusterState& state, const NodeRecord& node, const Surroundings& around) {
-  return is_sick(node) || link_trouble(node, around.own_interface) != nullptr ||
+// Whether the node's conditions have an effect. A missing interface may have none: the node still
+// reports it for a while after a misspelled interface name was rolled back.
+bool is_harmful(const ClusterState& state, const NodeRecord& node,
+                const AvailabilityContext& context) {
+  return is_unhealthy(node) || link_condition(node, context.own_interface) != nullptr ||
          std::ranges::any_of(state.workloads, [&](const auto& one) {
-           return link_trouble(node, one.second.spec) != nullptr;
+           return link_condition(node, one.second.spec) != nullptr;
          });
 }
 
@@ -86,20 +92,22 @@ bool is_wanted(const ClusterState& state, const WorkloadRecord& record) {
   if (!has_instances(spec) || spec.job || record.unmanaged ||
       spec.restart.when == RestartWhen::Never)
     return false;
-  const Placements copies = placements_of(state, spec.name);
-  const auto has_succeeded = [](const Placement* copy) {
-    return copy->status.phase == Phase::Done && !copy->status.failed;
+  const Placements placements = placements_of(state, spec.name);
+  const auto has_succeeded = [](const Placement* placement) {
+    return placement->status.phase == Phase::Done && !placement->status.failed;
   };
-  if (spec.restart.when != RestartWhen::Always && std::ranges::any_of(copies, has_succeeded))
+  if (spec.restart.when != RestartWhen::Always && std::ranges::any_of(placements, has_succeeded))
     return false;
   if (!spec.on_every_node) return record.replicas() != 0;
-  return !copies.empty() || state.unplaceable.contains(spec.name);
+  return !placements.empty() || state.unplaceable.contains(spec.name);
 }
 
 bool is_served(const ClusterState& state, const WorkloadRecord& record) {
-  return std::ranges::any_of(placements_of(state, record.spec.name), [&](const Placement* copy) {
-    return copy->status.phase == Phase::Ready && is_reachable(state, record.spec, *copy);
-  });
+  return std::ranges::any_of(placements_of(state, record.spec.name),
+                             [&](const Placement* placement) {
+                               return placement->status.phase == Phase::Ready &&
+                                      is_reachable(state, record.spec, *placement);
+                             });
 }
 
 bool stops_without_quorum(const WorkloadSpec& spec) {
@@ -126,8 +134,8 @@ std::size_t nodes_in_maintenance(const ClusterState& state, WallTime now) {
 class AvailabilityRules::Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const std::string& cluster,
-             const Surroundings& around, std::vector<Alert>& alerts)
-      : state_(state), now_(now), cluster_(cluster), around_(around), alerts_(alerts) {}
+             const AvailabilityContext& context, std::vector<Alert>& alerts)
+      : state_(state), now_(now), cluster_(cluster), context_(context), alerts_(alerts) {}
 
   void nodes();
   void renewals();
@@ -138,7 +146,7 @@ class AvailabilityRules::Evaluation {
   void reverted(std::set<std::string>& workloads);
 
  private:
-  // `label`: "node" or "workload"; empty: neither.
+  // `label` is "node", "workload", or empty for neither.
   [[nodiscard]] Labels labels_of(const char* name, const char* severity, std::string_view label,
                                  const std::string& value) const;
   void add(Labels labels, WallTime since, std::string summary, std::string description);
@@ -146,7 +154,7 @@ class AvailabilityRules::Evaluation {
   const ClusterState& state_;
   WallTime now_;
   const std::string& cluster_;
-  const Surroundings& around_;
+  const AvailabilityContext& context_;
   std::vector<Alert>& alerts_;
 };
 
@@ -174,7 +182,7 @@ void AvailabilityRules::Evaluation::nodes() {
   for (const auto& [name, node] : state_.nodes) {
     if (!node.conditions.empty() &&
         std::chrono::abs(now_ - node.unhealthy_since) >= kUnhealthyFor &&
-        is_harmful(state_, node, around_)) {
+        is_harmful(state_, node, context_)) {
       add(labels_of("NodeUnhealthy", "warning", "node", name), node.unhealthy_since + kUnhealthyFor,
           "node " + name + " is unhealthy",
           conditions_text(node.conditions) + "; it gets work only if no other node can take that");
@@ -189,13 +197,14 @@ void AvailabilityRules::Evaluation::nodes() {
   }
 }
 
-// A node renews when a third of the certificate's life is left.
+// A node renews its certificate when a third of the lifetime is left.
 void AvailabilityRules::Evaluation::renewals() {
   std::size_t count = 0;
   for (const auto& [name, certificate] : state_.certificates) {
     WallTime expires = certificate.expires;
-    if (!certificate.former.empty() && around_.serial_in_use) {  // it may have failed to store it
-      const auto used = std::ranges::find(certificate.former, around_.serial_in_use(name),
+    // The node may have failed to store its new certificate.
+    if (!certificate.former.empty() && context_.serial_in_use) {
+      const auto used = std::ranges::find(certificate.former, context_.serial_in_use(name),
                                           &FormerCertificate::serial);
       if (used != certificate.former.end()) expires = used->expires;
     }
@@ -214,10 +223,10 @@ void AvailabilityRules::Evaluation::renewals() {
 }
 
 void AvailabilityRules::Evaluation::masters() {
-  const std::size_t voters = around_.voters.size();
+  const std::size_t voters = context_.voters.size();
   std::vector<const NodeRecord*> missing;
   WallTime since{};
-  for (const NodeName& name : around_.voters) {
+  for (const NodeName& name : context_.voters) {
     const auto node = state_.nodes.find(name);
     if (node == state_.nodes.end() || node->second.state == NodeState::Alive) continue;
     missing.push_back(&node->second);
@@ -234,15 +243,16 @@ void AvailabilityRules::Evaluation::masters() {
 }
 
 void AvailabilityRules::Evaluation::unreachable() {
-  if (around_.unreachable == nullptr || around_.unreachable->empty()) return;
-  // By the masters' record. After an election, thousands of nodes are unregistered for a moment.
+  if (context_.unreachable == nullptr || context_.unreachable->empty()) return;
+  // An alert fires without delay only if the masters have recorded it as firing. The delay matters
+  // after an election, when thousands of nodes are briefly unregistered.
   std::set<std::string, std::less<>> firing;
   for (const auto& [id, record] : state_.alerts) {
     if (!record.over && record.source == AlertSource::Cluster &&
         text_in(record.labels, "alertname") == "NodeUnreachable")
       firing.emplace(text_in(record.labels, "node"));
   }
-  for (const auto& [name, one] : *around_.unreachable) {
+  for (const auto& [name, one] : *context_.unreachable) {
     if (now_ < one.since + kUnreachableFor && !firing.contains(name)) continue;
     add(labels_of("NodeUnreachable", "critical", "node", name), one.since + kUnreachableFor,
         one.has_expired ? "the certificate of node " + name + " has expired"
@@ -270,7 +280,7 @@ void AvailabilityRules::Evaluation::down(std::map<std::string, Outage>& outages)
     }
     outage.fires = true;
     if (!served && (outage.why.empty() || !is_restarting(state_, name)))
-      outage.why = why_down(state_, state_.workloads.at(name), around_);
+      outage.why = why_down(state_, state_.workloads.at(name), context_);
     add(labels_of("WorkloadDown", "critical", "workload", name), outage.since + kDownFor,
         "workload " + name + " is down", outage.why);
   }
@@ -279,15 +289,15 @@ void AvailabilityRules::Evaluation::down(std::map<std::string, Outage>& outages)
 void AvailabilityRules::Evaluation::blind(const std::set<InstanceId>& instances) {
   std::map<std::string_view, const Placement*> first;
   for (const InstanceId id : instances) {
-    const Placement& copy = state_.placements.at(id);
-    first.emplace(copy.workload, &copy);
+    const Placement& placement = state_.placements.at(id);
+    first.emplace(placement.workload, &placement);
     if (first.size() == kAlertsOfRuleMax) break;
   }
-  for (const auto& [workload, copy] : first) {
-    add(labels_of("ProbeBlind", "warning", "workload", copy->workload), now_,
-        "a probe of " + copy->workload + " cannot be run",
-        "instance " + std::to_string(copy->instance) + " on " + copy->node + ", " +
-            copy->status.blind + "; its health is unknown");
+  for (const auto& [workload, placement] : first) {
+    add(labels_of("ProbeBlind", "warning", "workload", placement->workload), now_,
+        "a probe of " + placement->workload + " cannot be run",
+        "instance " + std::to_string(placement->instance) + " on " + placement->node + ", " +
+            placement->status.blind + "; its health is unknown");
   }
 }
 
@@ -299,7 +309,7 @@ void AvailabilityRules::Evaluation::reverted(std::set<std::string>& workloads) {
     const WorkloadRecord& record = state_.workloads.at(name);
     add(labels_of("RolloutReverted", "warning", "workload", name), record.applied_at,
         "a change of " + name + " was rolled back",
-        record.roll.why + "; it runs revision " + std::to_string(record.roll.like) +
+        record.roll.why + "; it runs revision " + std::to_string(record.roll.rollback_to) +
             " again; this ends with the next change, or after an hour");
   }
 }
@@ -310,7 +320,7 @@ void AvailabilityRules::follow_workload(const ClusterState& state, const std::st
   reverted_.erase(name);
   if (found == state.workloads.end()) return void(outages_.erase(name));
   const WorkloadRecord& record = found->second;
-  if (record.roll.like != 0 && !record.roll.why.empty()) reverted_.insert(name);
+  if (record.roll.rollback_to != 0 && !record.roll.why.empty()) reverted_.insert(name);
   if (!is_wanted(state, record)) return void(outages_.erase(name));
   const auto known = outages_.find(name);
   if (!is_served(state, record)) {
@@ -321,7 +331,7 @@ void AvailabilityRules::follow_workload(const ClusterState& state, const std::st
   }
 }
 
-// What the last coordinator has found goes on without a break.
+// Keeps the alerts of the previous coordinator firing without interruption.
 void AvailabilityRules::resume_firing(const ClusterState& state, WallTime now) {
   for (const auto& [id, record] : state.alerts) {
     if (record.over || record.source != AlertSource::Cluster) continue;
@@ -350,20 +360,21 @@ void AvailabilityRules::follow(const ClusterState& state, WallTime now) {
     touch((is != nullptr ? is : was)->first);
   };
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
-    const Placement& copy = (is != nullptr ? is : was)->second;
-    touch(copy.workload);
-    blind_.erase(copy.instance);
-    if (is != nullptr && !copy.lost && !copy.status.blind.empty()) blind_.insert(copy.instance);
+    const Placement& placement = (is != nullptr ? is : was)->second;
+    touch(placement.workload);
+    blind_.erase(placement.instance);
+    if (is != nullptr && !placement.lost && !placement.status.blind.empty())
+      blind_.insert(placement.instance);
   });
   if (followed_) {
     state.workloads.changes_since(state_.workloads, touch_key);
     state.unplaceable.changes_since(state_.unplaceable, touch_key);
     state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
-      for (const Placement* copy : placements_on(state, (is != nullptr ? is : was)->first))
-        touch(copy->workload);
+      for (const Placement* placement : placements_on(state, (is != nullptr ? is : was)->first))
+        touch(placement->workload);
     });
   }
-  std::ranges::sort(touched);  // each reads all instances of its workload
+  std::ranges::sort(touched);  // deduplicate: each entry reads all instances of a workload
   touched.erase(std::unique(touched.begin(), touched.end()), touched.end());
   for (const std::string_view name : touched) follow_workload(state, std::string(name), now, false);
   state_.workloads = state.workloads;
@@ -375,10 +386,10 @@ void AvailabilityRules::follow(const ClusterState& state, WallTime now) {
 }
 
 void AvailabilityRules::evaluate(const ClusterState& state, WallTime now,
-                                 const std::string& cluster, const Surroundings& around,
+                                 const std::string& cluster, const AvailabilityContext& context,
                                  std::vector<Alert>& alerts) {
   follow(state, now);
-  Evaluation evaluation(state, now, cluster, around, alerts);
+  Evaluation evaluation(state, now, cluster, context, alerts);
   evaluation.renewals();
   evaluation.masters();
   evaluation.nodes();

@@ -1,7 +1,7 @@
-// The built-in alerts about what is down, unhealthy or one step from that.
+// Evaluates the built-in alerts about workloads and nodes that are down, unhealthy or at risk.
 //
-// A core; one for each term of a coordinator. Unlike those of alerting/rules.h they do not follow
-// from the state alone, so everybody else knows them from their records.
+// A core; one for each term of a coordinator. Unlike the alerts of alerting/rules.h, these do not
+// follow from the replicated state alone, so other components read them from the alert records.
 #pragma once
 
 #include <array>
@@ -19,7 +19,7 @@
 
 namespace muster::alerting {
 
-// Rules of users may have these names too: they were free in earlier releases.
+// User-defined rules may also use these names, because earlier releases did not reserve them.
 inline constexpr std::array<std::string_view, 16> kAvailabilityAlertNames{
     "CheckFailed",        "CheckUnknown",         "CheckWarning",
     "ComponentFailing",   "MasterRedundancyLost", "NodeLeft",
@@ -31,34 +31,34 @@ inline constexpr std::array<std::string_view, 16> kAvailabilityAlertNames{
 inline constexpr std::chrono::seconds kDownFor{30};
 inline constexpr std::chrono::minutes kLeftFor{10};
 
-struct Surroundings {  // what only the coordinator knows; the pointers may be null
+struct AvailabilityContext {  // Facts that only the coordinator knows. The pointers may be null.
   const CowMap<std::string, std::string>* waits = nullptr;  // failover::Plan::waits
   const UnreachableNodes* unreachable = nullptr;
   std::vector<NodeName> voters{};
-  std::string_view own_interface{};  // of the coordinator's floating IP
-  // The serial of the certificate that a node says it uses; empty: not known.
+  std::string_view own_interface{};  // the network interface of the coordinator's floating IP
+  // Returns the serial number of the certificate that a node reports using; empty if unknown.
   std::function<std::string_view(const NodeName&)> serial_in_use{};
 };
 
-// Instances of it shall run all the time.
+// Whether the workload should have running instances at all times.
 [[nodiscard]] bool is_wanted(const ClusterState& state, const WorkloadRecord& record);
-// Some instance is ready, and within reach of its clients as far as the masters know.
+// Whether an instance is ready and, as far as the masters know, reachable by its clients.
 [[nodiscard]] bool is_served(const ClusterState& state, const WorkloadRecord& record);
 
-// Its leases run out without a coordinator, and it then serves nobody.
+// Whether the workload stops serving without a coordinator, because its leases expire.
 [[nodiscard]] bool stops_without_quorum(const WorkloadSpec& spec);
-// It is registered, and its service or its node is in Consul's maintenance mode.
+// Whether the check is registered and its service or node is in Consul's maintenance mode.
 [[nodiscard]] bool is_in_maintenance(const ClusterState& state, const CheckSpec& spec);
 
-// How many nodes are cordoned, draining or leaving, or were shut down a short while ago.
+// Counts the nodes that are cordoned, draining or leaving, or were shut down recently.
 [[nodiscard]] std::size_t nodes_in_maintenance(const ClusterState& state, WallTime now);
 
 class AvailabilityRules {
  public:
-  // Adds those that fire. To be called on every change and once a second.
+  // Appends the firing alerts to `alerts`. Call on every change and once a second.
   void evaluate(const ClusterState& state, WallTime now, const std::string& cluster,
-                const Surroundings& around, std::vector<Alert>& alerts);
-  // As of the last evaluation: it is not served, or only since a moment.
+                const AvailabilityContext& context, std::vector<Alert>& alerts);
+  // Whether, at the last evaluation, the workload was not served or had only just recovered.
   [[nodiscard]] bool is_down(std::string_view workload) const {
     return outages_.contains(std::string(workload));
   }
@@ -67,20 +67,21 @@ class AvailabilityRules {
   class Evaluation;
   struct Outage {
     WallTime since{};
-    WallTime served_since{};  // 0: it is not. A process that ends again at once has served nobody
+    // Zero if the workload is not served. A process that exits again at once is not a recovery.
+    WallTime served_since{};
     bool fires = false;
     std::string why{};
   };
   void follow(const ClusterState& state, WallTime now);
   void resume_firing(const ClusterState& state, WallTime now);
   void sweep(const ClusterState& state, WallTime now);
-  // `unseen`: an outage may have begun before this coordinator.
+  // `unseen` means that an outage may have started before this coordinator's term.
   void follow_workload(const ClusterState& state, const std::string& name, WallTime now,
                        bool unseen);
 
-  ClusterState state_;  // its nodes, workloads and placements, as they were
+  ClusterState state_;  // the nodes, workloads and placements of the previous evaluation
   bool followed_ = false;
-  // Workloads from this name on have not been read yet; nothing: all have.
+  // The first workload that the initial scan has not read yet; nullopt once the scan is complete.
   std::optional<std::string> unswept_ = "";
   std::map<std::string, Outage> outages_;
   std::set<std::string> reverted_;

@@ -15,9 +15,10 @@ Alert check_alert_of(CheckState state, const std::string& cluster, const std::st
   const char* name = state == CheckState::Failing   ? "CheckFailed"
                      : state == CheckState::Warning ? "CheckWarning"
                                                     : "CheckUnknown";
-  const bool is_own = state == CheckState::Failing || severity == "info";
-  alert.labels = {
-      {"alertname", name}, {"severity", is_own ? severity : "warning"}, {"cluster", cluster}};
+  const bool uses_spec_severity = state == CheckState::Failing || severity == "info";
+  alert.labels = {{"alertname", name},
+                  {"severity", uses_spec_severity ? severity : "warning"},
+                  {"cluster", cluster}};
   alert.starts_at = since;
   return alert;
 }
@@ -28,12 +29,13 @@ std::string vote_text(const CheckVote& vote) {
          (vote.action.empty() ? "" : " (" + vote.action + ")");
 }
 
-// `vote`: null for the check as a whole.
+// `vote` is one node's result, or null for the check as a whole.
 Alert alert_of_check(const ClusterState& state, const std::string& cluster,
                      const CheckRecord& record, const CheckVote* vote, WallTime now) {
   const CheckSpec& spec = record.spec;
   const CheckState level = vote != nullptr ? vote->state : record.state;
-  // An alert keeps the start that it first had, and a node may fail long after the check did.
+  // A node may fail long after the check did, so its alert starts now. An alert that is already
+  // firing keeps its original start time.
   Alert alert = check_alert_of(level, cluster, spec.severity, vote != nullptr ? now : record.since);
   for (const auto& [name, value] : spec.labels) alert.labels.set(name, value);
   alert.labels.set("check", spec.name);

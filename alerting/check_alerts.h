@@ -1,7 +1,7 @@
-// The alerts CheckFailed, CheckWarning and CheckUnknown.
+// Evaluates the alerts CheckFailed, CheckWarning and CheckUnknown.
 //
-// A core; one for each term of a coordinator. It goes from one state to the next at the cost of
-// what has changed.
+// A core; one for each term of a coordinator. It tracks the state incrementally, so the cost
+// depends only on what has changed.
 #pragma once
 
 #include <set>
@@ -15,12 +15,12 @@ namespace muster::alerting {
 
 class CheckAlerts {
  public:
-  // Adds those that fire: one for each check, or for each of its nodes if each has its own state.
+  // Appends the firing alerts: one per check, or one per node if the check has a state per node.
   void evaluate(const ClusterState& state, const std::string& cluster, WallTime now,
                 std::vector<Alert>& alerts, const CheckObservations& observations = {});
 
  private:
-  CowMap<std::string, CheckRecord> checks_;  // as they were
+  CowMap<std::string, CheckRecord> checks_;  // as of the previous evaluation
   std::set<std::string> not_passing_;
 };
 

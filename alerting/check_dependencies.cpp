@@ -9,11 +9,11 @@ namespace {
 
 using Millis = WallTime::duration;
 
-constexpr std::size_t kAncestorsMax = 256;             // the nearest ones count
+constexpr std::size_t kAncestorsMax = 256;             // only the nearest dependencies count
 constexpr Millis kWaitMin = std::chrono::seconds(10);  // longer than a node takes to report a run
 constexpr Millis kWaitMax = std::chrono::minutes(2);
 
-// The nearest come first.
+// Returns the transitive dependencies, nearest first.
 std::vector<const CheckRecord*> ancestors_of(const ClusterState& state, const CheckRecord& record) {
   std::vector<const CheckRecord*> all{&record};
   std::set<std::string_view> seen;
@@ -31,7 +31,8 @@ bool fails(const CheckRecord& record) {
   return record.has_result() && record.state == CheckState::Failing;
 }
 
-// If both run on that node, only the dependency's state there counts.
+// If the check and its dependency both run on the node of `vote`, only the dependency's state on
+// that node counts.
 bool fails_for(const CheckRecord& dependency, const CheckObservations& observations,
                const CheckVote* vote) {
   if (vote == nullptr || !is_per_node(dependency.spec) ||
@@ -42,7 +43,8 @@ bool fails_for(const CheckRecord& dependency, const CheckObservations& observati
   });
 }
 
-// A check whose nodes vote is explained only by a failure on at least half of its failing nodes.
+// If the nodes of a check vote, the dependency explains the check's failure only when it fails on
+// at least half of the check's failing nodes.
 bool explains(const CheckRecord& dependency, const CheckObservations& observations,
               const CheckRecord& record, const CheckVote* vote) {
   if (vote != nullptr || record.votes.empty()) return fails_for(dependency, observations, vote);
@@ -53,8 +55,9 @@ bool explains(const CheckRecord& dependency, const CheckObservations& observatio
   return fails(dependency) && balance >= 0;
 }
 
-// When a check that has failed since `since` has had `grace` without an outage of its dependency.
-// Short outages do not begin that time anew. Pre: there is an outage.
+// A check has been failing since `since`. Returns when it has had a total of `grace` outside the
+// outages of its dependency, so short outages do not restart the grace period. Pre: `outages` is
+// not empty.
 WallTime end_of_grace(const TimeSpans& outages, WallTime since, Millis grace) {
   for (std::size_t i = 1; i < outages.size(); ++i)
     grace -= std::clamp(outages[i].from - std::max(outages[i - 1].until, since), Millis{0}, grace);
@@ -69,7 +72,7 @@ Millis time_to_fail(const ProbeSpec& probe) {
 
 enum class Run { Any, Good };
 
-// The last run on most of its nodes is of that kind, and not older than `since`.
+// Whether, on most of the check's nodes, the last run is of this kind and not older than `since`.
 bool has_run(const CheckRecord& record, const CheckObservations& observations, WallTime since,
              Run kind) {
   std::size_t nodes = 0;
@@ -105,7 +108,7 @@ bool waits_for_dependency(const ClusterState& state, const CheckObservations& ob
     const ProbeSpec& own = record.spec.probe;
     const WallTime settled = end_of_grace(dependency->outages, record.since, time_to_fail(own));
     if (record.since > settled) return false;
-    // What it knows is from the outage, until it has run again.
+    // The check's result dates from the outage until the check has run again.
     return now < settled + kWaitMin ||
            (now < settled + std::chrono::ceil<Millis>(own.period + own.timeout) &&
             !has_run(record, observations, settled, Run::Any));

@@ -4,7 +4,7 @@
 
 namespace muster::alerting {
 
-// In whole numbers, so that a replay gives the same moments on every machine.
+// Uses integer arithmetic, so that a replay gives the same times on every machine.
 Duration DeliveryOptions::back_off(int failures, const DeliveryOutcome& outcome) const {
   Duration delay = retry_initial;
   for (int i = 0; i < failures && delay < retry_cap; ++i)

@@ -1,7 +1,6 @@
-// What is a driver to send, and what may come of it?
+// Defines a request to deliver a notification, its outcome, and the retry policy.
 //
-// Plain values between the cores of alerting/ and alerting/receivers/, and how long to wait after a
-// failure.
+// Plain values that pass between the cores of alerting/ and the drivers of alerting/receivers/.
 #pragma once
 
 #include <cstdint>
@@ -15,23 +14,25 @@
 
 namespace muster::alerting {
 
-// To be carried out, and answered once by its id.
+// A request to a driver. The driver reports the outcome exactly once, under `id`.
 struct Deliver {
   std::uint64_t id = 0;                   // never reused
   std::shared_ptr<const Integration> to;  // never null
-  Notification notification;              // without alerts: to a heartbeat
+  Notification notification;              // has no alerts if it is a heartbeat
 };
 
 struct DeliveryOutcome {
-  int status = 0;  // HTTP's, or what stands for the same in mail; 0: no answer
+  int status = 0;  // the HTTP status, or its equivalent for mail; 0 if there was no response
   std::optional<Duration> retry_after;
-  std::string error;  // what is wrong, for logs; with 2xx: what was left out. Never a secret
+  // The error, for logs. With a 2xx status, it says what was left out. Never contains a secret.
+  std::string error;
 };
 [[nodiscard]] constexpr bool succeeded(int status) { return status >= 200 && status < 300; }
 [[nodiscard]] constexpr bool worth_a_retry(int status) {
   return status == 0 || status == 408 || status == 425 || status == 429 || status >= 500;
 }
-// What asking again would not change: 4xx but 408, 425 and 429, and having moved for good.
+// Whether a retry would get the same result: a permanent redirect, or a 4xx status other than 408,
+// 425 and 429.
 [[nodiscard]] constexpr bool is_final(int status) {
   return status == 301 || status == 308 ||
          (status >= 400 && status < 500 && !worth_a_retry(status));
@@ -40,19 +41,20 @@ struct DeliveryOutcome {
 struct DeliveryOptions {
   std::shared_ptr<const Document> document = std::make_shared<const Document>();  // never null
   WholeMatch whole_match{};
-  std::string external_url{};  // where people look: externalURL, generatorURL
-  // The last id of a Deliver: one for all who share a driver. Never null.
+  std::string external_url{};  // the link in notifications: externalURL and generatorURL
+  // The last Deliver::id issued. All users of one driver share this counter. Never null.
   std::shared_ptr<std::uint64_t> last_delivery = std::make_shared<std::uint64_t>(0);
   Duration retry_initial = std::chrono::milliseconds(300);
   int retry_growth_percent = 150;  // > 100
   Duration retry_cap = std::chrono::seconds(30);
-  Duration retry_after_max = std::chrono::minutes(15);  // longer Retry-After are cut to this
-  Duration patience = std::chrono::seconds(20);  // with a driver, beyond Integration::timeout
-  // An end that a receiver did not take for so long is given up for it.
+  Duration retry_after_max = std::chrono::minutes(15);  // the upper limit for Retry-After
+  // How long to wait for a driver beyond Integration::timeout.
+  Duration driver_grace = std::chrono::seconds(20);
+  // A resolved notification is dropped if its receiver has not accepted it within this time.
   Duration resolved_kept_for = std::chrono::hours(4);
-  int deliveries_max = 8;  // at once towards one integration
+  int deliveries_max = 8;  // concurrent deliveries per integration
 
-  // min(retry_initial x 1.5^failures, retry_cap), and not less than the answer asks for.
+  // Returns min(retry_initial x 1.5^failures, retry_cap), but at least the response's Retry-After.
   [[nodiscard]] Duration back_off(int failures, const DeliveryOutcome& outcome) const;
   [[nodiscard]] Deliver order(const Integration& to, Notification notification) const;
 };

@@ -8,15 +8,16 @@ namespace muster::alerting {
 namespace {
 
 constexpr Duration kWriteAgain = std::chrono::milliseconds(100);
-// Asking anew of every alert whether it is muted takes milliseconds when there are thousands.
+// Recomputing which alerts are muted takes milliseconds when there are thousands of alerts.
 constexpr Duration kMuteEvery = std::chrono::milliseconds(100);
 
-constexpr std::size_t kUnwrittenMax = 10'000;  // commands that wait for room on the disks
+constexpr std::size_t kUnwrittenMax = 10'000;  // commands that wait for free disk space
 
-constexpr Duration kHoldMax = std::chrono::seconds(1);  // for the matching of silences
+constexpr Duration kHoldMax = std::chrono::seconds(1);  // the longest wait for silence matching
 
-// A note makes each of its alerts anew, while views still have the old ones. So one write has so
-// many at most: the next takes their memory, and the masters' loops see to their other work.
+// The maximum number of alerts in one Note. Applying a Note reallocates each of its alert records
+// while views still hold the old ones. With small writes, the next write can reuse that memory, and
+// the masters' event loops get time for other work.
 constexpr std::size_t kNotedAtOnceMax = 1'000;
 
 bool is_full_note(const CommandBody& body) {
@@ -30,10 +31,11 @@ Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterStat
                        std::uint32_t version, Instant now)
     : options_(std::move(options)),
       self_(std::move(self)),
-      old_(version < kAlertingSince),
+      legacy_(version < kAlertingSince),
       intake_(state),
       pipeline_(options_),
-      muting_(state, options_.document, options_.whole_match, WallTime{}),  // until mute_anew()
+      // A placeholder until refresh_muting().
+      muting_(state, options_.document, options_.whole_match, WallTime{}),
       silences_(options_.whole_match),
       awaited_until_(now + kNodesAwaited) {
   for (const auto& [name, node] : state.nodes) {
@@ -43,20 +45,20 @@ Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterStat
   followed_ = state.alerts;
 }
 
-// Not at the election, when `wall` may still be that of a wrong clock. One that is ahead would make
-// every reminder and escalation due.
+// This does not run at the election, when `wall` may still come from a wrong clock. A clock that is
+// ahead would make every reminder and escalation due.
 void Dispatcher::restore(WallTime wall, Instant now) {
   if (std::exchange(restored_, true)) return;
   const auto& alerts = followed_;
   for (const auto& [id, alert] : alerts) pipeline_.restore(id, alert, wall, now);
-  if (!old_)
+  if (!legacy_)
     pipeline_.note_all(
-        [&](const std::string& id) { return alerts.at(id).source == AlertSource::Unsaid; });
+        [&](const std::string& id) { return alerts.at(id).source == AlertSource::Unspecified; });
 }
 
-// The last master was upgraded: all that is known here is written down in today's words.
+// Called when the last old master has been upgraded. Writes all known alerts in the current format.
 void Dispatcher::upgrade(const ClusterState& state) {
-  old_ = false;
+  legacy_ = false;
   followed_ = state.alerts;
   std::vector<Alert> firing;
   pipeline_.each_firing(
@@ -80,9 +82,9 @@ void Dispatcher::of_cluster(std::vector<Alert> firing) {
   evaluated_ = true;
 }
 
-void Dispatcher::of_node(const NodeName& node, const rpc::NodeAlerts& said) {
-  intake_.of_node(node, said);
-  if (said.whole) awaited_.erase(node);
+void Dispatcher::of_node(const NodeName& node, const rpc::NodeAlerts& report) {
+  intake_.of_node(node, report);
+  if (report.whole) awaited_.erase(node);
 }
 
 void Dispatcher::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall,
@@ -100,13 +102,13 @@ std::vector<std::uint64_t> Dispatcher::take_waiting() {
   return flows;
 }
 
-void Dispatcher::go_on_unwritten(WallTime wall, Instant now) {
+void Dispatcher::continue_without_writes(WallTime wall, Instant now) {
   restore(wall, now);
   noted_ = take_waiting();
   unwritten_ = true;
   leader_lease_.led_at(now);
   write_at_ = now + kWriteAgain;
-  if (old_ || outbox_.size() >= kUnwrittenMax) return;
+  if (legacy_ || outbox_.size() >= kUnwrittenMax) return;
   for (ChangeAlerts& change : intake_.take_changes()) {
     for (const std::string& id : change.ended) {
       pipeline_.end(id, wall, now);
@@ -132,19 +134,19 @@ void Dispatcher::on_written(bool written, Instant now) {
     write_at_ = now + kWriteAgain;
     return;
   }
-  const auto behind = outbox_.begin() + static_cast<std::ptrdiff_t>(done.commands);
-  for (auto one = outbox_.begin(); one != behind; ++one) {
+  const auto written_end = outbox_.begin() + static_cast<std::ptrdiff_t>(done.commands);
+  for (auto one = outbox_.begin(); one != written_end; ++one) {
     if (const auto* change = get_if<ChangeAlerts>(&*one))
       ended_.insert(ended_.end(), change->ended.begin(), change->ended.end());
   }
-  outbox_.erase(outbox_.begin(), behind);
+  outbox_.erase(outbox_.begin(), written_end);
   leader_lease_.led_at(done.at);
   written_ = true;
   unwritten_ = false;
 }
 
-bool Dispatcher::take_question(Instant now) {
-  if (noted_.empty() || leader_lease_.holds(now) || now < leader_lease_.question_due()) return false;
+bool Dispatcher::take_leadership_query(Instant now) {
+  if (noted_.empty() || leader_lease_.holds(now) || now < leader_lease_.query_due()) return false;
   leader_lease_.on_asked(now);
   return true;
 }
@@ -160,7 +162,7 @@ void Dispatcher::fire(const std::string& id, Alert alert) {
   pipeline_.put(id, std::move(alert));
 }
 
-void Dispatcher::over(const std::string& id, const Labels& labels, WallTime at, Instant now) {
+void Dispatcher::resolve(const std::string& id, const Labels& labels, WallTime at, Instant now) {
   pipeline_.end(id, at, now);
   silences_.erase(id);
   if (forwarding_) forwarding_->end(id, at, now);
@@ -172,21 +174,23 @@ void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
     const bool fired = was != nullptr && !was->second.over;
     if (is == nullptr || is->second.over) {
       if (fired)
-        over(was->first, was->second.labels, is != nullptr ? is->second.ends_at : wall, now);
+        resolve(was->first, was->second.labels, is != nullptr ? is->second.ends_at : wall, now);
       if (is != nullptr && !pipeline_.tracks(is->first)) intake_.forget(is->first);
       return;
     }
     const auto& [id, alert] = *is;
     if (alert.source == AlertSource::Outside) expires_ = std::min(expires_, alert.ends_at);
     if (forwarding_) forwarding_->put(id, alert);
-    const bool anew = fired && was->second.starts_at != alert.starts_at;
-    if (anew) pipeline_.end(id, alert.starts_at, now);
-    if (fired && !anew && same_alert(was->second, alert)) return;  // who was told, or till when
+    const bool restarted = fired && was->second.starts_at != alert.starts_at;
+    if (restarted) pipeline_.end(id, alert.starts_at, now);
+    // Only the notification records or the expiry time have changed.
+    if (fired && !restarted && same_alert(was->second, alert)) return;
     muting_stale_ = muting_stale_ || (!fired && muting_.may_inhibit(alert.labels));
     fire(id, alert_of(alert));
   });
   followed_ = state.alerts;
-  // What the pipeline had before the state may have come and gone there within one write.
+  // The pipeline may know an alert before the state does. Such an alert can be added to the state
+  // and removed again within one write.
   for (const std::string& id : std::exchange(ended_, {})) {
     if (state.alerts.contains(id) || !pipeline_.tracks(id)) continue;
     pipeline_.end(id, wall, now);
@@ -198,7 +202,7 @@ void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
 void Dispatcher::follow_cluster(WallTime wall, Instant now) {
   if (!cluster_) return;
   const std::vector<Alert> firing = *std::exchange(cluster_, std::nullopt);
-  if (!old_) return intake_.of_cluster(firing);
+  if (!legacy_) return intake_.of_cluster(firing);
   std::set<std::string> ended;
   pipeline_.each_firing([&](const std::string& id, const Alert& /*alert*/) { ended.insert(id); });
   for (const Alert& alert : firing) {
@@ -221,54 +225,57 @@ void Dispatcher::expire(WallTime wall) {
 
 void Dispatcher::await_nodes(const ClusterState& state, Instant now) {
   if (awaited_until_ == kNever) return;
-  // One at a time: this runs after every event.
+  // Examine only the first node that is still alive, because this runs after every event.
   while (!awaited_.empty()) {
     const auto node = state.nodes.find(*awaited_.begin());
     if (node != state.nodes.end() && node->second.state == NodeState::Alive) break;
     awaited_.erase(awaited_.begin());
   }
   const bool kept = !intake_.has_changes() && outbox_.empty();
-  if (now < awaited_until_ && !old_ && !(awaited_.empty() && kept)) return;
+  if (now < awaited_until_ && !legacy_ && !(awaited_.empty() && kept)) return;
   awaited_.clear();
   awaited_until_ = kNever;
   muting_stale_ = true;
 }
 
-void Dispatcher::tell_muted() {
+void Dispatcher::apply_muting() {
   pipeline_.mute([&](const std::string& id, const Alert& alert) { return is_muted(id, alert); });
-  answers_due_ = kNever;
+  matches_due_ = kNever;
 }
 
 bool Dispatcher::is_held(Instant now) {
   const bool done = silences_.is_done();
   held_until_ = done ? kNever : std::min(held_until_, now + kHoldMax);
   if (!done && now < held_until_) return true;
-  if (answers_due_ != kNever && (done || now >= answers_due_)) tell_muted();
+  if (matches_due_ != kNever && (done || now >= matches_due_)) apply_muting();
   return false;
 }
 
-void Dispatcher::mute_anew(const ClusterState& state, WallTime wall, Instant now) {
+void Dispatcher::refresh_muting(const ClusterState& state, WallTime wall, Instant now) {
   muting_ = Muting(state, options_.document, options_.whole_match, wall);
   silences_.set_silences(state, wall);
   pipeline_.each_firing([&](const std::string& id, const Alert& alert) {
     muting_.add_firing(id, alert);
     silences_.recheck(id, alert);
   });
-  answers_due_ = now;
+  matches_due_ = now;
   muting_stale_ = false;
   muted_at_ = now;
 }
 
-void Dispatcher::write_in_old_words(const std::string& id) {
-  if (auto record = pipeline_.in_old_words(id)) {
+void Dispatcher::write_legacy_record(const std::string& id) {
+  if (auto record = pipeline_.legacy_record(id)) {
     outbox_.emplace_back(AlertFiring{id, std::move(*record)});
   }
 }
 
-// Not that an end was told: after half of that the next coordinator would tell the rest under
-// another key. Nor a failure, which is one event.
+// Splits a large Note into several commands, with two exceptions. A Note about resolved
+// notifications stays whole: if only half of it were written, the next coordinator would send the
+// rest under a different idempotency key. A Note about a failure stays whole because it is one
+// event.
 void Dispatcher::write_in_parts(Note note) {
-  const bool whole = note.what == Telling::Over || note.what == Telling::Failed;
+  const bool whole =
+      note.what == NotificationStep::Finished || note.what == NotificationStep::Failed;
   if (whole || note.fingerprints.empty()) return void(outbox_.emplace_back(std::move(note)));
   std::vector<std::string> all = std::exchange(note.fingerprints, {});
   for (auto next = std::move_iterator(all.begin()); next.base() != all.end();) {
@@ -285,18 +292,19 @@ void Dispatcher::drain(const ClusterState& state) {
     std::visit(Overloaded{
                    [&](Deliver& order) { deliveries_.push_back(std::move(order)); },
                    [&](Note& note) {
-                     if (note.what == Telling::Begins) noting_.push_back(note.flow);
-                     const bool repeats = note.what == Telling::Begins && note.fingerprints.empty();
+                     if (note.what == NotificationStep::Started) noting_.push_back(note.flow);
+                     const bool repeats =
+                         note.what == NotificationStep::Started && note.fingerprints.empty();
                      const std::size_t written = writing_ ? writing_->commands : 0;
                      if (repeats && outbox_.size() > written)
-                       return;  // any command shows who leads
-                     if (!old_) return write_in_parts(std::move(note));
-                     for (const std::string& id : note.fingerprints) write_in_old_words(id);
+                       return;  // any queued command proves leadership
+                     if (!legacy_) return write_in_parts(std::move(note));
+                     for (const std::string& id : note.fingerprints) write_legacy_record(id);
                    },
                    [&](Forgotten& one) {
-                     if (!old_ && state.alerts.contains(one.fingerprint))
+                     if (!legacy_ && state.alerts.contains(one.fingerprint))
                        intake_.forget(one.fingerprint);
-                     if (old_) outbox_.emplace_back(AlertResolved{std::move(one.fingerprint)});
+                     if (legacy_) outbox_.emplace_back(AlertResolved{std::move(one.fingerprint)});
                    },
                },
                effect);
@@ -305,24 +313,26 @@ void Dispatcher::drain(const ClusterState& state) {
   if (outbox_.empty()) noting_.clear();
 }
 
-// An alert that nobody was told of leaves the state with its end. A note that comes just then finds
-// nothing, and the alert may be back before the note is answered.
+// An alert that was never notified is removed from the state when it resolves. A Note applied at
+// that moment finds no record, and the alert may fire again before the write completes. Such an
+// alert must be announced again.
 void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant now) {
   leader_lease_.on_used();
   for (const std::uint64_t flow : std::exchange(noted_, {})) {
     const auto lost = [&](std::string_view id) {
       const auto kept = state.alerts.find(id);
-      return kept != state.alerts.end() && told_in(kept->second, flow) == nullptr;
+      return kept != state.alerts.end() && find_notification_record(kept->second, flow) == nullptr;
     };
-    if (!old_ && !unwritten_) pipeline_.unannounce(flow, lost);
+    if (!legacy_ && !unwritten_) pipeline_.unannounce(flow, lost);
     pipeline_.on_noted(flow, wall, now);
   }
 }
 
-// The dead man's switch: it is called only when all that an alert rests on has worked.
-void Dispatcher::beat(const ClusterState& state, Instant now) {
+// Sends the heartbeat (dead man's switch), but only if every step that alerting depends on has
+// worked since the last heartbeat.
+void Dispatcher::send_heartbeat(const ClusterState& state, Instant now) {
   const std::optional<Integration>& heartbeat = options_.document->heartbeat;
-  beat_due_ = heartbeat && !old_ && now >= beat_at_;
+  beat_due_ = heartbeat && !legacy_ && now >= beat_at_;
   if (!beat_due_ || !heartbeat) return;
   if (!written_ && !std::exchange(write_asked_, true)) outbox_.emplace_back(ChangeAlerts{});
   const auto own = state.nodes.find(self_);
@@ -337,8 +347,8 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
                       Instant now) {
   if (!evaluated_) return;
   restore(wall, now);
-  if (silences_.step(now)) answers_due_ = std::min(answers_due_, now + kHoldMax);
-  if (old_ && version >= kAlertingSince && outbox_.empty()) upgrade(state);
+  if (silences_.step(now)) matches_due_ = std::min(matches_due_, now + kHoldMax);
+  if (legacy_ && version >= kAlertingSince && outbox_.empty()) upgrade(state);
   if (std::exchange(changed_, false)) {
     if (options_.document->alertmanagers.empty()) {
       forwarding_.reset();
@@ -353,7 +363,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
     }
   }
   follow_cluster(wall, now);
-  if (!old_) {
+  if (!legacy_) {
     intake_.follow_nodes(state);
     follow(state, wall, now);
     expire(wall);
@@ -363,7 +373,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   const auto sends = [&] { return !noted_.empty() && leader_lease_.holds(now); };
   do {
     const bool due = sends() || now >= muted_at_ + kMuteEvery;
-    if (muting_stale_ && due) mute_anew(state, wall, now);
+    if (muting_stale_ && due) refresh_muting(state, wall, now);
     if (is_held(now)) break;
     if (sends()) send_noted(state, wall, now);
     pipeline_.tick(wall, now);
@@ -373,14 +383,14 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   if (forwarding_ && now >= forwarding_->deadline()) {
     for (Deliver& order : forwarding_->tick(wall, now)) deliveries_.push_back(std::move(order));
   }
-  beat(state, now);
+  send_heartbeat(state, now);
 }
 
 std::vector<CommandBody> Dispatcher::take_commands(Instant now) {
   if (writing_ || now < write_at_) return {};
-  // Behind the notes: a note is about what fired when it was made. Not while nothing can be
-  // written.
-  if (!old_ && intake_.has_changes() && !failing_) {
+  // Queue alert changes after the Notes, because a Note refers to the alerts that were firing when
+  // it was created. Queue no changes while writes are failing.
+  if (!legacy_ && intake_.has_changes() && !failing_) {
     for (ChangeAlerts& change : intake_.take_changes()) outbox_.emplace_back(std::move(change));
   }
   if (outbox_.empty()) return {};
@@ -396,8 +406,8 @@ Instant Dispatcher::deadline() const {
   Instant next = std::min(pipeline_.deadline(), awaited_until_);
   if (muting_stale_) next = std::min(next, muted_at_ + kMuteEvery);
   if (forwarding_) next = std::min(next, forwarding_->deadline());
-  if (options_.document->heartbeat && !old_ && !beat_due_) next = std::min(next, beat_at_);
-  if (!noted_.empty()) next = std::min(next, leader_lease_.question_due());
+  if (options_.document->heartbeat && !legacy_ && !beat_due_) next = std::min(next, beat_at_);
+  if (!noted_.empty()) next = std::min(next, leader_lease_.query_due());
   if (!writing_ && !outbox_.empty()) next = std::min(next, write_at_);
   return next;
 }

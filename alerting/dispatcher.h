@@ -1,9 +1,10 @@
-// What does the coordinator do about alerts?
+// Runs the coordinator's alerting: records alerts, mutes them, and sends notifications.
 //
-// A core; one for each term. All that fires goes into the replicated state first
-// (alerting/intake.h), and from there to receivers (pipeline.h) and Alertmanagers (forwarding.h),
-// so that the next coordinator goes on in mid-sentence. While a master is older than kAlertingSince
-// there are only the cluster's own alerts, and they are written down as that one reads them.
+// A core; one for each term. Every firing alert is first written to the replicated state
+// (alerting/intake.h). From there it goes to receivers (pipeline.h) and Alertmanagers
+// (forwarding.h), so the next coordinator can continue where this one stopped. While any master is
+// older than kAlertingSince, only cluster alerts exist, and they are written in the legacy format
+// that such a master reads.
 #pragma once
 
 #include <deque>
@@ -27,92 +28,98 @@ namespace muster::alerting {
 
 class Dispatcher {
  public:
-  // Of a new coordinator's time, for so long at most what may be inhibited waits for the nodes that
-  // have not said yet what fires there.
+  // A new coordinator holds back alerts that may be inhibited until all nodes have reported their
+  // firing alerts, but at most for this long.
   static constexpr Duration kNodesAwaited = std::chrono::seconds(10);
 
-  // `self`: the coordinator's node. `version`: of commands that all masters read.
+  // `self` is the coordinator's node. `version` is the command version that all masters can read.
   Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
              std::uint32_t version, Instant now);
 
   void configure(DeliveryOptions options);
-  void of_cluster(std::vector<Alert> firing);  // all: alerting::evaluate(), at least once a second
-  void of_node(const NodeName& node, const rpc::NodeAlerts& said);
+  // Takes the complete result of alerting::evaluate(). Call at least once a second.
+  void of_cluster(std::vector<Alert> firing);
+  void of_node(const NodeName& node, const rpc::NodeAlerts& report);
   void on_own_rules_evaluated() { own_evaluated_ = true; }
   void on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall, Instant now);
-  // Of all commands of the last take_commands(). What was not written is asked for again.
+  // Reports the result for all commands of the last take_commands(). Commands that were not written
+  // are returned again later.
   void on_written(bool written, Instant now);
-  // Before each step() while disks are full: people are told all the same, and the masters later.
-  void go_on_unwritten(WallTime wall, Instant now);
+  // Call before each step() while the masters' disks are full. Receivers are still notified, and
+  // the changes are written later.
+  void continue_without_writes(WallTime wall, Instant now);
 
-  // After each of the above, each change of the state, and at deadline(). Cheap when nothing is
-  // due.
+  // Call after each of the functions above, after each change of the state, and at deadline().
+  // Cheap when nothing is due.
   void step(const ClusterState& state, std::uint32_t version, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
-  // To be proposed in this order. None while on_written() is owed.
+  // Returns the commands to propose, in order. Returns none while on_written() is outstanding.
   [[nodiscard]] std::vector<CommandBody> take_commands(Instant now);
-  // True: a quorum is to confirm from now on that this master leads. One on_confirmed() answers.
-  [[nodiscard]] bool take_question(Instant now);
+  // If this returns true, the caller must ask a quorum whether this master is still the leader, and
+  // report the answer with one call of on_confirmed().
+  [[nodiscard]] bool take_leadership_query(Instant now);
   void on_confirmed(bool leads, Instant now) { leader_lease_.on_answer(leads, now); }
   [[nodiscard]] std::vector<Deliver> take_deliveries() { return std::exchange(deliveries_, {}); }
 
  private:
-  void restore(WallTime wall, Instant now);  // what earlier coordinators have sent; once
+  void restore(WallTime wall, Instant now);  // loads, once, what earlier coordinators have sent
   void upgrade(const ClusterState& state);
-  [[nodiscard]] std::vector<std::uint64_t> take_waiting();  // flows, for a note
+  // Returns the flows that have a Note and are waiting to send.
+  [[nodiscard]] std::vector<std::uint64_t> take_waiting();
   void follow(const ClusterState& state, WallTime wall, Instant now);
   void follow_cluster(WallTime wall, Instant now);
   void fire(const std::string& id, Alert alert);
-  void over(const std::string& id, const Labels& labels, WallTime at, Instant now);
+  void resolve(const std::string& id, const Labels& labels, WallTime at, Instant now);
   void expire(WallTime wall);
   void await_nodes(const ClusterState& state, Instant now);
   [[nodiscard]] bool is_muted(const std::string& id, const Alert& alert) const;
   [[nodiscard]] bool is_held(Instant now);
-  void tell_muted();
-  void mute_anew(const ClusterState& state, WallTime wall, Instant now);
+  void apply_muting();
+  void refresh_muting(const ClusterState& state, WallTime wall, Instant now);
   void send_noted(const ClusterState& state, WallTime wall, Instant now);
   void drain(const ClusterState& state);
   void write_in_parts(Note note);
-  void write_in_old_words(const std::string& id);
-  void beat(const ClusterState& state, Instant now);
+  void write_legacy_record(const std::string& id);
+  void send_heartbeat(const ClusterState& state, Instant now);
 
   DeliveryOptions options_;
   NodeName self_;
-  bool old_;                // a master is older than kAlertingSince
-  bool changed_ = true;     // the document
-  bool evaluated_ = false;  // of_cluster() has come once: before, nothing is sent
+  bool legacy_;             // a master is older than kAlertingSince
+  bool changed_ = true;     // the alerting configuration has changed
+  bool evaluated_ = false;  // of_cluster() was called; nothing is sent before that
   bool restored_ = false;
   Intake intake_;
   Pipeline pipeline_;
   std::optional<Forwarding> forwarding_;
-  CowMap<std::string, AlertRecord> followed_;  // what pipeline_ knows; not while old_
-  std::vector<std::string> ended_;             // by what was written since
-  std::optional<std::vector<Alert>> cluster_;  // of_cluster(), not looked at yet
-  WallTime expires_{};                         // no posted alert before
+  // The alerts that pipeline_ knows. Not updated while legacy_ is set.
+  CowMap<std::string, AlertRecord> followed_;
+  std::vector<std::string> ended_;  // ids of the alerts resolved by writes since the last follow()
+  std::optional<std::vector<Alert>> cluster_;  // the last of_cluster() input, until it is processed
+  WallTime expires_{};                         // no posted alert expires before this time
   Muting muting_;
   bool muting_stale_ = true;
   Instant muted_at_{};
   SilenceMatching silences_;
-  // While alerts wait to be matched against silences, nothing is sent until then. Afterwards those
-  // alerts count as muted.
+  // While alerts are waiting to be matched against silences, nothing is sent before this time.
+  // After it, the alerts that are still waiting count as muted.
   Instant held_until_ = kNever;
-  Instant answers_due_ = kNever;  // the pipeline learns what has been matched since
+  Instant matches_due_ = kNever;  // when the pipeline gets the latest results of silence matching
   std::set<NodeName> awaited_;
   Instant awaited_until_;
   std::deque<CommandBody> outbox_;
-  std::vector<std::uint64_t> noting_;  // flows that wait for what is in outbox_
+  std::vector<std::uint64_t> noting_;  // flows that wait for commands in outbox_
   struct Writing {
-    std::size_t commands = 0;  // the first of outbox_
+    std::size_t commands = 0;  // how many commands at the front of outbox_
     std::vector<std::uint64_t> flows{};
     Instant at{};
   };
   std::optional<Writing> writing_;
-  std::vector<std::uint64_t> noted_;  // flows that wait for nothing but mandate_
+  std::vector<std::uint64_t> noted_;  // flows that wait only for leader_lease_
   LeaderLease leader_lease_;
   bool failing_ = false;    // the last commands were not written
-  bool unwritten_ = false;  // go_on_unwritten(), until something is written again
-  Instant write_at_{};      // not before
-  // Since the last heartbeat:
+  bool unwritten_ = false;  // set by continue_without_writes() until a write succeeds
+  Instant write_at_{};      // the earliest time for the next write
+  // Progress since the last heartbeat:
   bool own_evaluated_ = false;
   bool written_ = false;
   bool write_asked_ = false;

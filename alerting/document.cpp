@@ -10,22 +10,22 @@
 namespace muster::alerting {
 namespace {
 
-// Calls visit(name, text) for each secret that the masters keep.
+// Calls visit(name, text) for each reference to a cluster secret.
 void each_secret(Document& document,
                  const std::function<void(const std::string&, std::string&)>& visit) {
-  const auto of = [&](Integration& way) {
-    for (Secret* one : secrets_of(way)) {
+  const auto of = [&](Integration& integration) {
+    for (Secret* one : secrets_of(integration)) {
       if (!one->name.empty()) visit(one->name, one->text);
     }
-    for (auto& [header, value] : way.headers) {
-      const auto named = way.secret_headers.find(header);
-      if (named != way.secret_headers.end()) visit(named->second, value);
+    for (auto& [header, value] : integration.headers) {
+      const auto named = integration.secret_headers.find(header);
+      if (named != integration.secret_headers.end()) visit(named->second, value);
     }
   };
   for (Receiver& receiver : document.receivers) {
-    for (Integration& way : receiver.integrations) of(way);
+    for (Integration& integration : receiver.integrations) of(integration);
   }
-  for (Integration& way : document.alertmanagers) of(way);
+  for (Integration& integration : document.alertmanagers) of(integration);
   if (document.heartbeat) of(*document.heartbeat);
 }
 
@@ -72,7 +72,7 @@ Document with_secrets(Document document,
 
 std::string with_node_labels(std::string for_nodes,
                              const std::map<std::string, std::string>& labels) {
-  if (for_nodes.size() <= 2) return for_nodes;  // it has no rules
+  if (for_nodes.size() <= 2) return for_nodes;  // "{}": there are no rules
   return for_nodes.insert(1, R"("node_labels": )" + write_json(nlohmann::json(labels)) + ", ");
 }
 

@@ -1,7 +1,8 @@
-// What does the document for alerts say?
+// Defines the alerting configuration (`Document`): routes, receivers, rules and everything else in
+// docs/ALERTING.md.
 //
-// Plain values: routes, receivers and all else of docs/ALERTING.md, checked and with every default
-// filled in. agent/config/yaml_alerts.h reads it; whoever has one shares it and never changes it.
+// Plain values, validated and with all defaults filled in. agent/config/yaml_alerts.h parses the
+// configuration. A Document is shared and never modified.
 #pragma once
 
 #include <cstddef>
@@ -30,8 +31,8 @@ class Templates;
 
 struct Secret {
   std::string text{};
-  std::string file{};  // on the master, read for each notification; empty: it is `text`
-  std::string name{};  // of one that the masters keep: with_secrets() puts it into `text`
+  std::string file{};  // a file on the master, read for each notification; if empty, `text` is used
+  std::string name{};  // the name of a cluster secret; with_secrets() puts its value into `text`
 
   [[nodiscard]] bool given() const { return !text.empty() || !file.empty() || !name.empty(); }
   bool operator==(const Secret&) const = default;
@@ -54,16 +55,16 @@ enum class Channel {
 
 using SecretHeaders = std::vector<std::pair<std::string, Secret>>;
 
-// How a server is reached: TLS and the proxy.
+// The TLS and proxy settings for connecting to a server.
 struct Transport {
   std::string ca_file{};
   std::string certificate_file{};
   std::string key_file{};
   bool verify_tls = true;
-  std::string server_name{};  // that the certificate must have; empty: the host of the URL
+  std::string server_name{};  // the name that the certificate must have; empty for the URL's host
   int tls_min = 0;            // 12 is TLS 1.2; 0: the library's default
   int tls_max = 0;
-  bool http2 = false;  // it is offered in the TLS handshake
+  bool http2 = false;  // whether HTTP/2 is offered in the TLS handshake
   Secret proxy{};      // a URL, which may hold a password
   std::string no_proxy{};
   bool proxy_from_environment = false;
@@ -76,78 +77,86 @@ struct OAuth2 {
   std::string client_id{};
   Secret client_secret{};
   Secret token_url{};
-  std::vector<std::pair<std::string, std::string>> parameters{};  // with scope
+  std::vector<std::pair<std::string, std::string>> parameters{};  // including scope
   Transport transport{};
   bool operator==(const OAuth2&) const = default;
 };
 
-// The files of `templates`.
+// The files listed under `templates`.
 struct TemplateFiles {
   std::shared_ptr<const gotemplate::Templates> parsed{};  // null: only the default templates
-  std::uint64_t digest = 0;                               // of their texts
+  std::uint64_t digest = 0;                               // of the files' contents
   bool operator==(const TemplateFiles& other) const { return digest == other.digest; }
 };
 
 using Texts = std::map<std::string, std::string>;
 
-// One way to a receiver: an item of webhook_configs, email_configs, ...
+// One destination of a receiver: an item of webhook_configs, email_configs, ...
 struct Integration {
   Channel channel = Channel::Webhook;
   std::string receiver{};
-  std::string name{};  // "ops/webhook[0]": unique, and the same for as long as it keeps its place
-  Secret url{};        // Email: its smarthost, host:port
+  // Such as "ops/webhook[0]". Unique, and stable while the item keeps its position in the list.
+  std::string name{};
+  Secret url{};  // Email: the smarthost, as host:port
   bool send_resolved = true;
-  Secret key{};  // Webhook: for signatures; Email: for CRAM-MD5; others: the service's key or token
-  Secret recipient{};  // Pushover: the user's key; Telegram: the chat, if it is in a file
-  std::vector<std::pair<std::string, std::string>> headers{};  // secrets, too
-  std::map<std::string, std::string> secret_headers{};  // Secret::name of those that have one
-  std::string username{};  // with `password`: HTTP's Basic, or SMTP's AUTH
+  // Webhook: the signing key. Email: the CRAM-MD5 secret. Others: the service's key or token.
+  Secret key{};
+  Secret recipient{};  // Pushover: the user key. Telegram: the chat ID, if it is in a file.
+  std::vector<std::pair<std::string, std::string>> headers{};  // the values count as secrets
+  // Maps a header to the Secret::name of its value.
+  std::map<std::string, std::string> secret_headers{};
+  std::string username{};  // with `password`: HTTP Basic authentication, or SMTP AUTH
   Secret password{};
-  std::string scheme = "Bearer";  // with `credentials`: the header Authorization
+  std::string scheme = "Bearer";  // with `credentials`: the Authorization header
   Secret credentials{};
   SecretHeaders http_headers{};
   std::optional<OAuth2> oauth2{};
   Transport transport{};
   bool require_tls = true;             // Email
-  std::optional<bool> implicit_tls{};  // Email; nothing: on port 465
+  std::optional<bool> implicit_tls{};  // Email; if unset, TLS is implicit on port 465
   std::string auth_identity{};         // Email
   bool follow_redirects = true;
   Duration timeout = std::chrono::seconds(10);
-  std::size_t max_alerts = 0;  // Webhook; 0: all
-  std::string payload{};       // Webhook: JSON whose texts are templates; empty: none
-  Texts texts{};               // by their keys in the document; most are templates
-  Texts details{};             // `details`, or Email's headers: templates
-  std::map<std::string, std::vector<Texts>> lists{};  // Slack's fields and the like: templates
+  std::size_t max_alerts = 0;  // Webhook; 0 means no limit
+  std::string payload{};       // Webhook: JSON whose strings are templates; empty if not set
+  Texts texts{};               // by configuration key; most values are templates
+  Texts details{};             // templates: `details`, or the headers of Email
+  std::map<std::string, std::vector<Texts>> lists{};  // templates: Slack's fields and similar lists
   TemplateFiles templates{};
-  std::string flaw{};  // why nothing can be sent, such as a placeholder for a server
+  // Why nothing can be sent, such as a placeholder in place of a server; empty if there is no
+  // error.
+  std::string config_error{};
   bool operator==(const Integration&) const = default;
 };
 
 struct Receiver {
   std::string name;
-  std::vector<Integration> integrations{};  // none: nobody is told
+  std::vector<Integration> integrations{};  // if empty, nobody is notified
 };
 
 struct Escalation {
-  Duration after{};          // the first attempt at telling the route's receiver
-  std::size_t receiver = 0;  // in Document::receivers
+  Duration after{};          // counted from the first attempt to notify the route's receiver
+  std::size_t receiver = 0;  // an index into Document::receivers
 };
 
 struct Route {
-  std::string key = "{}";  // Alertmanager's: the matchers from the root down to it
-  std::size_t twins = 0;   // routes before it with this key and this receiver
+  std::string key = "{}";           // as in Alertmanager: the matchers from the root to this route
+  std::size_t duplicate_index = 0;  // the number of earlier routes with the same key and receiver
   Matchers matchers{};
-  std::vector<std::size_t> receivers{};  // in Document::receivers; several only by muster.yaml
+  // Indexes into Document::receivers. Only muster.yaml can give a route several receivers.
+  std::vector<std::size_t> receivers{};
   std::vector<std::string> group_by{"alertname"};
   bool group_by_all = false;
-  bool groups_by_default = true;  // nobody has set group_by: pagers group by incident_of()
-  Duration group_wait = std::chrono::milliseconds(500);  // for more of the group to come along
-  Duration group_interval = std::chrono::seconds(5);     // between two news of one group
-  // Until somebody sets group_interval, a check that begins to fail waits a second at most.
+  bool groups_by_default = true;  // group_by is not set, so pagers group by incident_of()
+  // How long to wait for more alerts of the group.
+  Duration group_wait = std::chrono::milliseconds(500);
+  // The minimum time between two notifications of a group.
+  Duration group_interval = std::chrono::seconds(5);
+  // Unless group_interval is set, the alert of a newly failing check waits at most one second.
   bool hurries_checks = true;
-  Duration repeat_interval = std::chrono::hours(4);  // between reminders of what still fires
+  Duration repeat_interval = std::chrono::hours(4);  // the time between reminders of firing alerts
   std::vector<Escalation> escalate{};
-  bool continues = false;                  // its later siblings are asked as well
+  bool continues = false;  // `continue`: the following sibling routes are also tried
   std::vector<std::string> mute_during{};  // names in Document::time_intervals
   std::vector<std::string> active_during{};
   std::vector<Route> routes{};
@@ -169,38 +178,42 @@ struct Document {
   std::vector<Integration> alertmanagers;
   Duration resolve_timeout = std::chrono::minutes(5);
   NodeRules nodes;
-  std::vector<NodeRule> workload_rules;  // the coordinator evaluates them
-  std::string for_nodes = "{}";          // `nodes` as a document of its own, without a secret
-  std::string shown = "{}";              // all as it was written, as JSON, without a secret
-  std::vector<std::string> warnings;     // what this machine lacks for it
+  std::vector<NodeRule> workload_rules;  // evaluated by the coordinator
+  std::string for_nodes = "{}";          // `nodes` as a separate document, without secrets
+  std::string shown = "{}";              // the configuration as written, in JSON, without secrets
+  std::vector<std::string> warnings;     // what the configuration needs and this machine lacks
   std::vector<std::string> secrets;      // every Secret::name, sorted
-  std::vector<std::string> advice;  // with Reading::advises: likely mistakes, with their places
-  std::string novelty;  // the first thing that no master before kGoTemplatesSince reads, if any
+  // Likely mistakes and their locations. Filled only with DocumentReadOptions::wants_advice.
+  std::vector<std::string> advice;
+  // The first feature used that masters older than kGoTemplatesSince cannot read; empty if none.
+  std::string first_new_feature;
 };
 
-inline constexpr std::uint32_t kGoTemplatesSince = 11;  // kStateVersion
+inline constexpr std::uint32_t kGoTemplatesSince = 11;  // a value of kStateVersion
 
 [[nodiscard]] std::vector<Secret*> secrets_of(Integration& integration);
 
-// The names that Document::secrets is to have.
+// Returns the names that belong in Document::secrets.
 [[nodiscard]] std::vector<std::string> secrets_in(Document& document);
-// With their values, less the line end behind each. One that is none, or no line, is a warning.
+// Fills in the values of cluster secrets, without trailing line breaks. A secret that cannot be
+// read, or is not one line of text, adds a warning.
 [[nodiscard]] Document with_secrets(Document document,
                                     const std::function<Result<Blob>(const std::string&)>& open);
 
-struct Reading {                // of a document
-  std::string file = "alerts";  // what problems begin with
+struct DocumentReadOptions {
+  std::string file = "alerts";  // the prefix of error messages
   Duration over_max = std::chrono::hours(24 * 31);
-  bool stored = false;  // it was taken before: what this machine lacks is no reason to refuse it
-  bool advises =
-      false;  // Go templates are examined, which may take long: not on the control thread
+  // The configuration was accepted earlier, so it is not rejected for what this machine lacks.
+  bool stored = false;
+  // Also analyze Go templates. That can be slow, so never set this on the control thread.
+  bool wants_advice = false;
 };
-// InvalidArgument: every problem, each on a line with its place. From outside, as cores know no
-// YAML.
-using ReadDocument =
-    std::function<Result<std::shared_ptr<const Document>>(std::string_view text, const Reading&)>;
+// Parses an alerting configuration. An InvalidArgument error lists every problem with its location,
+// one per line. The function is injected, because cores cannot parse YAML.
+using ReadDocument = std::function<Result<std::shared_ptr<const Document>>(
+    std::string_view text, const DocumentReadOptions&)>;
 
-// Document::for_nodes with NodeRules::node_labels.
+// Adds NodeRules::node_labels to the text of Document::for_nodes.
 [[nodiscard]] std::string with_node_labels(std::string for_nodes,
                                            const std::map<std::string, std::string>& labels);
 

@@ -30,7 +30,8 @@ void Forwarding::changed(const std::string& id) {
 void Forwarding::put(const std::string& id, const AlertRecord& alert) {
   const auto [at, fresh] = alerts_.try_emplace(id);
   Entry& entry = at->second;
-  // Else it ends there when it would have here. Only a later end: an echo must die away.
+  // Resend a renewed alert, or the Alertmanager would resolve it at the old end time. Only a later
+  // end time counts, so that an alert that is echoed back does not loop forever.
   const bool renewed = alert.ends_at > entry.ends_at;
   if (fresh || renewed || entry.forget_at != kNever || entry.alert.annotations != alert.annotations)
     changed(id);
@@ -73,7 +74,8 @@ std::vector<Deliver> Forwarding::tick(WallTime wall, Instant now) {
       const auto found = alerts_.find(target.unsent.extract(target.unsent.begin()).value());
       if (found == alerts_.end()) continue;
       const Entry& entry = found->second;
-      // Never beyond the end that it came with: an Alertmanager may be this cluster itself.
+      // Never extend the end time that the alert came with: the Alertmanager may be this cluster
+      // itself.
       const WallTime ends_at = entry.ends_at != WallTime{} ? entry.ends_at : wall + kEndsAhead;
       notification.alerts.push_back(
           {entry.alert, found->first, entry.forget_at == kNever, ends_at});
@@ -82,7 +84,7 @@ std::vector<Deliver> Forwarding::tick(WallTime wall, Instant now) {
     if (target.sent.empty()) continue;
     const Integration& to = options_.document->alertmanagers[i];
     target.delivery = orders.emplace_back(options_.order(to, std::move(notification))).id;
-    target.not_before = now + to.timeout + options_.patience;
+    target.not_before = now + to.timeout + options_.driver_grace;
   }
   return orders;
 }

@@ -1,9 +1,9 @@
-// What must the Alertmanagers beside muster be sent, and when?
+// Forwards alerts to external Alertmanagers.
 //
-// A core; owned by the coordinator. As Prometheus does it (rules/alerting.go): every alert when it
-// begins or changes and again each minute, with an end four minutes ahead, so that it ends by
-// itself when nobody sends it any more; its true end for 15 minutes. Nothing is muted or grouped:
-// that is theirs to do.
+// A core; owned by the coordinator. It works like Prometheus (rules/alerting.go). An alert is sent
+// when it fires or changes, and again every minute. Its end time is set four minutes ahead, so it
+// resolves automatically if it is no longer sent. A resolved alert is sent with its real end time
+// for 15 minutes. Muting and grouping are left to the Alertmanagers.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +18,13 @@ namespace muster::alerting {
 
 class Forwarding {
  public:
-  // Pre, here and below: the document has Alertmanagers.
+  // Pre, here and below: the alerting configuration lists at least one Alertmanager.
   Forwarding(DeliveryOptions options, Instant now);
-  // Another document: each of its Alertmanagers is sent everything, the ends too.
+  // Applies a new configuration. Each of its Alertmanagers gets all alerts, including resolved
+  // ones.
   void configure(DeliveryOptions options);
 
-  void put(const std::string& id, const AlertRecord& alert);  // it fires
+  void put(const std::string& id, const AlertRecord& alert);  // the alert is firing
   void end(const std::string& id, WallTime at, Instant now);
   void on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Instant now);
 
@@ -33,21 +34,21 @@ class Forwarding {
  private:
   struct Entry {
     Alert alert;
-    WallTime ends_at{};          // 0: nobody has said
-    Instant forget_at = kNever;  // kNever: it fires
+    WallTime ends_at{};          // zero if the alert has no end time
+    Instant forget_at = kNever;  // kNever while the alert is firing
   };
   struct Target {
     std::set<std::string> unsent{};
-    std::vector<std::string> sent{};  // and not answered yet
-    std::uint64_t delivery = 0;       // 0: none is under way
-    Instant not_before{};             // with one: when it is given up
+    std::vector<std::string> sent{};  // sent, and waiting for a response
+    std::uint64_t delivery = 0;       // the id of the delivery in flight, or 0
+    Instant not_before{};             // the next attempt; during a delivery, when that times out
     int failures = 0;
   };
   void changed(const std::string& id);
 
   DeliveryOptions options_;
   std::map<std::string, Entry> alerts_;
-  std::vector<Target> targets_;  // as Document::alertmanagers
+  std::vector<Target> targets_;  // parallel to Document::alertmanagers
   Instant again_at_;
 };
 

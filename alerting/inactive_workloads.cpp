@@ -5,49 +5,49 @@
 namespace muster::alerting {
 namespace {
 
-// By workload: the first change of a member since one was active last. Promotions that fail one
-// after the other are one time without.
-std::map<std::string, WallTime> first_turns(const ClusterState& state) {
-  std::map<std::string, WallTime> turns;
+// Returns, by workload, the time of the first member change since a member was last active.
+// Consecutive failed promotions therefore count as one inactive period.
+std::map<std::string, WallTime> first_member_changes(const ClusterState& state) {
+  std::map<std::string, WallTime> changes;
   for (const EventRecord& event : state.events) {
     if (event.kind == "member-active") {
-      turns.erase(event.workload());
+      changes.erase(event.workload());
     } else if (event.kind == "activated" || event.kind.starts_with("member-")) {
-      turns.emplace(event.workload(), event.at);
+      changes.emplace(event.workload(), event.at);
     }
   }
-  return turns;
+  return changes;
 }
 
 }  // namespace
 
 std::map<std::string, WallTime> inactive_workloads(const ClusterState& state,
-                                                   const Notables& notables) {
-  std::map<std::string, WallTime> without;  // since when; 0: the events say
-  for (const auto& [name, record] : notables.workloads()) {
-    if (has_active(record->spec) && record->replicas() > 0 && !record->unmanaged) without[name];
+                                                   const RuleCandidates& candidates) {
+  std::map<std::string, WallTime> inactive;  // inactive since; zero means use the events
+  for (const auto& [name, record] : candidates.workloads()) {
+    if (has_active(record->spec) && record->replicas() > 0 && !record->unmanaged) inactive[name];
   }
-  if (without.empty()) return without;
-  for (const auto& [id, notable] : notables.copies()) {
-    const Placement& copy = *notable;
-    const auto node = state.nodes.find(copy.node);
-    const auto entry = without.find(copy.workload);
-    if (node == state.nodes.end() || entry == without.end()) continue;
-    if (copy.status.standing != Standing::Active) continue;
-    if (!copy.lost && !node->second.cut_off) {
-      without.erase(entry);
-    } else if (copy.lost && copy.active) {
+  if (inactive.empty()) return inactive;
+  for (const auto& [id, candidate] : candidates.instances()) {
+    const Placement& placement = *candidate;
+    const auto node = state.nodes.find(placement.node);
+    const auto entry = inactive.find(placement.workload);
+    if (node == state.nodes.end() || entry == inactive.end()) continue;
+    if (placement.status.standing != Standing::Active) continue;
+    if (!placement.lost && !node->second.cut_off) {
+      inactive.erase(entry);
+    } else if (placement.lost && placement.active) {
       entry->second = node->second.since;
     }
   }
-  if (without.empty()) return without;
-  const std::map<std::string, WallTime> turns = first_turns(state);
-  for (auto& [name, since] : without) {
-    const auto turn = turns.find(name);
-    if (since == WallTime{} && turn != turns.end()) since = turn->second;
+  if (inactive.empty()) return inactive;
+  const std::map<std::string, WallTime> changes = first_member_changes(state);
+  for (auto& [name, since] : inactive) {
+    const auto change = changes.find(name);
+    if (since == WallTime{} && change != changes.end()) since = change->second;
     since = std::max(since, state.workloads.at(name).applied_at);
   }
-  return without;
+  return inactive;
 }
 
 }  // namespace muster::alerting

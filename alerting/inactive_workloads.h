@@ -1,4 +1,4 @@
-// Which workloads should have an active instance and have none, and since when?
+// Finds the workloads that should have an active instance but have none.
 //
 // Pure.
 #pragma once
@@ -6,13 +6,14 @@
 #include <map>
 #include <string>
 
-#include "alerting/notables.h"
+#include "alerting/rule_candidates.h"
 #include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 
-// By workload. Pre: `notables` has followed `state`.
+// Maps each such workload to the time since when it is inactive. Pre: `candidates` has followed
+// `state`.
 [[nodiscard]] std::map<std::string, WallTime> inactive_workloads(const ClusterState& state,
-                                                                 const Notables& notables);
+                                                                 const RuleCandidates& candidates);
 
 }  // namespace muster::alerting

@@ -19,7 +19,8 @@ std::size_t bytes_of(const AlertRecord& alert) {
   return bytes;
 }
 
-// In another incident, a pager would never hear of the alert's end in the first one.
+// An alert must stay in its incident. Otherwise a pager would never get the resolved notification
+// for the first incident.
 void keep_incident(const Labels& before, Labels& annotations) {
   const std::string_view incident = text_in(before, kIncident);
   if (text_in(annotations, kIncident) == incident) return;
@@ -48,26 +49,26 @@ void Intake::end(const NodeName& owner, const std::string& id) {
 
 void Intake::take(const NodeName& owner, const std::vector<AlertRecord>& firing, bool whole) {
   Owned& owned = owned_[owner];
-  std::map<std::string, const AlertRecord*> said;
+  std::map<std::string, const AlertRecord*> reported;
   for (const AlertRecord& alert : firing) {
     const bool good =
         owner.empty() || (check_alert(alert) && text_in(alert.labels, "node") == owner);
-    if (good) said.emplace(fingerprint(alert.labels), &alert);
+    if (good) reported.emplace(fingerprint(alert.labels), &alert);
   }
   for (auto at = owned.begin(); whole && at != owned.end();) {
     const std::string id = (at++)->first;
-    if (!said.contains(id)) end(owner, id);
+    if (!reported.contains(id)) end(owner, id);
   }
-  for (const auto& [id, alert] : said) {
+  for (const auto& [id, alert] : reported) {
     const auto known = owned.find(id);
     Labels annotations = alert->annotations;
     if (known != owned.end() && owner.empty())
       keep_incident(known->second.annotations, annotations);
     if (known != owned.end() && known->second.annotations == annotations) continue;
     if (known == owned.end() && !owner.empty() && owned.size() >= kAlertsOfNodeMax) continue;
-    // What a node says of the cluster's own alerts counts for nothing.
+    // A node cannot overwrite a cluster alert.
     if (!owner.empty() && owned_[""].contains(id)) continue;
-    // One of the cluster keeps its start for as long as it fires.
+    // A cluster alert keeps its start time while it is firing.
     const WallTime since =
         owner.empty() && known != owned.end() ? known->second.starts_at : alert->starts_at;
     owned[id] = {annotations, since};
@@ -83,9 +84,9 @@ void Intake::of_cluster(const std::vector<Alert>& firing) {
   take("", records, true);
 }
 
-void Intake::of_node(const NodeName& node, const rpc::NodeAlerts& said) {
-  for (const std::string& id : said.ended) end(node, id);
-  take(node, said.firing, said.whole);
+void Intake::of_node(const NodeName& node, const rpc::NodeAlerts& report) {
+  for (const std::string& id : report.ended) end(node, id);
+  take(node, report.firing, report.whole);
 }
 
 void Intake::follow_nodes(const ClusterState& state) {
@@ -128,10 +129,10 @@ std::vector<ChangeAlerts> Intake::take_changes() {
   return commands;
 }
 
-Reading reading_for(const ClusterState& state) {
+DocumentReadOptions read_options_for(const ClusterState& state) {
   Duration longest{0};
   for (const auto& [name, node] : state.nodes) longest = std::max(longest, node.info.history_keep);
-  return longest > Duration{0} ? Reading{.over_max = longest} : Reading{};
+  return longest > Duration{0} ? DocumentReadOptions{.over_max = longest} : DocumentReadOptions{};
 }
 
 }  // namespace muster::alerting

@@ -1,8 +1,8 @@
-// What must the masters be told, so that they keep all that fires and nothing else?
+// Turns reports of firing alerts into the commands that keep the replicated alerts up to date.
 //
-// A core; owned by the coordinator, which alone changes the alerts of the cluster and of nodes. So
-// it knows what the state will have without looking, provided that each of its commands is applied
-// in the end. A node's alerts stand until that node says otherwise.
+// A core; owned by the coordinator, which is the only writer of cluster and node alerts. This class
+// therefore knows the future state without reading it, provided that each of its commands is
+// eventually applied. A node's alerts keep firing until that node reports otherwise.
 #pragma once
 
 #include <map>
@@ -22,21 +22,23 @@ namespace muster::alerting {
 class Intake {
  public:
   explicit Intake(const ClusterState& state) { adopt(state); }
-  // What the state has counts as said: somebody else has written it.
+  // Treats the alerts in `state`, which another writer stored, as already reported.
   void adopt(const ClusterState& state);
 
-  void of_cluster(const std::vector<Alert>& firing);  // all
-  // Outside data: what is no alert, names another node or is beyond kAlertsOfNodeMax is left out.
-  void of_node(const NodeName& node, const rpc::NodeAlerts& said);
-  // Ends the alerts of nodes that are forgotten, or whose agents are too old to have any.
+  void of_cluster(const std::vector<Alert>& firing);  // takes all firing cluster alerts
+  // The report is untrusted. Alerts that are invalid, name another node or exceed kAlertsOfNodeMax
+  // are ignored.
+  void of_node(const NodeName& node, const rpc::NodeAlerts& report);
+  // Resolves the alerts of nodes that were forgotten, or whose agents are too old to evaluate
+  // rules.
   void follow_nodes(const ClusterState& state);
-  void expired(const std::string& id) { expired_.insert(id); }  // of one that was posted
+  void expired(const std::string& id) { expired_.insert(id); }  // for a posted alert
   void forget(const std::string& id) { forgotten_.insert(id); }
 
   [[nodiscard]] bool has_changes() const {
     return !changes_.empty() || !expired_.empty() || !forgotten_.empty();
   }
-  // Some at a time: one entry of the log each.
+  // Returns a limited batch of changes. Each command becomes one log entry.
   [[nodiscard]] std::vector<ChangeAlerts> take_changes();
 
  private:
@@ -47,20 +49,21 @@ class Intake {
   using Owned = std::map<std::string, Firing>;  // by fingerprint
   struct Change {
     AlertSource source = AlertSource::Cluster;
-    std::optional<AlertRecord> firing;  // nothing: it has ended
+    std::optional<AlertRecord> firing;  // nullopt if the alert has resolved
   };
-  // `whole`: what is not among them has ended.
+  // If `whole` is true, the owner's alerts that are not in `firing` have resolved.
   void take(const NodeName& owner, const std::vector<AlertRecord>& firing, bool whole);
   void end(const NodeName& owner, const std::string& id);
 
-  std::map<NodeName, Owned> owned_;  // by node; by "" those of the cluster
+  std::map<NodeName, Owned> owned_;  // by node; the key "" holds the cluster alerts
   CowMap<NodeName, NodeRecord> nodes_;
   std::map<std::string, Change> changes_;
   std::set<std::string> expired_;
   std::set<std::string> forgotten_;
 };
 
-// How a new document is read: no rule looks further back than the longest history of any node.
-[[nodiscard]] Reading reading_for(const ClusterState& state);
+// Returns the options for parsing a new alerting configuration. No rule may look further back than
+// the longest history of any node.
+[[nodiscard]] DocumentReadOptions read_options_for(const ClusterState& state);
 
 }  // namespace muster::alerting

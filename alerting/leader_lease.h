@@ -1,8 +1,9 @@
-// May this coordinator speak now, or may another one have said something newer?
+// Decides whether this coordinator may still send notifications.
 //
-// Core, owned by Dispatcher. No receiver checks a fencing token: a begin that a deposed coordinator
-// repeats after its successor has told the end stands there for ever. What a quorum answers says
-// who led when it was asked, however late the answer is read. So only a recent question counts.
+// Core, owned by Dispatcher. Receivers do not check a fencing token. If a deposed coordinator
+// repeats a firing notification after its successor sent the resolved notification, the alert stays
+// open at the receiver forever. A quorum's answer proves leadership only for the time of the query,
+// however late the answer is read. So only a recent query counts.
 #pragma once
 
 #include <algorithm>
@@ -15,17 +16,18 @@ namespace muster::alerting {
 
 class LeaderLease {
  public:
-  // In so long no successor is elected, writes an end down and tells it.
+  // Too short for a successor to be elected, record a resolved alert and send its notification.
   static constexpr Duration kLasts = std::chrono::milliseconds(500);
-  // Masters that are always slow must tell, too: of so many late answers the last one has to do,
-  // unless it is far later than the one before.
+  // Masters that are always slow must still notify. After this many late answers, the last one is
+  // accepted, unless it took much longer than the previous one.
   static constexpr int kLateAnswersMax = 8;
   static constexpr Duration kAskAgain = std::chrono::milliseconds(100);  // after a refusal
 
   [[nodiscard]] bool holds(Instant now) const { return now <= until_; }
-  void led_at(Instant at) { until_ = std::max(until_, at + kLasts); }  // or later, by a quorum
+  // A quorum has confirmed leadership at `at` or later.
+  void led_at(Instant at) { until_ = std::max(until_, at + kLasts); }
 
-  [[nodiscard]] Instant question_due() const { return asked_at_ ? kNever : not_before_; }
+  [[nodiscard]] Instant query_due() const { return asked_at_ ? kNever : not_before_; }
   void on_asked(Instant now) { asked_at_ = now; }
   void on_answer(bool leads, Instant now) {
     const std::optional<Instant> asked_at = std::exchange(asked_at_, std::nullopt);
@@ -43,8 +45,8 @@ class LeaderLease {
   Instant until_ = Instant::min();
   std::optional<Instant> asked_at_;
   Instant not_before_{};
-  int answers_ = 0;  // since it was used
-  Duration took_{};  // the last of them
+  int answers_ = 0;  // answers since the lease was last used
+  Duration took_{};  // how long the last answer took
 };
 
 }  // namespace muster::alerting

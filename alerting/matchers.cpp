@@ -14,8 +14,8 @@ namespace muster::alerting {
 namespace {
 
 constexpr std::string_view kBlanks = " \t";
-// What a name has none of and a regular expression often.
-constexpr std::string_view kRegexSigns = "()[]{}|^$+?\\";
+// Characters that are common in regular expressions and never occur in names.
+constexpr std::string_view kRegexCharacters = "()[]{}|^$+?\\";
 constexpr std::array<std::string_view, 6> kOperators{"=~", "!~", "!=", "==", "=", "~"};
 
 std::string_view trimmed(std::string_view text) {
@@ -34,7 +34,7 @@ tl::unexpected<Error> wrong(std::string text) {
 
 bool is_quoted(std::string_view value) { return value.starts_with('"'); }
 
-// Of a value in quotes what it stands for; \" \\ and \n are escapes, as in Alertmanager.
+// Removes the quotes from a value. \" \\ and \n are escapes, as in Alertmanager.
 Result<std::string> unquoted(const std::string& value) {
   std::string out;
   for (std::size_t i = 1; i < value.size(); ++i) {
@@ -71,31 +71,34 @@ std::optional<MatchKind> kind_of(const std::string& op, bool in_quotes) {
   return std::nullopt;
 }
 
-// Who means a regular expression and writes no quotes, or whose shell took them.
+// Rejects an unquoted value after !~ that looks like a regular expression. The user may have
+// forgotten the quotes, or the shell may have removed them.
 Status check_bare(const WrittenMatcher& written) {
   const std::string& value = written.value;
   const bool regex =
-      value.find(".*") != value.npos || value.find_first_of(kRegexSigns) != value.npos;
+      value.find(".*") != value.npos || value.find_first_of(kRegexCharacters) != value.npos;
   if (written.op != "!~" || is_quoted(value) || !regex) return {};
   return wrong(written.label + "!~" + value + " may mean two things: write '" + written.label +
                "!~\"" + value + "\"' for a regular expression, with the quotes, or " +
                written.label + "!~web* for names, in which * stands for any text");
 }
 
-// Who means a regular expression after ~ silences nothing.
+// Rejects a regular expression after ~, because such a silence would match nothing.
 Status check_pattern(const Matcher& matcher) {
   const std::string& value = matcher.value;
-  if (matcher.kind != MatchKind::Like || value.find_first_of(kRegexSigns) == value.npos) return {};
+  if (matcher.kind != MatchKind::Like || value.find_first_of(kRegexCharacters) == value.npos)
+    return {};
   if (matcher.label == "alertname" || matcher.label == "severity" || matcher.label == "zone")
     return {};
   return wrong("no " + matcher.label + " can be called " + in_quotes(value) +
                ": after ~ only * is special; a regular expression follows =~");
 }
 
-// With its value out of its quotes, and tried if it is a regular expression.
-Result<Matcher> made(const WrittenMatcher& written, MatchKind kind, const WholeMatch& whole_match) {
+// Builds a Matcher: unquotes the value, and validates it if it is a regular expression.
+Result<Matcher> make_matcher(const WrittenMatcher& written, MatchKind kind,
+                             const WholeMatch& whole_match) {
   if (!valid_label_name(written.label)) {
-    return wrong(in_quotes(written.label) + " is no name of a label: letters, digits and _");
+    return wrong(in_quotes(written.label) + " is not a label name: use letters, digits and _");
   }
   Matcher matcher{written.label, kind, written.value};
   if (is_quoted(written.value)) {
@@ -110,7 +113,7 @@ Result<Matcher> made(const WrittenMatcher& written, MatchKind kind, const WholeM
   return matcher;
 }
 
-// Up to the first comma that stands in no quotes.
+// Returns the length of the text before the first comma outside quotes.
 std::size_t length_of_first(std::string_view text) {
   bool quoted = false;
   for (std::size_t i = 0; i < text.size(); ++i) {
@@ -123,7 +126,7 @@ std::size_t length_of_first(std::string_view text) {
 
 }  // namespace
 
-Result<WrittenMatcher> take_apart(std::string_view text) {
+Result<WrittenMatcher> split_matcher(std::string_view text) {
   text = trimmed(text);
   const auto sign = std::find_if_not(text.begin(), text.end(), in_identifier);
   WrittenMatcher written;
@@ -147,7 +150,7 @@ Result<Matcher> read_matcher(const WrittenMatcher& written, const WholeMatch& wh
   const auto kind = kind_of(written.op, is_quoted(written.value));
   if (!kind) return wrong("op: expected one of ==, !=, =~, !~, ~, found " + in_quotes(written.op));
   if (Status clear = check_bare(written); !clear) return tl::unexpected(clear.error());
-  Result<Matcher> matcher = made(written, *kind, whole_match);
+  Result<Matcher> matcher = make_matcher(written, *kind, whole_match);
   if (!matcher) return matcher;
   if (Status plain = check_pattern(*matcher); !plain) return tl::unexpected(plain.error());
   return matcher;
@@ -160,13 +163,13 @@ Result<Matchers> read_matchers(std::string_view text, const WholeMatch& whole_ma
   while (!trimmed(text).empty()) {
     const std::string_view one = text.substr(0, length_of_first(text));
     text.remove_prefix(std::min(text.size(), one.size() + 1));
-    const auto written = take_apart(one);
+    const auto written = split_matcher(one);
     if (!written || written->op == "~" || written->op == "==") {
       return wrong(in_quotes(trimmed(one)) +
                    R"(: expected LABEL="VALUE", LABEL!="VALUE", LABEL=~"REGEX" or LABEL!~"REGEX")");
     }
     auto matcher =
-        made(*written, kind_of(written->op, true).value_or(MatchKind::Equal), whole_match);
+        make_matcher(*written, kind_of(written->op, true).value_or(MatchKind::Equal), whole_match);
     if (!matcher) return tl::unexpected(matcher.error());
     matchers.push_back(std::move(*matcher));
   }
@@ -187,12 +190,13 @@ std::string matchers_text(Matchers matchers) {
   return text + "}";
 }
 
-// Greedy with one way back, to behind the last star: linear where recursion would be exponential.
+// Greedy, and backtracks only to the last star. This is linear where recursion would be
+// exponential.
 bool like(std::string_view text, std::string_view pattern) {
   std::size_t t = 0;
   std::size_t p = 0;
   std::size_t star = pattern.npos;
-  std::size_t taken = 0;  // how much of the text the last star had when it was met
+  std::size_t taken = 0;  // the position in `text` up to which the last star matches
   while (t < text.size()) {
     if (p < pattern.size() && pattern[p] == '*') {
       star = p++;
@@ -235,8 +239,8 @@ std::uint64_t cost_of(const Matcher& matcher) {
   constexpr std::uint64_t kCap = std::uint64_t{1} << 24;
   if (matcher.kind != MatchKind::Regex && matcher.kind != MatchKind::NotRegex) return 1;
   const std::string_view pattern = matcher.value;
-  std::vector<std::uint64_t> open{0};  // the groups that are not closed yet
-  std::uint64_t last = 0;              // of what a repetition would repeat
+  std::vector<std::uint64_t> open{0};  // the cost of each group that is still open
+  std::uint64_t last = 0;              // the cost of the item that a repetition would repeat
   for (std::size_t i = 0; i < pattern.size(); ++i) {
     const char c = pattern[i];
     if (c == '(' || c == '[') {
@@ -249,13 +253,13 @@ std::uint64_t cost_of(const Matcher& matcher) {
       const std::size_t end = std::min(pattern.find('}', i), pattern.size());
       const std::string_view counts = pattern.substr(i + 1, end - i - 1);
       const std::size_t from = counts.ends_with(',') ? 0 : counts.find(',') + 1;  // npos + 1 is 0
-      std::uint16_t times = 0;  // of \p{Greek}, after which `last` still stands
+      std::uint16_t times = 0;  // stays 0 for \p{Greek}, after which `last` is still valid
       std::from_chars(counts.data() + from, counts.data() + counts.size(), times);
       open.back() += std::min(last * times, kCap) + counts.size();
       i = end;
     } else {
       const bool unicode = c == '\\' && ++i + 1 < pattern.size() && (pattern[i] | ' ') == 'p';
-      if (unicode && pattern[i + 1] != '{') ++i;  // its name is one letter
+      if (unicode && pattern[i + 1] != '{') ++i;  // skip the one-letter class name
       last = unicode ? kUnicodeClass : 1;
       open.back() += last;
     }
@@ -270,13 +274,13 @@ std::string_view required_prefix(const Matcher& matcher) {
   const auto plain = [](char c) { return in_identifier(c) || c == '-' || c == '/' || c == ':'; };
   auto length =
       static_cast<std::size_t>(std::find_if_not(value.begin(), value.end(), plain) - value.begin());
-  // The last character may be left out, also when flags stand between it and its repetition.
+  // The last character may be optional, even if flags separate it from its repetition operator.
   if (length != 0 && length != value.size() && value[length] != '.' && value[length] != '[')
     --length;
   return value.substr(0, length);
 }
 
-// The longest run of plain characters outside of all groups. It gives up at whatever is unusual.
+// Finds the longest run of literal characters outside all groups. Returns "" for unusual syntax.
 std::string required_text(const Matcher& matcher) {
   const std::string_view value = matcher.value;
   if (matcher.kind != MatchKind::Regex) return "";
@@ -286,7 +290,7 @@ std::string required_text(const Matcher& matcher) {
   std::string longest;
   std::string run;
   int depth = 0;
-  char closer = 0;  // of the class or count that it is in
+  char closer = 0;  // the character that closes the current class or repetition count
   for (std::size_t i = 0; i < value.size(); ++i) {
     const bool escaped = value[i] == '\\' && i + 1 < value.size();
     const char c = value[i += escaped ? 1 : 0];
@@ -315,10 +319,10 @@ std::string required_text(const Matcher& matcher) {
 
 WrittenMatcher write_matcher(const Matcher& matcher) {
   const bool regex = matcher.kind == MatchKind::Regex || matcher.kind == MatchKind::NotRegex;
-  const bool opposite = matcher.kind == MatchKind::NotRegex;  // which its quotes tell from NotLike
-  const bool needs_them = is_quoted(matcher.value) || trimmed(matcher.value) != matcher.value;
+  const bool opposite = matcher.kind == MatchKind::NotRegex;  // quotes distinguish it from NotLike
+  const bool needs_quotes = is_quoted(matcher.value) || trimmed(matcher.value) != matcher.value;
   return {matcher.label, opposite ? "!~" : std::string(to_text(matcher.kind)),
-          regex || needs_them ? in_double_quotes(matcher.value) : matcher.value};
+          regex || needs_quotes ? in_double_quotes(matcher.value) : matcher.value};
 }
 
 }  // namespace muster::alerting

@@ -41,8 +41,8 @@ void Muting::add_firing(const std::string& id, const Alert& alert) {
     if (!matches(rule.source, labels, whole_match_)) continue;
     Sources& sources = sources_[i][values_of(rule.equal, alert)];
     if (sources.any.empty()) sources.any = id;
-    if (sources.one_side.empty() && !matches(rule.target, labels, whole_match_))
-      sources.one_side = id;
+    if (sources.source_only.empty() && !matches(rule.target, labels, whole_match_))
+      sources.source_only = id;
   }
 }
 
@@ -74,7 +74,7 @@ Muted Muting::apart_from_silences(const Alert& alert) const {
     const auto found = sources_[i].find(values_of(rule.equal, alert));
     if (found == sources_[i].end()) continue;
     const bool both_sides = matches(rule.source, alert.labels, whole_match_);
-    const std::string& source = both_sides ? found->second.one_side : found->second.any;
+    const std::string& source = both_sides ? found->second.source_only : found->second.any;
     if (!source.empty()) muted.inhibited_by.push_back(source);
   }
   return muted;

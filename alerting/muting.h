@@ -1,7 +1,9 @@
-// Which alerts fire, and yet are told to nobody? Silences, inhibition, maintenance, dead nodes.
+// Decides which firing alerts are muted by silences, inhibition, maintenance or a node that is
+// down.
 //
-// Core. Made of what is true at one moment, and then asked for each alert: the answer costs the
-// same however many alerts there are. Inhibition is that of Alertmanager's inhibit/inhibit.go.
+// Core. An object captures the facts at one point in time and is then queried for each alert. The
+// cost of a query does not depend on the number of alerts. Inhibition works as in Alertmanager's
+// inhibit/inhibit.go.
 #pragma once
 
 #include <map>
@@ -27,30 +29,32 @@ class Muting {
   Muting(const ClusterState& state, std::shared_ptr<const Document> document,
          WholeMatch whole_match, WallTime now);
 
-  // To be called with every alert that fires, muted or not, before the first question.
+  // Call for every firing alert, muted or not, before the first query.
   void add_firing(const std::string& id, const Alert& alert);
   [[nodiscard]] Muted of(const Alert& alert) const;
   [[nodiscard]] Muted apart_from_silences(const Alert& alert) const;
 
-  // Whether some rule takes such an alert for a source; for a target.
+  // Whether an alert with these labels matches the source, or the target, of some inhibition rule.
   [[nodiscard]] bool may_inhibit(const Labels& labels) const;
   [[nodiscard]] bool may_be_inhibited(const Labels& labels) const;
-  // It says the same of `state` at `now`, as long as the same sources fire. Cheap.
+  // Whether this object is still valid for `state` at `now`, provided that the same source alerts
+  // are firing. Cheap.
   [[nodiscard]] bool holds_for(const ClusterState& state, WallTime now);
 
  private:
-  struct Sources {         // of one rule, with the same values of its `equal`
-    std::string any;       // the fingerprint of one
-    std::string one_side;  // of one that is no target as well; empty: there is none
+  // The source alerts of one rule that have the same values for its `equal` labels.
+  struct Sources {
+    std::string any;          // the fingerprint of any source
+    std::string source_only;  // the fingerprint of a source that is not also a target, or empty
   };
 
-  ClusterState state_;  // its nodes, brake and silences alone
+  ClusterState state_;  // only the nodes, the brake and the silences
   std::shared_ptr<const Document> document_;
   WholeMatch whole_match_;
   WallTime from_;
-  WallTime until_ = WallTime::max();  // a silence begins or ends
+  WallTime until_ = WallTime::max();  // when the next silence starts or ends
   SilenceIndex silences_;
-  std::vector<std::map<std::string, Sources>> sources_;  // for each rule
+  std::vector<std::map<std::string, Sources>> sources_;  // one entry for each inhibition rule
 };
 
 }  // namespace muster::alerting

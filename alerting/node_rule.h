@@ -1,6 +1,6 @@
-// What is a rule over a node's own measurements?
+// Defines alert rules on a node's own measurements.
 //
-// Plain values. alerting/node/ evaluates them, on each agent.
+// Plain values. The code in alerting/node/ evaluates the rules on each agent.
 #pragma once
 
 #include <optional>
@@ -15,70 +15,75 @@
 
 namespace muster::alerting {
 
-enum class Take {
+enum class Aggregation {
   Last,
   Mean,
   Min,
   Max,
-  Rate,      // its change a second; of a counter, without its beginning anew
-  Trend,     // the least-squares line through `over`, read `ahead` of now
-  Increase,  // as Rate, but not by the second; this and the next for built-in rules
-  Slope,     // of that line
-  Count,     // of the samples that are meant: one value, without labels
+  Rate,      // change per second; counter resets are compensated
+  Trend,     // the least-squares line through `over`, extrapolated to `ahead` from now
+  Increase,  // like Rate, but the total change; only for built-in rules
+  Slope,     // the slope of the Trend line; only for built-in rules
+  Count,     // the number of selected samples, as one value without labels
 };
 
-// One value for each device of a series, or for each sample of a metric.
+// Selects and aggregates values: one for each device of a series, or for each sample of a metric.
 struct Measure {
-  std::string series{};  // of the history: "memory_used", "filesystem_used:/var", "disk_busy:*"
-  std::string metric{};  // without a series: a name on /metrics
-  Matchers matchers{};  // of its samples; of a series: device, and mountpoint and fstype of a mount
-  Take take = Take::Last;
-  Duration over{0};  // not 0 unless Last or Count
+  std::string series{};  // a history series: "memory_used", "filesystem_used:/var", "disk_busy:*"
+  std::string metric{};  // a metric name on /metrics; used if `series` is empty
+  // Selects samples of a metric. For a series, the labels are device and, for a mount, mountpoint
+  // and fstype.
+  Matchers matchers{};
+  Aggregation take = Aggregation::Last;
+  Duration over{0};  // the window; non-zero except for Last and Count
   Duration ahead{0};
-  // In a rule on a workload: what is read of its instances. `metric` then only tells it apart.
+  // In a workload rule, the value that is read from the instances. `metric` is then only a unique
+  // key.
   std::optional<muster::Measure> sampled{};
 };
 
-// Measures of one rule go together by the labels that both have.
+// The measures of one rule are joined on the labels that they have in common.
 struct Condition {
   Measure of;
-  std::optional<double> above{};  // one of these two
+  std::optional<double> above{};  // exactly one of `above` and `below` is set
   std::optional<double> below{};
-  std::optional<Measure> per{};   // `of` is divided by it
-  std::optional<Measure> less{};  // it is taken from `of`; for built-in rules
+  std::optional<Measure> per{};   // `of` is divided by this measure
+  std::optional<Measure> less{};  // subtracted from `of`; only for built-in rules
 };
 
-enum class Missing { Keep, End, Fire };  // what an alert does without a value
+enum class Missing { Keep, End, Fire };  // what an alert does when its value is missing
 
 struct NodeRule {
   std::string alert;
-  std::vector<Condition> conditions;  // all hold; the first gives the alert its labels and value
+  // All conditions must hold. The first gives the alert its labels and value.
+  std::vector<Condition> conditions;
   Duration pending_for{0};
   Labels labels{};
   Labels annotations{};           // templates
-  std::string unit{};             // of the value, as value_text() takes it
-  std::optional<double> clear{};  // while it fires, in the place of the first condition's threshold
+  std::string unit{};             // the value's unit, as value_text() expects it
+  std::optional<double> clear{};  // replaces the first condition's threshold while firing
   Duration keep_firing_for{0};
   Missing missing = Missing::Keep;
-  // Then what had a value counts as gone for good, such as a disk that was taken out.
+  // A device without a value for this long counts as permanently gone, such as a removed disk.
   Duration missing_max = std::chrono::hours(24);
-  Matchers nodes{};        // of a node's labels, with `node` and `zone`
-  std::string workload{};  // that it is about; empty: each node evaluates it for itself
+  Matchers nodes{};  // selects nodes by their labels, including `node` and `zone`
+  // The workload that the rule is about. If empty, each node evaluates the rule for itself.
+  std::string workload{};
 };
 
-struct NodeRules {  // what agents get of the document
+struct NodeRules {  // The part of the alerting configuration that agents receive.
   std::vector<NodeRule> rules;
   bool builtin = true;
-  std::vector<std::string> certificates;  // paths, with * ? [
-  // All labels of the node that gets it, if `muster node label` has changed some.
+  std::vector<std::string> certificates;  // paths; may contain the wildcards * ? [
+  // All labels of the receiving node. Set only if `muster node label` has changed some.
   std::optional<Labels> node_labels{};
 };
 
 // Why a rule has nothing to evaluate on a node.
 struct IdleReason {
-  // How far the node came with the rule. The numbers are sent to the coordinator.
+  // How far evaluation got on the node. The numeric values are sent to the coordinator.
   enum class Stage { NotSelected = 1, NoMetric = 2, NoSample = 3, Other = 4 };
-  std::string text{};  // empty: it has something
+  std::string text{};  // empty if the rule is not idle
   Stage stage = Stage::Other;
 };
 [[nodiscard]] inline std::string cannot_fire_text(const NodeRule& rule, std::string_view why) {

@@ -15,24 +15,25 @@ bool names_another_alert(const Labels& labels) {
 
 }  // namespace
 
-Pipeline::Seat* Pipeline::Tracked::seat_in(std::uint64_t flow) {
-  const auto found = std::ranges::find(seats, flow, &Seat::flow);
-  return found == seats.end() ? nullptr : &*found;
+Pipeline::NotificationState* Pipeline::Tracked::state_in(std::uint64_t flow) {
+  const auto found = std::ranges::find(states, flow, &NotificationState::flow);
+  return found == states.end() ? nullptr : &*found;
 }
 
-void Pipeline::add_seat(Tracked& tracked, const Seat& seat) {
-  tracked.seats.push_back(seat);
-  Flow& flow = flows_[seat.flow];
+void Pipeline::add_state(Tracked& tracked, const NotificationState& state) {
+  tracked.states.push_back(state);
+  Flow& flow = flows_[state.flow];
   flow.members.push_back({head_of(tracked.id), &tracked});
   flow.sorted = false;
 }
 
-// Gives it a seat in each flow that it is routed to and has none in.
-void Pipeline::seat(Tracked& tracked, const AlertRecord* record) {
-  for (Way& way : ways_of(*options_.document, tracked.alert, options_.whole_match, record)) {
-    if (tracked.seat_in(way.flow) == nullptr) add_seat(tracked, {way.flow});
-    Flow& flow = flows_.at(way.flow);
-    flow.way = std::move(way);
+// Adds the alert to each flow that it is routed to and is not in yet.
+void Pipeline::add_to_flows(Tracked& tracked, const AlertRecord* record) {
+  for (DeliveryPath& path :
+       delivery_paths_of(*options_.document, tracked.alert, options_.whole_match, record)) {
+    if (tracked.state_in(path.flow) == nullptr) add_state(tracked, {path.flow});
+    Flow& flow = flows_.at(path.flow);
+    flow.path = std::move(path);
   }
   touch(tracked);
 }
@@ -40,14 +41,14 @@ void Pipeline::seat(Tracked& tracked, const AlertRecord* record) {
 Pipeline::Tracked& Pipeline::track(const std::string& id, Alert alert, const AlertRecord* record) {
   auto& [key, tracked] = alerts_.put_and_edit(id, {std::move(alert)});
   tracked.id = key;
-  seat(tracked, record);
+  add_to_flows(tracked, record);
   return tracked;
 }
 
 void Pipeline::touch(const Tracked& tracked) {
-  for (const Seat& seat : tracked.seats) {
-    touched_.insert(seat.flow);
-    flows_.at(seat.flow).has_ends |= !tracked.firing;
+  for (const NotificationState& state : tracked.states) {
+    touched_.insert(state.flow);
+    flows_.at(state.flow).has_ends |= !tracked.firing;
     deadline_ = Instant::min();
   }
 }
@@ -55,24 +56,24 @@ void Pipeline::touch(const Tracked& tracked) {
 void Pipeline::restore(const std::string& id, const AlertRecord& record, WallTime wall,
                        Instant now) {
   wall_ = wall;
-  for (Seat& seat : track(id, alert_of(record), &record).seats) {
-    const std::uint64_t number = seat.flow;
+  for (NotificationState& state : track(id, alert_of(record), &record).states) {
+    const std::uint64_t number = state.flow;
     Flow& flow = flows_.at(number);
-    const Route& route = *flow.way.route;
+    const Route& route = *flow.path.route;
     // It has waited for its group under the last coordinator.
     const Duration waited = std::clamp<WallTime::duration>(
         wall - record.starts_at, {}, std::chrono::ceil<WallTime::duration>(route.group_wait));
     flow.news_at = std::min(flow.news_at.value_or(kNever), now - waited);
-    AlertTold told{number, record.starts_at, record.notified_at};
-    const AlertTold* found = told_in(record, number);
+    NotificationRecord told{number, record.starts_at, record.notified_at};
+    const NotificationRecord* found = find_notification_record(record, number);
     // Such a record does not say who was told: whoever may have been.
-    const bool old = record.source == AlertSource::Unsaid &&
-                     (flow.way.after == Duration{0} || wall - record.starts_at >= flow.way.after);
+    const bool old = record.source == AlertSource::Unspecified &&
+                     (flow.path.after == Duration{0} || wall - record.starts_at >= flow.path.after);
     if (!old && found == nullptr) continue;
     if (!old) told = *found;
     const bool accepted = told.accepted_at != WallTime{};
-    seat = {number, told.since, true, accepted, !accepted};
-    seat.refused = accepted && !told.problem.empty();
+    state = {number, told.since, true, accepted, !accepted};
+    state.refused = accepted && !told.problem.empty();
     if (told.accepted_at <= flow.accepted_at) continue;
     flow.accepted_at = told.accepted_at;
     const Duration ago = std::clamp<WallTime::duration>(
@@ -94,7 +95,7 @@ void Pipeline::put(const std::string& id, Alert alert) {
       tracked.firing ? tracked.alert.starts_at : std::max(alert.starts_at, tracked.ends_at);
   tracked.alert = std::move(alert);
   tracked.alert.starts_at = starts_at;
-  if (!std::exchange(tracked.firing, true)) return seat(tracked);
+  if (!std::exchange(tracked.firing, true)) return add_to_flows(tracked);
   if (matters) touch(tracked);
 }
 
@@ -105,7 +106,7 @@ void Pipeline::end(const std::string& id, WallTime at, Instant now) {
   tracked.firing = false;
   tracked.ends_at = std::max(at, tracked.alert.starts_at);
   tracked.resolved_at = now;
-  if (!tracked.seats.empty()) return touch(tracked);
+  if (!tracked.states.empty()) return touch(tracked);
   forget({id});
 }
 
@@ -122,51 +123,51 @@ void Pipeline::mute(const std::function<bool(const std::string&, const Alert&)>&
 }
 
 void Pipeline::carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old) {
-  const std::vector<Seat> before = std::exchange(tracked.seats, {});
-  seat(tracked);
-  for (Seat was : before) {
+  const std::vector<NotificationState> before = std::exchange(tracked.states, {});
+  add_to_flows(tracked);
+  for (NotificationState was : before) {
     if (!old.contains(was.flow)) continue;
-    Seat* const is = tracked.seat_in(was.flow);
+    NotificationState* const is = tracked.state_in(was.flow);
     was.retired = is == nullptr;
     if (is != nullptr) *is = was;
-    if (is == nullptr && was.perhaps) add_seat(tracked, was);
+    if (is == nullptr && was.perhaps) add_state(tracked, was);
   }
 }
 
 // Pre: its integration is still there.
 void Pipeline::carry_over(Flow was) {
-  const std::uint64_t number = was.way.flow;
+  const std::uint64_t number = was.path.flow;
   Flow& flow = flows_[number];
-  if (flow.way.to == nullptr) {
-    flow.way = was.way;
-    flow.way.to = integration_like(*options_.document, *was.way.to);
-    flow.way.route = &options_.document->route;
+  if (flow.path.to == nullptr) {
+    flow.path = was.path;
+    flow.path.to = find_same_integration(*options_.document, *was.path.to);
+    flow.path.route = &options_.document->route;
   }
   // What was due by the old intervals is due by the new ones.
-  const Route& route = *flow.way.route;
+  const Route& route = *flow.path.route;
   if (was.reminder_at != kNever)
-    was.reminder_at += route.repeat_interval - was.way.route->repeat_interval;
+    was.reminder_at += route.repeat_interval - was.path.route->repeat_interval;
   if (was.not_before != Instant::min() && was.failures == 0) {
-    was.not_before += route.group_interval - was.way.route->group_interval;
+    was.not_before += route.group_interval - was.path.route->group_interval;
   }
-  const bool changed = *flow.way.to != *was.way.to;
-  was.way = std::move(flow.way);
+  const bool changed = *flow.path.to != *was.path.to;
+  was.path = std::move(flow.path);
   was.members = std::move(flow.members);
   was.sorted = false;
   was.has_ends = true;
   flow = std::move(was);
-  if (changed) try_anew(flow);
+  if (changed) reset_failures(flow);
   touched_.insert(number);
 }
 
 // What it has answered so far says nothing of its new settings.
-void Pipeline::try_anew(Flow& flow) {
+void Pipeline::reset_failures(Flow& flow) {
   if (flow.sending) flow.sending->outdated = flow.sending->id != 0;
   bool waits = std::exchange(flow.failures, 0) > 0;
   for (const Member& member : flow.members) {
-    Seat& seat = *member.tracked->seat_in(flow.way.flow);
-    if (!std::exchange(seat.refused, false)) continue;
-    seat.accepted = false;
+    NotificationState& state = *member.tracked->state_in(flow.path.flow);
+    if (!std::exchange(state.refused, false)) continue;
+    state.accepted = false;
     waits = true;
   }
   if (waits) flow.not_before = Instant::min();
@@ -179,14 +180,14 @@ void Pipeline::configure(DeliveryOptions options) {
   touched_.clear();
   for (const Receiver& receiver : before.document->receivers) {
     for (const Integration& was : receiver.integrations) {
-      const Integration* const is = integration_like(*options_.document, was);
+      const Integration* const is = find_same_integration(*options_.document, was);
       const auto lane = lanes_.find(was.name);
       if (lane != lanes_.end() && (is == nullptr || *is != was))
         lane->second.paused_until = Instant::min();
     }
   }
   for (auto was = old.begin(); was != old.end();) {
-    const bool gone = integration_like(*options_.document, *was->second.way.to) == nullptr;
+    const bool gone = find_same_integration(*options_.document, *was->second.path.to) == nullptr;
     if (gone && was->second.sending) stop_sending(was->second);
     was = gone ? old.erase(was) : std::next(was);
   }
@@ -194,7 +195,7 @@ void Pipeline::configure(DeliveryOptions options) {
   alerts_.edit_if([](const Tracked& /*each*/) { return true; },
                   [&](Tracked& tracked) {
                     carry_over(tracked, old);
-                    if (!tracked.firing && tracked.seats.empty()) done.emplace_back(tracked.id);
+                    if (!tracked.firing && tracked.states.empty()) done.emplace_back(tracked.id);
                   });
   for (auto& [number, was] : old) carry_over(std::move(was));
   forget(std::move(done));
@@ -215,54 +216,57 @@ void Pipeline::release(Flow& flow) {
   std::erase_if(flow.members, [&](const Member& member) {
     Tracked& tracked = *member.tracked;
     if (tracked.firing) return false;
-    const Seat& seat = *tracked.seat_in(flow.way.flow);
-    if (seat.perhaps && flow.way.to->send_resolved) {
+    const NotificationState& state = *tracked.state_in(flow.path.flow);
+    if (state.perhaps && flow.path.to->send_resolved) {
       flow.has_ends = true;
       return false;
     }
-    if (seat.perhaps || seat.announced) unheard.emplace_back(tracked.id);
-    std::erase_if(tracked.seats, [&](const Seat& one) { return one.flow == flow.way.flow; });
-    if (tracked.seats.empty()) forgotten.emplace_back(tracked.id);
+    if (state.perhaps || state.announced) unheard.emplace_back(tracked.id);
+    std::erase_if(tracked.states,
+                  [&](const NotificationState& one) { return one.flow == flow.path.flow; });
+    if (tracked.states.empty()) forgotten.emplace_back(tracked.id);
     return true;
   });
-  note(flow, Telling::Over, std::move(unheard));
+  note(flow, NotificationStep::Finished, std::move(unheard));
   forget(std::move(forgotten));
 }
 
-WallTime Pipeline::told_from(const Flow& flow, const Tracked& tracked, const Seat& seat) const {
+WallTime Pipeline::notifiable_from(const Flow& flow, const Tracked& tracked,
+                                   const NotificationState& state) const {
   const Alert& alert = tracked.alert;
-  if (alert.muted || seat.retired) return WallTime::max();
-  if (flow.way.after == Duration{0}) return WallTime{};
-  if (seat.perhaps) return alert.acknowledged_until;
+  if (alert.muted || state.retired) return WallTime::max();
+  if (flow.path.after == Duration{0}) return WallTime{};
+  if (state.perhaps) return alert.acknowledged_until;
   WallTime first = WallTime::max();
   bool anybody = false;
-  for (const Seat& other : tracked.seats) {
-    const Way& way = flows_.at(other.flow).way;
-    if (way.route != flow.way.route || way.after != Duration{0} || other.retired) continue;
+  for (const NotificationState& other : tracked.states) {
+    const DeliveryPath& path = flows_.at(other.flow).path;
+    if (path.route != flow.path.route || path.after != Duration{0} || other.retired) continue;
     anybody = true;
     if (other.since != WallTime{}) first = std::min(first, other.since);
   }
   if (!anybody) first = alert.starts_at;
   if (first == WallTime::max()) return first;
-  return std::max(first + std::chrono::ceil<WallTime::duration>(flow.way.after),
+  return std::max(first + std::chrono::ceil<WallTime::duration>(flow.path.after),
                   alert.acknowledged_until);
 }
 
-bool Pipeline::is_news(const Flow& flow, const Tracked& tracked, const Seat& seat) const {
-  if (!tracked.firing) return seat.perhaps;  // muted or not: it is over
-  return !seat.accepted && told_from(flow, tracked, seat) <= wall_;
+bool Pipeline::needs_notification(const Flow& flow, const Tracked& tracked,
+                                  const NotificationState& state) const {
+  if (!tracked.firing) return state.perhaps;  // muted or not: it is over
+  return !state.accepted && notifiable_from(flow, tracked, state) <= wall_;
 }
 
 bool Pipeline::has_newly_failing_check(const Flow& flow) const {
-  const Route& route = *flow.way.route;
+  const Route& route = *flow.path.route;
   if (!route.hurries_checks || route.group_interval <= kBetweenFailingChecks ||
       flow.failures != 0 || flow.not_before == Instant::min()) {
     return false;
   }
-  if (names_another_alert(flow.way.group)) return false;
+  if (names_another_alert(flow.path.group)) return false;
   return std::ranges::any_of(flow.members, [&](const Member& member) {
     Tracked& tracked = *member.tracked;
-    return tracked.firing && is_news(flow, tracked, *tracked.seat_in(flow.way.flow)) &&
+    return tracked.firing && needs_notification(flow, tracked, *tracked.state_in(flow.path.flow)) &&
            !names_another_alert(tracked.alert.labels) && tracked.alert.labels.contains("check");
   });
 }
@@ -278,21 +282,21 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
   WallTime escalates = WallTime::max();
   WallTime reminds = WallTime::max();
   for (const auto& [head, tracked] : flow.members) {
-    const Seat& seat = *tracked->seat_in(flow.way.flow);
-    news = is_news(flow, *tracked, seat);
+    const NotificationState& state = *tracked->state_in(flow.path.flow);
+    news = needs_notification(flow, *tracked, state);
     if (news) {
       check_fails = has_newly_failing_check(flow);
       break;
     }
     const Alert& alert = tracked->alert;
-    if (!seat.accepted) escalates = std::min(escalates, told_from(flow, *tracked, seat));
-    if (seat.accepted && !alert.muted && !seat.retired)
+    if (!state.accepted) escalates = std::min(escalates, notifiable_from(flow, *tracked, state));
+    if (state.accepted && !alert.muted && !state.retired)
       reminds = std::min(reminds, alert.acknowledged_until);
   }
   if (!news) flow.news_at.reset();
   if (news && !flow.news_at) flow.news_at = now;
-  const Route& route = *flow.way.route;
-  const Duration wait = flow.way.after == Duration{0} ? route.group_wait : Duration{0};
+  const Route& route = *flow.path.route;
+  const Duration wait = flow.path.after == Duration{0} ? route.group_wait : Duration{0};
   const Instant wanted =
       flow.news_at ? *flow.news_at + wait : std::max(flow.reminder_at, instant_of(reminds));
   const Duration sooner = check_fails ? route.group_interval - kBetweenFailingChecks : Duration{0};
@@ -303,10 +307,10 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
 }
 
 void Pipeline::schedule(Flow& flow, Instant due) {
-  Lane& lane = lanes_[flow.way.to->name];
-  lane.queue.erase({flow.due, flow.way.flow});
+  Lane& lane = lanes_[flow.path.to->name];
+  lane.queue.erase({flow.due, flow.path.flow});
   flow.due = due;
-  if (due != kNever) lane.queue.emplace(due, flow.way.flow);
+  if (due != kNever) lane.queue.emplace(due, flow.path.flow);
 }
 
 // After every change: what follows from it is found out once, not whenever asked.
@@ -358,24 +362,25 @@ void Pipeline::each_firing(
 void Pipeline::note_all(const std::function<bool(const std::string&)>& which) {
   for (const auto& [id, tracked] : alerts_) {
     if (!which(id)) continue;
-    for (const Seat& seat : tracked.seats) {
-      const Flow& flow = flows_.at(seat.flow);
-      if (!seat.perhaps && !seat.announced) continue;
-      effects_.emplace_back(Note{.what = seat.accepted ? Telling::Accepted : Telling::Begins,
-                                 .flow = seat.flow,
-                                 .fingerprints = {id},
-                                 .at = seat.accepted ? flow.accepted_at : seat.since});
+    for (const NotificationState& state : tracked.states) {
+      const Flow& flow = flows_.at(state.flow);
+      if (!state.perhaps && !state.announced) continue;
+      effects_.emplace_back(
+          Note{.what = state.accepted ? NotificationStep::Accepted : NotificationStep::Started,
+               .flow = state.flow,
+               .fingerprints = {id},
+               .at = state.accepted ? flow.accepted_at : state.since});
     }
   }
 }
 
-std::optional<AlertRecord> Pipeline::in_old_words(const std::string& id) const {
+std::optional<AlertRecord> Pipeline::legacy_record(const std::string& id) const {
   const auto found = alerts_.find(id);
   if (found == alerts_.end()) return std::nullopt;
   AlertRecord record = record_of(found->second.alert);
-  for (const Seat& seat : found->second.seats) {
-    if (!seat.accepted) return record_of(found->second.alert);
-    record.notified_at = std::max(record.notified_at, flows_.at(seat.flow).accepted_at);
+  for (const NotificationState& state : found->second.states) {
+    if (!state.accepted) return record_of(found->second.alert);
+    record.notified_at = std::max(record.notified_at, flows_.at(state.flow).accepted_at);
   }
   return record;
 }

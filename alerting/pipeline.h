@@ -26,9 +26,9 @@
 
 namespace muster::alerting {
 
-// To be replicated, in their order. One that Begins comes before each attempt, and is answered by
-// on_noted() with its flow: so a coordinator that was deposed sends nothing.
-using Note = NoteTelling;
+// To be replicated, in their order. One that is Started comes before each attempt, and is answered
+// by on_noted() with its flow: so a coordinator that was deposed sends nothing.
+using Note = RecordNotification;
 // It is over, and nobody needs to hear of it any more.
 struct Forgotten {
   std::string fingerprint;
@@ -79,10 +79,10 @@ class Pipeline {
   // Notes who was told of these: the state has them from a coordinator before kAlertingSince.
   void note_all(const std::function<bool(const std::string&)>& which);
   // As a coordinator before kAlertingSince writes it down; nothing: it is not tracked.
-  [[nodiscard]] std::optional<AlertRecord> in_old_words(const std::string& id) const;
+  [[nodiscard]] std::optional<AlertRecord> legacy_record(const std::string& id) const;
 
  private:
-  struct Seat {  // of an alert in a flow
+  struct NotificationState {  // of an alert in a flow
     std::uint64_t flow = 0;
     WallTime since{};        // the first attempt; 0: none yet
     bool perhaps = false;    // it may have been told to fire: the end must follow
@@ -97,8 +97,8 @@ class Pipeline {
     bool firing = true;
     WallTime ends_at{};
     Instant resolved_at{};
-    std::vector<Seat> seats{};
-    [[nodiscard]] Seat* seat_in(std::uint64_t flow);  // null: it has none there
+    std::vector<NotificationState> states{};
+    [[nodiscard]] NotificationState* state_in(std::uint64_t flow);  // null: it has none there
   };
   struct Member {
     std::uint64_t head = 0;  // of its id
@@ -113,8 +113,8 @@ class Pipeline {
     std::vector<std::string> resolved{};
   };
   struct Flow {
-    Way way;
-    std::vector<Member> members{};     // who has a seat here
+    DeliveryPath path;
+    std::vector<Member> members{};     // the alerts that have a state in this flow
     bool sorted = true;                // they are, by their ids: only when something is sent
     std::optional<Instant> news_at{};  // since when there is something untold
     Instant not_before = Instant::min();
@@ -133,21 +133,22 @@ class Pipeline {
   };
 
   // pipeline.cpp
-  // Pre: it is new. `record`: as for ways_of().
+  // Pre: it is new. `record`: as for delivery_paths_of().
   Tracked& track(const std::string& id, Alert alert, const AlertRecord* record = nullptr);
-  void seat(Tracked& tracked, const AlertRecord* record = nullptr);
-  void add_seat(Tracked& tracked, const Seat& seat);
+  void add_to_flows(Tracked& tracked, const AlertRecord* record = nullptr);
+  void add_state(Tracked& tracked, const NotificationState& state);
   // From the document before.
   void carry_over(Tracked& tracked, const std::map<std::uint64_t, Flow>& old);
   void carry_over(Flow was);
-  void try_anew(Flow& flow);
+  void reset_failures(Flow& flow);
   void touch(const Tracked& tracked);
   void forget(std::vector<std::string> ids);
-  void release(Flow& flow);  // the seats of what is over and needs no word
+  void release(Flow& flow);  // drops resolved alerts that need no notification
   // When it may first be told in this flow; WallTime::max(): not as things are.
-  [[nodiscard]] WallTime told_from(const Flow& flow, const Tracked& tracked,
-                                   const Seat& seat) const;
-  [[nodiscard]] bool is_news(const Flow& flow, const Tracked& tracked, const Seat& seat) const;
+  [[nodiscard]] WallTime notifiable_from(const Flow& flow, const Tracked& tracked,
+                                         const NotificationState& state) const;
+  [[nodiscard]] bool needs_notification(const Flow& flow, const Tracked& tracked,
+                                        const NotificationState& state) const;
   [[nodiscard]] bool has_newly_failing_check(const Flow& flow) const;  // that is not kept waiting
   [[nodiscard]] Instant due_of(Flow& flow, Instant now) const;
   void schedule(Flow& flow, Instant due);
@@ -160,11 +161,13 @@ class Pipeline {
   void send(Flow& flow, Instant now);
   void stop_sending(Flow& flow);
   void end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant now);
-  // Nulls: another document has come, by which it has no seat there.
-  [[nodiscard]] std::pair<Tracked*, Seat*> seated(const std::string& id, const Flow& flow);
-  void on_told(Flow& flow, Sending told, std::string refusal, Instant now);
-  void on_failed(Flow& flow, const Sending& told, const DeliveryOutcome& outcome, Instant now);
-  void note(const Flow& flow, Telling what, std::vector<std::string> ids, std::string why = {});
+  // Returns nulls if a new configuration has removed the alert from this flow.
+  [[nodiscard]] std::pair<Tracked*, NotificationState*> find_state(const std::string& id,
+                                                                   const Flow& flow);
+  void on_notified(Flow& flow, Sending finished, std::string refusal, Instant now);
+  void on_failed(Flow& flow, const Sending& finished, const DeliveryOutcome& outcome, Instant now);
+  void note(const Flow& flow, NotificationStep what, std::vector<std::string> ids,
+            std::string why = {});
 
   DeliveryOptions options_;
   CowMap<std::string, Tracked> alerts_;  // never copied, so that each stays where it is

@@ -1,4 +1,4 @@
-// The part of Pipeline that makes a notification, and hears what came of it.
+// The part of Pipeline that builds notifications and handles the outcome of their delivery.
 #include <algorithm>
 
 #include "alerting/pipeline.h"
@@ -7,12 +7,13 @@
 namespace muster::alerting {
 namespace {
 
-// Of failures that are tried again, so many in a row are an event; one a minute for an integration.
-constexpr int kFailuresToComplain = 3;
-constexpr Duration kComplainEvery = std::chrono::minutes(1);
-constexpr std::size_t kWhyBytesMax = 400;  // the state has it for each alert
+// This many consecutive retryable failures are recorded as an event, at most once a minute for each
+// integration.
+constexpr int kFailuresPerEvent = 3;
+constexpr Duration kFailureEventInterval = std::chrono::minutes(1);
+constexpr std::size_t kWhyBytesMax = 400;  // the state stores this text for each alert
 
-// Those of Alertmanager's notification_reason.
+// Returns the value of Alertmanager's notification_reason.
 const char* reason_of(bool reminder, bool first, bool begins, bool fires) {
   if (reminder) return "repeat interval elapsed";
   if (!fires) return "all alerts resolved";
@@ -22,11 +23,13 @@ const char* reason_of(bool reminder, bool first, bool begins, bool fires) {
 
 }  // namespace
 
-void Pipeline::note(const Flow& flow, Telling what, std::vector<std::string> ids, std::string why) {
-  if (ids.empty() && (what == Telling::Accepted || what == Telling::Over)) return;
+void Pipeline::note(const Flow& flow, NotificationStep what, std::vector<std::string> ids,
+                    std::string why) {
+  if (ids.empty() && (what == NotificationStep::Accepted || what == NotificationStep::Finished))
+    return;
   why.resize(utf8_length(std::string_view(why).substr(0, kWhyBytesMax)));
-  effects_.emplace_back(Note{what, flow.way.flow, std::move(ids), flow.way.to->receiver,
-                             flow.way.after != Duration{0}, std::move(why), wall_});
+  effects_.emplace_back(Note{what, flow.path.flow, std::move(ids), flow.path.to->receiver,
+                             flow.path.after != Duration{0}, std::move(why), wall_});
 }
 
 void Pipeline::sort_members(Flow& flow) {
@@ -36,34 +39,36 @@ void Pipeline::sort_members(Flow& flow) {
   });
 }
 
-// An end is announced as a begin is: else the next coordinator would take it for certain that an
-// alert which is back needs no word.
+// A resolved notification is announced (recorded before it is sent) just like a firing one.
+// Otherwise, if the alert fires again, the next coordinator would assume that the receiver already
+// knows.
 void Pipeline::begin_sending(Flow& flow, Instant now) {
   flow.sending = Sending{.at = now, .reminder = !flow.news_at};
-  ++lanes_[flow.way.to->name].sending;
+  ++lanes_[flow.path.to->name].sending;
   std::vector<std::string> unannounced;
   sort_members(flow);
   for (const auto& [head, tracked] : flow.members) {
-    Seat& seat = *tracked->seat_in(flow.way.flow);
-    // One that is left out may count as over there: it is news when it is not muted any more.
-    const bool left_out = seat.accepted && tracked->alert.muted;
-    if (seat.announced || (!left_out && !is_news(flow, *tracked, seat))) continue;
+    NotificationState& state = *tracked->state_in(flow.path.flow);
+    // The receiver may treat an omitted alert as resolved, so the alert must be sent again when it
+    // is no longer muted.
+    const bool left_out = state.accepted && tracked->alert.muted;
+    if (state.announced || (!left_out && !needs_notification(flow, *tracked, state))) continue;
     unannounced.emplace_back(tracked->id);
-    seat.announced = true;
-    seat.accepted = false;
-    if (seat.since != WallTime{}) continue;
-    seat.since = wall_;
-    if (!flow.way.route->escalate.empty()) touch(*tracked);
+    state.announced = true;
+    state.accepted = false;
+    if (state.since != WallTime{}) continue;
+    state.since = wall_;
+    if (!flow.path.route->escalate.empty()) touch(*tracked);
   }
-  note(flow, Telling::Begins, std::move(unannounced));
+  note(flow, NotificationStep::Started, std::move(unannounced));
 }
 
 void Pipeline::unannounce(std::uint64_t flow, const std::function<bool(std::string_view)>& lost) {
   const auto found = flows_.find(flow);
   if (found == flows_.end()) return;
   for (const auto& [head, tracked] : found->second.members) {
-    Seat& seat = *tracked->seat_in(flow);
-    if (seat.announced && tracked->firing && lost(tracked->id)) seat.announced = false;
+    NotificationState& state = *tracked->state_in(flow);
+    if (state.announced && tracked->firing && lost(tracked->id)) state.announced = false;
   }
 }
 
@@ -75,20 +80,21 @@ void Pipeline::on_noted(std::uint64_t flow, WallTime wall, Instant now) {
   conclude(now);
 }
 
-// PagerDuty and Opsgenie have one incident for a group, on however many ways they hear of that. Of
-// those the last with something that fires resolves it.
+// PagerDuty and Opsgenie keep one incident per group, however many delivery paths lead to them. The
+// incident is resolved only by the last of those paths that has a firing alert.
 bool Pipeline::incident_goes_on(const Flow& flow) const {
-  const Channel channel = flow.way.to->channel;
+  const Channel channel = flow.path.to->channel;
   if (channel != Channel::PagerDuty && channel != Channel::Opsgenie) return false;
-  const std::uint64_t first = flow.way.flow - std::min(flow.way.flow, kFlowsAlikeSpan);
+  const std::uint64_t first = flow.path.flow - std::min(flow.path.flow, kFlowsAlikeSpan);
   for (auto at = flows_.lower_bound(first);
        at != flows_.end() && at->first - first < 2 * kFlowsAlikeSpan; ++at) {
-    const Way& way = at->second.way;
-    if (way.flow == flow.way.flow || way.to != flow.way.to || way.group_key != flow.way.group_key)
+    const DeliveryPath& path = at->second.path;
+    if (path.flow == flow.path.flow || path.to != flow.path.to ||
+        path.group_key != flow.path.group_key)
       continue;
     const auto is_open = [&](const Member& member) {
-      const Seat& seat = *member.tracked->seat_in(way.flow);
-      return member.tracked->firing && seat.perhaps && !seat.retired;
+      const NotificationState& state = *member.tracked->state_in(path.flow);
+      return member.tracked->firing && state.perhaps && !state.retired;
     };
     if (std::ranges::any_of(at->second.members, is_open)) return true;
   }
@@ -106,47 +112,48 @@ void Pipeline::send(Flow& flow, Instant now) {
     for (const Member& member : flow.members) {
       Tracked& tracked = *member.tracked;
       if (tracked.firing != firing) continue;
-      Seat& seat = *tracked.seat_in(flow.way.flow);
-      first = first && !seat.accepted;
-      const bool news = seat.announced && is_news(flow, tracked, seat);
-      if (!news && (!firing || !seat.accepted || tracked.alert.muted)) continue;
-      if (!firing && !flow.way.to->send_resolved) continue;
-      begins = begins || (news && firing);
-      seat.perhaps = true;
+      NotificationState& state = *tracked.state_in(flow.path.flow);
+      first = first && !state.accepted;
+      const bool is_update = state.announced && needs_notification(flow, tracked, state);
+      if (!is_update && (!firing || !state.accepted || tracked.alert.muted)) continue;
+      if (!firing && !flow.path.to->send_resolved) continue;
+      begins = begins || (is_update && firing);
+      state.perhaps = true;
       notification.alerts.push_back(
           {tracked.alert, std::string(tracked.id), firing, tracked.ends_at});
       (firing ? sending.firing : sending.resolved).emplace_back(tracked.id);
     }
   }
   if (sending.reminder ? sending.firing.empty() : !begins && sending.resolved.empty()) {
-    return stop_sending(flow);  // what was news when it was announced is none any more
+    return stop_sending(flow);  // the announced change no longer applies
   }
   if (sending.firing.empty() && incident_goes_on(flow))
     return end_delivery(flow, {.status = 200, .retry_after = {}, .error = {}}, now);
-  notification.receiver = flow.way.to->receiver;
-  notification.group_labels = flow.way.group;
-  notification.group_key = flow.way.group_key;
+  notification.receiver = flow.path.to->receiver;
+  notification.group_labels = flow.path.group;
+  notification.group_key = flow.path.group_key;
   notification.reason = reason_of(sending.reminder, first, begins, !sending.firing.empty());
   notification.at = wall_;
-  // Reminders, escalations and a receiver's other integrations tell the same, and are no repeats.
+  // Reminders, escalations and a receiver's other integrations have the same content but are not
+  // duplicates, so each gets its own key.
   notification.idempotency_key =
       idempotency_key(notification, sending.reminder ? flow.accepted_at : WallTime{});
-  if (flow.way.after != Duration{0} || !flow.way.to->name.ends_with("/webhook[0]")) {
-    notification.idempotency_key = hex16(fnv1a64(notification.idempotency_key, flow.way.flow));
+  if (flow.path.after != Duration{0} || !flow.path.to->name.ends_with("/webhook[0]")) {
+    notification.idempotency_key = hex16(fnv1a64(notification.idempotency_key, flow.path.flow));
   }
   sort_for_reading(notification.alerts);
-  Deliver order = options_.order(*flow.way.to, std::move(notification));
+  Deliver order = options_.order(*flow.path.to, std::move(notification));
   sending.id = order.id;
-  under_way_[order.id] = {flow.way.flow, now + flow.way.to->timeout + options_.patience};
-  flow.not_before = now + flow.way.route->group_interval;
+  under_way_[order.id] = {flow.path.flow, now + flow.path.to->timeout + options_.driver_grace};
+  flow.not_before = now + flow.path.route->group_interval;
   effects_.emplace_back(std::move(order));
 }
 
 void Pipeline::stop_sending(Flow& flow) {
   under_way_.erase(flow.sending.value().id);
-  --lanes_[flow.way.to->name].sending;
+  --lanes_[flow.path.to->name].sending;
   flow.sending.reset();
-  if (flows_.contains(flow.way.flow)) touched_.insert(flow.way.flow);
+  if (flows_.contains(flow.path.flow)) touched_.insert(flow.path.flow);
 }
 
 void Pipeline::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall,
@@ -159,61 +166,62 @@ void Pipeline::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, Wal
 }
 
 void Pipeline::end_delivery(Flow& flow, const DeliveryOutcome& outcome, Instant now) {
-  Sending told = std::move(flow.sending.value());
+  Sending finished = std::move(flow.sending.value());
   stop_sending(flow);
-  if (told.outdated && !succeeded(outcome.status)) {
-    flow.not_before = Instant::min();  // it is still due
+  if (finished.outdated && !succeeded(outcome.status)) {
+    flow.not_before = Instant::min();  // the notification is still due
     return;
   }
   const bool refused = is_final(outcome.status);
-  Lane& lane = lanes_[flow.way.to->name];
+  Lane& lane = lanes_[flow.path.to->name];
   const bool bad =
-      refused || (!succeeded(outcome.status) && flow.failures + 1 == kFailuresToComplain);
+      refused || (!succeeded(outcome.status) && flow.failures + 1 == kFailuresPerEvent);
   if (bad && now >= lane.complain_at) {
-    lane.complain_at = now + kComplainEvery;
-    note(flow, Telling::Failed, refused ? std::vector<std::string>() : told.firing,
+    lane.complain_at = now + kFailureEventInterval;
+    note(flow, NotificationStep::Failed, refused ? std::vector<std::string>() : finished.firing,
          outcome.error + (refused ? "; it is not sent again" : "; retrying"));
   }
-  if (succeeded(outcome.status)) return on_told(flow, std::move(told), {}, now);
-  if (refused) return on_told(flow, std::move(told), outcome.error, now);
-  on_failed(flow, told, outcome, now);
+  if (succeeded(outcome.status)) return on_notified(flow, std::move(finished), {}, now);
+  if (refused) return on_notified(flow, std::move(finished), outcome.error, now);
+  on_failed(flow, finished, outcome, now);
 }
 
-std::pair<Pipeline::Tracked*, Pipeline::Seat*> Pipeline::seated(const std::string& id,
-                                                                const Flow& flow) {
+std::pair<Pipeline::Tracked*, Pipeline::NotificationState*> Pipeline::find_state(
+    const std::string& id, const Flow& flow) {
   Tracked* const tracked = alerts_.edit(id);
-  Seat* const seat = tracked != nullptr ? tracked->seat_in(flow.way.flow) : nullptr;
-  return {seat != nullptr ? tracked : nullptr, seat};
+  NotificationState* const state = tracked != nullptr ? tracked->state_in(flow.path.flow) : nullptr;
+  return {state != nullptr ? tracked : nullptr, state};
 }
 
-void Pipeline::on_told(Flow& flow, Sending told, std::string refusal, Instant now) {
+void Pipeline::on_notified(Flow& flow, Sending finished, std::string refusal, Instant now) {
   flow.failures = 0;
   flow.accepted_at = wall_;
-  flow.reminder_at = now + flow.way.route->repeat_interval;
+  flow.reminder_at = now + flow.path.route->repeat_interval;
   for (const bool firing : {true, false}) {
-    for (const std::string& id : firing ? told.firing : told.resolved) {
-      Seat* const seat = seated(id, flow).second;
-      if (seat == nullptr) continue;
-      *seat = {seat->flow, firing ? seat->since : WallTime{}, firing, firing, false, seat->retired};
-      seat->refused = firing && !refusal.empty();
+    for (const std::string& id : firing ? finished.firing : finished.resolved) {
+      NotificationState* const state = find_state(id, flow).second;
+      if (state == nullptr) continue;
+      *state = {state->flow,   firing ? state->since : WallTime{}, firing, firing, false,
+                state->retired};
+      state->refused = firing && !refusal.empty();
     }
   }
-  note(flow, Telling::Accepted, std::move(told.firing), std::move(refusal));
-  note(flow, Telling::Over, std::move(told.resolved));
+  note(flow, NotificationStep::Accepted, std::move(finished.firing), std::move(refusal));
+  note(flow, NotificationStep::Finished, std::move(finished.resolved));
 }
 
-void Pipeline::on_failed(Flow& flow, const Sending& told, const DeliveryOutcome& outcome,
+void Pipeline::on_failed(Flow& flow, const Sending& finished, const DeliveryOutcome& outcome,
                          Instant now) {
   const Instant again = now + options_.back_off(flow.failures++, outcome);
   flow.not_before = worth_a_retry(outcome.status)
                         ? again
-                        : std::max(told.at + flow.way.route->group_interval, again);
-  if (outcome.retry_after) lanes_[flow.way.to->name].paused_until = again;
-  for (const std::string& id : told.resolved) {
-    const auto [tracked, seat] = seated(id, flow);
-    if (seat == nullptr) continue;
+                        : std::max(finished.at + flow.path.route->group_interval, again);
+  if (outcome.retry_after) lanes_[flow.path.to->name].paused_until = again;
+  for (const std::string& id : finished.resolved) {
+    const auto [tracked, state] = find_state(id, flow);
+    if (state == nullptr) continue;
     if (!tracked->firing && now - tracked->resolved_at >= options_.resolved_kept_for)
-      seat->perhaps = false;
+      state->perhaps = false;
   }
 }
 

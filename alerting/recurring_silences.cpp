@@ -6,12 +6,12 @@
 namespace muster::alerting {
 namespace {
 
-constexpr Duration kSilencesLookEvery = std::chrono::milliseconds(500);
+constexpr Duration kReviewEvery = std::chrono::milliseconds(500);
 constexpr Duration kMoveAgainAfter = std::chrono::seconds(2);
 constexpr Duration kVerifyEvery = std::chrono::hours(1);
-constexpr std::size_t kIntervalsAtOnce = 2;  // to search one may take some milliseconds
+constexpr std::size_t kIntervalsAtOnce = 2;  // searching one interval may take milliseconds
 
-// One without an occurrence is over.
+// A silence without a next occurrence is ended.
 MoveSilence move_to(const std::optional<TimeSpan>& next, const std::string& id,
                     const SilenceRecord& silence, WallTime now) {
   if (!next) return {id, std::min(silence.starts, now), std::min(silence.ends, now)};
@@ -25,15 +25,15 @@ std::vector<MoveSilence> RecurringSilences::take_due(
     const ClusterState& state, const std::shared_ptr<const Document>& document, WallTime wall,
     Instant now) {
   if (now < not_before_) return {};
-  not_before_ = now + kSilencesLookEvery;
-  if (std::exchange(document_, document) != document) looks_.clear();
-  std::erase_if(looks_, [&](const auto& one) { return !state.silences.contains(one.first); });
+  not_before_ = now + kReviewEvery;
+  if (std::exchange(document_, document) != document) reviews_.clear();
+  std::erase_if(reviews_, [&](const auto& one) { return !state.silences.contains(one.first); });
   std::map<std::string, std::optional<TimeSpan>> occurrences;  // by interval
   std::vector<MoveSilence> moves;
   for (const auto& [id, silence] : state.silences) {
     if (silence.during.empty()) continue;
-    Look& look = looks_[id];
-    if (now < look.again_at && look.ends == silence.ends) continue;
+    Review& review = reviews_[id];
+    if (now < review.again_at && review.ends == silence.ends) continue;
     if (!occurrences.contains(silence.during)) {
       if (occurrences.size() == kIntervalsAtOnce) continue;
       const auto interval = document->time_intervals.find(silence.during);
@@ -45,7 +45,7 @@ std::vector<MoveSilence> RecurringSilences::take_due(
     const bool stays = move.starts == silence.starts && move.ends == silence.ends;
     const Duration left =
         silence.ends > wall ? std::min<Duration>(silence.ends - wall, kVerifyEvery) : kVerifyEvery;
-    look = {silence.ends, now + (stays ? left : kMoveAgainAfter)};
+    review = {silence.ends, now + (stays ? left : kMoveAgainAfter)};
     if (!stays) moves.push_back(move);
   }
   return moves;

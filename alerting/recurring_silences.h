@@ -1,5 +1,5 @@
-// Moves each silence that recurs to the next occurrence of its time interval. So everything else
-// knows only silences with a start and an end.
+// Moves each recurring silence to the next occurrence of its time interval. All other code
+// therefore sees only silences with a start and an end.
 //
 // A core; one for each term of a coordinator.
 #pragma once
@@ -17,18 +17,18 @@ namespace muster::alerting {
 
 class RecurringSilences {
  public:
-  // May be called often. A move that was lost is due again after a while.
+  // May be called often. If a move command was lost, it is returned again after a while.
   [[nodiscard]] std::vector<MoveSilence> take_due(const ClusterState& state,
                                                   const std::shared_ptr<const Document>& document,
                                                   WallTime wall, Instant now);
 
  private:
-  struct Look {
-    WallTime ends{};  // that the silence had
+  struct Review {
+    WallTime ends{};  // the silence's end time when it was last examined
     Instant again_at{};
   };
   std::shared_ptr<const Document> document_;
-  std::map<std::string, Look> looks_;  // by silence
+  std::map<std::string, Review> reviews_;  // by silence id
   Instant not_before_{};
 };
 

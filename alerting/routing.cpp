@@ -8,7 +8,8 @@
 namespace muster::alerting {
 namespace {
 
-// More than a document has routes; a route has fewer than 16 steps.
+// Larger than the number of routes in any configuration. A route has fewer than 16 escalation
+// steps.
 constexpr std::uint64_t kStepsApart = kFlowsAlikeSpan / 16;
 
 // Pre: `route` matches.
@@ -27,7 +28,7 @@ Labels group_by_labels(const Route& route, const Labels& labels) {
   return route.group_by_all ? labels : group_labels(labels, route.group_by);
 }
 
-// It keeps one incident for each group, and notifies people only when one is opened.
+// A pager keeps one incident per group, and notifies people only when an incident is opened.
 bool is_pager(const Integration& to) {
   return to.channel == Channel::PagerDuty || to.channel == Channel::Opsgenie;
 }
@@ -37,12 +38,13 @@ Labels group_towards(const Route& route, const Integration& to, const Alert& ale
   return incident.empty() ? group_of(route, alert) : Labels{{kIncident, incident}};
 }
 
-// `step` counts the escalations towards one receiver, so that another `after` makes no new way.
-Way way_of(const Route& route, const Integration& to, Duration after, std::uint64_t step,
-           Labels group) {
+// `step` numbers the escalations to one receiver, so that changing `after` does not change the flow
+// id.
+DeliveryPath make_path(const Route& route, const Integration& to, Duration after,
+                       std::uint64_t step, Labels group) {
   std::string key = group_key(group, route.key);
   const std::uint64_t flow = fnv1a64(to.name, fnv1a64("\xff", fnv1a64(key)));
-  return {flow + route.twins + step * kStepsApart,
+  return {flow + route.duplicate_index + step * kStepsApart,
           &route,
           &to,
           after,
@@ -76,18 +78,22 @@ Labels group_of(const Route& route, const Alert& alert) {
   return group;
 }
 
-std::vector<Way> ways_of(const Document& document, const Alert& alert,
-                         const WholeMatch& whole_match, const AlertRecord* record) {
-  std::vector<Way> ways;
+std::vector<DeliveryPath> delivery_paths_of(const Document& document, const Alert& alert,
+                                            const WholeMatch& whole_match,
+                                            const AlertRecord* record) {
+  std::vector<DeliveryPath> paths;
   for (const Route* route : routes_of(document, alert.labels, whole_match)) {
     const auto add = [&](std::size_t receiver, Duration after, std::uint64_t step) {
       for (const Integration& to : document.receivers[receiver].integrations) {
-        Way way = way_of(*route, to, after, step, group_towards(*route, to, alert));
-        if (record != nullptr && !record->told.empty() && told_in(*record, way.flow) == nullptr) {
-          Way older = way_of(*route, to, after, step, group_by_labels(*route, alert.labels));
-          if (told_in(*record, older.flow) != nullptr) way = std::move(older);
+        DeliveryPath path = make_path(*route, to, after, step, group_towards(*route, to, alert));
+        if (record != nullptr && !record->notifications.empty() &&
+            find_notification_record(*record, path.flow) == nullptr) {
+          DeliveryPath older =
+              make_path(*route, to, after, step, group_by_labels(*route, alert.labels));
+          if (find_notification_record(*record, older.flow) != nullptr) path = std::move(older);
         }
-        if (std::ranges::count(ways, way.flow, &Way::flow) == 0) ways.push_back(std::move(way));
+        if (std::ranges::count(paths, path.flow, &DeliveryPath::flow) == 0)
+          paths.push_back(std::move(path));
       }
     };
     for (const std::size_t receiver : route->receivers) add(receiver, Duration{0}, 0);
@@ -95,17 +101,17 @@ std::vector<Way> ways_of(const Document& document, const Alert& alert,
     for (const Escalation& step : route->escalate)
       add(step.receiver, step.after, ++steps[step.receiver]);
   }
-  return ways;
+  return paths;
 }
 
-const Receiver* receiver_called(const Document& document, const std::string& name) {
+const Receiver* find_receiver(const Document& document, const std::string& name) {
   const auto found = std::find_if(document.receivers.begin(), document.receivers.end(),
                                   [&](const Receiver& one) { return one.name == name; });
   return found == document.receivers.end() ? nullptr : &*found;
 }
 
-const Integration* integration_like(const Document& document, const Integration& other) {
-  const Receiver* receiver = receiver_called(document, other.receiver);
+const Integration* find_same_integration(const Document& document, const Integration& other) {
+  const Receiver* receiver = find_receiver(document, other.receiver);
   if (receiver == nullptr) return nullptr;
   for (const Integration& one : receiver->integrations) {
     if (one.name == other.name) return &one;
@@ -113,10 +119,10 @@ const Integration* integration_like(const Document& document, const Integration&
   return nullptr;
 }
 
-const AlertTold* told_in(const AlertRecord& record, std::uint64_t flow) {
-  const auto found = std::find_if(record.told.begin(), record.told.end(),
-                                  [&](const AlertTold& one) { return one.flow == flow; });
-  return found == record.told.end() ? nullptr : &*found;
+const NotificationRecord* find_notification_record(const AlertRecord& record, std::uint64_t flow) {
+  const auto found = std::find_if(record.notifications.begin(), record.notifications.end(),
+                                  [&](const NotificationRecord& one) { return one.flow == flow; });
+  return found == record.notifications.end() ? nullptr : &*found;
 }
 
 }  // namespace muster::alerting

@@ -1,7 +1,7 @@
-// Who is to be told of an alert with these labels?
+// Routes an alert to receivers and integrations by its labels.
 //
-// Pure. As Alertmanager's dispatch/route.go: the first child that matches wins unless it continues,
-// and a route counts itself when none of its children does.
+// Pure. It works like Alertmanager's dispatch/route.go: the first matching child route wins unless
+// it sets `continue`, and a route is used itself when none of its children matches.
 #pragma once
 
 #include <cstdint>
@@ -13,42 +13,48 @@
 
 namespace muster::alerting {
 
-// Never empty, in the document's order. They lie in `document`, as does all below.
+// Returns the matching routes in configuration order; never empty. Here and below, pointers to
+// routes, receivers and integrations point into `document`.
 [[nodiscard]] std::vector<const Route*> routes_of(const Document& document, const Labels& labels,
                                                   const WholeMatch& whole_match);
 
-// Whether its time intervals let it tell anybody then.
+// Whether the route's time intervals allow notifications at `at`.
 [[nodiscard]] bool is_open(const Document& document, const Route& route, WallTime at);
 
-// The flows of one group key towards one integration differ by less than this: they are those of
-// routes that are twins, and of steps of escalation.
+// Flow ids with the same group key and integration differ by less than this. Such flows come from
+// duplicate routes and from escalation steps.
 inline constexpr std::uint64_t kFlowsAlikeSpan = 1 << 16;
 
-// A group of one route towards one integration.
-struct Way {
-  std::uint64_t flow = 0;  // the same on every master, and under every document that has this way
+// The path from one alert group of a route to one integration.
+struct DeliveryPath {
+  // The path's id. It is the same on every master, and in every configuration that has this path.
+  std::uint64_t flow = 0;
   const Route* route = nullptr;
   const Integration* to = nullptr;
-  Duration after{0};  // not 0: it is an escalation
+  Duration after{0};  // non-zero for an escalation step
   Labels group;
   std::string group_key;
 };
-// Each flow once, escalations behind the others of their route. `record`: where an older
-// coordinator has announced the alert by its labels alone, it stays in that group. May be null.
-[[nodiscard]] std::vector<Way> ways_of(const Document& document, const Alert& alert,
-                                       const WholeMatch& whole_match,
-                                       const AlertRecord* record = nullptr);
-// What `record` says of Way::flow; it points into `record`. Null: nothing was announced there.
-[[nodiscard]] const AlertTold* told_in(const AlertRecord& record, std::uint64_t flow);
+// Returns each path once. Escalations follow the other paths of their route. `record` may be null.
+// If it shows that an older coordinator announced the alert in a group formed only from its labels,
+// the alert stays in that group.
+[[nodiscard]] std::vector<DeliveryPath> delivery_paths_of(const Document& document,
+                                                          const Alert& alert,
+                                                          const WholeMatch& whole_match,
+                                                          const AlertRecord* record = nullptr);
+// Returns a pointer to the entry in `record` for this DeliveryPath::flow, or null if nothing was
+// announced on that path.
+[[nodiscard]] const NotificationRecord* find_notification_record(const AlertRecord& record,
+                                                                 std::uint64_t flow);
 
-// By its group_by, in which `instance` is instance_of().
+// Returns the alert's group labels by the route's group_by. The label `instance` is instance_of().
 [[nodiscard]] Labels group_of(const Route& route, const Alert& alert);
 
-// Null: there is none of this name.
-[[nodiscard]] const Receiver* receiver_called(const Document& document, const std::string& name);
-// The one at the same place of a receiver of the same name as `other`, which is of another
-// document.
-[[nodiscard]] const Integration* integration_like(const Document& document,
-                                                  const Integration& other);
+// Returns null if no receiver has this name.
+[[nodiscard]] const Receiver* find_receiver(const Document& document, const std::string& name);
+// Finds the integration with the same receiver name and position as `other`, which belongs to a
+// different configuration.
+[[nodiscard]] const Integration* find_same_integration(const Document& document,
+                                                       const Integration& other);
 
 }  // namespace muster::alerting

@@ -8,7 +8,7 @@
 #include "alerting/availability_rules.h"
 #include "alerting/inactive_workloads.h"
 #include "base/model/instance_index.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 #include "base/quantity.h"
 
 namespace muster::alerting {
@@ -43,7 +43,7 @@ std::vector<std::string> lost_workloads(const ClusterState& state, const NodeNam
 bool was_told(const ClusterState& state, const Labels& labels) {
   const auto found = state.alerts.find(fingerprint(labels));
   if (found == state.alerts.end() || found->second.over) return false;
-  return found->second.source == AlertSource::Unsaid || !found->second.told.empty();
+  return found->second.source == AlertSource::Unspecified || !found->second.notifications.empty();
 }
 
 // An instance that is given up has an alert of its own.
@@ -65,8 +65,8 @@ bool lacks_ready_instances(const ClusterState& state, const std::string& workloa
 class Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options,
-             const Notables& notables)
-      : state_(state), now_(now), options_(options), notables_(notables) {}
+             const RuleCandidates& candidates)
+      : state_(state), now_(now), options_(options), candidates_(candidates) {}
 
   void address_conflict();
   void brake_engaged();
@@ -103,7 +103,7 @@ class Evaluation {
   const ClusterState& state_;
   WallTime now_;
   const RuleOptions& options_;
-  const Notables& notables_;
+  const RuleCandidates& candidates_;
   std::vector<Alert> alerts_;
 };
 
@@ -169,7 +169,7 @@ void Evaluation::coordinator_changed() {
 }
 
 void Evaluation::group_failed_over() {
-  for (const auto& [name, setbacks] : notables_.failovers()) {
+  for (const auto& [name, setbacks] : candidates_.failovers()) {
     std::vector<std::string> failovers;  // newest first
     for (auto one = setbacks.rbegin(); one != setbacks.rend(); ++one)
       failovers.push_back(one->what);
@@ -183,8 +183,8 @@ void Evaluation::group_failed_over() {
 
 void Evaluation::no_active_copy() {
   // Once it fires, a later start of the wait, such as a node's failure, must not resolve it.
-  const std::set<std::string> firing = notables_.firing("NoActiveCopy");
-  for (const auto& [name, inactive_since] : inactive_workloads(state_, notables_)) {
+  const std::set<std::string> firing = candidates_.firing("NoActiveCopy");
+  for (const auto& [name, inactive_since] : inactive_workloads(state_, candidates_)) {
     const WallTime since = after(inactive_since, options_.inactive_for);
     if (now_ < since && !firing.contains(name)) continue;
     Alert& alert = add("NoActiveCopy", "critical", std::min(since, now_),
@@ -199,7 +199,7 @@ void Evaluation::jobs() {
   constexpr std::chrono::minutes kOverdue{1};
   Troubles failed;
   Troubles late;
-  for (const std::string& name : notables_.jobs(now_ - kOverdue)) {
+  for (const std::string& name : candidates_.jobs(now_ - kOverdue)) {
     const JobRecord& job = state_.jobs.at(name);
     if (const JobRun* run = job.last_ended(); run != nullptr && run->state == RunState::Failed)
       failed[name].push_back({run->ended, "run " + std::to_string(run->number) + ": " + run->why});
@@ -220,8 +220,8 @@ void Evaluation::jobs() {
 
 void Evaluation::rollout_failed() {
   Troubles paused;
-  for (const auto& [name, record] : notables_.workloads()) {
-    const Roll& roll = record->roll;
+  for (const auto& [name, record] : candidates_.workloads()) {
+    const WorkloadRollout& roll = record->roll;
     if (roll.pause > Pause::Asked)
       paused[name].push_back(
           {roll.progress_at, "revision " + std::to_string(record->revision) + ": " + roll.why});
@@ -248,7 +248,7 @@ void Evaluation::node_flapping() {
 }
 
 void Evaluation::workload_flapping() {
-  for (const auto& [name, record] : notables_.workloads()) {
+  for (const auto& [name, record] : candidates_.workloads()) {
     if (!flaps(record->setbacks)) continue;
     Alert& alert = add(
         "WorkloadFlapping", "critical", record->setbacks.back().at, "workload " + name + " flaps",
@@ -344,7 +344,7 @@ void Evaluation::add_each(const char* name, const char* severity, const Troubles
 
 void Evaluation::address_conflict() {
   Troubles conflicts;
-  for (const auto& [id, copy] : notables_.copies()) {
+  for (const auto& [id, copy] : candidates_.instances()) {
     if (copy->lost || copy->status.address_conflict.empty()) continue;
     conflicts[copy->workload].push_back(
         {since_of(*copy), where_of(*copy) + "has it, but " + copy->status.address_conflict});
@@ -355,13 +355,13 @@ void Evaluation::address_conflict() {
 
 void Evaluation::workload_failing() {
   Troubles failing;
-  for (const auto& [id, copy] : notables_.copies()) {
+  for (const auto& [id, copy] : candidates_.instances()) {
     if (auto trouble = trouble_of(*copy)) {
       failing[copy->workload].push_back(std::move(*trouble));
     }
   }
   // A restart or a replacement begins an instance's wait again, and is no recovery.
-  for (const std::string& name : notables_.firing("WorkloadFailing")) {
+  for (const std::string& name : candidates_.firing("WorkloadFailing")) {
     if (!failing.contains(name) && lacks_ready_instances(state_, name))
       failing[name].push_back({now_, "not all of its instances are ready yet"});
   }
@@ -370,7 +370,7 @@ void Evaluation::workload_failing() {
 
 void Evaluation::workload_given_up() {
   Troubles over;
-  for (const auto& [id, notable] : notables_.copies()) {
+  for (const auto& [id, notable] : candidates_.instances()) {
     const Placement& copy = *notable;
     if (given_up(state_, copy) != GivenUp::Everywhere) continue;
     std::string text = where_of(copy) + "was " + copy.status.why;
@@ -417,11 +417,11 @@ void Evaluation::workload_unplaceable() {
 }  // namespace
 
 std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleOptions& options,
-                            Notables* known) {
-  Notables own;
-  Notables& notables = known != nullptr ? *known : own;
-  notables.follow(state);
-  Evaluation evaluation(state, now, options, notables);
+                            RuleCandidates* known) {
+  RuleCandidates own;
+  RuleCandidates& candidates = known != nullptr ? *known : own;
+  candidates.follow(state);
+  Evaluation evaluation(state, now, options, candidates);
   evaluation.address_conflict();
   evaluation.brake_engaged();
   evaluation.configuration_reverted();

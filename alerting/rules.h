@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "alerting/alert.h"
-#include "alerting/notables.h"
+#include "alerting/rule_candidates.h"
 #include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
 
@@ -78,7 +78,8 @@ struct RuleOptions {
 // Time alone makes some of them begin and end: call it on every change and once a second. Who
 // does so hands in the same `known` each time, which changes nothing but the cost.
 [[nodiscard]] std::vector<Alert> evaluate(const ClusterState& state, WallTime now,
-                                          const RuleOptions& options, Notables* known = nullptr);
+                                          const RuleOptions& options,
+                                          RuleCandidates* known = nullptr);
 
 // Why evaluate() marks the alert with these labels as muted: "maintenance" of the node that it is
 // about, or "brake" for a NodeFailed that was told before the brake engaged. Empty: it does not.

@@ -10,7 +10,8 @@ void SilenceIndex::add(const std::string& id, const SilenceRecord& silence) {
   if (all.empty()) return;
   Entry entry{id, all};
   for (const Matcher& matcher : all) entry.cost += cost_of(matcher);
-  // The last: people write the name of the alert first, and what sets this silence apart then.
+  // Use the last suitable matcher: people write the alert name first, and the more specific
+  // matchers after it.
   const auto key = std::find_if(all.rbegin(), all.rend(), [](const Matcher& one) {
     return one.kind == MatchKind::Equal || !required_prefix(one).empty();
   });
@@ -19,19 +20,19 @@ void SilenceIndex::add(const std::string& id, const SilenceRecord& silence) {
         return required_text(one).size();
       });
   entry.text = required_text(matcher);
-  OfLabel& filed = labels_[matcher.label];
+  OfLabel& indexed = labels_[matcher.label];
   if (matcher.kind == MatchKind::Equal) {
-    filed.by_value.emplace(matcher.value, std::move(entry));
+    indexed.by_value.emplace(matcher.value, std::move(entry));
     return;
   }
-  filed.prefix_lengths.insert(required_prefix(matcher).size());
-  filed.by_prefix.emplace(required_prefix(matcher), std::move(entry));
+  indexed.prefix_lengths.insert(required_prefix(matcher).size());
+  indexed.by_prefix.emplace(required_prefix(matcher), std::move(entry));
 }
 
 std::vector<std::string> SilenceIndex::matching(const Labels& labels, const WholeMatch& whole_match,
                                                 std::uint64_t& work) const {
   std::vector<std::string> ids;
-  for (const auto& [label, filed] : labels_) {
+  for (const auto& [label, indexed] : labels_) {
     const std::string_view value = text_in(labels, label);
     const auto try_each = [&](const auto& range) {
       for (auto one = range.first; one != range.second; ++one) {
@@ -42,10 +43,10 @@ std::vector<std::string> SilenceIndex::matching(const Labels& labels, const Whol
       }
     };
     ++work;
-    try_each(filed.by_value.equal_range(value));
-    for (const std::size_t length : filed.prefix_lengths) {
+    try_each(indexed.by_value.equal_range(value));
+    for (const std::size_t length : indexed.prefix_lengths) {
       if (length > value.size()) break;
-      try_each(filed.by_prefix.equal_range(value.substr(0, length)));
+      try_each(indexed.by_prefix.equal_range(value.substr(0, length)));
     }
   }
   std::sort(ids.begin(), ids.end());

@@ -1,7 +1,7 @@
-// Finds the silences in force that match an alert, without trying all of them.
+// Finds the active silences that match an alert, without trying all of them.
 //
-// A core. Silences are filed by a label and the value, or the beginning of the value, that it must
-// have. It counts its work, so that callers can stop before they hold the control thread up.
+// A core. Each silence is indexed by one label and the value, or value prefix, that it requires.
+// The index counts its work, so that callers can stop before they stall the control thread.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ namespace muster::alerting {
 class SilenceIndex {
  public:
   void add(const std::string& id, const SilenceRecord& silence);
-  // Their ids, sorted. Adds to `work` about the instructions of the patterns that it has tried.
+  // Returns the sorted ids of the matching silences. Adds the approximate instruction count of the
+  // patterns that were tried to `work`.
   [[nodiscard]] std::vector<std::string> matching(const Labels& labels,
                                                   const WholeMatch& whole_match,
                                                   std::uint64_t& work) const;
@@ -28,7 +29,7 @@ class SilenceIndex {
     std::string id;
     Matchers matchers;
     std::uint64_t cost = 0;
-    std::string text{};  // that the label by which it is filed must contain
+    std::string text{};  // a substring that the value of the indexed label must contain
   };
   struct OfLabel {
     std::multimap<std::string, Entry, std::less<>> by_value;

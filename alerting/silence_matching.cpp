@@ -5,7 +5,7 @@
 namespace muster::alerting {
 namespace {
 
-constexpr std::uint64_t kSliceWork = 200'000;  // some 5 ms
+constexpr std::uint64_t kSliceWork = 200'000;  // about 5 ms
 constexpr Duration kSlicePause = std::chrono::milliseconds(5);
 
 }  // namespace
@@ -31,18 +31,18 @@ void SilenceMatching::set_silences(const ClusterState& state, WallTime now) {
   for (auto& [alert, silence] : silenced_) {
     if (before.contains(silence)) silence.clear();
   }
-  if (!before.empty() && !is_done()) added_ = all_;  // what was added may have ended
+  if (!before.empty() && !is_done()) added_ = all_;  // an added silence may have ended
 }
 
 void SilenceMatching::recheck(const std::string& id, const Alert& alert) {
   const auto known = silenced_.find(id);
   if (known != silenced_.end() && known->second.empty()) return add(id, alert);
-  if (has_added_ && !mutes(id)) ask(id, alert, false);
+  if (has_added_ && !mutes(id)) match_or_queue(id, alert, false);
 }
 
 void SilenceMatching::add(const std::string& id, const Alert& alert) {
   erase(id);
-  if (!in_force_.empty()) ask(id, alert, true);
+  if (!in_force_.empty()) match_or_queue(id, alert, true);
 }
 
 void SilenceMatching::erase(const std::string& id) {
@@ -51,15 +51,15 @@ void SilenceMatching::erase(const std::string& id) {
   posted_.erase(id);
 }
 
-void SilenceMatching::ask(const std::string& id, const Alert& alert, bool of_all) {
-  if (work_ < kSliceWork) return answer(id, alert.labels, of_all);
+void SilenceMatching::match_or_queue(const std::string& id, const Alert& alert, bool against_all) {
+  if (work_ < kSliceWork) return match_now(id, alert.labels, against_all);
   (alert.source == AlertSource::Outside ? posted_ : own_)
-      .emplace(id, Question{alert.labels, of_all});
+      .emplace(id, PendingMatch{alert.labels, against_all});
 }
 
-void SilenceMatching::answer(const std::string& id, const Labels& labels, bool of_all) {
+void SilenceMatching::match_now(const std::string& id, const Labels& labels, bool against_all) {
   const std::vector<std::string> ids =
-      (of_all ? all_ : added_).matching(labels, whole_match_, work_);
+      (against_all ? all_ : added_).matching(labels, whole_match_, work_);
   if (!ids.empty()) silenced_.emplace(id, ids.front());
 }
 
@@ -67,14 +67,14 @@ bool SilenceMatching::step(Instant now) {
   if (pausing_ && !pacer_.is_due(now)) return false;
   pausing_ = false;
   work_ = 0;
-  const bool open = !is_done();
-  for (Questions* questions : {&own_, &posted_}) {
-    while (!questions->empty() && work_ < kSliceWork) {
-      const auto next = questions->extract(questions->begin());
-      answer(next.key(), next.mapped().labels, next.mapped().of_all);
+  const bool had_pending = !is_done();
+  for (PendingMatches* pending : {&own_, &posted_}) {
+    while (!pending->empty() && work_ < kSliceWork) {
+      const auto next = pending->extract(pending->begin());
+      match_now(next.key(), next.mapped().labels, next.mapped().against_all);
     }
   }
-  return open;
+  return had_pending;
 }
 
 void SilenceMatching::end_step(Instant now) {

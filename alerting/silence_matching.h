@@ -1,8 +1,8 @@
-// Which firing alerts does a silence mute?
+// Tracks which firing alerts are muted by a silence.
 //
-// A core; owned by Dispatcher. It keeps its answers: a new silence is tried once on each alert, and
-// the end of one concerns only the alerts that it muted. The work is done in slices, and alerts
-// that were posted from outside come last.
+// A core; owned by Dispatcher. It caches its results: a new silence is tried once on each alert,
+// and the end of a silence affects only the alerts that it muted. The work is done in time slices.
+// Alerts that were posted from outside are matched last.
 #pragma once
 
 #include <cstdint>
@@ -21,42 +21,42 @@ class SilenceMatching {
  public:
   explicit SilenceMatching(WholeMatch whole_match) : whole_match_(std::move(whole_match)) {}
 
-  // Those in force at `now` count from here on. Then recheck() has to get every firing alert.
+  // Switches to the silences that are active at `now`. Then call recheck() for every firing alert.
   void set_silences(const ClusterState& state, WallTime now);
   void recheck(const std::string& id, const Alert& alert);
   void add(const std::string& id, const Alert& alert);
   void erase(const std::string& id);
 
-  // Begins the next slice if that is due. True: it has found answers that were open.
+  // Starts the next slice if it is due. Returns true if pending matches were processed.
   bool step(Instant now);
-  void end_step(Instant now);  // after all calls at that moment
+  void end_step(Instant now);  // call after all other calls for this `now`
   [[nodiscard]] Instant deadline() const { return is_done() ? kNever : pacer_.deadline(); }
 
   [[nodiscard]] bool is_done() const { return own_.empty() && posted_.empty(); }
-  // True also while that is not known.
+  // Also true while the alert is still waiting to be matched.
   [[nodiscard]] bool mutes(const std::string& id) const {
     return silenced_.contains(id) || own_.contains(id) || posted_.contains(id);
   }
 
  private:
-  struct Question {
+  struct PendingMatch {
     Labels labels;
-    bool of_all = true;  // false: only the added silences can match
+    bool against_all = true;  // if false, only the silences in added_ can match
   };
-  using Questions = std::map<std::string, Question>;  // by alert
+  using PendingMatches = std::map<std::string, PendingMatch>;  // by alert id
 
-  void ask(const std::string& id, const Alert& alert, bool of_all);
-  void answer(const std::string& id, const Labels& labels, bool of_all);
+  void match_or_queue(const std::string& id, const Alert& alert, bool against_all);
+  void match_now(const std::string& id, const Labels& labels, bool against_all);
 
   WholeMatch whole_match_;
-  std::map<std::string, Matchers> in_force_;  // by id
+  std::map<std::string, Matchers> in_force_;  // by silence id
   SilenceIndex all_;
-  SilenceIndex added_;                           // since no question was open
-  bool has_added_ = false;                       // by the last set_silences()
+  SilenceIndex added_;      // the silences added since the last time that no match was pending
+  bool has_added_ = false;  // the last set_silences() added a silence
   std::map<std::string, std::string> silenced_;  // alert -> one of its silences
-  Questions own_;
-  Questions posted_;
-  std::uint64_t work_ = 0;  // of this slice
+  PendingMatches own_;
+  PendingMatches posted_;
+  std::uint64_t work_ = 0;  // the work done in this slice
   Pacer pacer_;
   bool pausing_ = false;
 };

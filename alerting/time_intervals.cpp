@@ -54,8 +54,8 @@ bool holds(const TimeInterval& interval, WallTime at) {
   return within(interval.minutes, minute_of_day(local)) && has_day(interval, local);
 }
 
-// The first full minute from `at` on at which holds() is `wanted`, or `limit`. It looks only where
-// a day or a range of minutes begins or ends.
+// Returns the first full minute from `at` on at which holds() equals `wanted`, or else `limit`.
+// Only the boundaries of days and of minute ranges are examined.
 WallTime first_time(const TimeInterval& interval, bool wanted, WallTime at, WallTime limit) {
   using std::chrono::minutes;
   while (at < limit) {
@@ -70,7 +70,7 @@ WallTime first_time(const TimeInterval& interval, bool wanted, WallTime at, Wall
     }
     minutes step(next - minute);
     while (step > minutes(1) && local_time(interval, at + step) != local + step)
-      step /= 2;  // the clocks are changed in between
+      step /= 2;  // the time zone's offset changes within this step
     at += step;
   }
   return limit;
@@ -83,7 +83,7 @@ std::optional<int> number_in(std::string_view text, int least, int most) {
   return good && value >= least && value <= most ? std::optional(value) : std::nullopt;
 }
 
-std::optional<int> place_in(std::span<const std::string_view> names, std::string_view text) {
+std::optional<int> index_in(std::span<const std::string_view> names, std::string_view text) {
   const auto found = std::find_if(names.begin(), names.end(), [&](std::string_view name) {
     return std::equal(name.begin(), name.end(), text.begin(), text.end(),
                       [](char a, char b) { return a == (b | 0x20); });
@@ -156,7 +156,7 @@ Result<Span> read_times(std::string_view start, std::string_view end) {
 
 Result<Span> read_weekdays(std::string_view text) {
   return span_in(text, "a day such as monday, or monday:friday; weeks begin on sunday",
-                 [](std::string_view one) { return place_in(kWeekdays, one); });
+                 [](std::string_view one) { return index_in(kWeekdays, one); });
 }
 
 Result<Span> read_days(std::string_view text) {
@@ -168,7 +168,7 @@ Result<Span> read_days(std::string_view text) {
 
 Result<Span> read_months(std::string_view text) {
   return span_in(text, "a month such as may, 5, or may:august", [](std::string_view one) {
-    const auto named = place_in(kMonths, one);
+    const auto named = index_in(kMonths, one);
     return named ? std::optional(*named + 1) : number_in(one, 1, 12);
   });
 }

@@ -1,7 +1,6 @@
-// Is it office hours?
+// Parses and evaluates Alertmanager's time intervals, such as office hours.
 //
-// Pure. Alertmanager's time intervals: a moment is in one when it is in
-// one range of each list that is not empty.
+// Pure. A time is in an interval if each non-empty list has a range that contains the time.
 #pragma once
 
 #include <chrono>
@@ -17,7 +16,7 @@
 
 namespace muster::alerting {
 
-struct Span {  // both ends belong to it
+struct Span {  // Both ends are inclusive.
   int first = 0;
   int last = 0;
   bool operator==(const Span&) const = default;
@@ -29,16 +28,16 @@ struct TimeInterval {
   std::vector<Span> days{};      // of the month; -1 is the last
   std::vector<Span> months{};    // January is 1
   std::vector<Span> years{};
-  Zone zone{};  // none: UTC
+  Zone zone{};  // UTC if not set
 };
 using TimeIntervals = std::vector<TimeInterval>;
 
 [[nodiscard]] bool contains(const TimeIntervals& intervals, WallTime at);
-// The occurrence that contains `at`, from that minute on, or else the next one within 400 days. It
-// is cut off after 31 days.
+// Returns the rest of the occurrence that contains `at`, starting at that minute, or else the next
+// occurrence within 400 days. The result is at most 31 days long.
 [[nodiscard]] std::optional<TimeSpan> next_occurrence(const TimeIntervals& intervals, WallTime at);
 
-// Each fails with InvalidArgument, in words for who wrote it.
+// Each parser fails with InvalidArgument and a message for the user.
 [[nodiscard]] Result<Span> read_times(std::string_view start, std::string_view end);  // "09:00"
 [[nodiscard]] Result<Span> read_weekdays(std::string_view text);  // "monday:friday"
 [[nodiscard]] Result<Span> read_days(std::string_view text);      // "1:5", "-1"

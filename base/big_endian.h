@@ -1,4 +1,4 @@
-// Unsigned numbers as bytes, the most significant one first.
+// Encodes and decodes unsigned numbers in big-endian byte order.
 //
 // Pure functions.
 #pragma once
@@ -18,7 +18,7 @@ void append_big_endian(std::string& out, Number number) {
     out.push_back(static_cast<char>((number >> (8 * (left - 1))) & 0xffU));
 }
 
-// Removes it from the front of `bytes`. Pre: they are long enough.
+// Reads a number and removes it from the front of `bytes`. Pre: `bytes` is long enough.
 template <std::unsigned_integral Number>
 Number take_big_endian(std::string_view& bytes) {
   CHECK(bytes.size() >= sizeof(Number));

@@ -1,7 +1,7 @@
-// An optional value on the heap: it costs one pointer while it is empty.
+// An optional value that is stored on the heap, so it costs only one pointer while it is empty.
 //
-// Pure. For large members that most objects lack. It is copied, changed and compared like a
-// std::optional. A value that never changes is cheaper in a base/shared_optional.h.
+// Pure. Use it for large members that most objects lack. It is copied, changed and compared like a
+// std::optional. For a value that never changes, base/shared_optional.h is cheaper.
 #pragma once
 
 #include <memory>
@@ -28,7 +28,7 @@ class BoxedOptional {
     if (this != &other) *this = BoxedOptional(other);
     return *this;
   }
-  // In place where both have a value, so that references to it stay valid.
+  // Assigns in place if both sides have a value, so that references to the value stay valid.
   BoxedOptional& operator=(BoxedOptional&& other) noexcept {
     if (value_ && other.value_) {
       *value_ = std::move(*other.value_);
@@ -41,7 +41,7 @@ class BoxedOptional {
 
   [[nodiscard]] bool has_value() const { return value_ != nullptr; }
   explicit operator bool() const { return has_value(); }
-  // These five: Pre: has_value().
+  // Pre, for the next five functions: has_value().
   [[nodiscard]] const T& value() const {
     CHECK(has_value());
     return *value_;

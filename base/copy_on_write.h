@@ -1,6 +1,7 @@
-// Makes a shared object safe to change.
+// Helpers for copy-on-write: they make a shared object safe to change.
 //
-// Pure. For containers whose copies share their parts, and are read by other threads.
+// Pure. They serve containers that share their parts after being copied, and that other threads
+// read.
 #pragma once
 
 #include <memory>
@@ -16,7 +17,8 @@ template <class Part>
   return std::shared_ptr<Part>(part).use_count() > 2;
 }
 
-// The object, which is first copied if it has another owner, or created if `part` is null.
+// Returns the object for writing. It is first copied if it has another owner, or created if `part`
+// is null.
 template <class Part>
 Part& unshare(std::shared_ptr<Part>& part) {
   if (!part) {

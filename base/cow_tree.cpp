@@ -11,7 +11,7 @@ namespace muster {
 namespace {
 
 constexpr std::size_t kNodeItemsMax = 32;  // entries or children of one node
-constexpr std::size_t kNodeItemsFew = 8;   // a node with fewer is merged with a neighbour
+constexpr std::size_t kNodeItemsFew = 8;   // a node with fewer items is merged with a neighbour
 
 std::uint64_t key_head(std::string_view key) { return head_of(key); }
 std::uint64_t key_head(std::uint64_t key) { return key; }
@@ -21,7 +21,7 @@ auto iterator_at(std::vector<T>& list, std::size_t at) {
   return list.begin() + static_cast<std::ptrdiff_t>(at);
 }
 
-// Grows in small steps: most nodes of a map in use are neither full nor about to be.
+// Grows the list in small steps, because most nodes of a map in use are far from full.
 template <class T>
 void insert_at(std::vector<T>& list, std::size_t at, T item) {
   if (list.size() == list.capacity()) list.reserve(std::min(list.size() + 8, kNodeItemsMax + 1));
@@ -45,7 +45,7 @@ CowTree<Key>::Node::Node() = default;
 template <class Key>
 CowTree<Key>::Node::Node(const Node& other) {
   other.prefetch_counts();
-  // With room for one more: that is what most copies are made for.
+  // Reserves room for one more entry, because a node is usually copied for an insertion.
   if (other.leaf()) entries.reserve(other.entries.size() + 1);
   entries = other.entries;
   children = other.children;
@@ -62,9 +62,9 @@ std::size_t CowTree<Key>::Node::count() const {
   return leaf() ? entries.size() : children.size();
 }
 
-// Copying or destroying a node changes the reference count of everything that it points to, with
-// one cache miss after the other. This requests all of them at once. The count lies just before
-// what std::make_shared has made.
+// Copying or destroying a node changes the reference count of everything that the node points to,
+// which causes a series of cache misses. This function prefetches all counts at once.
+// std::make_shared puts the count just before the object.
 template <class Key>
 void CowTree<Key>::Node::prefetch_counts() const {
   const auto prefetch = [](const auto& all) {
@@ -89,7 +89,8 @@ inline std::size_t CowTree<Key>::Node::child_of(KeyView key) const {
 template <class Key>
 inline std::size_t CowTree<Key>::Node::entry_of(KeyView key) const {
   const std::uint64_t head = key_head(key);
-  // A search would wait for one cache line after the other. Two entries are smaller than a line.
+  // Without prefetching, the search would wait for each cache line in turn. Two entries are smaller
+  // than a cache line.
   for (std::size_t i = 0; i < entries.size(); i += 2) __builtin_prefetch(&entries[i]);
   const auto at = std::partition_point(entries.begin(), entries.end(), [&](const Headed& entry) {
     return entry.head != head ? entry.head < head : *entry < key;
@@ -152,8 +153,8 @@ auto CowTree<Key>::Node::put(Headed entry, bool& added) -> Split {
   return split(at_end);
 }
 
-// Half of an overfull node goes to a new neighbour. If the new item came at the end, only that item
-// goes, so that a map that is filled in order gets full nodes.
+// Moves half of an overfull node to a new neighbour. If the new item is the last, only that item
+// moves, so that a map that is filled in key order gets full nodes.
 template <class Key>
 auto CowTree<Key>::Node::split(bool at_end) -> Split {
   if (count() <= kNodeItemsMax) return {};
@@ -338,7 +339,7 @@ bool CowTree<Key>::put(Entry entry) {
 template <class Key>
 auto CowTree<Key>::edit(KeyView key) -> Entry* {
   const Position found = find(key);
-  if (found.leaf == nullptr) return nullptr;  // and nothing is copied for it
+  if (found.leaf == nullptr) return nullptr;  // avoids copying any node
   Node* node = &unshare(root_);
   while (!node->leaf()) node = &unshare(node->children[node->child_of(key)]);
   return &node->entries[found.at];
@@ -346,7 +347,7 @@ auto CowTree<Key>::edit(KeyView key) -> Entry* {
 
 template <class Key>
 bool CowTree<Key>::erase(KeyView key) {
-  if (find(key).leaf == nullptr) return false;  // and nothing is copied for it
+  if (find(key).leaf == nullptr) return false;  // avoids copying any node
   unshare(root_).erase(key);
   --size_;
   while (!root_->leaf() && root_->children.size() == 1) {

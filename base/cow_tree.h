@@ -1,11 +1,12 @@
 // The B+ tree behind CowMap (base/cow_map.h).
 //
-// Core. The tree knows only keys. Each entry is a shared pointer to a key, which also owns the
-// value that CowMap stores beside it. So the tree is compiled once for each type of key, in
-// cow_tree.cpp, and not again for every type of value.
+// Core. The tree knows only keys. Each entry is a shared pointer to a key, and the pointer also
+// owns the value that CowMap stores beside the key. The tree is therefore compiled once for each
+// key type, in cow_tree.cpp, and not again for every value type.
 //
-// Copies of a tree share their nodes. A node is copied only when it is about to change and another
-// tree still holds it ("path copying", Driscoll et al. 1989; B+ trees: Comer 1979).
+// A copied tree shares its nodes with the original. A node is copied only when it is about to
+// change and another tree still holds it ("path copying", Driscoll et al. 1989; B+ trees: Comer
+// 1979).
 #pragma once
 
 #include <cstddef>
@@ -28,9 +29,9 @@ class CowTree {
   using KeyView = std::conditional_t<std::is_same_v<Key, std::string>, std::string_view, Key>;
   using Entry = std::shared_ptr<const Key>;
 
-  // Valid until the next change of its tree.
+  // Points to an entry. Valid until the next change of the tree.
   struct Position {
-    const Node* leaf = nullptr;  // null: the end
+    const Node* leaf = nullptr;  // null at the end of the tree
     std::size_t at = 0;
     [[nodiscard]] const Key* key() const { return leaf->entries[at].get(); }
     bool operator==(const Position&) const = default;
@@ -41,20 +42,20 @@ class CowTree {
   class Difference {
    public:
     struct Change {
-      const Key* was = nullptr;  // null: the tree before has no such key
-      const Key* is = nullptr;   // null: the tree after has none
+      const Key* was = nullptr;  // null if the old tree lacks the key
+      const Key* is = nullptr;   // null if the new tree lacks the key
     };
     Difference(const CowTree& before, const CowTree& after);
     ~Difference();
-    [[nodiscard]] Change next();  // both null: there are no more
+    [[nodiscard]] Change next();  // both pointers are null after the last change
 
    private:
-    // Stands at an entry or at a whole subtree.
+    // Points to an entry or to a whole subtree.
     class Cursor {
      public:
       explicit Cursor(const Node* root);
-      [[nodiscard]] std::size_t height() const;  // 0: an entry, or the end
-      [[nodiscard]] const void* item() const;    // null: the end
+      [[nodiscard]] std::size_t height() const;  // 0 at an entry and at the end
+      [[nodiscard]] const void* item() const;    // null at the end
       [[nodiscard]] const Key* key() const;      // Pre: height() == 0
       [[nodiscard]] std::uint64_t head() const;
       void descend();
@@ -82,22 +83,22 @@ class CowTree {
     if (position.at + 1 == position.leaf->entries.size()) return above(*position.key());
     return {position.leaf, position.at + 1};
   }
-  [[nodiscard]] Position previous(Position position) const;  // of the end too
+  [[nodiscard]] Position previous(Position position) const;  // also accepts the end
 
-  // Replaces the entry that has the same key. Returns true if the key is new.
+  // Inserts the entry, or replaces the entry with the same key. Returns true if the key is new.
   bool put(Entry entry);
-  // The entry, in a leaf that no other tree holds. Null if the key is missing.
+  // Returns the entry for writing, in a leaf that no other tree holds. Null if the key is missing.
   [[nodiscard]] Entry* edit(KeyView key);
   bool erase(KeyView key);  // false if the key is missing
   void clear();
 
  private:
   struct Headed : Entry {
-    std::uint64_t head = 0;  // of its key (base/key_head.h)
+    std::uint64_t head = 0;  // the first bytes of the key (base/key_head.h)
   };
   using Child = std::shared_ptr<Node>;
   struct Split {
-    Child right;  // null: there was room
+    Child right;  // null if the node had room and was not split
     Headed low;
   };
   struct Node {
@@ -120,11 +121,11 @@ class CowTree {
     void erase(KeyView key);
     void drop_child(std::size_t at);
 
-    std::vector<Headed> entries;  // of a leaf; empty only while it changes
-    std::vector<Child> children;  // of any other node
-    // No key below children[i] is less than lows[i]. The first is not read. A low has no key if its
-    // head alone separates two nodes, so that copying it changes no reference count (a shortest
-    // separator: Bayer and Unterauer 1977).
+    std::vector<Headed> entries;  // only in a leaf; empty only during a change
+    std::vector<Child> children;  // only in an inner node
+    // Lower bounds: no key under children[i] is less than lows[i]. The first bound is never read. A
+    // bound has no key if its head alone separates the two nodes, so that copying it changes no
+    // reference count (a shortest separator: Bayer and Unterauer 1977).
     std::vector<Headed> lows;
   };
 

@@ -22,7 +22,7 @@ std::optional<IpAddress> ipv6_in(std::string_view host) {
 
 bool is_ipv6(std::string_view host) { return host.find(':') != std::string_view::npos; }
 
-std::string plain_host(std::string_view host) {
+std::string normalized_host(std::string_view host) {
   constexpr std::array<std::uint8_t, 12> kMapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
   const auto ip = ipv6_in(host);
   if (!ip) return std::string(host);
@@ -32,11 +32,11 @@ std::string plain_host(std::string_view host) {
   return four.text();
 }
 
-bool is_everywhere(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
+bool is_wildcard_host(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
 
-// 127.0.0.1 is in every certificate, and is there where ::1 is switched off.
-std::string reached_here(std::string_view host) {
-  return std::string(is_everywhere(host) ? "127.0.0.1" : host);
+// 127.0.0.1 is in every certificate, and also works on machines where ::1 is disabled.
+std::string local_connect_host(std::string_view host) {
+  return std::string(is_wildcard_host(host) ? "127.0.0.1" : host);
 }
 
 std::string client_of(std::string_view host) {

@@ -1,7 +1,7 @@
-// What is to be known of a host that is a name, or an address of IPv4 or IPv6?
+// Normalizes, classifies and validates hosts. A host is a name, an IPv4 address or an IPv6 address.
 //
-// Pure. Hosts are compared as text: so whoever takes one from a person or from the kernel makes it
-// plain first.
+// Pure. Hosts are compared as text, so code that gets a host from a user or from the kernel must
+// normalize it first.
 #pragma once
 
 #include <string>
@@ -10,25 +10,28 @@
 
 namespace muster {
 
-// The one spelling of an address of IPv6: no brackets, as RFC 5952 recommends, and a mapped one
-// (::ffff:10.0.0.1) as IPv4. Anything else stays as it is.
-[[nodiscard]] std::string plain_host(std::string_view host);
+// Returns the canonical spelling of an IPv6 address: without brackets, and as RFC 5952 recommends.
+// A mapped address (::ffff:10.0.0.1) becomes IPv4. Any other host is returned unchanged.
+[[nodiscard]] std::string normalized_host(std::string_view host);
 
-// Pre, for all that follow but ipv6_problem(): the host is plain.
+// Pre, for all following functions except ipv6_problem(): the host is normalized.
 [[nodiscard]] bool is_ipv6(std::string_view host);
-// 0.0.0.0, or :: which stands for both kinds.
-[[nodiscard]] bool is_everywhere(std::string_view host);
-// Where whoever listens at `host` is reached from the same machine.
-[[nodiscard]] std::string reached_here(std::string_view host);
-// Who counts as one client. Of IPv6 that is a /64, in which a host takes whatever address it likes.
+// True for 0.0.0.0, and for ::, which covers both address families.
+[[nodiscard]] bool is_wildcard_host(std::string_view host);
+// The address at which a client on the same machine reaches a server that listens on `host`.
+[[nodiscard]] std::string local_connect_host(std::string_view host);
+// Identifies the client behind an address. For IPv6 this is the /64 network, because a host can
+// choose any address in it.
 [[nodiscard]] std::string client_of(std::string_view host);
-// To the hosts of a certificate, unless it is there. An address of IPv6 brings ::1 along.
+// Adds `host` to the hosts of a certificate, unless it is already listed. An IPv6 address also adds
+// ::1.
 void add_host(std::vector<std::string>& hosts, const std::string& host);
 
-// Why a host with colons or brackets is no address of IPv6 that can be used, and what to write; it
-// follows the host in a sentence. Empty: it is one, or has neither.
+// Explains why a host with colons or brackets is not a usable IPv6 address, and what to write
+// instead. The text continues a sentence that starts with the host. Empty if the address is usable,
+// or if the host has no colons or brackets.
 [[nodiscard]] std::string ipv6_problem(std::string_view host);
-// The same for host:port, or for a host alone, as a URL has it.
+// Like ipv6_problem(), for host:port or a bare host as written in a URL.
 [[nodiscard]] std::string brackets_problem(std::string_view host_and_port);
 
 }  // namespace muster

@@ -51,7 +51,7 @@ Result<Address> parse_address(std::string_view text) {
   if (error != std::errc{} || end != digits.data() + digits.size() || port == 0 || port > 65535) {
     return wrong();
   }
-  return Address{plain_host(text.substr(0, colon)), static_cast<std::uint16_t>(port)};
+  return Address{normalized_host(text.substr(0, colon)), static_cast<std::uint16_t>(port)};
 }
 
 Result<Address> parse_address(std::string_view text, std::uint16_t default_port) {
@@ -63,7 +63,7 @@ Result<Address> parse_address(std::string_view text, std::uint16_t default_port)
 }
 
 bool is_loopback(std::string_view host) {
-  const std::string plain = plain_host(host);
+  const std::string plain = normalized_host(host);
   return plain == "localhost" || plain == "::1" || (plain.starts_with("127.") && parse_ip(plain));
 }
 

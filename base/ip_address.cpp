@@ -11,7 +11,8 @@ std::optional<unsigned> whole_number(std::string_view text, int base, std::size_
   unsigned value = 0;
   const char* const end = text.data() + text.size();
   const auto read = std::from_chars(text.data(), end, value, base);
-  const bool octal = base == 10 && text.size() > 1 && text.front() == '0';  // to some readers
+  // Some parsers read a leading zero as octal.
+  const bool octal = base == 10 && text.size() > 1 && text.front() == '0';
   if (read.ec != std::errc{} || read.ptr != end || text.size() > digits_max || octal) return {};
   return value;
 }
@@ -27,7 +28,8 @@ bool read_four(std::string_view text, std::vector<std::uint8_t>& bytes) {
   return true;
 }
 
-// Groups between colons; `last`: they end the address, and so may end as one of IPv4 does.
+// Reads groups that are separated by colons. If `last` is set, the groups end the address, and may
+// therefore end in IPv4 notation.
 bool read_groups(std::string_view text, bool last, std::vector<std::uint8_t>& bytes) {
   if (text.empty()) return true;
   for (;;) {
@@ -72,7 +74,7 @@ std::string IpAddress::text() const {
     return out;
   }
   const auto group = [&](std::size_t i) { return bytes[2 * i] << 8 | bytes[2 * i + 1]; };
-  std::size_t gap = 8;  // the first of the longest runs of two zeros or more
+  std::size_t gap = 8;  // start of the first longest run of two or more zero groups
   std::size_t longest = 1;
   for (std::size_t i = 0, run = 0; i < 8; ++i) {
     run = group(i) == 0 ? run + 1 : 0;

@@ -1,7 +1,7 @@
-// Which numeric address of IPv4 or IPv6 does a text name?
+// Parses and formats IPv4 and IPv6 addresses and prefixes.
 //
-// Pure. IPv6 as RFC 4291, 2.2 writes it, without a zone; IPv4 as four decimal numbers without
-// leading zeros. Text is made as RFC 5952 recommends, so equal addresses have equal texts.
+// Pure. IPv6 is read as in RFC 4291, 2.2, without a zone. IPv4 is four decimal numbers without
+// leading zeros. Output follows RFC 5952, so equal addresses have equal texts.
 #pragma once
 
 #include <array>
@@ -14,7 +14,7 @@ namespace muster {
 
 struct IpAddress {
   bool six = false;
-  std::array<std::uint8_t, 16> bytes{};  // in network order; IPv4 has the first four
+  std::array<std::uint8_t, 16> bytes{};  // in network order; IPv4 uses the first four
   auto operator<=>(const IpAddress&) const = default;
   [[nodiscard]] std::size_t size() const { return six ? 16 : 4; }
   [[nodiscard]] std::string text() const;
@@ -23,12 +23,12 @@ struct IpAddress {
 
 struct IpPrefix {  // "10.0.0.50/24"
   IpAddress ip;
-  std::uint8_t length = 0;  // 1 to 32, or to 128
+  std::uint8_t length = 0;  // 1 to 32 for IPv4, 1 to 128 for IPv6
   bool operator==(const IpPrefix&) const = default;
   [[nodiscard]] std::string text() const { return ip.text() + "/" + std::to_string(length); }
 };
 [[nodiscard]] std::optional<IpPrefix> parse_prefix(std::string_view text);
-// All but the first `length` bits are 0.
+// Returns `ip` with all bits after the first `length` set to 0.
 [[nodiscard]] IpAddress network_with(IpAddress ip, unsigned length);
 [[nodiscard]] bool network_has(const IpPrefix& network, const IpAddress& ip);
 

@@ -1,7 +1,7 @@
-// How does text become JSON, and JSON text?
+// Parses and serializes JSON.
 //
-// Pure functions. nlohmann's reader and writer are compiled here alone, for each source that called
-// them took seconds more. Neither throws, whatever a text holds.
+// Pure functions. nlohmann's parser and serializer are compiled only here, because they add seconds
+// to the compile time of each source that calls them. Neither throws on any input.
 #pragma once
 
 #include <string>
@@ -11,15 +11,15 @@
 
 namespace muster {
 
-// is_discarded() when the text is no JSON.
+// The result is_discarded() if the text is not valid JSON.
 [[nodiscard]] nlohmann::json read_json(std::string_view text);
 
-// Text that is not UTF-8 is written with U+FFFD where it is not. `indent`: blanks a level; -1: all
-// in one line.
+// Writes one line. Invalid UTF-8 is replaced with U+FFFD.
 [[nodiscard]] std::string write_json(const nlohmann::json& value);
-// `text` as a string of JSON behind `out`, for what is too large to be made a tree first.
+// Appends `text` to `out` as a JSON string. For output that is too large to build as a tree first.
 void append_json_string(std::string& out, std::string_view text);
-// As write_json(), with an escape for every character beyond ASCII.
+// Like write_json(), but escapes every non-ASCII character. `indent` is the number of spaces per
+// level; -1 writes one line.
 [[nodiscard]] std::string write_ascii_json(const nlohmann::json& value, int indent = -1);
 
 }  // namespace muster

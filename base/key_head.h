@@ -1,8 +1,8 @@
-// How are two keys told apart without reading them?
+// Computes a key's head: a number that orders most keys without reading the keys themselves.
 //
-// Core. A tree that keeps the head of each key beside its pointer is searched within its own nodes,
-// where the keys would each be a miss of the processor's cache ("poor man's normalized keys":
-// Graefe and Larson 2001).
+// Core. A tree that stores each key's head beside the key's pointer can be searched within its own
+// nodes. Reading the keys would cost one CPU cache miss each ("poor man's normalized keys": Graefe
+// and Larson 2001).
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,8 @@
 
 namespace muster {
 
-// Its first 8 bytes as a number. Of two texts with other heads the one with the smaller is less.
+// The first 8 bytes as a number. If two texts have different heads, the text with the smaller head
+// sorts first.
 [[nodiscard]] inline std::uint64_t head_of(std::string_view text) {
   std::uint64_t head = 0;
   for (std::size_t i = 0; i < sizeof head; ++i) {

@@ -11,7 +11,7 @@ constexpr std::chrono::seconds kJoinedWithin{1};
 
 }  // namespace
 
-std::string_view RecentFailures::last_words() const {
+std::string_view RecentFailures::last_message() const {
   if (!answer.empty()) return answer;
   return std::string_view(output).substr(output.rfind('\n') + 1);  // npos + 1 is 0
 }
@@ -19,12 +19,13 @@ std::string_view RecentFailures::last_words() const {
 void OutageLog::merge(const std::vector<Outage>& found, std::size_t most) {
   std::vector<Outage> all = std::exchange(outages, {});
   std::erase_if(all, [](const Outage& one) { return one.is_open(); });
-  all.insert(all.begin(), found.begin(), found.end());  // with equal starts, their cause wins
+  // On equal start times, the cause from `found` wins.
+  all.insert(all.begin(), found.begin(), found.end());
   std::ranges::stable_sort(all, {}, &Outage::from);
   for (Outage& one : all) {
     Outage* last = outages.empty() ? nullptr : &outages.back();
     if (last != nullptr && last->is_open()) break;
-    // An open outage stays apart, because it may be corrected or withdrawn.
+    // An open outage is not merged, because it may still be corrected or withdrawn.
     if (last != nullptr && !one.is_open() && one.from < last->until + kJoinedWithin) {
       last->until = std::max(last->until, one.until);
       continue;

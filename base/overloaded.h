@@ -1,9 +1,9 @@
-// How does each alternative of a variant get a lambda of its own?
+// Combines lambdas into a visitor with one lambda for each alternative of a variant.
 //
 //     std::visit(Overloaded{[&](const Opened& opened) { ... }, [&](const Closed& closed) { ... }},
 //                event);
 //
-// One that no lambda takes does not compile.
+// An alternative that no lambda accepts is a compile error.
 #pragma once
 
 namespace muster {

@@ -1,7 +1,8 @@
-// Leaves a pause between two pieces of work, so that the control thread gets to its other events.
+// Leaves a pause between two pieces of work, so that the control thread can handle its other
+// events.
 //
-// A core. It cannot see how long a piece takes, so the pause counts from the first later moment
-// that it is told of. That holds on a machine of any speed.
+// A core. It cannot measure how long the work takes, so the pause starts at the first later time
+// that is passed to is_due(). This works on a machine of any speed.
 #pragma once
 
 #include <chrono>
@@ -21,14 +22,14 @@ class Pacer {
     from_ = began;
     pause_ = pause;
   }
-  // When is_due() is to be asked again, while there is work.
+  // When to call is_due() again, while there is work to do.
   [[nodiscard]] Instant deadline() const {
     return pause_ == Duration{0} ? from_ : from_ + std::chrono::milliseconds(1);
   }
 
  private:
   Instant from_{};
-  Duration pause_{0};  // that has not begun yet
+  Duration pause_{0};  // a pause that has not started yet
 };
 
 }  // namespace muster

@@ -1,7 +1,7 @@
 // A short list whose items are packed into one allocation.
 //
-// Pure. For histories that are kept for long and rarely read. Every read returns a new copy of the
-// item, and finding an item by its index takes linear time.
+// Pure. For histories that are kept for a long time and rarely read. Every read unpacks the item
+// into a new object, and finding an item by its index takes linear time.
 //
 // T needs `void pack(const T&, Packer&)` and `void unpack(Unpacker&, T&)`. Equal values must give
 // equal bytes.
@@ -86,7 +86,7 @@ class PackedList {
     framed.text(item.bytes());
     size_ = size() + 1;
     const std::size_t needed = bytes_.size() + framed.bytes().size();
-    if (needed > bytes_.capacity()) {  // std::string would double it
+    if (needed > bytes_.capacity()) {  // std::string would double the capacity
       std::string larger;
       larger.reserve(needed + bytes_.size() / 8);
       larger += bytes_;
@@ -113,7 +113,7 @@ class PackedList {
   }
 
   std::string bytes_;     // each item, preceded by its length
-  std::size_t size_ = 0;  // counts only while there are bytes: a move leaves it behind
+  std::size_t size_ = 0;  // valid only if bytes_ is not empty, because a move does not reset it
 };
 
 }  // namespace muster

@@ -1,7 +1,7 @@
-// Writes numbers and texts into few bytes, and reads them back.
+// Packs numbers and strings into a compact byte format, and unpacks them.
 //
-// Pure. For values that stay in memory for long and are rarely read. The bytes never leave the
-// process, so they have no version, and reading more than was written is a bug.
+// Pure. For values that stay in memory for a long time and are rarely read. The bytes never leave
+// the process, so the format has no version, and reading more than was written is a bug.
 #pragma once
 
 #include <cstddef>

@@ -9,12 +9,12 @@
 
 namespace muster {
 
-// RFC 3986; a plus is a plus. Nothing when a percent sign is not followed by two hexadecimal
-// digits.
+// Decodes as in RFC 3986, so a plus is not a space. Returns nullopt if a percent sign is not
+// followed by two hexadecimal digits.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
-// Everything but A-Z a-z 0-9 - . _ ~ and / as %XX: a key in a path or in a query.
+// Encodes everything except A-Z a-z 0-9 - . _ ~ and / as %XX. For a key in a path or in a query.
 [[nodiscard]] std::string percent_encoded(std::string_view text);
-// The same with / as %2F: a password in a URL.
+// Like percent_encoded(), but also encodes / as %2F. For a password in a URL.
 [[nodiscard]] std::string url_component(std::string_view text);
 
 }  // namespace muster

@@ -1,7 +1,8 @@
-// Proof that the gate of this node (agent/runtime/workloads/gate.h) has allowed an order.
+// A wrapper that proves that this node's gate (agent/runtime/workloads/gate.h) has allowed an
+// order.
 //
-// Plain values. Only the gate can make a Permitted, so a driver that takes one cannot be reached
-// without the node's settings being applied.
+// Plain values. Only the gate can create a Permitted, so a driver that requires a Permitted cannot
+// be called without applying the node's settings.
 #pragma once
 
 #include <string>
@@ -14,8 +15,10 @@ class Gate;
 
 // The rights with which a driver acts.
 struct Permit {
-  std::string user{};  // empty: the agent's own user, or nobody if that is root and may not be used
-  // False: the driver refuses a user that turns out to be root or the agent's own.
+  // Empty means the agent's own user, or the user `nobody` if the agent is root and root is not
+  // allowed.
+  std::string user{};
+  // If false, the driver refuses a user that resolves to root or to the agent's own user.
   bool may_be_root = true;
   bool operator==(const Permit&) const = default;
 };

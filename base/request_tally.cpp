@@ -6,9 +6,9 @@
 namespace muster {
 namespace {
 
-constexpr double kNothing = 1e-6;  // rounding leaves so much of a difference
+constexpr double kRoundingError = 1e-6;  // rounding error that a subtraction may leave
 
-// The log-likelihood of so many failures if their share is the true one.
+// The log-likelihood of the observed failures, assuming that the observed rate is the true rate.
 double likelihood(const RequestTally& tally) {
   const double share = tally.failure_share();
   if (share <= 0 || share >= 1) return 0;
@@ -25,10 +25,12 @@ RequestTally RequestTally::of(const RequestCounts& counts) {
 }
 
 double RequestTally::failure_share() const {
-  return requests() > kNothing ? failures() / requests() : 0;
+  return requests() > kRoundingError ? failures() / requests() : 0;
 }
 
-double RequestTally::mean_seconds() const { return answers > kNothing ? seconds / answers : 0; }
+double RequestTally::mean_seconds() const {
+  return answers > kRoundingError ? seconds / answers : 0;
+}
 
 RequestTally RequestTally::operator+(const RequestTally& other) const {
   return {answers + other.answers, errors + other.errors,
@@ -62,7 +64,7 @@ RequestTally FadingTally::at(Instant now) const {
 
 RequestTally FadingTally::per_second(Instant now) const {
   if (first_ == kNever) return {};
-  // The first counts stand for up to a second before they came.
+  // The first counts cover up to one second before they arrived.
   const Duration age = now - first_ + std::chrono::seconds(1);
   return at(now) * (1 / (seconds(memory_) * (1 - faded(age, memory_))));
 }

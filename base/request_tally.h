@@ -1,4 +1,4 @@
-// Sums of requests in which old ones fade, and the test that compares two of them.
+// Request totals that decay over time, and a statistical test that compares two of them.
 //
 // Plain values and pure functions.
 #pragma once
@@ -15,13 +15,14 @@ struct RequestTally {
   double errors = 0;
   double failed_connections = 0;
   double overdue = 0;
-  double seconds = 0;  // of the answers
+  double seconds = 0;  // total response time of the answers
 
   [[nodiscard]] static RequestTally of(const RequestCounts& counts);
   [[nodiscard]] double requests() const { return answers + failed_connections + overdue; }
-  [[nodiscard]] double received() const { return answers + overdue; }  // by the instances
+  // Requests that reached an instance.
+  [[nodiscard]] double received() const { return answers + overdue; }
   [[nodiscard]] double failures() const { return errors + failed_connections + overdue; }
-  // These two are 0 without requests.
+  // These two return 0 if there are no requests.
   [[nodiscard]] double failure_share() const;
   [[nodiscard]] double mean_seconds() const;
 
@@ -31,7 +32,7 @@ struct RequestTally {
   RequestTally& operator+=(const RequestTally& other) { return *this = *this + other; }
 };
 
-// What is left of a weight of 1 after `age`. After `memory` that is 1/e.
+// Exponential decay: what remains of a weight of 1 after `age`. After `memory`, 1/e remains.
 [[nodiscard]] double faded(Duration age, Duration memory);
 
 class FadingTally {
@@ -50,9 +51,9 @@ class FadingTally {
   Instant last_{};
 };
 
-// Whether `one` fails a share of its requests that is at least `margin` above that of `others`, and
-// chance is an unlikely cause. `evidence` is the least G statistic: chance alone exceeds 8 once in
-// 400 times, and 16 once in 30,000.
+// Whether the failure rate of `one` exceeds that of `others` by at least `margin`, and the
+// difference is statistically significant. `evidence` is the minimum G statistic: chance alone
+// exceeds 8 once in 400 times, and 16 once in 30,000.
 [[nodiscard]] bool fails_more(const RequestTally& one, const RequestTally& others, double margin,
                               double evidence);
 

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kWordBytesMin = 4;  // shorter words occur by chance
 constexpr std::size_t kRunBytes = 8;
 
-using Separators = std::array<bool, 256>;  // by byte
+using Separators = std::array<bool, 256>;  // indexed by byte value
 constexpr Separators separators(std::string_view bytes) {
   Separators table{};
   for (const char c : bytes) table[static_cast<unsigned char>(c)] = true;
@@ -33,10 +33,11 @@ void each_piece(std::string_view text, const Separators& ends, const Visit& visi
   }
 }
 
-// Rules out most pieces of a large secret by their first four bytes.
-class Beginnings {
+// Quickly rules out most pieces of a large secret, by testing whether their first four bytes occur
+// in the text.
+class PrefixFilter {
  public:
-  explicit Beginnings(std::string_view text) {
+  explicit PrefixFilter(std::string_view text) {
     for (; text.size() >= kWordBytesMin; text.remove_prefix(1)) seen_[slot(text)] = true;
   }
   [[nodiscard]] bool may_have(std::string_view piece) const {
@@ -53,9 +54,10 @@ class Beginnings {
   std::bitset<std::size_t{1} << 16U> seen_;
 };
 
-// How muster itself changes a secret before it is quoted: in a template, or in a line of output.
+// A way in which muster itself may change a secret, in a template or in a line of output, before
+// the text is quoted.
 struct Rewrite {
-  char sign;  // a text without this byte does not contain the result
+  char sign;  // a text without this byte cannot contain the rewritten secret
   void (*rewrite)(char c, std::string& into);
 };
 constexpr std::array<Rewrite, 4> kRewrites{{
@@ -78,11 +80,11 @@ constexpr std::array<Rewrite, 4> kRewrites{{
      }},
 }};
 
-// Marks first, so that hiding one secret cannot keep another from being found.
+// Marks all secrets before replacing any, so that hiding one secret cannot prevent finding another.
 class SecretMarks {
  public:
   explicit SecretMarks(std::string_view text)
-      : text_(text), is_secret_(text.size()), beginnings_(text) {
+      : text_(text), is_secret_(text.size()), prefixes_(text) {
     for (std::size_t at = 0; at + kRunBytes <= text.size(); ++at)
       unmarked_runs_.insert(text.substr(at, kRunBytes));
   }
@@ -98,7 +100,7 @@ class SecretMarks {
     });
     for (std::size_t at = 0; at + kRunBytes <= secret.size(); ++at) {
       const std::string_view run = secret.substr(at, kRunBytes);
-      if (beginnings_.may_have(run) && unmarked_runs_.erase(run) != 0) mark_all(run);
+      if (prefixes_.may_have(run) && unmarked_runs_.erase(run) != 0) mark_all(run);
     }
   }
 
@@ -119,9 +121,10 @@ class SecretMarks {
     for (auto at = text_.find(piece); at != text_.npos; at = text_.find(piece, at + 1))
       mark(at, piece.size());
   }
-  // Longer pieces are found by their runs.
+  // Marks a short piece, or a prefix at the end of the text. add() finds longer pieces by their
+  // runs of kRunBytes.
   void mark_piece(std::string_view piece) {
-    if (!beginnings_.may_have(piece)) return;
+    if (!prefixes_.may_have(piece)) return;
     if (piece.size() < kRunBytes) mark_all(piece);
     for (std::size_t size = kWordBytesMin; size < std::min(piece.size(), kRunBytes); ++size) {
       if (text_.ends_with(piece.substr(0, size))) mark(text_.size() - size, size);
@@ -130,8 +133,8 @@ class SecretMarks {
 
   std::string_view text_;
   std::vector<bool> is_secret_;
-  Beginnings beginnings_;                     // of text_
-  std::set<std::string_view> unmarked_runs_;  // of text_
+  PrefixFilter prefixes_;                     // built from text_
+  std::set<std::string_view> unmarked_runs_;  // views into text_
 };
 
 }  // namespace

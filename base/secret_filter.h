@@ -9,9 +9,9 @@
 
 namespace muster {
 
-// Replaces with <secret>: each line of a secret, each word of it with four bytes or more, any
-// eight bytes in a row of it, and the start of it at which `text` was cut. So a password is also
-// hidden if a program prints it without the rest of its URL, or with escapes.
+// Replaces these parts of a secret with <secret>: each line, each word of four bytes or more, any
+// eight consecutive bytes, and a prefix at the end of a truncated `text`. A password is therefore
+// also hidden if a program prints it without the rest of its URL, or with escapes.
 [[nodiscard]] std::string hide_secrets(const std::string& text,
                                        std::span<const std::string_view> secrets);
 

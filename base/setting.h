@@ -1,4 +1,4 @@
-// Which value has a setting on one node, and who says so?
+// The value of a setting on one node, and where the value comes from.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@ namespace muster {
 
 struct Setting {
   std::string key;    // "log.level"
-  std::string value;  // as it would be written
-  std::string from;   // "default", "own file", or a document of the set `agents`
+  std::string value;  // as written in a configuration file
+  std::string from;   // "default", "own file", or a document of the config set `agents`
 };
 
 }  // namespace muster

@@ -1,4 +1,5 @@
-// An optional value that is rarely there and large: it costs one pointer, and copies share it.
+// An optional for large values that are rarely present. It costs one pointer, and copying it shares
+// the value.
 //
 // Pure. It compares by value.
 #pragma once
@@ -23,7 +24,7 @@ class SharedOptional {
   const T* operator->() const { return value_.get(); }
   void reset() { value_.reset(); }
 
-  // A new default value. It may be changed until this object is copied.
+  // Creates a default value. The caller may change the value until this object is copied.
   T& emplace() {
     const auto made = std::make_shared<T>();
     value_ = made;

@@ -1,7 +1,7 @@
-// A list of one-line texts, packed into a single text.
+// Packs a list of one-line strings into a single string.
 //
-// Pure. A frame holds only so many short list elements (base/wire/protobuf_stream.cpp), so the tags
-// and metadata of all services travel in this form.
+// Pure. A frame may hold only a limited number of short list elements
+// (base/wire/protobuf_stream.cpp), so the tags and metadata of all services are sent in this form.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace muster {
 
-// Each text is followed by a line break. Pre: no text contains one.
+// Each text is followed by a line break. Pre: no text contains a line break.
 [[nodiscard]] std::string pack_texts(const std::vector<std::string>& texts);
 // Keys and values alternate.
 [[nodiscard]] std::string pack_pairs(const std::map<std::string, std::string>& pairs);

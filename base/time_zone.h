@@ -1,6 +1,6 @@
-// What is a time zone to a core?
+// The function types through which cores use time zones.
 //
-// Plain values; base/io/absl_zones.h has the real ones.
+// Plain values; base/io/absl_zones.h provides the real zones.
 #pragma once
 
 #include <chrono>
@@ -12,9 +12,10 @@
 
 namespace muster {
 
-// How far the clocks of a place are ahead of UTC at a moment. Any thread.
+// Returns the zone's offset from UTC at a given moment. Any thread.
 using Zone = std::function<std::chrono::seconds(WallTime)>;
-// The zone of a name such as Europe/Berlin. NotFound: this machine has none such.
+// Looks up a zone by a name such as Europe/Berlin. Fails with NotFound if this machine has no such
+// zone.
 using Zones = std::function<Result<Zone>(const std::string&)>;
 
 }  // namespace muster

@@ -32,7 +32,7 @@ std::optional<double> share_up(WallTime known_since, const std::vector<Downtime>
 void UptimeHistory::add(WallTime from, WallTime until, std::uint32_t Downtime::*sum) {
   const auto add_to = [&](std::vector<Downtime>& buckets, Millis bucket, Millis kept) {
     const WallTime oldest = start_of(until - kept, bucket);
-    // After `until`: the clock was set back.
+    // A bucket after `until` exists only if the clock was set back.
     std::erase_if(buckets,
                   [&](const Downtime& one) { return one.from < oldest || one.from > until; });
     for (WallTime at = std::max(from, oldest); at < until;) {

@@ -28,28 +28,28 @@ using TimeSpans = std::vector<TimeSpan>;  // oldest first; they do not overlap
 [[nodiscard]] bool is_within(const TimeSpans& spans, WallTime at);
 
 struct UptimeHistory {
-  WallTime known_since{};  // 0: nothing is known
+  WallTime known_since{};  // 0 if nothing is known
   // Oldest first. Hours and days without downtime are left out.
   std::vector<Downtime> hours{};
   std::vector<Downtime> days{};
 
-  // Adds a period to one of the two sums, and drops what is too old at `until`. Periods must be
-  // added oldest first.
+  // Adds a period to the failing or the unknown time, and drops entries that are too old at
+  // `until`. Periods must be added oldest first.
   void add(WallTime from, WallTime until, std::uint32_t Downtime::*sum = &Downtime::failing_ms);
-  // Likewise. What lies in planned downtime counts as unknown.
+  // Like add(), but time within planned downtime counts as unknown.
   void add_outage(WallTime from, WallTime until, const TimeSpans& planned);
   void expire(WallTime now) { add(now, now); }
   bool operator==(const UptimeHistory&) const = default;
 };
 
-// The share of the time with a known state in which it was not failing; nothing: there was no such
-// time. Periods begin at a full hour or day (UTC).
+// The fraction of time without failure, out of the time with a known state; nullopt if the state
+// was never known. Periods start at a full hour or day (UTC).
 struct Uptime {
   std::optional<double> day;
   std::optional<double> month;  // 30 days
 };
 [[nodiscard]] Uptime uptime_of(const UptimeHistory& history, WallTime now);
-// One for each of the last 30 days and today, oldest first.
+// The uptime of each of the last 30 days and of today, oldest first.
 [[nodiscard]] std::vector<std::pair<WallTime, std::optional<double>>> daily_uptime(
     const UptimeHistory& history, WallTime now);
 

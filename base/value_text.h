@@ -1,4 +1,4 @@
-// How is a measured value shown to people?
+// Formats a measured value with its unit for display.
 //
 // Pure.
 #pragma once
@@ -8,10 +8,10 @@
 
 namespace muster {
 
-inline constexpr int kValueDigits = 3;  // that count
+inline constexpr int kValueDigits = 3;  // significant digits
 
-// "12.3 %", "1.5 GiB", "340 KiB/s", "7.00/s", "2.1 ms", "45 C", "1.25"; by the units of
-// collector/history/history_series.h. "-" for what is no number.
+// Examples: "12.3 %", "1.5 GiB", "340 KiB/s", "7.00/s", "2.1 ms", "45 C", "1.25". The units are
+// those of collector/history/history_series.h. Returns "-" if the value is not finite.
 [[nodiscard]] std::string value_text(double value, std::string_view unit,
                                      int digits = kValueDigits);
 

@@ -115,7 +115,7 @@ class Variant {
   Variant(Variant&& other) noexcept : index_(other.index_) {
     Operations::move(index_, bytes_, other.bytes_);
   }
-  // `other` is a separate object, so it may be made from a part of the old value.
+  // `other` is passed by value, so it may be constructed from a part of the old value.
   Variant& operator=(Variant other) noexcept {
     Operations::destroy(index_, bytes_);
     index_ = other.index_;
@@ -129,7 +129,7 @@ class Variant {
   [[nodiscard]] bool holds() const {
     return index_ == Of<T>::kIndex;
   }
-  // Replaces the value with a default one. Aborts if its constructor throws.
+  // Replaces the value with a default-constructed alternative. Aborts if the constructor throws.
   template <std::size_t i>
   At<i>& emplace() noexcept {
     Operations::destroy(index_, bytes_);

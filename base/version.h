@@ -1,4 +1,4 @@
-// Which version of muster is this? The one place that says so.
+// The version of muster. This is the only place that defines it.
 #pragma once
 
 #define MUSTER_VERSION "0.11.0"

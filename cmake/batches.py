@@ -38,32 +38,33 @@ class Source:
     name: str
     includes: list[str]
     words: frozenset[str]  # all its identifiers
-    renamable: frozenset[str]  # private names that a macro can replace without reaching anything else
-    own: frozenset[str]  # what its unnamed namespaces declare
-    aliases: dict[str, str]  # by name: the whole using-declaration
-    used: frozenset[str]  # what it calls, builds or reads without saying of whom
-    headers: frozenset[str]  # those of its namespace that it includes, and that they include
-    libraries: frozenset[str]  # whose headers come with these
-    visible: frozenset[str]  # what those headers of the project declare
+    renamable: frozenset[str]  # private names that a macro can rename without affecting anything else
+    own: frozenset[str]  # the names that its unnamed namespaces declare
+    aliases: dict[str, str]  # the full using-declaration, by name
+    used: frozenset[str]  # the unqualified names that it calls, constructs or reads
+    headers: frozenset[str]  # the headers of its own namespace that it includes, directly or indirectly
+    libraries: frozenset[str]  # the libraries whose headers it includes, directly or indirectly
+    visible: frozenset[str]  # the names that `headers` declare
     folder: str
-    engine: bool  # of consensus: `./run sim mutants` links another one in its place, which must replace it whole
+    # Part of the Raft engine. `./run sim mutants` links another engine, which must replace these sources completely.
+    engine: bool
 
     def renamed(self) -> Source:
-        """The source as others see it when its renamable names are unique."""
+        """The source as other sources see it after its renamable names have been made unique."""
         return replace(self, own=self.own - self.renamable, used=self.used - self.renamable,
                        aliases={name: text for name, text in self.aliases.items() if name not in self.renamable})
 
-    def hides_from(self, other: Source) -> bool:
-        """Would `other` take one of these names for another thing than it does alone?"""
+    def conflicts_with(self, other: Source) -> bool:
+        """Whether a name of this source would change its meaning in `other` if both were in one batch."""
         if self.engine != other.engine:
             return True
         if not all(self.own.isdisjoint(names) for names in (other.own, other.used, other.aliases)):
             return True
         twice = other.visible & (self.own | self.aliases.keys())
         if twice and any(names_of(header) & twice for header in other.headers - self.headers):
-            return True  # one name for two things
-        return any(other.aliases.get(name, said if name not in other.used else "") != said
-                   for name, said in self.aliases.items())
+            return True  # one name for two different things
+        return any(other.aliases.get(name, declaration if name not in other.used else "") != declaration
+                   for name, declaration in self.aliases.items())
 
 
 def declared(lines: list[str]) -> frozenset[str]:
@@ -77,20 +78,20 @@ def declared(lines: list[str]) -> frozenset[str]:
 
 
 def unnamed(text: str) -> list[str]:
-    """The lines of its unnamed namespaces."""
+    """The lines in the unnamed namespaces of a source."""
     return "\n".join(re.findall(r"^namespace {$(.*?)^}  // namespace$", text,
                                 re.MULTILINE | re.DOTALL)).split("\n")
 
 
 @functools.cache
 def text_of(name: str) -> str:
-    """Empty for a file that the build generates."""
+    """The text of a file. Empty for a file that the build generates."""
     path = ROOT / name
     return path.read_text(encoding="utf-8") if path.exists() else ""
 
 
 def includes_of(name: str) -> list[str]:
-    """What a file includes, as <library> or as "path". A header in the same folder gets its path from the root."""
+    """The includes of a file, as <library> or "path". A header in the same folder gets its path from the root."""
     folder = pathlib.Path(name).parent
     return [f'"{folder / one[1:-1]}"' if one[0] == '"' and "/" not in one and text_of(str(folder / one[1:-1])) else one
             for one in re.findall(r'\n#include ([<"][^>"]+[>"])', "\n" + text_of(name))]
@@ -98,20 +99,22 @@ def includes_of(name: str) -> list[str]:
 
 @functools.cache
 def headers_of(name: str) -> frozenset[str]:
-    """The project's headers that a file includes, and those that they include."""
+    """The project's headers that a file includes, directly or indirectly."""
     direct = [one[1:-1] for one in includes_of(name) if one[0] == '"']
     return frozenset(direct).union(*(headers_of(one) for one in direct))
 
 
 @functools.cache
 def libraries_of(name: str) -> frozenset[str]:
-    """By the first word of each library's header, as in <asio/ip/tcp.hpp>; what C and C++ have is cheap."""
+    """The libraries that a file includes, such as asio for <asio/ip/tcp.hpp>. Standard headers are cheap, and are
+    ignored.
+    """
     return frozenset(re.findall(r"#include <(\w+)[\w/]*\.hpp>", text_of(name)))
 
 
 @functools.cache
 def names_of(header: str) -> frozenset[str]:
-    """What one of the project's headers declares."""
+    """The names that one of the project's headers declares."""
     return declared(text_of(header).split("\n"))
 
 
@@ -125,7 +128,7 @@ def words_of(header: str) -> frozenset[str]:
 
 
 def renamable(names: frozenset[str], text: str, headers: frozenset[str]) -> frozenset[str]:
-    """Those private names whose every occurrence in the source refers to something that the source declares."""
+    """The private names whose every occurrence in the source refers to the source's own declaration."""
     code = NO_CODE.sub(" ", text)
     members = re.findall(rf"(?:\.|->|::)\s*({WORD})", code)
     test_names = re.findall(rf"^(?:TEST|INSTANTIATE)\w*\(\s*({WORD}),\s*({WORD})", code, re.MULTILINE)
@@ -133,11 +136,11 @@ def renamable(names: frozenset[str], text: str, headers: frozenset[str]) -> froz
 
 
 def read(name: str) -> Source | None:
-    """None: it has to stay alone."""
+    """Analyzes a source. Returns None if the source must be compiled alone."""
     path = pathlib.Path(name).resolve().relative_to(ROOT)
     text = text_of(str(path))
     if re.search(r"^#define", text, re.MULTILINE):
-        return None  # a macro reaches into whatever follows
+        return None  # a macro would affect the sources that follow
     code = NO_CODE.sub(lambda found: "" if found[0].startswith("//") else found[0], text)
     aliases = {one[2] or one[3]: one[0] for one in re.finditer(
         rf"^using (?:([\w:]+::)({WORD})|({WORD}) =[^;]*);", code, re.MULTILINE)}
@@ -154,24 +157,24 @@ def read(name: str) -> Source | None:
 
 
 def cost_of_joining(source: Source, batch: list[Source]) -> tuple[int, bool]:
-    """The libraries that the batch would have to read as well, then whether the batch is of other folders."""
+    """A sort key: the number of libraries that the source adds to the batch, then whether it adds a new folder."""
     folders = {other.folder for other in batch}
     return (len(source.libraries.difference(*(other.libraries for other in batch))),
             bool(folders) and source.folder not in folders)
 
 
 def batches(sources: list[Source]) -> list[list[Source]]:
-    """Those with the most opponents first; each goes where it brings the fewest new libraries."""
-    apart = {one.name: {other.name for other in sources if other is not one
-                        and (one.hides_from(other) or other.hides_from(one))} for one in sources}
+    """Places the sources with the most conflicts first. Each joins the batch to which it adds the fewest libraries."""
+    conflicts = {one.name: {other.name for other in sources if other is not one
+                            and (one.conflicts_with(other) or other.conflicts_with(one))} for one in sources}
     found: list[list[Source]] = [[] for _ in range(0, len(sources), SOURCES_MAX)]
-    for one in sorted(sources, key=lambda source: (-len(apart[source.name]), source.name)):
-        rooms = [batch for batch in found if len(batch) < SOURCES_MAX
-                 and not any(other.name in apart[one.name] for other in batch)]
-        if not rooms:
-            rooms = [[]]
-            found += rooms
-        min(rooms, key=functools.partial(cost_of_joining, one)).append(one)
+    for one in sorted(sources, key=lambda source: (-len(conflicts[source.name]), source.name)):
+        candidates = [batch for batch in found if len(batch) < SOURCES_MAX
+                      and not any(other.name in conflicts[one.name] for other in batch)]
+        if not candidates:
+            candidates = [[]]
+            found += candidates
+        min(candidates, key=functools.partial(cost_of_joining, one)).append(one)
     return found
 
 
@@ -182,10 +185,11 @@ def batch_text(batch: list[Source]) -> str:
     for number, source in enumerate(sorted(batch, key=lambda one: one.name)):
         taken = in_headers.union(*(other.words for other in batch if other is not source))
         names = sorted(source.renamable & taken)
-        if names:  # the macros must not reach its headers
+        if names:  # the macros must not affect its headers
             lines += [f"#include {one}" for one in source.includes]
         lines += [f"#define {name} {name}_in_{number}" for name in names]
-        lines.append(f'#include "{pathlib.Path(source.name).resolve().relative_to(ROOT)}"')  # equal in every clone
+        # relative, so the same in every clone
+        lines.append(f'#include "{pathlib.Path(source.name).resolve().relative_to(ROOT)}"')
         lines += [f"#undef {name}" for name in names]
     return "\n".join([*lines, ""])
 

@@ -11,7 +11,7 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-FLATTENED = ("docs", "systemd/examples", "systemd", ".")  # their installed files all land in DIRECTORY
+FLATTENED = ("docs", "systemd/examples", "systemd", ".")  # the files of these folders are all installed in DIRECTORY
 LINK = re.compile(r"(!?\[((?:[^\[\]]|\[[^\[\]]*\])*)\])\((?!\w+:)([^)#\s]+)(#[^)\s]*)?\)")
 RELEASED_NAMES = {
     "ARCHITECTURE.md": "dev/architecture.md",
@@ -28,7 +28,7 @@ RELEASED_NAMES = {
 
 
 def installed(file: pathlib.Path, directory: pathlib.Path) -> pathlib.Path | None:
-    """Where a file of the source tree is installed, if it is."""
+    """The installed path of a file of the source tree, or None if it is not installed."""
     for name in FLATTENED:
         if file.is_relative_to(ROOT / name):
             place = directory / file.relative_to(ROOT / name)
@@ -37,7 +37,7 @@ def installed(file: pathlib.Path, directory: pathlib.Path) -> pathlib.Path | Non
 
 
 def rewrite(page: pathlib.Path, place: pathlib.Path, directory: pathlib.Path) -> None:
-    """A link to a file that is not installed becomes plain text."""
+    """Rewrites the links of an installed page. A link to a file that is not installed becomes plain text."""
     def moved(link: re.Match[str]) -> str:
         label, text, name, anchor = link.groups("")
         file = (page.parent / name).resolve()

@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""Writes the source of agent/api/embedded.h: docs/openapi.yaml and, with --page, the page, each compressed."""
+"""Generates the implementation of agent/api/embedded.h.
+
+It embeds docs/openapi.yaml and, with --page, the files of the web UI. Each file is compressed.
+"""
 
 import argparse
 import gzip
@@ -7,7 +10,7 @@ import hashlib
 import subprocess
 from pathlib import Path
 
-# What index.html calls each of them, and its type.
+# The name of each asset in index.html, and its content type.
 ASSETS = {"main.ts": "text/javascript; charset=utf-8", "style.css": "text/css; charset=utf-8",
           "icon.svg": "image/svg+xml"}
 File = tuple[str, str, bytes]  # path, type, content
@@ -45,15 +48,15 @@ def main() -> None:
     parser.add_argument("openapi", type=Path)
     parser.add_argument("--page", type=Path)
     parser.add_argument("--esbuild", default="esbuild")
-    asked = parser.parse_args()
-    files = [("/v1/openapi.yaml", "application/yaml", asked.openapi.read_bytes())]
-    if asked.page:
-        files += page(asked.esbuild, asked.page)
-    asked.out.parent.mkdir(parents=True, exist_ok=True)
-    asked.out.write_text('#include "agent/api/embedded.h"\n\n#include <array>\n\n'
-                         "std::span<const muster::agent::Embedded> muster::agent::embedded_files() {\n"
-                         "  static constexpr std::array kFiles{\n" + "".join(map(row, files)) +
-                         "  };\n  return kFiles;\n}\n")
+    arguments = parser.parse_args()
+    files = [("/v1/openapi.yaml", "application/yaml", arguments.openapi.read_bytes())]
+    if arguments.page:
+        files += page(arguments.esbuild, arguments.page)
+    arguments.out.parent.mkdir(parents=True, exist_ok=True)
+    arguments.out.write_text('#include "agent/api/embedded.h"\n\n#include <array>\n\n'
+                             "std::span<const muster::agent::Embedded> muster::agent::embedded_files() {\n"
+                             "  static constexpr std::array kFiles{\n" + "".join(map(row, files)) +
+                             "  };\n  return kFiles;\n}\n")
 
 
 if __name__ == "__main__":

@@ -26,18 +26,18 @@ import batches
 
 ROOT = batches.ROOT
 FIRST_RELEASE = "2e9f99a"
-LAST_CHECKED = "efb43b97"  # the check passed there; moving it forward keeps the check short
+LAST_CHECKED = "efb43b97"  # the linters passed at this commit; advance it to keep the run short
 EXCEPTIONS = "cmake/lint_exceptions.txt"
 NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
 CORES = len(os.sched_getaffinity(0))
 FINDING = re.compile(r"^(/.+?):(\d+):\d+: (?:error|warning): (.*?) \[([\w.,-]+)\]$", re.MULTILINE)
-# clang-tidy refuses to run without a check of its own.
+# clang-tidy refuses to run unless one of its own checks is enabled.
 WARNINGS_ONLY = "--checks=-*,clang-diagnostic-*,misc-unused-alias-decls"
 # Asio 1.22 does not detect coroutines when clang is used with libstdc++.
 CLANG_FLAGS = ("-DASIO_HAS_CO_AWAIT", "-DASIO_HAS_STD_COROUTINE", "-Wno-unknown-warning-option",
                "-Wno-unused-command-line-argument", "-Wno-error")  # an error would stop the analyzer
-# Checking a source alone, with the static analyzer at its full depth, takes about a minute. Only the sources that
-# changed last get that. The others get the same checks in batches, with a tenth of the analyzer's depth.
+# Analyzing one source with the static analyzer at full depth takes about a minute, so only the most recently changed
+# sources get that. The others get the same checks in batches, at a tenth of the depth.
 LATEST_SOURCES = 5
 BATCH_DEPTH = ("-Xclang", "-analyzer-config", "-Xclang", "max-nodes=22500")
 
@@ -53,7 +53,7 @@ def is_commit(revision: str) -> bool:
 
 
 def has_history() -> bool:
-    """False in an unpacked archive, and in a shallow clone that ends after the first release."""
+    """False in an unpacked archive, and in a shallow clone that does not reach back to the first release."""
     return (ROOT / ".git").exists() and (git("rev-parse", "--is-shallow-repository") == ["false"]
                                          or is_commit(FIRST_RELEASE))
 
@@ -65,7 +65,7 @@ def files_since(revision: str | None) -> set[str]:
 
 
 def old_files() -> set[str]:
-    """Today's names of the first release's files."""
+    """The current names of the files that existed in the first release."""
     old = set(git("ls-tree", "-r", "--name-only", FIRST_RELEASE))
     moves = ("-M", "-l0", "--name-status", "--diff-filter=RD")
     for line in git("log", "--reverse", "--format=", *moves, f"{FIRST_RELEASE}..") + git("diff", *moves, "HEAD"):
@@ -81,7 +81,7 @@ def succeeds(*command: str) -> bool:
 
 
 def lint_scripts() -> bool:
-    """Tests need no type annotations."""
+    """Runs the linters for Python and shell scripts. Tests need no type annotations."""
     new = sorted(files_since(None) - old_files())
     python = [name for name in new if name.endswith(".py")]
     commands = ((("flake8", "--max-line-length", "120"), python),
@@ -98,7 +98,7 @@ def parse_exceptions(lines: Iterable[str]) -> set[str]:
 
 
 def added_exceptions(exceptions: set[str]) -> set[str]:
-    """Those that some earlier version of the list did not have."""
+    """The exceptions that an earlier version of the list did not have."""
     commits = git("log", "--format=%H", "--diff-filter=AM", "--", EXCEPTIONS)
     return {one for commit in commits for one in exceptions - parse_exceptions(git("show", f"{commit}:{EXCEPTIONS}"))}
 
@@ -111,17 +111,18 @@ class Job:
     files: tuple[str, ...]
     flags: tuple[str, ...]
     old: bool
-    headers: tuple[str, ...]  # whose findings count; a template shows some only where it is used
+    # the headers whose findings count; some findings in a template appear only where it is used
+    headers: tuple[str, ...]
 
 
 @dataclass(frozen=True)
 class Finding:
-    key: str  # as in the list of exceptions: it has no line number
+    key: str  # the form used in the list of exceptions, without a line number
     text: str
 
 
 def compile_flags(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
-    """By source. The product's own target comes before any test that compiles a source again."""
+    """The flags of each source. The product's own target takes precedence over a test that compiles it again."""
     flags: dict[str, tuple[str, ...]] = {}
     for entry in json.loads((build / "compile_commands.json").read_text(encoding="utf-8")):
         words = shlex.split(entry["command"])
@@ -131,7 +132,7 @@ def compile_flags(build: pathlib.Path) -> dict[str, tuple[str, ...]]:
 
 
 def plan_jobs(files: set[str], latest: list[str], flags: dict[str, tuple[str, ...]]) -> list[Job]:
-    """A batch costs little more than one source, because most of the time goes into the libraries' headers."""
+    """Groups files into jobs. A batch costs little more than one source, because library headers dominate the time."""
     old = old_files()
     headers = tuple(sorted(name for name in files - old if name.endswith(".h")))
 
@@ -157,11 +158,11 @@ def plan_jobs(files: set[str], latest: list[str], flags: dict[str, tuple[str, ..
 
 
 def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], bool]:
-    """The findings with their files, and whether the unit compiled.
+    """Returns the findings with their files, and whether the unit compiled.
 
-    The sources are copied into the unit, not included: the analyzer and some checks skip included files.
+    The sources are copied into the unit, not included, because the analyzer and some checks skip included files.
     """
-    owners: list[tuple[str, int]] = []  # the file and line of each line of the unit
+    owners: list[tuple[str, int]] = []  # the original file and line of each line of the unit
     lines: list[str] = []
     for name in job.files:
         own = [f'#include "{name}"'] if name.endswith(".h") else batches.text_of(name).split("\n")
@@ -171,7 +172,8 @@ def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], b
     headers = "|".join(re.escape(f"/{name}") for name in job.headers)
     command = [shutil.which("clang-tidy-14") or "clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy",
                f"--header-filter=({headers or '^'})$", *([WARNINGS_ONLY] if job.old else [])]
-    # By default, the analyzer sees a function that another source of the batch calls only with that call's arguments.
+    # By default, if one source of the batch calls a function of another, the analyzer examines that function only with
+    # the arguments of that call.
     every_function = ("-Xclang", "-analyzer-inlining-mode=all") if len(job.files) > 1 else ()
     done = subprocess.run([*command, unit, "--", *job.flags, *CLANG_FLAGS, *every_function], text=True,
                           capture_output=True, check=False)
@@ -186,7 +188,7 @@ def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], b
 
 
 def findings_of(job: Job, unit: pathlib.Path) -> list[Finding]:
-    """Only what a file shows alone counts: in a batch, it also sees the private names of other files."""
+    """Confirms each finding on its file alone, because in a batch a file also sees other files' private names."""
     found, compiled = run_tidy(job, unit)
     if len(job.files) > 1:
         suspects = {name for name, _ in found if name in job.files} if compiled else set(job.files)
@@ -217,7 +219,7 @@ def tidy(files: set[str], latest: list[str], build: pathlib.Path) -> bool:
 
 
 def compile_alone(files: list[str], build: pathlib.Path) -> bool:
-    """Batches and precompiled headers hide a missing #include."""
+    """Compiles each file separately, because batches and precompiled headers hide a missing #include."""
     flags = compile_flags(build)
 
     def compiles(name: str) -> bool:

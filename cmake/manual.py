@@ -17,7 +17,8 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 COLUMN = 30  # where descriptions begin in the output of --help
 SECTION = re.compile(r"^(\w.*):\n((?:  .*\n)+)", re.M)
-OPTION_GROUP = re.compile(r"^\[Option Group: .*\]\n *\n  \[(.*)\]\n((?:  .*\n)+)", re.M)  # with its rule
+# a group of options, with its rule
+OPTION_GROUP = re.compile(r"^\[Option Group: .*\]\n *\n  \[(.*)\]\n((?:  .*\n)+)", re.M)
 SEE = ".SH SEE ALSO\n.BR muster (1),\n.BR muster.yaml (5),\n.I /usr/share/doc/muster\n"
 
 Entries = list[tuple[str, str]]  # terms with their descriptions
@@ -29,7 +30,7 @@ class Help:
     words: tuple[str, ...]
     description: str
     usage: str
-    options: dict[str, Entries]  # by heading; positional arguments too
+    options: dict[str, Entries]  # by heading; includes the positional arguments
     groups: dict[str, Entries]  # the subcommands, by heading
     aliases: Entries
     exit_statuses: Entries
@@ -40,7 +41,7 @@ class Help:
         return [name for group in self.groups.values() for name, _ in group]
 
     def has_own_example(self) -> bool:
-        """A command that only groups others shows the example of a subcommand."""
+        """False for a command that only groups subcommands: it shows the example of a subcommand."""
         arguments = self.example.split()[1 + len(self.words):]
         return bool(self.example) and not (arguments and arguments[0] in self.subcommands())
 
@@ -83,7 +84,7 @@ def help_of(binary: str, *words: str) -> Help:
 
 
 def walk(binary: str, *words: str) -> Iterator[Help]:
-    """A command and all commands below it. `muster help` has no help of its own, and is left out."""
+    """Yields a command and all its subcommands. `muster help` has no --help, and is skipped."""
     if words != ("help",):
         command = help_of(binary, *words)
         yield command
@@ -114,7 +115,7 @@ def roff_command(command: Help) -> str:
 
 
 def page(binary: str) -> str:
-    """All commands on one page, so that it can be searched."""
+    """The body of muster.1. All commands are on one page, so that it can be searched."""
     top = help_of(binary)
     text = f".SH NAME\nmuster \\- {roff(top.description.removeprefix('muster '))}\n"
     text += f".SH SYNOPSIS\n{roff(top.usage)}\n.SH OPTIONS\n{roff_list(top.options['Options'])}"

@@ -1,17 +1,17 @@
 # Precompiled headers, used when MUSTER_PRECOMPILE is on.
 #
-# They hold library headers only, so a change in the project never rebuilds them. They hide a missing #include, as
-# batches do: `./run check` finds that.
+# They hold library headers only, so a change in the project never rebuilds them. Like batches, they can hide a
+# missing #include, which `./run check` detects.
 
 set(precompiled_core
     <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <condition_variable> <deque> <filesystem> <fstream>
     <functional> <future> <list> <map> <memory> <mutex> <optional> <set> <span> <sstream> <string> <string_view>
     <thread> <tuple> <utility> <variant> <vector> <tl/expected.hpp> <nlohmann/json.hpp>)
-# Asio and CLI11 define static objects, so only targets that link them anyway can have their headers.
+# Asio and CLI11 define static objects, so only targets that link them anyway can precompile their headers.
 set(precompiled_agent ${precompiled_core} <asio/io_context.hpp> <asio/ip/tcp.hpp> <asio/post.hpp>
     <asio/steady_timer.hpp> <asio/thread_pool.hpp>)
 set(precompiled_cli ${precompiled_core} <CLI/CLI.hpp>)
-# A precompiled header must have its user's optimization level. Tests and their tools are compiled with -O0.
+# A precompiled header must have the optimization level of the target that uses it. Tests and test tools use -O0.
 set(precompiled_tool ${precompiled_core})
 set(precompiled_test ${precompiled_core} <gtest/gtest.h>)
 
@@ -66,5 +66,5 @@ function(muster_use_precompiled_headers directory)
 endfunction()
 
 if(MUSTER_PRECOMPILE)
-  add_compile_options(-pthread)  # some libraries ask for it, and a precompiled header must agree with its users
+  add_compile_options(-pthread)  # some libraries add it, and a precompiled header needs the same flags as its users
 endif()

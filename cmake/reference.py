@@ -35,14 +35,14 @@ SMALLEST_WORKLOAD = {"name": "web", "command": ["/bin/true"]}
 SMALLEST_CHECK = {"kind": "Check", "name": "root", "file": {"path": "/"}}
 CHECK_EXAMPLE = "systemd/examples/check.yaml"
 LARGE_SECTIONS = ("httpGet", "tcpSocket", "service", "metrics")
-# Each mapping in these is a large section.
+# Within these sections, each mapping counts as a large section.
 DEEP_SECTIONS = ("startup", "liveness", "readiness", "receivers", "global", "heartbeat", "alertmanagers")
 NO_KEY = "no-such-key-anywhere"
 LITERAL = r'"(?:\\.|[^"\\])*"'
 
 
 class Incomplete(Exception):
-    """A source lacks something that a page needs."""
+    """A source file lacks something that a page needs."""
 
 
 # --- Markdown ------------------------------------------------------------------------------------
@@ -51,7 +51,7 @@ def code(text: str) -> str:
 
 
 def markdown(text: str) -> str:
-    """Escapes plain text outside its `code`, and links the pages that it names."""
+    """Escapes the text outside of `code` spans, and turns the names of manual pages into links."""
     parts = re.split(r"(`[^`]*`)", text)
     for at in range(0, len(parts), 2):
         escaped = re.sub(r"[*<\[]", r"\\\g<0>", parts[at])
@@ -74,7 +74,7 @@ def sentence(text: str) -> str:
 
 # --- Commands ------------------------------------------------------------------------------------
 def option_row(term: str, description: str) -> tuple[str, str, str]:
-    """Takes apart a term of CLI11, such as `-c,--config FILE=/etc/muster/muster.yaml Needs: --yes`."""
+    """Parses an option in CLI11's help, such as `-c,--config FILE=/etc/muster/muster.yaml Needs: --yes`."""
     term, *relations = re.split(r" (?=Needs:|Excludes:)", term)
     notes = [re.sub(r"--[\w.-]+", r"`\g<0>`", relation.lower().replace(":", "")) for relation in relations]
     if variable := re.search(r" \(Env:(\w+)\)", term):
@@ -122,7 +122,7 @@ def commands(binary: str) -> str:
 
 # --- Events and metrics --------------------------------------------------------------------------
 def source(path: str) -> str:
-    """C++ in which adjacent string literals are joined."""
+    """The text of a C++ file, with adjacent string literals joined."""
     return re.sub(r'"\s*\n\s*"', "", (ROOT / path).read_text("utf-8"))
 
 
@@ -166,7 +166,7 @@ def check_metrics() -> str:
 
 # --- Keys ----------------------------------------------------------------------------------------
 def put(document: dict[str, Any], path: str, value: object, lists: set[str]) -> None:
-    """Puts a value at a path such as `alerts.receivers.name`, in one item where there is a list."""
+    """Sets a value at a path such as `alerts.receivers.name`. A list on the path gets one item."""
     *outer, last = path.split(".")
     place = document
     for depth, key in enumerate(outer, 1):
@@ -180,9 +180,9 @@ def put(document: dict[str, Any], path: str, value: object, lists: set[str]) -> 
 
 
 def known_keys(smallest: dict[str, Any], check: Callable[[pathlib.Path], str]) -> set[str]:
-    """The keys that muster reads in a kind of file. It lists them when it refuses an unknown one.
+    """Discovers the keys that muster reads in a kind of file. muster lists them when it refuses an unknown key.
 
-    `smallest` is a valid file of that kind. `check` returns what muster says about a file.
+    `smallest` is a valid file of that kind. `check` returns muster's output for a file.
     """
     found: set[str] = set()
     lists: set[str] = set()
@@ -191,7 +191,7 @@ def known_keys(smallest: dict[str, Any], check: Callable[[pathlib.Path], str]) -
         file = pathlib.Path(directory, "asked.yaml")
         while level:
             below = []
-            # Each large section has a file to itself, because muster shows only the first problems of a file.
+            # Each large section gets its own file, because muster shows only the first problems of a file.
             groups: dict[str, list[str]] = {}
             for path in level:
                 root = path.partition(".")[0]
@@ -209,9 +209,9 @@ def known_keys(smallest: dict[str, Any], check: Callable[[pathlib.Path], str]) -
                     path = re.sub(r"\[\d+\]", "", path)
                     if isinstance(value, list) and path:
                         lists.add(path.strip("."))
-                    if not path.endswith("route.routes."):  # routes of alerts contain routes, without end
+                    if not path.endswith("route.routes."):  # alert routes nest without limit
                         below += [path + name for name in names.split(", ")]
-            level = sorted(set(below) - found - {"kind"})  # which says what the other keys are
+            level = sorted(set(below) - found - {"kind"})  # `kind` selects the other keys, so it must stay valid
             found |= set(below)
     return found
 
@@ -253,7 +253,7 @@ def annotated(file: str) -> Iterator[Key]:
 
 
 def described_as(path: str) -> str:
-    """Keys that several probes, or several kinds of probe, share are described once."""
+    """The path under which a key is described. A key that several probes or kinds of probe share is described once."""
     shared = (r"(?<!service\.)\b(?:tcpSocket|tls|grpc|icmp|dns)"
               r"(?=\.(\w+ResponseTime|verifyCertificate|caFile|serverName|\w+Days|ipFamily|clientCertificate.*)$)")
     return re.sub(shared, "httpGet", re.sub(r"^(startup|readiness)\.", "liveness.", path))

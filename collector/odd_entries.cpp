@@ -9,7 +9,7 @@ void leave_out(const Error& why, Complaints& complaints) {
   if (complaints.size() < kNamedMax) {
     complaints.push_back(why.text);
   } else if (complaints.size() == kNamedMax) {
-    complaints.emplace_back("more is left out than is named here");
+    complaints.emplace_back("further entries were skipped and are not listed");
   }
 }
 

@@ -1,7 +1,7 @@
-// What becomes of an entry that is not understood: a line of /proc, a file of /sys?
+// Helps collectors skip an entry that they cannot parse, such as a line of /proc or a file of /sys.
 //
-// Core, no state. It alone is left out, and a sentence for the log names it: one odd driver must
-// not hide the rest of a machine. Every collector leaves out in this way.
+// Core, no state. Only that entry is skipped, and a log message names it: one unusual kernel driver
+// must not hide the other metrics of a machine. All collectors skip entries in this way.
 #pragma once
 
 #include <cstddef>
@@ -16,17 +16,17 @@
 
 namespace muster::collector {
 
-// Sentences for the log: what a collector left out and why, when the rest of it is well.
+// Log messages that say what an otherwise successful collector skipped, and why.
 using Complaints = std::vector<std::string>;
 
-// So many odd entries are named one by one; one more sentence stands for all others.
+// This many skipped entries are named individually. One further message covers all others.
 inline constexpr std::size_t kNamedMax = 16;
 
 void leave_out(const Error& why, Complaints& complaints);
 
-// Hands each line from `first` on to `read(index, line)`, whose Status says whether it is
-// understood; one that is not must have shown nothing. When not a single one is, the text is not
-// what it was taken for: its first refusal is returned, and nothing is complained of.
+// Calls `read(index, line)` for each line from `first` on. Its Status says whether it parsed the
+// line, and it must produce no metrics for a line that it rejects. If every line is rejected, the
+// text has the wrong format: the first error is returned, and no complaints are added.
 template <class Read>
 [[nodiscard]] Status read_each(std::span<const std::string_view> lines, std::size_t first,
                                Complaints& complaints, Read&& read) {
@@ -45,7 +45,7 @@ template <class Read>
   return {};
 }
 
-// Adds what one of a collector's several files shows. One that is not there is nothing odd.
+// Adds the metrics from one of a collector's files. A missing file causes no complaint.
 void add_part(Result<Families> part, Families& all, Complaints& complaints);
 
 }  // namespace muster::collector

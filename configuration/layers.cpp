@@ -6,21 +6,21 @@
 
 namespace muster::configuration {
 
-bool is_for(const std::vector<Constraint>& nodes, const NodeInfo& node) {
+bool applies_to(const std::vector<Constraint>& nodes, const NodeInfo& node) {
   return std::all_of(nodes.begin(), nodes.end(),
                      [&](const Constraint& one) { return failover::meets(node, one); });
 }
 
 bool differ_for(const std::vector<Layer>& one, const std::vector<Layer>& other,
                 const NodeInfo& node) {
-  const auto said = [&](const std::vector<Layer>& layers) {
+  const auto settings_in = [&](const std::vector<Layer>& layers) {
     std::vector<std::string_view> all;
     for (const Layer& layer : layers) {
-      if (is_for(layer.nodes, node)) all.emplace_back(layer.settings);
+      if (applies_to(layer.nodes, node)) all.emplace_back(layer.settings);
     }
     return all;
   };
-  return said(one) != said(other);
+  return settings_in(one) != settings_in(other);
 }
 
 std::map<std::string, std::string> agents_files(const ClusterState& state, std::uint64_t version) {

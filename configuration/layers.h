@@ -1,6 +1,6 @@
-// Which documents of the agents' configuration count for a node?
+// Selects the YAML documents of the config set `agents` that apply to a node.
 //
-// Plain values and pure functions; agent/config/yaml_layers.h reads them.
+// Plain values and pure functions. agent/config/yaml_layers.h parses the documents.
 #pragma once
 
 #include <functional>
@@ -13,21 +13,22 @@
 
 namespace muster::configuration {
 
-struct Layer {  // one document
+struct Layer {  // one YAML document
   std::vector<Constraint> nodes;
-  std::string settings;  // all else of it, as JSON
+  std::string settings;  // the document's settings, as JSON
 };
-// By the names of their files, then by their places. InvalidArgument: every problem, each on a line
-// with its place. From outside, as cores know no YAML.
+// Returns the documents sorted by file name, then by position in the file. InvalidArgument lists
+// every problem on its own line, with its location. The function is injected because cores do not
+// parse YAML.
 using ReadLayers =
     std::function<Result<std::vector<Layer>>(const std::map<std::string, std::string>& files)>;
 
-[[nodiscard]] bool is_for(const std::vector<Constraint>& nodes, const NodeInfo& node);
-// Whether the one says something else to this node than the other.
+[[nodiscard]] bool applies_to(const std::vector<Constraint>& nodes, const NodeInfo& node);
+// Whether the two lists of documents give this node different settings.
 [[nodiscard]] bool differ_for(const std::vector<Layer>& one, const std::vector<Layer>& other,
                               const NodeInfo& node);
 
-// Of a version of kAgentsSet; none: there is no such version.
+// Returns the files of a version of kAgentsSet. Empty if there is no such version.
 [[nodiscard]] std::map<std::string, std::string> agents_files(const ClusterState& state,
                                                               std::uint64_t version);
 

@@ -1,7 +1,7 @@
-// How does a template become a file?
+// Renders a Mustache template of a config file.
 //
-// Driver (kainjow's Mustache), without state; any thread. Nothing is escaped unless a tag asks for
-// it, and nothing that is missing is taken for empty.
+// Driver (kainjow's Mustache); stateless, any thread. A value is escaped only if its tag asks for
+// that. A missing value is an error, and is never treated as empty.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace muster::configuration {
 
-// A Render. Copies come by address and port.
+// Implements Render. The instances of a service are sorted by address and port.
 [[nodiscard]] Result<std::string> render_template(std::string_view text, const Sources& sources);
 
 }  // namespace muster::configuration

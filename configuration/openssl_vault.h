@@ -1,7 +1,7 @@
-// How is a secret sealed?
+// Encrypts and decrypts secrets with AES-256-GCM.
 //
-// Driver (OpenSSL 3); any thread. A sealed value is 12 random bytes, its nonce, and then what
-// base/io/openssl_gcm.h makes of it, with whose value it is beside.
+// Driver (OpenSSL 3); any thread. An encrypted value is a nonce of 12 random bytes, followed by the
+// output of base/io/openssl_gcm.h. The name of the value's owner is the associated data.
 #pragma once
 
 #include <array>
@@ -13,8 +13,9 @@
 
 namespace muster::configuration {
 
-using VaultKey = std::pair<std::string, std::array<unsigned char, 32>>;  // with its id
+// the key's id, and the key
+using VaultKey = std::pair<std::string, std::array<unsigned char, 32>>;
 
-[[nodiscard]] Vault make_vault(const std::vector<VaultKey>& keys);  // Pre: there is one
+[[nodiscard]] Vault make_vault(const std::vector<VaultKey>& keys);  // Pre: `keys` is not empty
 
 }  // namespace muster::configuration

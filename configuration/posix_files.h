@@ -1,12 +1,13 @@
-// Where do the files of copies lie, and how do they change under a process?
+// Stores the files of instances, and updates them safely while their processes run.
 //
-// Driver (files, the machine's users). Blocks; one thread at a time. Below its directory, which
-// should be in memory and is synced to no disk:
+// Driver (files, the machine's users). Blocks; one thread at a time. Its directory should be in
+// memory, and is never synced to disk. The layout is:
 //
-//     INSTANCE/     the files of a copy, owned by its user; the directories are the agent's
-//     own/          the agent's alone: supplies, files being written, the salt of digests
+//     INSTANCE/   one instance's files, owned by its user; the agent owns the directories
+//     own/        private to the agent: config items, temporary files, the salt for digests
 //
-// A file is written whole and then renamed into its place: programs that watch it see one change.
+// Each file is written completely and then renamed into place, so a program that watches it sees
+// only one change.
 #pragma once
 
 #include <functional>
@@ -15,64 +16,72 @@
 #include <string>
 #include <vector>
 
-#include "base/model/supplies.h"
-#include "configuration/copy_files.h"
+#include "base/model/config_items.h"
+#include "configuration/composed_files.h"
 #include "workloads/process/posix_user.h"
 
 namespace muster::configuration {
 
-// Makes files those of "UID:GID", for an agent that may not do so itself.
-using GiveFiles =
+// Changes the owner of files to "UID:GID". Used when the agent lacks the privilege to do that
+// itself.
+using ChangeOwner =
     std::function<Status(const std::string& owner, const std::vector<std::string>& paths)>;
 
 class PosixFiles {
  public:
-  // `closed`: only the agent's user gets into it.
-  PosixFiles(std::string directory, bool closed, GiveFiles give = {})
-      : directory_(std::move(directory)), closed_(closed), give_(std::move(give)) {}
+  // With `is_private`, only the agent's user can enter the directory.
+  PosixFiles(std::string directory, bool is_private, ChangeOwner change_owner = {})
+      : directory_(std::move(directory)),
+        is_private_(is_private),
+        change_owner_(std::move(change_owner)) {}
 
-  // Makes what is missing of it. Internal, naming run_dir; each write tries again.
+  // Creates the directories that are missing. An error is Internal and mentions run_dir. Each
+  // write() tries again.
   [[nodiscard]] Status open();
   [[nodiscard]] bool is_in_memory() const;
 
-  // When one cannot be written, as in a full directory, none changes; nor when one cannot be made
-  // of `versions`, a text for the pins, that were never whole here. `user`: WorkloadSpec::user.
-  // With `hold` none changes either. Files of an earlier call that are not among these are removed.
-  [[nodiscard]] Written write(InstanceId instance, const std::string& user,
-                              const std::vector<Composed>& files, const std::string& versions,
-                              bool hold = false);
-  // write() would change nothing.
-  [[nodiscard]] bool has_already(InstanceId instance, const std::vector<Composed>& files) const;
+  // Writes the instance's files, and removes those of an earlier call that are not in `files`.
+  // `user` is WorkloadSpec::user, and `versions` is a text that identifies the pins. No file
+  // changes if:
+  // - one file cannot be written, for example because the file system is full;
+  // - one file could not be composed, and `versions` is not what was last written completely;
+  // - `hold` is true.
+  [[nodiscard]] WriteResult write(InstanceId instance, const std::string& user,
+                                  const std::vector<ComposedFile>& files,
+                                  const std::string& versions, bool hold = false);
+  // Whether write() would change nothing.
+  [[nodiscard]] bool is_up_to_date(InstanceId instance,
+                                   const std::vector<ComposedFile>& files) const;
   [[nodiscard]] Status remove(InstanceId instance);
-  [[nodiscard]] std::set<InstanceId> instances() const;  // that have a directory
-  // A file of the agent's own that goes with the copy.
+  [[nodiscard]] std::set<InstanceId> instances() const;  // those that have a directory
+  // Returns the path of a file that is private to the agent, and is removed with the instance.
   [[nodiscard]] static std::string own_file(const std::string& directory, InstanceId instance);
-  // Assignment::files_seen, which the next agent finds here when the disk has failed; any thread.
-  // When this fails too, it finds nothing: 0.
+  // Records Assignment::files_seen, so that a restarted agent finds it even if the data disk has
+  // failed. Any thread. If this write also fails, seen() returns 0.
   static void note_seen(const std::string& directory, InstanceId instance, std::uint64_t digest);
   [[nodiscard]] std::uint64_t seen(InstanceId instance) const;
 
-  // For the next agent, which may have to go on without masters.
-  [[nodiscard]] Status keep(const ConfigUpdate& news);
-  [[nodiscard]] Supplies kept() const;  // what cannot be read is sent again
+  // Stores config items for a restarted agent, which may have to work without masters.
+  [[nodiscard]] Status keep(const ConfigUpdate& update);
+  [[nodiscard]] ConfigItems kept() const;  // The coordinator resends the items that cannot be read.
 
  private:
   [[nodiscard]] std::string own(const std::string& name) const {
     return directory_ + "/own/" + name;
   }
-  [[nodiscard]] std::string home_of(InstanceId instance) const {
+  [[nodiscard]] std::string instance_directory(InstanceId instance) const {
     return directory_ + "/" + std::to_string(instance);
   }
-  // The files that were written for it; nothing: there is no record of them.
+  // Returns the names of the files written for the instance, or nothing if there is no record.
   [[nodiscard]] std::optional<std::set<std::string>> names_of(InstanceId instance) const;
 
-  [[nodiscard]] Status give(const workloads::User& owner,
-                            const std::vector<std::string>& paths) const;
+  [[nodiscard]] Status change_owner(const workloads::User& owner,
+                                    const std::vector<std::string>& paths) const;
 
   std::string directory_;
-  bool closed_;
-  GiveFiles give_;
-  std::string salt_;  // so that a digest on a disk tells nothing of a secret
+  bool is_private_;
+  ChangeOwner change_owner_;
+  std::string salt_;  // so that a digest stored on disk reveals nothing about a secret
 };
 
 }  // namespace muster::configuration

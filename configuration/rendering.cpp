@@ -18,7 +18,8 @@ std::string port_variable(const std::string& name) {
   return variable;
 }
 
-// Valid in JSON and in YAML, which also forbids or folds some characters beyond ASCII.
+// Returns a quoted string that is valid in both JSON and YAML. YAML forbids or folds some non-ASCII
+// characters, so these are escaped too.
 std::string double_quoted(std::string_view text) {
   std::string out = "\"";
   for (std::size_t i = 0; i < text.size();) {
@@ -44,18 +45,18 @@ std::string double_quoted(std::string_view text) {
 
 }  // namespace
 
-std::vector<ServiceCopy> ready_copies(const discovery::ServiceList& list,
-                                      std::string_view service) {
-  std::vector<ServiceCopy> copies;
+std::vector<ServiceInstance> ready_instances(const discovery::ServiceList& list,
+                                             std::string_view service) {
+  std::vector<ServiceInstance> instances;
   const Service* found = list.find(service);
-  if (found == nullptr) return copies;
-  copies.reserve(found->endpoints.size());
+  if (found == nullptr) return instances;
+  instances.reserve(found->endpoints.size());
   for (const auto& [id, one] : found->endpoints) {
     if (!list.is_published(found->terms, one)) continue;
-    copies.push_back({one.address, one.node, one.workload, one.weight, (id & kNoCopy) != 0 ? 0 : id,
-                      one.ports, one.index});
+    instances.push_back({one.address, one.node, one.workload, one.weight,
+                         (id & kNotAnInstance) != 0 ? 0 : id, one.ports, one.index});
   }
-  return copies;
+  return instances;
 }
 
 std::map<std::string, std::string> node_names(const NodeInfo& node) {

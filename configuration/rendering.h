@@ -1,6 +1,6 @@
-// What does a template get for its names?
+// The values that a template can refer to: keys, secrets, services, the node and the instance.
 //
-// Plain values and pure functions; configuration/mustache_render.h renders with them.
+// Plain values and pure functions. configuration/mustache_render.h renders templates with them.
 #pragma once
 
 #include <cstdint>
@@ -19,25 +19,25 @@ namespace muster::configuration {
 
 inline constexpr std::size_t kRenderedBytesMax = std::size_t{4} << 20;
 
-struct ServiceCopy {
+struct ServiceInstance {
   Address address;
-  std::string node{};  // empty: it is external
+  std::string node{};  // empty for an external endpoint
   std::string workload{};
   std::uint32_t weight = 0;
-  InstanceId instance = 0;  // likewise 0
+  InstanceId instance = 0;  // 0 for an external endpoint
   NamedPorts ports{};
   std::optional<std::uint32_t> index{};
-  auto operator<=>(const ServiceCopy&) const = default;
+  auto operator<=>(const ServiceInstance&) const = default;
 };
-// Those that are ready or published before that, in any order.
-[[nodiscard]] std::vector<ServiceCopy> ready_copies(const discovery::ServiceList& list,
-                                                    std::string_view service);
+// Returns the instances that are ready, or are published before they are ready, in any order.
+[[nodiscard]] std::vector<ServiceInstance> ready_instances(const discovery::ServiceList& list,
+                                                           std::string_view service);
 
-// What {{node NAME}} has: its labels, and "name", "zone" and "address".
+// Returns the values for {{node NAME}}: the node's labels, and "name", "zone" and "address".
 [[nodiscard]] std::map<std::string, std::string> node_names(const NodeInfo& node);
 
-// The variables that describe one instance, such as MUSTER_PORT. Templates and commands can name
-// them.
+// The variables that describe one instance, such as MUSTER_PORT. Templates and commands can refer
+// to them.
 using Variables = std::map<std::string, std::string>;
 [[nodiscard]] bool is_instance_variable(std::string_view name);
 struct InstanceFacts {
@@ -45,34 +45,36 @@ struct InstanceFacts {
   std::string address{};
   InstanceId instance = 0;
   std::optional<std::uint32_t> index{};
-  std::string directory{};  // of its files
+  std::string directory{};  // the directory of the instance's files
 };
-// `spec`: as it was assigned, with the numbers of automatic ports.
+// `spec` is the spec as assigned to the node, with its automatic ports filled in.
 [[nodiscard]] Variables variables_of(const WorkloadSpec& spec, const InstanceFacts& facts);
-// Plausible values for an instance that is not placed yet. `node`: node_names().
+// Returns plausible values for an instance that is not placed yet. `node` is the result of
+// node_names().
 [[nodiscard]] Variables example_variables(WorkloadSpec spec,
                                           const std::map<std::string, std::string>& node,
                                           const std::string& directory);
 inline constexpr const char* kFilesVariable = "MUSTER_FILES";
 
-// `value` as a quoted string of "json", "yaml" or "shell", or as a part of a "url".
-// InvalidArgument: it cannot be one.
+// Returns `value` as a quoted "json", "yaml" or "shell" string, or as a "url" component.
+// InvalidArgument: the language cannot represent the value.
 [[nodiscard]] Result<std::string> escaped_for(std::string_view language, std::string_view value);
 
 struct Sources {
-  std::function<Blob(const std::string&)> key;     // null: there is none
-  std::function<Blob(const std::string&)> secret;  // likewise
-  std::function<std::vector<ServiceCopy>(const std::string&)> service;
+  std::function<Blob(const std::string&)> key;     // returns null if the key does not exist
+  std::function<Blob(const std::string&)> secret;  // likewise for a secret
+  std::function<std::vector<ServiceInstance>(const std::string&)> service;
   std::map<std::string, std::string> node{};
   bool allow_empty = false;  // FileSpec::allow_empty
   Variables variables{};
 };
 
-// What stands for a secret where people look.
+// Returns the placeholder that users see instead of a secret.
 [[nodiscard]] Blob concealed(const std::string& secret);
 
-// NotFound: a name is missing. Unavailable: a service has no copy. Exhausted: beyond
-// kRenderedBytesMax. InvalidArgument: it is no template. No error has a value in it.
+// Renders a template. NotFound: a value is missing. Unavailable: a service has no ready instance.
+// Exhausted: the output exceeds kRenderedBytesMax. InvalidArgument: the template is invalid. An
+// error message never contains a value.
 using Render = std::function<Result<std::string>(std::string_view text, const Sources&)>;
 
 }  // namespace muster::configuration

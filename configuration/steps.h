@@ -1,7 +1,9 @@
-// Who gets a version next, and when do all return to the last good one?
+// Decides the next step in the rollout of a config version, or its rollback to the last good
+// version.
 //
-// Pure: it knows takers by their names, and nothing of what they take. One first, then a tenth,
-// then all; a step is over when each of its takers that can be asked has found the version good.
+// Pure. It knows the targets only by name, and nothing about the version's content. The version
+// goes to one target, then to a tenth, then to all. A step ends when each of its reachable targets
+// has reported the version as good.
 #pragma once
 
 #include <chrono>
@@ -14,16 +16,16 @@
 
 namespace muster::configuration {
 
-// After the last step, losses count against a version for so long.
-inline constexpr std::chrono::minutes kWatchedFor{10};
+// For this long after the last step, lost nodes still count against the version.
+inline constexpr std::chrono::minutes kWatchPeriod{10};
 
-struct Taker {
+struct RolloutTarget {
   enum class State {
-    Waiting,  // it does not have the version, or tries it
+    Waiting,  // does not have the version yet, or has it on probation
     Good,
-    Failed,  // with it: `why`
-    Away,    // it lives, and cannot be told anything
-    Lost     // since `since`
+    Failed,  // failed with the version; see `why`
+    Away,    // alive, but unreachable
+    Lost     // failed at the time `since`
   };
   std::string name;
   State state = State::Waiting;
@@ -33,20 +35,20 @@ struct Taker {
 
 struct Step {
   Stage stage = Stage::Canary;
-  std::vector<std::string> added{};  // to Rollout::nodes
-  std::string why{};                 // for people
+  std::vector<std::string> added{};  // the names to add to Rollout::nodes
+  std::string why{};                 // human-readable
   bool operator==(const Step&) const = default;
 };
 
-// Whether this taker is to have Rollout::version.
+// Whether this target should have Rollout::version.
 [[nodiscard]] bool is_due(const Rollout& rollout, const std::string& name);
-// Whether next_step() may have one.
+// Whether next_step() may return a step.
 [[nodiscard]] bool is_watched(const Rollout& rollout, WallTime at);
 
-// Nothing: all goes on as it is. `rank`: the lower, the sooner one is taken; asked only when some
-// are chosen.
+// Returns nothing if the rollout stays as it is. Targets with a lower `rank` are chosen first.
+// `rank` is called only when targets are chosen.
 [[nodiscard]] std::optional<Step> next_step(const Rollout& rollout,
-                                            const std::vector<Taker>& takers,
+                                            const std::vector<RolloutTarget>& targets,
                                             const std::function<int(const std::string&)>& rank,
                                             WallTime at);
 

@@ -13,10 +13,10 @@ namespace muster::configuration {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\n\v\f\r";
-constexpr std::array<std::string_view, 8> kOfCopy{"index", "address",  "ip",     "port",
-                                                  "node",  "workload", "weight", "instance"};
+constexpr std::array<std::string_view, 8> kInstanceFields{
+    "index", "address", "ip", "port", "node", "workload", "weight", "instance"};
 
-std::string_view without_blanks(std::string_view text) {
+std::string_view trimmed_view(std::string_view text) {
   text.remove_prefix(std::min(text.size(), text.find_first_not_of(kBlanks)));
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
@@ -24,21 +24,21 @@ std::string_view without_blanks(std::string_view text) {
 Piece tag_of(std::string_view name, bool section) {
   std::string_view escape;
   if (const std::size_t bar = name.rfind(" |"); bar != name.npos && !section) {
-    const std::string_view language = without_blanks(name.substr(bar + 2));
+    const std::string_view language = trimmed_view(name.substr(bar + 2));
     if (language == "json" || language == "yaml" || language == "shell" || language == "url") {
       escape = language;
-      name = without_blanks(name.substr(0, bar));
+      name = trimmed_view(name.substr(0, bar));
     }
   }
   const std::size_t blank = std::min(name.size(), name.find_first_of(kBlanks));
-  return {name.substr(0, blank), without_blanks(name.substr(blank)), section, escape};
+  return {name.substr(0, blank), trimmed_view(name.substr(blank)), section, escape};
 }
 
-bool is_of_go(const Piece& tag) {
+bool is_go_syntax(const Piece& tag) {
   constexpr std::array<std::string_view, 5> kActions{"range", "with", "if", "else", "end"};
-  return tag.about.starts_with('"') || tag.about.find(" | ") != tag.about.npos ||
-         tag.word.find_first_of(".$-") == 0 ||
-         std::find(kActions.begin(), kActions.end(), tag.word) != kActions.end();
+  return tag.argument.starts_with('"') || tag.argument.find(" | ") != tag.argument.npos ||
+         tag.keyword.find_first_of(".$-") == 0 ||
+         std::find(kActions.begin(), kActions.end(), tag.keyword) != kActions.end();
 }
 
 class Scanner {
@@ -54,7 +54,7 @@ class Scanner {
     if (!flaw_.empty()) {
       const auto line = 1 + std::count(text_.begin(), text_.begin() + tag_at_, '\n');
       out_.names.flaw = std::to_string(line) + ": " + flaw_;
-      out_.meant = out_.meant || has_own_tag();
+      out_.is_template = out_.is_template || has_muster_tag();
       return std::move(out_);
     }
     pass_text(text_.size());
@@ -68,12 +68,13 @@ class Scanner {
   struct Open {
     std::string_view name;
     std::size_t at;
-    bool of_copies;
+    bool is_service;
     std::size_t piece;
   };
 
-  // Also behind a flaw. consul-template's have quotes, Helm's a dot or a dollar.
-  [[nodiscard]] bool has_own_tag() const {
+  // Whether the text has one of muster's tags, even after a syntax error. consul-template's tags
+  // differ by their quotes, and Helm's by a dot or a dollar sign.
+  [[nodiscard]] bool has_muster_tag() const {
     for (const std::string_view own :
          {"{{key ", "{{secret ", "{{node ", "{{#service ", "{{env MUSTER"}) {
       const std::size_t at = text_.find(own);
@@ -94,7 +95,8 @@ class Scanner {
     if (to > at_) add_piece("", {"", text_.substr(at_, to - at_)});
   }
 
-  // Goes on behind the tag that ends at `to`, or behind its line where it `may_stand_alone`.
+  // Continues after the tag that ends at `to`. If `may_stand_alone` and the tag is alone on its
+  // line, skips the whole line.
   void pass_tag(std::size_t to, bool may_stand_alone) {
     std::size_t line = tag_at_;
     while (line > at_ && (text_[line - 1] == ' ' || text_[line - 1] == '\t')) --line;
@@ -117,8 +119,8 @@ class Scanner {
     if (to == text_.npos)
       return void(flaw_ = "a tag is never closed: " + in_quotes(end) + " is missing");
     if (++tags_ > kTagsMax) return void(flaw_ = "it has more than 10,000 tags");
-    const std::string_view inside = without_blanks(text_.substr(from, to - from));
-    const std::string_view rest = without_blanks(inside.substr(inside.empty() ? 0 : 1));
+    const std::string_view inside = trimmed_view(text_.substr(from, to - from));
+    const std::string_view rest = trimmed_view(inside.substr(inside.empty() ? 0 : 1));
     const char sign = triple || inside.empty() ? ' ' : inside.front();
     pass_tag(to + end.size(), std::string_view("=!#^/").find(sign) != std::string_view::npos);
     switch (sign) {
@@ -135,7 +137,7 @@ class Scanner {
 
   void set_delimiters(std::string_view inside) {
     if (inside.size() >= 5 && inside.ends_with('=')) {
-      const std::string_view both = without_blanks(inside.substr(1, inside.size() - 2));
+      const std::string_view both = trimmed_view(inside.substr(1, inside.size() - 2));
       const std::size_t blank = both.find(' ');
       begin_ = both.substr(0, blank);
       end_ = blank == both.npos ? "" : both.substr(both.find_first_not_of(' ', blank));
@@ -147,18 +149,19 @@ class Scanner {
     flaw_ = "other delimiters are set as in {{=<% %>=}}";
   }
 
-  [[nodiscard]] bool in_copies() const {
-    return std::any_of(open_.begin(), open_.end(), [](const Open& one) { return one.of_copies; });
+  [[nodiscard]] bool in_service_section() const {
+    return std::any_of(open_.begin(), open_.end(), [](const Open& one) { return one.is_service; });
   }
 
   void open(std::string_view whole, bool inverted) {
     if (open_.size() == kNestingMax) {
       return void(flaw_ = "sections are nested beyond " + std::to_string(kNestingMax) + " levels");
     }
-    const bool of_copies = tag_of(whole, true).word == "service" && !inverted;
-    if (of_copies && in_copies()) return void(flaw_ = "a service stands within a service");
+    const bool is_service = tag_of(whole, true).keyword == "service" && !inverted;
+    if (is_service && in_service_section())
+      return void(flaw_ = "a service stands within a service");
     name(whole, inverted ? "^" : "#");
-    open_.push_back({whole, tag_at_, of_copies, out_.pieces.size() - 1});
+    open_.push_back({whole, tag_at_, is_service, out_.pieces.size() - 1});
   }
 
   void close(std::string_view whole) {
@@ -168,34 +171,37 @@ class Scanner {
       return;
     }
     const Open& last = open_.back();
-    if (last.of_copies) out_.repeated[std::string(out_.pieces[last.piece].about)] += at_ - last.at;
+    if (last.is_service)
+      out_.repeated[std::string(out_.pieces[last.piece].argument)] += at_ - last.at;
     outline("/", last.piece);
     open_.pop_back();
   }
 
   void name(std::string_view whole, const char* sign) {
     add_piece(sign, tag_of(whole, *sign != '\0'));
-    const auto [word, about, section, escape] = out_.pieces.back();
-    const bool of_copy = section ? word == "first" || word == "last"
-                                 : std::find(kOfCopy.begin(), kOfCopy.end(), word) != kOfCopy.end();
-    if (of_copy && (about.empty() || (word == "port" && valid_name(about)))) {
-      if (in_copies()) return;
+    const auto [keyword, argument, section, escape] = out_.pieces.back();
+    const bool is_instance_field = section
+                                       ? keyword == "first" || keyword == "last"
+                                       : std::find(kInstanceFields.begin(), kInstanceFields.end(),
+                                                   keyword) != kInstanceFields.end();
+    if (is_instance_field && (argument.empty() || (keyword == "port" && valid_name(argument)))) {
+      if (in_service_section()) return;
       flaw_ = in_quotes(whole) + " stands only within {{#service NAME}}";
-      if (word == "port") flaw_ += "; the instance's own port is {{env MUSTER_PORT}}";
-    } else if (is_of_go(out_.pieces.back())) {
+      if (keyword == "port") flaw_ += "; the instance's own port is {{env MUSTER_PORT}}";
+    } else if (is_go_syntax(out_.pieces.back())) {
       flaw_ = in_quotes(whole) +
               " is of Go's templates; these are Mustache's, without quotes and functions, and with "
               "only | json, | yaml, | shell and | url";
-    } else if (word == "key" && !about.empty() && about.size() <= kKeyBytesMax &&
-               one_line_text(about)) {
-      add(keys_, about);
-    } else if (word == "secret" && !section && valid_name(about)) {
-      add(secrets_, about);
-    } else if (word == "service" && section && valid_name(about)) {
-      add(services_, about);
-    } else if ((word == "node" && workloads::valid_label_key(about)) ||
-               (word == "env" && is_instance_variable(about))) {
-      out_.meant = true;
+    } else if (keyword == "key" && !argument.empty() && argument.size() <= kKeyBytesMax &&
+               one_line_text(argument)) {
+      add(keys_, argument);
+    } else if (keyword == "secret" && !section && valid_name(argument)) {
+      add(secrets_, argument);
+    } else if (keyword == "service" && section && valid_name(argument)) {
+      add(services_, argument);
+    } else if ((keyword == "node" && workloads::valid_label_key(argument)) ||
+               (keyword == "env" && is_instance_variable(argument))) {
+      out_.is_template = true;
     } else {
       flaw_ = in_quotes(whole) +
               " is not known: write {{key KEY}}, {{secret NAME}}, {{node zone}}, {{env "
@@ -205,7 +211,7 @@ class Scanner {
   }
 
   void add(std::set<std::string>& names, std::string_view one) {
-    out_.meant = true;
+    out_.is_template = true;
     names.emplace(one);
     if (open_.empty() && !out_.pieces.back().section) out_.needed.push_back(out_.pieces.back());
     if (names.size() <= kTemplateNamesMax) return;
@@ -229,10 +235,11 @@ class Scanner {
 
 }  // namespace
 
-// A directory of templates may hold images, which have braces by chance.
+// A directory of templates may contain images, which can have braces by chance. Such a binary file
+// is treated as plain text.
 Scan scan_template(std::string_view text) {
   Scan scan = Scanner(text).run();
-  if (scan.names.flaw.empty() || scan.meant || text.find('\0') == text.npos) return scan;
+  if (scan.names.flaw.empty() || scan.is_template || text.find('\0') == text.npos) return scan;
   return {.names = {}, .needed = {}, .pieces = {{"", text}}, .outline = "{{0}}", .repeated = {}};
 }
 

@@ -9,8 +9,8 @@
 
 namespace muster::configuration {
 
-// The last lines of `output`, with `secrets` hidden and $(MUSTER_FILES) in place of
-// `directory`. Programs like to quote what they cannot parse.
+// Returns the last lines of `output`, with `directory` replaced by $(MUSTER_FILES). `secrets` are
+// hidden, because programs often quote the text that they cannot parse.
 [[nodiscard]] std::string summary_of_output(std::string output, const std::string& directory,
                                             const std::vector<std::string>& secrets);
 

@@ -4,32 +4,33 @@
 
 namespace muster::configuration {
 
-Result<Sealed> Vault::seal(const std::string& of, const Blob& clear) const {
-  if (!trouble.empty()) return fail(Code::Unavailable, of + " cannot be sealed: " + trouble);
-  if (keys.empty()) return Sealed{"", clear};
-  return sealing(of, *clear).map([&](Blob bytes) {
-    return Sealed{keys.front(), std::move(bytes)};
+Result<EncryptedValue> Vault::encrypt(const std::string& owner, const Blob& plaintext) const {
+  if (!trouble.empty()) return fail(Code::Unavailable, owner + " cannot be encrypted: " + trouble);
+  if (keys.empty()) return EncryptedValue{"", plaintext};
+  return encrypt_bytes(owner, *plaintext).map([&](Blob bytes) {
+    return EncryptedValue{keys.front(), std::move(bytes)};
   });
 }
 
-Result<Blob> Vault::open(const std::string& of, const Sealed& sealed) const {
-  if (sealed.key.empty()) return sealed.bytes;
-  if (std::find(keys.begin(), keys.end(), sealed.key) != keys.end()) return opening(of, sealed);
-  return fail(Code::Unavailable, of + " is sealed with key " + sealed.key +
+Result<Blob> Vault::decrypt(const std::string& owner, const EncryptedValue& encrypted) const {
+  if (encrypted.key.empty()) return encrypted.bytes;
+  if (std::find(keys.begin(), keys.end(), encrypted.key) != keys.end())
+    return decrypt_bytes(owner, encrypted);
+  return fail(Code::Unavailable, owner + " is encrypted with key " + encrypted.key +
                                      ", which secrets.keyring of this master lacks");
 }
 
 Result<Blob> Vault::key_of(const AuthorityRecord& authority) const {
-  return open("authority " + authority.id,
-              {authority.sealed_by, std::make_shared<const std::string>(authority.key)});
+  return decrypt("authority " + authority.id,
+                 {authority.sealed_by, std::make_shared<const std::string>(authority.key)});
 }
 
-Status Vault::seal(AuthorityRecord& authority) const {
+Status Vault::encrypt(AuthorityRecord& authority) const {
   if (!authority.sealed_by.empty()) return {};
-  return seal("authority " + authority.id, std::make_shared<const std::string>(authority.key))
-      .map([&](const Sealed& sealed) {
-        authority.key = *sealed.bytes;
-        authority.sealed_by = sealed.key;
+  return encrypt("authority " + authority.id, std::make_shared<const std::string>(authority.key))
+      .map([&](const EncryptedValue& encrypted) {
+        authority.key = *encrypted.bytes;
+        authority.sealed_by = encrypted.key;
       });
 }
 
@@ -42,12 +43,12 @@ std::set<std::string> keys_in_use(const ClusterState& state) {
   return used;
 }
 
-std::string lack_of(const ClusterState& state, const std::vector<std::string>& keys) {
+std::string keyring_problem(const ClusterState& state, const std::vector<std::string>& keys) {
   for (const std::string& used : keys_in_use(state)) {
     if (used.empty() || std::find(keys.begin(), keys.end(), used) != keys.end()) continue;
     return "lacks key " + used + " in secrets.keyring";
   }
-  // It would write in the clear what the others seal.
+  // A master without a keyring would store unencrypted what the other masters encrypt.
   for (const auto& [name, master] : state.masters) {
     const auto node = state.nodes.find(name);
     if (!keys.empty() || node == state.nodes.end() || node->second.info.secret_keys.empty())

@@ -1,6 +1,6 @@
-// With what does a master seal secrets, and open them?
+// The keys and functions with which a master encrypts and decrypts secrets.
 //
-// A core's view of secrets.keyring; configuration/openssl_vault.h makes one.
+// This is how a core sees secrets.keyring. configuration/openssl_vault.h creates a Vault.
 #pragma once
 
 #include <functional>
@@ -14,27 +14,35 @@
 namespace muster::configuration {
 
 struct Vault {
-  std::vector<std::string> keys{};  // their ids; the first seals. Empty: nothing is sealed here
-  std::string trouble{};            // why there are none although a keyring is set
-  // `of` says whose value it is: it opens as nobody else's. Only where there are keys.
-  std::function<Result<Blob>(const std::string& of, const std::string& clear)> sealing{};
-  std::function<Result<Blob>(const std::string& of, const Sealed&)> opening{};
+  // The ids of the keys; the first key encrypts. Empty if this master does not encrypt.
+  std::vector<std::string> keys{};
+  std::string trouble{};  // why there are no keys, although a keyring is configured
+  // `owner` names the owner of the value, and decryption fails with any other name. Both functions
+  // are set only if there are keys.
+  std::function<Result<Blob>(const std::string& owner, const std::string& plaintext)>
+      encrypt_bytes{};
+  std::function<Result<Blob>(const std::string& owner, const EncryptedValue&)> decrypt_bytes{};
 
-  // Without keys it stays clear. Unavailable with `trouble`.
-  [[nodiscard]] Result<Sealed> seal(const std::string& of, const Blob& clear) const;
-  // Unavailable: its key is not here. DataLoss: it is not what was sealed.
-  [[nodiscard]] Result<Blob> open(const std::string& of, const Sealed& sealed) const;
+  // Without keys, the value stays unencrypted. Unavailable if `trouble` is set.
+  [[nodiscard]] Result<EncryptedValue> encrypt(const std::string& owner,
+                                               const Blob& plaintext) const;
+  // Unavailable: the value's key is not in this keyring. DataLoss: the value or its owner has
+  // changed.
+  [[nodiscard]] Result<Blob> decrypt(const std::string& owner,
+                                     const EncryptedValue& encrypted) const;
 
   [[nodiscard]] Result<Blob> secret(const std::string& name, const SecretVersion& version) const {
-    return open("secret " + name, version.value);
+    return decrypt("secret " + name, version.value);
   }
   [[nodiscard]] Result<Blob> key_of(const AuthorityRecord& authority) const;
-  [[nodiscard]] Status seal(AuthorityRecord& authority) const;  // unless it is
+  [[nodiscard]] Status encrypt(
+      AuthorityRecord& authority) const;  // does nothing if already encrypted
 };
 
-// The ids of those that something in `state` is sealed with; "" stands for clear text.
+// Returns the ids of the keys that encrypt something in `state`. "" stands for unencrypted values.
 [[nodiscard]] std::set<std::string> keys_in_use(const ClusterState& state);
-// Why a master with these keys cannot serve, for people; empty: it can.
-[[nodiscard]] std::string lack_of(const ClusterState& state, const std::vector<std::string>& keys);
+// Returns a human-readable reason why a master with these keys cannot serve, or "" if it can.
+[[nodiscard]] std::string keyring_problem(const ClusterState& state,
+                                          const std::vector<std::string>& keys);
 
 }  // namespace muster::configuration

@@ -1,6 +1,8 @@
-// What do masters announce of themselves on their link, and which announcements are tried?
+// The mDNS announcement that a master makes on its local network, and the choice of announcements
+// that an agent tries.
 //
-// Core. Anybody on the link can announce anything: it is a place to try, never proof.
+// Core. Any host on the network can announce anything, so an announcement is only an address to
+// try, never proof.
 #pragma once
 
 #include <cstddef>
@@ -16,25 +18,27 @@ namespace muster::discovery {
 
 inline constexpr const char* kAnnouncedType = "_muster._tcp";
 inline constexpr std::size_t kAnnouncementsMax = 64;
-inline constexpr Duration kTriedEvery = std::chrono::minutes(1);
+inline constexpr Duration kAnnouncementRetryInterval = std::chrono::minutes(1);
 
 struct Announcement {
   std::string cluster;
-  std::string id;  // of the cluster; empty: it is not formed yet
+  std::string id;  // the cluster's ID; empty if the cluster is not formed yet
   NodeName node;
-  Address address;  // of its API
+  Address address;  // of the master's API
   Address rpc;
   auto operator<=>(const Announcement&) const = default;
 };
-// "KEY=VALUE" each, as RFC 6763, 6 has them.
+// Returns the TXT record: one "KEY=VALUE" string per field (RFC 6763, section 6).
 [[nodiscard]] std::vector<std::string> txt_of(const Announcement& announcement);
-// Nothing: something is missing, or is no name or no numeric address. Other keys are left alone.
+// Parses a TXT record. Returns nothing if a key is missing, a name is invalid or an address is not
+// numeric. Unknown keys are ignored.
 [[nodiscard]] std::optional<Announcement> announcement_in(const std::vector<std::string>& txt);
 
 class Announcements {
  public:
-  // Those of `found` that are of this cluster and to be tried now: no place twice within
-  // kTriedEvery, and kAnnouncementsMax at most in that time. `id`: empty when it is not known.
+  // Returns the announcements in `found` that belong to this cluster and should be tried now.
+  // Within kAnnouncementRetryInterval, no address is tried twice, and at most kAnnouncementsMax are
+  // tried. `id` is empty if the cluster's ID is not known.
   [[nodiscard]] std::vector<Announcement> due(const std::vector<Announcement>& found,
                                               const std::string& cluster, const std::string& id,
                                               Instant now);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "discovery/news.h"
+#include "discovery/updates.h"
 
 namespace muster::discovery {
 namespace {
@@ -19,7 +19,8 @@ using gossip::MemberState;
 Directory::Directory(const std::optional<StoredServices>& stored, WallTime wall) {
   if (!stored) return;
   take({true, stored->services}, wall);
-  // Without masters nobody would say so again: gossip does not speak of those long dead.
+  // Without masters, nothing would report these failures again: gossip does not mention nodes that
+  // failed long ago.
   for (const NodeName& node : stored->down) set_down(node, MemberState::Failed, wall);
   stale_since_ = stored->at;
 }
@@ -29,16 +30,16 @@ std::uint64_t Directory::next_index(WallTime wall) const {
   return std::max(list_.index + 1, static_cast<std::uint64_t>(ms));
 }
 
-void Directory::on_news(const ServiceUpdate& news, WallTime wall) {
-  take(news, wall);
+void Directory::on_services(const ServiceUpdate& update, WallTime wall) {
+  take(update, wall);
   stale_since_.reset();
 }
 
-void Directory::on_nodes(const NodeUpdate& news, WallTime wall) {
-  if (news.restart || !next_nodes_) next_nodes_ = news.restart ? ListedNodes() : list_.nodes;
-  for (const NodeName& node : news.gone) next_nodes_->erase(node);
-  for (const auto& [name, node] : news.changed) next_nodes_->put(name, node);
-  if (news.more) return;
+void Directory::on_nodes(const NodeUpdate& update, WallTime wall) {
+  if (update.restart || !next_nodes_) next_nodes_ = update.restart ? ListedNodes() : list_.nodes;
+  for (const NodeName& node : update.gone) next_nodes_->erase(node);
+  for (const auto& [name, node] : update.changed) next_nodes_->put(name, node);
+  if (update.more) return;
   const ListedNodes before = std::exchange(list_.nodes, *std::exchange(next_nodes_, std::nullopt));
   if (!list_.known()) return;
   const std::uint64_t index = next_index(wall);
@@ -61,9 +62,9 @@ void Directory::on_coordinator_lost(WallTime wall) {
   if (list_.known() && !stale_since_) stale_since_ = wall;
 }
 
-void Directory::take(const ServiceUpdate& news, WallTime wall) {
+void Directory::take(const ServiceUpdate& update, WallTime wall) {
   const Services before = list_.services;
-  apply_news(list_.services, news);
+  apply_update(list_.services, update);
   if (list_.known() && list_.services.shares_all_with(before)) return;
   list_.index = next_index(wall);
   if (list_.last_ended == 0) list_.last_ended = list_.nodes_index = list_.index;
@@ -84,7 +85,7 @@ void Directory::index(const std::string& service, const Service& was, const Serv
   const auto name = std::make_shared<const std::string>(service);
   is.endpoints.changes_since(was.endpoints, [&](const auto* gone, const auto* come) {
     if (gone != nullptr && gone->second.registered) {
-      // It may have been renamed, and be known under its new name already.
+      // The service may have been renamed, and may already be indexed under its new name.
       const std::string key = key_of(*gone->second.registered);
       const auto known = list_.registered.find(key);
       if (known != list_.registered.end() && known->second == service) list_.registered.erase(key);
@@ -105,33 +106,33 @@ void Directory::index(const std::string& service, const Service& was, const Serv
 }
 
 void Directory::forget_failures(Instant now) {
-  if (failed_first_ == kNever || now - failed_first_ <= kAtOnce) return;
-  std::erase_if(failed_, [&](const auto& one) { return now - one.second > kAtOnce; });
+  if (failed_first_ == kNever || now - failed_first_ <= kFailureWindow) return;
+  std::erase_if(failed_, [&](const auto& one) { return now - one.second > kFailureWindow; });
   failed_first_ = kNever;
   for (const auto& [node, at] : failed_) failed_first_ = std::min(failed_first_, at);
 }
 
-void Directory::on_member(const MemberNews& news, WallTime wall, Instant now) {
+void Directory::on_member(const MemberUpdate& update, WallTime wall, Instant now) {
   forget_failures(now);
-  if (news.state != MemberState::Failed) {
-    failed_.erase(news.node);
-    const bool left = news.state == MemberState::Left;
-    return set_down(news.node, left ? std::optional(news.state) : std::nullopt, wall);
+  if (update.state != MemberState::Failed) {
+    failed_.erase(update.node);
+    const bool left = update.state == MemberState::Left;
+    return set_down(update.node, left ? std::optional(update.state) : std::nullopt, wall);
   }
-  if (news.was_live) {
-    failed_[news.node] = now;
+  if (update.was_live) {
+    failed_[update.node] = now;
     failed_first_ = std::min(failed_first_, now);
   }
-  if (news.was_live && failed_.size() > news.live) {
+  if (update.was_live && failed_.size() > update.live) {
     for (const auto& [node, at] : failed_) set_down(node, std::nullopt, wall);
     return;
   }
-  // Of two members, neither can tell the other's end from a cut.
-  const bool alone = news.live + failed_.size() <= 2;
-  if (news.in_silence && !alone) return;
-  const Duration wait = return_within(news.node);
-  if (wait == Duration{0}) return set_down(news.node, news.state, wall);
-  expected_[news.node] = now + wait;
+  // In a cluster of two members, neither can distinguish the other's failure from a network cut.
+  const bool alone = update.live + failed_.size() <= 2;
+  if (update.in_silence && !alone) return;
+  const Duration wait = return_within(update.node);
+  if (wait == Duration{0}) return set_down(update.node, update.state, wall);
+  expected_[update.node] = now + wait;
 }
 
 Duration Directory::return_within(const NodeName& node) const {

@@ -1,7 +1,8 @@
-// How does one agent keep its list of services true?
+// Keeps one agent's list of services up to date.
 //
-// Core; owned by Node. The coordinator says what there is. Gossip is faster, and needs no masters,
-// so its word on a failed node counts at once: unless the fault may be this agent's own.
+// Core; owned by Node. The coordinator sends the services and their endpoints. Gossip is faster and
+// needs no masters, so a node failure that gossip reports takes effect at once, unless the fault
+// may be this agent's own.
 #pragma once
 
 #include <cstddef>
@@ -19,62 +20,66 @@
 
 namespace muster::discovery {
 
-// Failures that lie no further apart are of one event.
-inline constexpr Duration kAtOnce = std::chrono::seconds(30);
+// Node failures that are at most this far apart count as one event.
+inline constexpr Duration kFailureWindow = std::chrono::seconds(30);
 
 struct StoredServices {
   Services services;
-  WallTime at{};                 // when it was stored
+  WallTime at{};                 // when the list was stored
   std::vector<NodeName> down{};  // ServiceList::down
 };
 
-struct MemberNews {
+struct MemberUpdate {
   NodeName node;
   gossip::MemberState state = gossip::MemberState::Alive;
   bool was_live = false;
-  // Since this agent began to suspect it, it has heard nobody at all.
+  // True if this agent has received nothing from any member since it began to suspect the node.
   bool in_silence = false;
-  std::size_t live = 0;  // members that are alive or suspect now, with this agent
+  std::size_t live = 0;  // the members that are alive or suspect, including this agent
 };
 
 class Directory {
  public:
   Directory(const std::optional<StoredServices>& stored, WallTime wall);
 
-  void on_news(const ServiceUpdate& news, WallTime wall);
-  void on_nodes(const NodeUpdate& news, WallTime wall);
+  void on_services(const ServiceUpdate& update, WallTime wall);
+  void on_nodes(const NodeUpdate& update, WallTime wall);
   void on_coordinator_lost(WallTime wall);
-  void on_member(const MemberNews& news, WallTime wall, Instant now);
+  void on_member(const MemberUpdate& update, WallTime wall, Instant now);
   void tick(WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
 
   [[nodiscard]] const ServiceList& list() const { return list_; }
-  // Since when no coordinator keeps the list up to date; nothing: one does, or there is none.
+  // The time since which no coordinator has kept the list up to date. Empty if a coordinator does
+  // so, or if there is no list.
   [[nodiscard]] const std::optional<WallTime>& stale_since() const { return stale_since_; }
 
  private:
   struct OnNode {
-    std::uint32_t return_within_ms = 0;  // all endpoints of a node say the same
-    // One for each endpoint. Endpoints that came together share the name.
+    std::uint32_t return_within_ms = 0;  // the same for all endpoints of a node
+    // The service name of each endpoint. Endpoints that were added together share one string.
     std::vector<std::shared_ptr<const std::string>> services;
   };
 
-  void take(const ServiceUpdate& news, WallTime wall);
+  void take(const ServiceUpdate& update, WallTime wall);
   void index(const std::string& service, const Service& was, const Service& is);
-  void touch(const NodeName& node);  // what is known of it has changed, at the present index
+  void touch(const NodeName& node);  // marks the node and its services as changed
   void forget_failures(Instant now);
   void set_down(const NodeName& node, std::optional<gossip::MemberState> state, WallTime wall);
-  [[nodiscard]] Duration return_within(const NodeName& node) const;  // 0: it has not said so
+  // 0 if its agent has announced no restart
+  [[nodiscard]] Duration return_within(const NodeName& node) const;
   [[nodiscard]] std::uint64_t next_index(WallTime wall) const;
 
   ServiceList list_;
-  std::optional<ListedNodes> next_nodes_;  // while the frames of one change arrive
+  std::optional<ListedNodes> next_nodes_;  // incomplete while the frames of one change arrive
   std::optional<WallTime> stale_since_;
-  std::map<NodeName, OnNode> on_node_;  // of list_.services; endpoints without a node are not here
-  std::map<NodeName, Instant> failed_;  // within kAtOnce, believed or not
-  Instant failed_first_ = kNever;       // none of them is older
-  std::map<NodeName, Instant>
-      expected_;  // failed while their agents restart: believed from then on
+  // An index of list_.services. Endpoints without a node are left out.
+  std::map<NodeName, OnNode> on_node_;
+  // The failures within kFailureWindow, whether or not they have taken effect.
+  std::map<NodeName, Instant> failed_;
+  Instant failed_first_ = kNever;  // no entry of failed_ is older
+  // Nodes that failed while their agents restart, and the time at which each failure takes effect.
+  std::map<NodeName, Instant> expected_;
 };
 
 }  // namespace muster::discovery

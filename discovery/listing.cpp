@@ -12,7 +12,8 @@
 namespace muster::discovery {
 namespace {
 
-// A workload that had the name of the routers' service before they did is not listed.
+// A workload is not listed if it took the name of the load balancers' service before that name was
+// reserved.
 std::string listed_as(const WorkloadSpec& spec) {
   return service_of(spec) == kRouterService ? "" : std::string(service_of(spec));
 }
@@ -23,27 +24,28 @@ std::string listed_as(const ClusterState& state, const std::string& workload) {
 }
 
 std::uint32_t weight_of(const WorkloadSpec& spec) {
-  return spec.service ? spec.service->weight : kWeightUsual;
+  return spec.service ? spec.service->weight : kDefaultWeight;
 }
 
 EndpointId id_of(const std::string& owner, const Address& address) {
-  return kNoCopy | fnv1a64(address.text(), fnv1a64(owner));
+  return kNotAnInstance | fnv1a64(address.text(), fnv1a64(owner));
 }
 
 std::uint32_t restarts(const NodeRecord& node) {
-  return node.parting ? node.parting->return_within_ms : 0;
+  return node.shutdown_notice ? node.shutdown_notice->return_within_ms : 0;
 }
 
-// What endpoints have of their node.
-auto shown(const NodeRecord& node) {
+// The fields of a node that affect its endpoints.
+auto endpoint_fields(const NodeRecord& node) {
   return std::tuple(node.state, restarts(node), node.info.rpc.host, node.info.router_metrics);
 }
 
-EndpointState state_of(const Placement& copy, const WorkloadSpec& spec, const NodeRecord& node) {
+EndpointState state_of(const Placement& placement, const WorkloadSpec& spec,
+                       const NodeRecord& node) {
   if (node.state == NodeState::Left) return EndpointState::Stopping;
-  if (copy.lost || node.state == NodeState::Failed) return EndpointState::NodeFailed;
-  if (copy.wanted == Wanted::Stop) return EndpointState::Stopping;
-  switch (copy.status.phase) {
+  if (placement.lost || node.state == NodeState::Failed) return EndpointState::NodeFailed;
+  if (placement.wanted == Wanted::Stop) return EndpointState::Stopping;
+  switch (placement.status.phase) {
     case Phase::Pending:
     case Phase::Starting: return EndpointState::Starting;
     case Phase::Running: return EndpointState::NotReady;
@@ -54,19 +56,21 @@ EndpointState state_of(const Placement& copy, const WorkloadSpec& spec, const No
     case Phase::Stopped: return EndpointState::Stopping;
     case Phase::Ready: break;
   }
-  const bool active = copy.active && copy.status.standing == Standing::Active;
+  const bool active = placement.active && placement.status.standing == Standing::Active;
   return spec.group && !active ? EndpointState::Standby : EndpointState::Ready;
 }
 
-// A container may be published on one address. Empty: no other node can reach that.
-std::string served_at(const Placement& copy, const WorkloadSpec& spec, const NodeRecord& node) {
+// Returns the host of the instance's endpoint. A container may be published on a single address.
+// The result is empty if no other node can reach that address.
+std::string served_at(const Placement& placement, const WorkloadSpec& spec,
+                      const NodeRecord& node) {
   const std::string& own = node.info.rpc.host;
-  const auto port = workloads::published_as(spec, copy.port);
-  if (!port || port->address.empty() || is_everywhere(port->address)) return own;
+  const auto port = workloads::published_as(spec, placement.port);
+  if (!port || port->address.empty() || is_wildcard_host(port->address)) return own;
   return is_loopback(port->address) && !is_loopback(own) ? "" : port->address;
 }
 
-// 0: its endpoints differ. Pre: it has one.
+// Returns 0 if the endpoints have different ports. Pre: the service has an endpoint.
 std::uint16_t common_port(const Service& service) {
   const std::uint16_t port = service.endpoints.begin()->second.address.port;
   const auto has_it = [&](const auto& one) { return one.second.address.port == port; };
@@ -81,30 +85,34 @@ auto* value_of(const Entry* entry) {
 }  // namespace
 
 void Listing::follow(const ClusterState& state) {
-  std::set<InstanceId> copies;
+  std::set<InstanceId> instances;
   std::set<std::string> services;
-  const auto concern = [&](const Placements& all) {
-    for (const Placement* copy : all) {
-      if (copy->port != 0) copies.insert(copy->instance);
+  const auto mark_changed = [&](const Placements& all) {
+    for (const Placement* placement : all) {
+      if (placement->port != 0) instances.insert(placement->instance);
     }
   };
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     const auto* either = is != nullptr ? is : was;
     if (either->second.port == 0) return;
-    copies.insert(either->first);
+    instances.insert(either->first);
   });
-  std::map<NodeName, std::set<std::string>> owners;  // the IDs of services; "": the node itself
+  // IDs of changed services; "" is the node itself
+  std::map<NodeName, std::set<std::string>> owners;
   const auto note_owner = [&](const NodeName& node, const std::string& id) {
     owners[node].insert(id);
     registering_.insert(node);
   };
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     owners[(is != nullptr ? is : was)->first].insert("");
-    if (was != nullptr && is != nullptr && shown(was->second) == shown(is->second)) return;
-    if (const auto* either = is != nullptr ? is : was) concern(placements_on(state, either->first));
+    if (was != nullptr && is != nullptr &&
+        endpoint_fields(was->second) == endpoint_fields(is->second))
+      return;
+    if (const auto* either = is != nullptr ? is : was)
+      mark_changed(placements_on(state, either->first));
     follow_node(value_of(was), value_of(is));
   });
-  std::set<std::string> probed;  // workloads whose external endpoints may have another state
+  std::set<std::string> probed;  // workloads whose external endpoints may have changed state
   state.checks.changes_since(state_.checks, [&](const auto* was, const auto* is) {
     const CheckSpec& spec = (is != nullptr ? is : was)->second.spec;
     if (!spec.workload.empty()) probed.insert(spec.workload);
@@ -122,9 +130,9 @@ void Listing::follow(const ClusterState& state) {
     erase(service, registered_endpoint_id(was->second.node, was->second.id));
     services.insert(service);
   });
-  for (const auto& [node, ids] : owners) follow_registered(node, ids, state, services, copies);
+  for (const auto& [node, ids] : owners) follow_registered(node, ids, state, services, instances);
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
-    concern(placements_of(state, (is != nullptr ? is : was)->first));
+    mark_changed(placements_of(state, (is != nullptr ? is : was)->first));
     follow_workload(was != nullptr ? &was->second.spec : nullptr,
                     is != nullptr ? &is->second.spec : nullptr);
     if (was != nullptr) services.insert(listed_as(was->second.spec));
@@ -132,9 +140,9 @@ void Listing::follow(const ClusterState& state) {
     if (is != nullptr && !is->second.spec.external.empty()) probed.insert(is->first);
   });
   for (const std::string& workload : probed) follow_external(workload, state);
-  for (const InstanceId instance : copies) follow_copy(instance, state);
+  for (const InstanceId instance : instances) follow_instance(instance, state);
   services.erase("");
-  for (const std::string& service : services) restate(service, state);
+  for (const std::string& service : services) update_terms(service, state);
   state_.placements = state.placements;
   state_.nodes = state.nodes;
   state_.workloads = state.workloads;
@@ -149,14 +157,14 @@ bool Listing::is_critical(const NodeName& node) const {
 
 void Listing::follow_registered(const NodeName& node, const std::set<std::string>& owners,
                                 const ClusterState& state, std::set<std::string>& services,
-                                std::set<InstanceId>& copies) {
+                                std::set<InstanceId>& instances) {
   const auto record = state.nodes.find(node);
   if (record == state.nodes.end()) return static_cast<void>(nodes_.erase(node));
   ChecksByOwner checks = listed_checks(state, node);
   const Health node_health = worst_of(checks[""]);
   if (is_critical(node) != (node_health == Health::Critical)) {
-    for (const Placement* copy : placements_on(state, node)) {
-      if (copy->port != 0) copies.insert(copy->instance);
+    for (const Placement* placement : placements_on(state, node)) {
+      if (placement->port != 0) instances.insert(placement->instance);
     }
   }
   if (record->second.state == NodeState::Left) {
@@ -192,7 +200,7 @@ void Listing::follow_node(const NodeRecord* was, const NodeRecord* is) {
     const NodeInfo& info = is->info;
     const bool alive = is->state == NodeState::Alive;
     put(service, id_of(info.name, info.router_metrics),
-        {service, info.name, info.router_metrics, kWeightUsual,
+        {service, info.name, info.router_metrics, kDefaultWeight,
          alive ? EndpointState::Ready : EndpointState::NodeFailed, restarts(*is)});
   }
   const auto listed = services_.find(service);
@@ -228,7 +236,7 @@ void Listing::follow_external(const std::string& workload, const ClusterState& s
   }
 }
 
-void Listing::follow_copy(InstanceId instance, const ClusterState& state) {
+void Listing::follow_instance(InstanceId instance, const ClusterState& state) {
   const auto is = state.placements.find(instance);
   const bool there = is != state.placements.end() && is->second.status.phase != Phase::Done &&
                      state.nodes.contains(is->second.node);
@@ -238,26 +246,26 @@ void Listing::follow_copy(InstanceId instance, const ClusterState& state) {
     if (before != service) erase(before, instance);
   }
   if (service.empty()) return;
-  const Placement& copy = is->second;
-  const WorkloadSpec& spec = state.workloads.at(copy.workload).spec;
-  const NodeRecord& node = state.nodes.at(copy.node);
-  const std::string host = served_at(copy, spec, node);
+  const Placement& placement = is->second;
+  const WorkloadSpec& spec = state.workloads.at(placement.workload).spec;
+  const NodeRecord& node = state.nodes.at(placement.node);
+  const std::string host = served_at(placement, spec, node);
   if (host.empty()) return erase(service, instance);
-  const EndpointState own = state_of(copy, spec, node);
+  const EndpointState own = state_of(placement, spec, node);
   put(service, instance,
-      {copy.workload,
-       copy.node,
-       {host, copy.port},
+      {placement.workload,
+       placement.node,
+       {host, placement.port},
        weight_of(spec),
-       own == EndpointState::Ready && is_critical(copy.node) ? EndpointState::NotReady : own,
+       own == EndpointState::Ready && is_critical(placement.node) ? EndpointState::NotReady : own,
        restarts(node),
-       copy.ports,
-       copy.index});
+       placement.ports,
+       placement.index});
 }
 
-// Whoever leaves a key at its default goes along with the others; the state has refused
-// contradictions.
-void Listing::restate(const std::string& service, const ClusterState& state) {
+// A workload that leaves a key at its default takes the value of the service's other workloads. The
+// state machine has already refused conflicting values.
+void Listing::update_terms(const std::string& service, const ClusterState& state) {
   if (workloads_[service].empty()) {
     workloads_.erase(service);
     const auto listed = services_.find(service);
@@ -266,12 +274,12 @@ void Listing::restate(const std::string& service, const ClusterState& state) {
                                                   listed->second.endpoints.end(), is_registered)) {
       services_.erase(service);
     } else {
-      const ServiceTerms terms{.port = common_port(listed->second)};
+      const ServiceSettings terms{.port = common_port(listed->second)};
       if (listed->second.terms != terms) services_[service].terms = terms;
     }
     return;
   }
-  ServiceTerms terms;
+  ServiceSettings terms;
   Duration stop_grace = std::chrono::milliseconds(1);
   for (const std::string& workload : workloads_[service]) {
     const WorkloadRecord& record = state.workloads.at(workload);

@@ -1,6 +1,6 @@
-// Which services are there by the masters' state, and how are their endpoints?
+// Derives the services and the states of their endpoints from the cluster state.
 //
-// Core, of the coordinator. Goes from one state to the next at the cost of what has changed.
+// Core; runs in the coordinator. The cost of an update is proportional to what has changed.
 #pragma once
 
 #include <map>
@@ -26,19 +26,20 @@ class Listing {
   void follow_node(const NodeRecord* was, const NodeRecord* is);
   void follow_workload(const WorkloadSpec* was, const WorkloadSpec* is);
   void follow_external(const std::string& workload, const ClusterState& state);
-  void follow_copy(InstanceId instance, const ClusterState& state);
-  // The registered services of a node, and its entry in nodes(). Adds to `services` and `copies`
-  // what has to be looked at again.
-  // `owners`: the IDs of those that have changed; with "" all may have.
+  void follow_instance(InstanceId instance, const ClusterState& state);
+  // Updates the registered services of a node, and its entry in nodes(). Adds the services and
+  // instances that must be examined again to `services` and `instances`. `owners` has the IDs of
+  // the changed services; the ID "" means that all may have changed.
   void follow_registered(const NodeName& node, const std::set<std::string>& owners,
                          const ClusterState& state, std::set<std::string>& services,
-                         std::set<InstanceId>& copies);
-  [[nodiscard]] bool is_critical(const NodeName& node) const;  // by a check of the node itself
-  void restate(const std::string& service, const ClusterState& state);
+                         std::set<InstanceId>& instances);
+  // a check of the node itself is critical
+  [[nodiscard]] bool is_critical(const NodeName& node) const;
+  void update_terms(const std::string& service, const ClusterState& state);
   void put(const std::string& service, EndpointId id, Endpoint endpoint);
   void erase(std::string_view service, EndpointId id);
 
-  ClusterState state_;  // its nodes, workloads, placements, checks, registrations
+  ClusterState state_;  // only nodes, workloads, placements, checks and registrations
   std::map<std::string, std::set<std::string>> workloads_;  // by service
   Services services_;
   ListedNodes nodes_;

@@ -41,7 +41,7 @@ Endpoint registered_endpoint(const Registration& service, std::vector<ListedChec
                    : node.state == NodeState::Failed           ? EndpointState::NodeFailed
                    : health == Health::Critical || weight == 0 ? EndpointState::NotReady
                                                                : EndpointState::Ready,
-          .return_within_ms = node.parting ? node.parting->return_within_ms : 0,
+          .return_within_ms = node.shutdown_notice ? node.shutdown_notice->return_within_ms : 0,
           .registered = ListedRegistration{service, std::move(checks)}};
 }
 

@@ -1,6 +1,7 @@
-// What is registered at one node, in the form in which agents receive it.
+// Converts the services and checks that are registered at one node into the form that agents
+// receive.
 //
-// Pure; a part of Listing. Its cost is that of the node's registrations and checks.
+// Pure; a part of Listing. The cost is proportional to the node's registrations and checks.
 #pragma once
 
 #include <map>
@@ -12,13 +13,13 @@
 
 namespace muster::discovery {
 
-// By service ID; those of the node itself have the empty ID.
+// Keyed by service ID. The checks of the node itself have the empty ID.
 using ChecksByOwner = std::map<std::string, std::vector<ListedCheck>>;
 [[nodiscard]] ChecksByOwner listed_checks(const ClusterState& state, const NodeName& node);
 
 [[nodiscard]] Health worst_of(const std::vector<ListedCheck>& checks);
 
-// `node_health`: worst_of() the checks of the node itself.
+// `node_health` is the worst_of() the checks of the node itself.
 [[nodiscard]] Endpoint registered_endpoint(const Registration& service,
                                            std::vector<ListedCheck> checks, const NodeRecord& node,
                                            Health node_health);

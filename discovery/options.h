@@ -1,6 +1,6 @@
-// What can an operator set of how services reach clients on one node?
+// The settings of one node for DNS and the HTTP load balancer.
 //
-// Plain values; the keys of muster.yaml have these names. What is not written is off.
+// Plain values, named like the keys of muster.yaml. A feature that is not configured is off.
 #pragma once
 
 #include <string>
@@ -13,25 +13,25 @@
 namespace muster::discovery {
 
 struct DnsOptions {
-  Address listen;  // numeric; empty: off
+  Address listen;  // a numeric address; empty if DNS is off
   std::string domain = "muster";
-  Duration ttl = std::chrono::seconds(1);  // of services and masters; whole seconds
-  bool resolved = false;                   // systemd-resolved is told to ask here
-  std::vector<IpPrefix> allow{};           // who may ask, besides the members
+  Duration ttl = std::chrono::seconds(1);  // for services and masters; whole seconds
+  bool resolved = false;                   // make systemd-resolved forward the domain to this agent
+  std::vector<IpPrefix> allow{};  // the clients that may query, besides the cluster's members
 };
 
 struct RouterOptions {
-  Address http;                   // numeric; empty: not served
-  Address https;                  // likewise
-  Address metrics;                // likewise: HAProxy's own exporter
-  std::string certificates;       // an absolute directory, with `https`; empty: none
-  std::vector<IpPrefix> trusted;  // whose X-Forwarded-For and PROXY headers count
+  Address http;                   // a numeric address; empty if not served
+  Address https;                  // like `http`
+  Address metrics;                // like `http`, for HAProxy's own exporter
+  std::string certificates;       // absolute path of a directory, used with `https`; may be empty
+  std::vector<IpPrefix> trusted;  // peers whose X-Forwarded-For and PROXY headers are accepted
   Duration connect_timeout = std::chrono::milliseconds(250);
-  Duration linger = std::chrono::hours(1);   // for old connections after a reload
-  std::string default_certificate{};         // a file in `certificates`; empty: none
-  std::uint64_t max_header_size = 32 << 10;  // of a request, and of a response
+  Duration linger = std::chrono::hours(1);   // how long old connections may last after a reload
+  std::string default_certificate{};         // a file in `certificates`; may be empty
+  std::uint64_t max_header_size = 32 << 10;  // for requests and for responses
   bool access_log = true;
-  bool resend = true;  // a GET or HEAD whose instance has closed the connection
+  bool resend = true;  // retry a GET or HEAD if the instance closes the connection
   [[nodiscard]] bool on() const { return http.port != 0 || https.port != 0; }
 };
 

@@ -1,4 +1,4 @@
-// How does one get a socket that listens at an address?
+// Opens a socket that listens on an address.
 //
 // A driver (POSIX), without state; any thread.
 #pragma once
@@ -10,8 +10,9 @@
 
 namespace muster::discovery {
 
-// `type`: SOCK_STREAM or SOCK_DGRAM. It never blocks, and at :: takes both kinds. Where it listens
-// everywhere, datagrams come with their IP_PKTINFO. None: errno says why.
+// `type` is SOCK_STREAM or SOCK_DGRAM. The socket is non-blocking, and on :: it accepts both IPv4
+// and IPv6. On a wildcard address, datagrams arrive with their IP_PKTINFO. On failure the
+// descriptor is invalid, and errno has the cause.
 [[nodiscard]] Descriptor bound_socket(const IpAddress& ip, std::uint16_t port, int type,
                                       bool may_be_absent = false);
 

@@ -18,20 +18,20 @@ Result<std::optional<StoredServices>> load_services(const std::string& data_dir)
   std::string bytes;
   auto frame =
       read_file(path, rpc::kFrameBytesMax, bytes) ? decode_frame(bytes) : fail(Code::DataLoss, "");
-  auto* news = frame ? get_if<ServiceUpdate>(&*frame) : nullptr;
-  if (news == nullptr || !news->whole) {
+  auto* update = frame ? get_if<ServiceUpdate>(&*frame) : nullptr;
+  if (update == nullptr || !update->whole) {
     return fail(Code::DataLoss,
-                path + " cannot be read: no service is known until a coordinator is");
+                path + " cannot be read: no service is known until a coordinator is reached");
   }
-  return StoredServices{std::move(news->changed), WallTime(std::chrono::seconds(file.st_mtime)),
-                        std::move(news->ended)};
+  return StoredServices{std::move(update->changed), WallTime(std::chrono::seconds(file.st_mtime)),
+                        std::move(update->ended)};
 }
 
 Status save_services(const std::string& data_dir, const ServiceList& list) {
-  ServiceUpdate news{true, list.services};
-  for (const auto& [node, state] : list.down) news.ended.push_back(node);
+  ServiceUpdate update{true, list.services};
+  for (const auto& [node, state] : list.down) update.ended.push_back(node);
   const std::string path = data_dir + "/services";
-  if (replace_file(path, encode(rpc::Frame(std::move(news))))) return {};
+  if (replace_file(path, encode(rpc::Frame(std::move(update))))) return {};
   return fail(Code::Internal,
               "cannot write " + path + ": " + std::generic_category().message(errno));
 }

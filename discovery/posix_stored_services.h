@@ -1,6 +1,6 @@
-// How does an agent's list of services outlast its restart?
+// Stores an agent's list of services on disk, so that the list survives a restart.
 //
-// A driver (one file: a Frame with whole ServiceUpdate). Blocks; any thread.
+// A driver (one file, which holds a Frame with a complete ServiceUpdate). Blocks; any thread.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,8 @@
 
 namespace muster::discovery {
 
-// Nothing: none was stored. DataLoss: it cannot be read; the coordinator sends it anew.
+// Returns nothing if no list was stored. Fails with DataLoss if the file cannot be read; the
+// coordinator then sends the list again.
 [[nodiscard]] Result<std::optional<StoredServices>> load_services(const std::string& data_dir);
 [[nodiscard]] Status save_services(const std::string& data_dir, const ServiceList& list);
 

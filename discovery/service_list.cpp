@@ -25,18 +25,18 @@ const Endpoint* ServiceList::find_registered(const NodeName& node, std::string_v
 EndpointState ServiceList::state_of(const Endpoint& endpoint) const {
   const auto gone = down.find(endpoint.node);
   if (gone == down.end()) return endpoint.state;
-  const bool left = gone->second == gossip::MemberState::Left;  // its copies still drain
+  const bool left = gone->second == gossip::MemberState::Left;  // its instances are still draining
   return left ? EndpointState::Stopping : EndpointState::NodeFailed;
 }
 
-bool ServiceList::is_published(const ServiceTerms& terms, const Endpoint& endpoint) const {
+bool ServiceList::is_published(const ServiceSettings& terms, const Endpoint& endpoint) const {
   const EndpointState state = state_of(endpoint);
   return state == EndpointState::Ready ||
          (terms.publish_not_ready && state != EndpointState::Stopping &&
           state != EndpointState::NodeFailed);
 }
 
-NamedPorts address_ports(const ServiceTerms& terms) {
+NamedPorts address_ports(const ServiceSettings& terms) {
   NamedPorts ports{{"", terms.address_port}};
   for (const NamedPort& one : terms.ports) {
     if (one.port != 0 && std::ranges::count(ports, one.port, &NamedPort::port) == 0)
@@ -68,7 +68,7 @@ std::uint32_t usable_addresses(const IpPrefix& range) {
   return bits < 2 ? 0 : (std::uint32_t{1} << bits) - 2;
 }
 
-std::optional<IpAddress> virtual_address(const ServiceTerms& terms, const Naming& naming) {
+std::optional<IpAddress> service_ip(const ServiceSettings& terms, const Naming& naming) {
   if (terms.address_number == 0 || !naming.range) return std::nullopt;
   IpAddress ip = naming.range->ip;
   if (terms.address_number > usable_addresses(*naming.range)) return std::nullopt;
@@ -92,8 +92,9 @@ std::string variable_of(std::string_view service) {
   return name;
 }
 
-std::string reached_at(std::string_view service, const ServiceTerms& terms, const Naming& naming) {
-  const std::uint16_t port = virtual_address(terms, naming) ? terms.address_port : terms.port;
+std::string reached_at(std::string_view service, const ServiceSettings& terms,
+                       const Naming& naming) {
+  const std::uint16_t port = service_ip(terms, naming) ? terms.address_port : terms.port;
   return host_of(service, naming) + (port == 0 ? "" : ":" + std::to_string(port));
 }
 

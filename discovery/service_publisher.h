@@ -1,6 +1,6 @@
-// What does the coordinator tell agents of services, and when?
+// Decides which service updates the coordinator sends to the agents, and when.
 //
-// Core; one for each term. All agents are told the same, so a change is worked out once.
+// Core; one per term. All agents get the same updates, so each update is computed only once.
 #pragma once
 
 #include <algorithm>
@@ -20,41 +20,43 @@ class ServicePublisher {
  public:
   explicit ServicePublisher(const ClusterState& state);
 
-  // For all who were greeted: what has changed since they were last told; at once after a calm, and
-  // then every kServiceNewsEvery at most.
-  [[nodiscard]] std::optional<ServiceUpdate> take_news(const ClusterState& state, Instant now);
+  // Returns the changes since the last update, for all agents that have had their initial update.
+  // The first change after a quiet period is returned at once, and later ones at most once per
+  // kServiceUpdateInterval.
+  [[nodiscard]] std::optional<ServiceUpdate> take_update(const ClusterState& state, Instant now);
   [[nodiscard]] Instant deadline() const {
-    return std::min(untold_ ? not_before_ : kNever, nodes_untold_ ? nodes_not_before_ : kNever);
+    return std::min(pending_ ? not_before_ : kNever, nodes_pending_ ? nodes_not_before_ : kNever);
   }
-  // The same for the list of nodes. Pre: take_news() was called with the present state.
-  [[nodiscard]] std::vector<NodeUpdate> take_node_news(Instant now);
+  // The same for the list of nodes. Pre: take_update() was called with the current state.
+  [[nodiscard]] std::vector<NodeUpdate> take_node_updates(Instant now);
 
-  // For an agent that has registered with a list of this digest: what brings it to where the others
-  // are. After an election thousands come at once, nearly all with the list that the term began
-  // with: they are spared the whole.
-  [[nodiscard]] ServiceUpdate greeting(std::uint64_t digest) const;
-  [[nodiscard]] std::vector<NodeUpdate> node_greeting(std::uint64_t digest) const;
+  // Returns the update that brings a newly registered agent to the published list. `digest` is that
+  // of the agent's own list. After an election, thousands of agents register at once, nearly all
+  // with the list from the start of the term. Those agents get only the changes.
+  [[nodiscard]] ServiceUpdate initial_update(std::uint64_t digest) const;
+  [[nodiscard]] std::vector<NodeUpdate> initial_node_updates(std::uint64_t digest) const;
 
-  // A client waits until its agent lists what it has registered. So these nodes, whose
-  // registrations have changed since the last call, are sent the newest lists ahead of the others.
+  // Returns the nodes whose registrations have changed since the last call. They get the newest
+  // lists ahead of the other nodes, because a client waits until its agent lists what it has
+  // registered.
   [[nodiscard]] std::set<NodeName> take_registering() { return listing_.take_registering(); }
   [[nodiscard]] const Listing& newest() const { return listing_; }
-  // What all who were greeted have by now.
-  [[nodiscard]] const Services& told() const { return told_; }
-  [[nodiscard]] const ListedNodes& nodes_told() const { return nodes_told_; }
+  // The lists that all agents have after their initial update and the updates since.
+  [[nodiscard]] const Services& published() const { return published_; }
+  [[nodiscard]] const ListedNodes& nodes_published() const { return nodes_published_; }
 
  private:
   Listing listing_;
   Services first_;
   std::uint64_t first_digest_ = 0;
-  Services told_;
-  bool untold_ = false;
+  Services published_;
+  bool pending_ = false;
   Instant not_before_ = Instant::min();
   // The same for the list of nodes.
   ListedNodes first_nodes_;
   std::uint64_t first_nodes_digest_ = 0;
-  ListedNodes nodes_told_;
-  bool nodes_untold_ = false;
+  ListedNodes nodes_published_;
+  bool nodes_pending_ = false;
   Instant nodes_not_before_ = Instant::min();
 };
 

@@ -6,8 +6,8 @@
 
 #include "failover/healing/healer.h"
 #include "failover/jobs/job_planner.h"
-#include "failover/leases/actives.h"
 #include "failover/leases/promisers.h"
+#include "failover/leases/succession.h"
 #include "failover/placement/placer.h"
 #include "failover/placement/rebalance.h"
 #include "failover/placement/relocation.h"
@@ -20,17 +20,17 @@
 namespace muster::failover {
 namespace {
 
-// Takes the workloads of the agenda in turn, and gives each to the planners that it needs.
+// Takes the workloads of the agenda one by one, and passes each to the planners that it needs.
 class PlanningRound {
  public:
   PlanningRound(PlanDraft& draft, Agenda& agenda)
       : draft_(draft), agenda_(agenda), holds_(draft, agenda.moves()), placer_(draft, holds_) {}
-  [[nodiscard]] Plan run();  // once
+  [[nodiscard]] Plan run();  // call only once
   [[nodiscard]] std::size_t instances_read() const { return instances_read_; }
 
  private:
-  // By priority; of equals first the one that has made room for its own next instance, or another
-  // would take it.
+  // The planning order: by priority, then a workload that has just made room for its own next
+  // instance, because another workload would otherwise take that room.
   using Turn = std::tuple<std::uint32_t, bool, std::string_view>;
   [[nodiscard]] Turn turn_of(const WorkloadRecord& record) const;
   void reopen(const std::string& workload);  // one of its instances has changed
@@ -39,11 +39,12 @@ class PlanningRound {
   void note_outcome(const std::string& workload);
   void plan_for(const WorkloadRecord& record);
   void plan_service(const WorkloadRecord& record);
-  // Returns why no instance is active, for people; empty: one is.
+  // Returns a human-readable reason why no instance is active; empty if one is.
   [[nodiscard]] std::string activate(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_activated(const WorkloadRecord& record, const Activate& wanted);
   [[nodiscard]] bool is_holder_away(const WorkloadRecord& record);
-  [[nodiscard]] bool may_be_active_elsewhere(const WorkloadRecord& record, const Placement& copy);
+  [[nodiscard]] bool may_be_active_elsewhere(const WorkloadRecord& record,
+                                             const Placement& placement);
   void update_promisers(const WorkloadRecord& record);
 
   PlanDraft& draft_;
@@ -51,25 +52,26 @@ class PlanningRound {
   PlacementHolds holds_;
   Placer placer_;
   std::size_t instances_read_ = 0;
-  std::map<Turn, const WorkloadRecord*> reopened_;  // and not looked at yet
+  std::map<Turn, const WorkloadRecord*> reopened_;  // not planned yet
   std::set<std::string>
-      made_room_;  // workloads of which an instance of an earlier revision ended now
+      made_room_;  // Workloads of which an instance of an earlier revision has just stopped.
 };
 
 Plan PlanningRound::run() {
   if (holds_.brake().change) draft_.decide(*holds_.brake().change);
-  draft_.look_again(holds_.brake().again);
+  draft_.replan_at(holds_.brake().again);
   std::vector<const WorkloadRecord*> listed =
-      agenda_.take(draft_.occupancy(), draft_.circumstances().idle_max);
-  draft_.plan().commands.reserve(listed.size());  // each is large, and there may be thousands
+      agenda_.take(draft_.occupancy(), draft_.context().idle_max);
+  // Each command is large, and there may be thousands.
+  draft_.plan().commands.reserve(listed.size());
   forget_ended();
-  // Most have no priority, and are in their order already.
+  // Most workloads have no priority, and are already in order.
   const auto others = std::stable_partition(listed.begin(), listed.end(), [&](const auto* one) {
     return one->spec.priority != 0 || made_room_.contains(one->spec.name);
   });
   std::sort(listed.begin(), others,
             [&](const auto* a, const auto* b) { return turn_of(*a) < turn_of(*b); });
-  const auto& on_workload = draft_.circumstances().on_workload;
+  const auto& on_workload = draft_.context().on_workload;
   for (auto next = listed.begin(); next != listed.end() || !reopened_.empty();) {
     const bool cuts_in =
         !reopened_.empty() && (next == listed.end() || reopened_.begin()->first <= turn_of(**next));
@@ -89,10 +91,10 @@ Plan PlanningRound::run() {
 }
 
 // A large deployment in one plan would stall the coordinator for longer than its term and the
-// leases last. Workloads that have instances may need a failover, so they wait less.
+// leases last. Workloads that have instances may need a failover, so they are postponed later.
 bool PlanningRound::postpones(const WorkloadRecord& record) {
   const std::string& workload = record.spec.name;
-  const bool runs = !draft_.occupancy().copies_of(workload).empty();
+  const bool runs = !draft_.occupancy().instances_of(workload).empty();
   if (!draft_.is_full(runs) || (runs && lease_of(record.spec) != Duration{0})) return false;
   agenda_.keep(workload);
   draft_.plan().incomplete = true;
@@ -102,7 +104,7 @@ bool PlanningRound::postpones(const WorkloadRecord& record) {
 void PlanningRound::note_outcome(const std::string& workload) {
   const auto why = draft_.plan().waits.find(workload);
   if (why != draft_.plan().waits.end() && draft_.only_waits() &&
-      draft_.occupancy().copies_of(workload).empty()) {
+      draft_.occupancy().instances_of(workload).empty()) {
     return agenda_.park(workload, why->second);
   }
   agenda_.unpark(workload);
@@ -112,7 +114,7 @@ void PlanningRound::note_outcome(const std::string& workload) {
 void PlanningRound::plan_for(const WorkloadRecord& record) {
   const std::string& name = record.spec.name;
   draft_.begin_workload(record);
-  instances_read_ += draft_.occupancy().copies_of(name).size();
+  instances_read_ += draft_.occupancy().instances_of(name).size();
   if (record.unmanaged) {
     return draft_.wait(
         record, "it is not managed: nothing is started, stopped or moved until `muster manage " +
@@ -124,11 +126,12 @@ void PlanningRound::plan_for(const WorkloadRecord& record) {
         {"it may have run since the restored snapshot was taken: if it has not, `muster restart " +
          name + "`"});
   }
-  find_ousted(draft_, record);
+  find_displaced(draft_, record);
   record.spec.job ? JobPlanner(draft_, holds_, placer_).run_job(record) : plan_service(record);
 }
 
-// A member is replaced before another is made active: so its loss is one Setback and not two.
+// A lost member is replaced before another is made active, so that its loss counts as one Setback
+// and not as two.
 void PlanningRound::plan_service(const WorkloadRecord& record) {
   const RolloutLimits limits(draft_.state(), record);
   RolloutJudge judge(draft_, limits);
@@ -138,7 +141,7 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   healer.settle(is_holder_away(record));
   const bool rolls = record.roll.open();
   if (rolls && judge.judge(record)) return;
-  // Of an exclusive one the lease sees to it that the old instance ends first.
+  // In an exclusive workload, the lease ensures that the old instance stops first.
   const bool surges = rolls && !record.spec.exclusive;
   if (!record.spec.on_every_node) surges ? surge.surge(record) : placer_.fill(record);
   const std::string inactive = activate(record);
@@ -161,25 +164,28 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
 }
 
-// It may stay active by the promise of a standby that is back, so no standby is surplus yet.
+// An unreachable active instance may stay active through the promise of a standby that has
+// returned, so no standby is surplus yet.
 bool PlanningRound::is_holder_away(const WorkloadRecord& record) {
   if (!has_active(record.spec) || record.replicas() == 0) return false;
-  const Placements& copies = draft_.occupancy().copies_of(record.spec.name);
+  const Placements& placements = draft_.occupancy().instances_of(record.spec.name);
   return std::ranges::any_of(
-      copies, [&](const Placement* one) { return may_be_active_elsewhere(record, *one); });
+      placements, [&](const Placement* one) { return may_be_active_elsewhere(record, *one); });
 }
 
-// It is the chosen one, or was for all that is known, and the masters do not hear it.
-bool PlanningRound::may_be_active_elsewhere(const WorkloadRecord& record, const Placement& copy) {
-  return (copy.active || record.holder_unknown) && copy.wanted == Wanted::Run &&
-         may_stay_active(draft_.state(), copy) && is_out_of_reach(draft_.state(), copy);
+// Whether the instance is, or may have been, the active one, and the masters cannot reach it.
+bool PlanningRound::may_be_active_elsewhere(const WorkloadRecord& record,
+                                            const Placement& placement) {
+  return (placement.active || record.holder_unknown) && placement.wanted == Wanted::Run &&
+         may_stay_active(draft_.state(), placement) && is_out_of_reach(draft_.state(), placement);
 }
 
 PlanningRound::Turn PlanningRound::turn_of(const WorkloadRecord& record) const {
   return {~record.spec.priority, !made_room_.contains(record.spec.name), record.spec.name};
 }
 
-// Only copies of a lower priority are ended for another: its turn is still to come.
+// Only instances of a lower priority are stopped for another workload, so `workload` comes later in
+// this plan.
 void PlanningRound::reopen(const std::string& workload) {
   const auto found = draft_.state().workloads.find(workload);
   if (found == draft_.state().workloads.end()) return;
@@ -204,78 +210,82 @@ void PlanningRound::forget_ended() {
       const auto record = draft_.state().workloads.find(placement.workload);
       if (record == draft_.state().workloads.end()) continue;
       if (record->second.revision != placement.revision) made_room_.insert(placement.workload);
-      // Of the several copies before an exclusive one, chance would say which was the last.
+      // If several instances preceded an exclusive one, it is chance which of them stopped last.
       const bool one_of_many = record->second.spec.exclusive && !placement.exclusive;
       if (placement.lease != Duration{0} && !one_of_many)
         placer_.on_lease_ended(placement.workload, placement.node);
     }
   }
-  for (const std::string& workload : changed) reopen(workload);  // now that its turn is known
+  // Their position in the planning order is known only now.
+  for (const std::string& workload : changed) reopen(workload);
 }
 
 std::string PlanningRound::activate(const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
-  if (!has_active(spec) || draft_.circumstances().version < Activate::kKind.since) return "";
+  if (!has_active(spec) || draft_.context().version < Activate::kKind.since) return "";
   if (record.replicas() == 0 && !spec.on_every_node) return "";
-  const Placements& copies = draft_.occupancy().copies_of(spec.name);
+  const Placements& placements = draft_.occupancy().instances_of(spec.name);
   Succession next =
-      succession(draft_.state(), record, copies, draft_.now(), draft_.circumstances().brakes);
-  if (next.again != WallTime{}) draft_.look_again(next.again);
+      succession(draft_.state(), record, placements, draft_.now(), draft_.context().brakes);
+  if (next.again != WallTime{}) draft_.replan_at(next.again);
   if (!next.activate) return std::move(next.wait);
   if (std::string why = why_not_activated(record, *next.activate); !why.empty()) {
     draft_.wait(record, std::move(why));
     return next.activate->reason + ", and no standby takes over";
   }
-  draft_.decide(std::move(*next.activate), copies);
+  draft_.decide(std::move(*next.activate), placements);
   return std::move(next.wait);
 }
 
 std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const Activate& wanted) {
-  const Placements& copies = draft_.occupancy().copies_of(record.spec.name);
-  const Placement& next = **std::ranges::find(copies, wanted.instance, &Placement::instance);
-  const auto holder = std::ranges::find_if(copies, &Placement::active);
-  if (holder != copies.end() && !wanted.forced) return "";
-  std::string why = holder == copies.end() ? holds_.why_holder_is_awaited(record, next)
-                                           : holds_.why_no_failover(record, **holder, next.node);
-  if (why.empty() && holder != copies.end()) why = holds_.why_not_succeeded(**holder, next.node);
-  for (const Placement* one : copies) {
+  const Placements& placements = draft_.occupancy().instances_of(record.spec.name);
+  const Placement& next = **std::ranges::find(placements, wanted.instance, &Placement::instance);
+  const auto holder = std::ranges::find_if(placements, &Placement::active);
+  if (holder != placements.end() && !wanted.forced) return "";
+  std::string why = holder == placements.end()
+                        ? holds_.why_holder_is_awaited(record, next)
+                        : holds_.why_no_failover(record, **holder, next.node);
+  if (why.empty() && holder != placements.end())
+    why = holds_.why_not_succeeded(**holder, next.node);
+  for (const Placement* one : placements) {
     if (!why.empty() || !may_be_active_elsewhere(record, *one)) continue;
-    const HolderFence fence = fence_of(draft_.state(), *one, next, copies);
+    const HolderFence fence = fence_of(draft_.state(), *one, next, placements);
     if (!fence.node.empty()) why = holds_.why_not_succeeded(*one, fence.node);
   }
   return why;
 }
 
 void PlanningRound::update_promisers(const WorkloadRecord& record) {
-  if (draft_.circumstances().version < kPromisersSince) return;
-  const auto copies = [&]() -> const Placements& {
-    return draft_.occupancy().copies_of(record.spec.name);
+  if (draft_.context().version < kPromisersSince) return;
+  const auto placements = [&]() -> const Placements& {
+    return draft_.occupancy().instances_of(record.spec.name);
   };
-  // A decision renews the list of instances, and keeps their order.
-  for (std::size_t at = 0; at < copies().size(); ++at) {
-    const Placement& copy = *copies()[at];
-    if (!copy.active && copy.status.newest_peer == 0 && !copy.promisers) continue;
+  // A decision rebuilds the list of instances, but keeps their order.
+  for (std::size_t at = 0; at < placements().size(); ++at) {
+    const Placement& placement = *placements()[at];
+    if (!placement.active && placement.status.newest_peer == 0 && !placement.promisers) continue;
     BoxedOptional<Promisers> next =
-        next_promisers(draft_.state(), copy, copies(), draft_.circumstances().is_gone);
-    if (next != copy.promisers)
-      draft_.decide(SetPromisers{copy.instance, copy.token, std::move(next)}, {&copy});
+        next_promisers(draft_.state(), placement, placements(), draft_.context().is_gone);
+    if (next != placement.promisers)
+      draft_.decide(SetPromisers{placement.instance, placement.token, std::move(next)},
+                    {&placement});
   }
 }
 
 }  // namespace
 
-Plan Planner::plan(const ClusterState& state, WallTime at, const Circumstances& beside) {
+Plan Planner::plan(const ClusterState& state, WallTime at, const PlanContext& context) {
   occupancy_.follow(state);
-  agenda_.follow(state, occupancy_, beside.version);
-  PlanDraft draft(state, at, beside, occupancy_);
+  agenda_.follow(state, occupancy_, context.version);
+  PlanDraft draft(state, at, context, occupancy_);
   PlanningRound round(draft, agenda_);
   Plan made = round.run();
   instances_read_ = round.instances_read();
   return made;
 }
 
-Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside) {
-  return Planner().plan(state, at, beside);
+Plan plan(const ClusterState& state, WallTime at, const PlanContext& context) {
+  return Planner().plan(state, at, context);
 }
 
 }  // namespace muster::failover

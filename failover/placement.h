@@ -26,9 +26,10 @@ namespace muster::failover {
 // - a copy on a node that is vacated ends when others are ready without it; when no node can take
 //   it, at once on a node that leaves, and at the deadline of a drain;
 // - the successor of an exclusive copy is placed without waiting for anything: its lease does that;
-// - the active copy ends last, when another has taken over (failover/leases/actives.h);
+// - the active copy ends last, when another has taken over (failover/leases/succession.h);
 // - a workload that is not managed is left alone;
-// - a changed spec goes out as its UpdateSpec says (docs/ROLLOUTS.md); without a Roll copy by copy,
+// - a changed spec goes out as its UpdateSpec says (docs/ROLLOUTS.md); without a WorkloadRollout
+// copy by copy,
 //   the new one ready before an old one is stopped, unless only the old one's port is in the way;
 //   on every node: node by node, old copy first;
 // - a copy that a label or a taint forbids, or that a rebalance moves, is as on a vacated node;
@@ -41,7 +42,7 @@ class Planner {
   // No commands: nothing is to be done now. Earlier plans change nothing but the cost, which is
   // that of what differs from the last state, of the nodes that take no copies, and of the
   // workloads that wait.
-  [[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside = {});
+  [[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const PlanContext& context = {});
   // Plan::waits of the workloads without an instance, also of those that the last plan left out.
   [[nodiscard]] const CowMap<std::string, std::string>& parked() const { return agenda_.parked(); }
   // Of the workloads that the last plan has looked at: a measure of its cost.
@@ -54,6 +55,6 @@ class Planner {
 };
 
 // For who plans once.
-[[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const Circumstances& beside = {});
+[[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const PlanContext& context = {});
 
 }  // namespace muster::failover

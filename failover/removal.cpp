@@ -10,19 +10,20 @@ namespace {
 
 constexpr std::chrono::minutes kLeavesWithin{2};
 
-// What runs on every node ends as its agent leaves.
+// Instances with `on: every node` do not count, because they stop when the agent leaves.
 bool is_drained(const ClusterState& state, const NodeName& node) {
   return std::none_of(state.placements.begin(), state.placements.end(), [&](const auto& one) {
-    const Placement& copy = one.second;
-    if (copy.node != node || copy.lost || copy.status.phase == Phase::Done) return false;
-    const auto record = state.workloads.find(copy.workload);
-    return record == state.workloads.end() || !record->second.spec.on_every_node || copy.run != 0 ||
-           copy.active;
+    const Placement& placement = one.second;
+    if (placement.node != node || placement.lost || placement.status.phase == Phase::Done)
+      return false;
+    const auto record = state.workloads.find(placement.workload);
+    return record == state.workloads.end() || !record->second.spec.on_every_node ||
+           placement.run != 0 || placement.active;
   });
 }
 
-// A holder that needed a promise from this node has one lease to report, counted from the node's
-// record.
+// A lease holder that needed a promise from this node gets one lease period to report, counted from
+// NodeRecord::since.
 WallTime needed_until(const ClusterState& state, const NodeName& name, const NodeRecord& node) {
   WallTime until{};
   for (const auto& [id, holder] : state.placements) {

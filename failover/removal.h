@@ -1,7 +1,8 @@
-// What is the next step for nodes that an admin has removed?
+// Decides the next step for each node that an admin has removed.
 //
-// Pure. One is drained; then its agent is told to leave; when it is gone it is revoked and
-// forgotten. One that does not go is revoked a while after the deadline of its drain.
+// A pure function. The node is drained, and then its agent is ordered to leave. When the node is
+// gone, its certificate is revoked and its record is deleted. If the node does not leave, its
+// certificate is revoked a while after the deadline of the drain.
 #pragma once
 
 #include <set>
@@ -15,7 +16,7 @@ namespace muster::failover {
 struct Removals {
   std::set<NodeName> dismissed;
   std::vector<CommandBody> commands;
-  WallTime again{};  // as Plan::again
+  WallTime again{};  // see Plan::again
 };
 [[nodiscard]] Removals removals(const ClusterState& state, WallTime at);
 

@@ -18,17 +18,19 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Agents answer on such a grid: ten thousand starts are then a few rounds and not one each.
+// Agents answer only at multiples of this tick, so ten thousand starts take a few rounds and not
+// one each.
 constexpr Duration kForecastTick = milliseconds(100);
-// What is ready later than this after it was placed has been something else in between.
+// An instance that became ready later than this after its placement was not just starting
+// meanwhile.
 constexpr Duration kLongestStart = std::chrono::minutes(10);
-// What time alone brings about is waited for so long, beyond a drain's deadline.
+// The forecast waits at most this long for timed changes, in addition to a drain's deadline.
 constexpr Duration kForecastHorizon = std::chrono::hours(1);
 
-// Nothing ends a call of plan(), which takes as long as it has copies to place.
-constexpr std::size_t kSupposedCopiesMax = 10'000;
+// A call of plan() cannot be aborted, and its duration grows with the instances to place.
+constexpr std::size_t kForecastInstancesMax = 10'000;
 
-// The first check finds nobody there yet.
+// Estimates the start time from the probes, assuming that the first probe comes too early.
 Duration start_by_probes(const WorkloadSpec& spec) {
   Duration time{0};
   for (const auto* probe : {&spec.startup, &spec.readiness}) {
@@ -37,22 +39,25 @@ Duration start_by_probes(const WorkloadSpec& spec) {
   return time;
 }
 
-// By workload: the median of how long its copies took from being placed to being ready.
+// Returns, by workload, the median time that its instances took from placement to ready.
 std::map<std::string, Duration> measured_starts(const ClusterState& state) {
-  std::map<std::string, WallTime> first_ready;  // by subject; the status has the last time only
+  // by event subject; the status has only the last time
+  std::map<std::string, WallTime> first_ready;
   for (const EventRecord& event : state.events) {
     if (event.kind == "instance-ready") first_ready.emplace(event.subject, event.at);
   }
   std::map<std::string, std::vector<Duration>> times;
-  for (const auto& [id, copy] : state.placements) {
-    const InstanceStatus& status = copy.status;
-    const bool waited = copy.exclusive && copy.replaces != 0;  // for the lease of the one before
+  for (const auto& [id, placement] : state.placements) {
+    const InstanceStatus& status = placement.status;
+    // The instance waited for the lease of its predecessor.
+    const bool waited = placement.exclusive && placement.replaces != 0;
     if (status.phase != Phase::Ready || status.restarts != 0 || waited) continue;
     const auto first = first_ready.find("instance/" + std::to_string(id));
     if (first == first_ready.end() && status.why == kAdopted)
-      continue;  // `at` is its agent's start
-    const Duration took = (first == first_ready.end() ? status.at : first->second) - copy.placed_at;
-    if (took >= Duration{0} && took <= kLongestStart) times[copy.workload].push_back(took);
+      continue;  // `status.at` is the start of the agent, not of the instance
+    const Duration took =
+        (first == first_ready.end() ? status.at : first->second) - placement.placed_at;
+    if (took >= Duration{0} && took <= kLongestStart) times[placement.workload].push_back(took);
   }
   std::map<std::string, Duration> medians;
   for (auto& [workload, all] : times) {
@@ -62,22 +67,22 @@ std::map<std::string, Duration> measured_starts(const ClusterState& state) {
   return medians;
 }
 
-class Rehearsal {
+class ForecastSimulation {
  public:
-  Rehearsal(ClusterState state, WallTime now, const Premises& premises)
-      : premises_(premises), began_(now), starts_(measured_starts(state)) {
+  ForecastSimulation(ClusterState state, WallTime now, const ForecastOptions& options)
+      : options_(options), began_(now), starts_(measured_starts(state)) {
     out_.state = std::move(state);
   }
 
-  Status suppose(const Supposition& supposed) {
-    if (Status known = choose_failed(supposed); !known) return known;
-    std::size_t copies = 0;
-    ApplyManifest manifest{.prune = supposed.prune};
-    for (const WorkloadSpec& spec : supposed.apply) {
-      copies += wanted_copies(state(), spec);
-      if (copies > kSupposedCopiesMax) {
+  Status suppose(const WhatIfScenario& scenario) {
+    if (Status known = choose_failed(scenario); !known) return known;
+    std::size_t instance_count = 0;
+    ApplyManifest manifest{.prune = scenario.prune};
+    for (const WorkloadSpec& spec : scenario.apply) {
+      instance_count += wanted_copies(state(), spec);
+      if (instance_count > kForecastInstancesMax) {
         return fail(Code::InvalidArgument, "a plan takes workloads of " +
-                                               std::to_string(kSupposedCopiesMax) +
+                                               std::to_string(kForecastInstancesMax) +
                                                " instances at most: ask for a part of them");
       }
       const auto before = state().workloads.find(spec.name);
@@ -90,16 +95,16 @@ class Rehearsal {
       if (const auto done = carry_out(std::move(manifest)); !done)
         return tl::unexpected(done.error());
     }
-    if (supposed.order) {
-      if (const auto done = carry_out(*supposed.order); !done) return tl::unexpected(done.error());
+    if (scenario.order) {
+      if (const auto done = carry_out(*scenario.order); !done) return tl::unexpected(done.error());
     }
-    if (!supposed.drain.empty()) {
+    if (!scenario.drain.empty()) {
       const auto done =
-          carry_out(MaintainNode{supposed.drain, Maintenance::Draining, supposed.deadline});
+          carry_out(MaintainNode{scenario.drain, Maintenance::Draining, scenario.deadline});
       if (!done) return tl::unexpected(done.error());
-      horizon_ += supposed.deadline;
+      horizon_ += scenario.deadline;
     }
-    count_votes(supposed.drain);
+    count_votes(scenario.drain);
     fail_nodes();
     return {};
   }
@@ -109,7 +114,7 @@ class Rehearsal {
       end_leases();
     } else {
       expect_those_under_way();
-      take_turns();
+      run_rounds();
       out_.unplaceable = {state().unplaceable.begin(), state().unplaceable.end()};
     }
     out_.brake = state().brake.has_value();
@@ -117,22 +122,24 @@ class Rehearsal {
   }
 
  private:
-  enum class Answer { Ready, Active, Standby, Ended };  // of an agent, about one copy
+  enum class Answer { Ready, Active, Standby, Ended };  // an agent's report about one instance
 
   [[nodiscard]] const ClusterState& state() const { return out_.state; }
   [[nodiscard]] WallTime wall() const { return began_ + std::chrono::ceil<milliseconds>(clock_); }
 
-  [[nodiscard]] bool enough() const { return premises_.enough && premises_.enough(); }
+  [[nodiscard]] bool should_abort() const {
+    return options_.should_abort && options_.should_abort();
+  }
 
   Result<Outcome> carry_out(CommandBody body) {
     Command command{std::move(body), wall(), {}};
-    command.version = premises_.beside.version;
+    command.version = options_.context.version;
     return apply(out_.state, out_.state.index, command);
   }
 
-  ForeseenStep& note(Action action, const Placement& copy, std::string reason) {
-    return out_.steps.emplace_back(
-        ForeseenStep{action, copy.workload, copy.instance, copy.node, std::move(reason), clock_});
+  ForecastStep& note(Action action, const Placement& placement, std::string reason) {
+    return out_.steps.emplace_back(ForecastStep{action, placement.workload, placement.instance,
+                                                placement.node, std::move(reason), clock_});
   }
 
   Duration expect(Answer answer, InstanceId instance, Duration at) {
@@ -142,33 +149,33 @@ class Rehearsal {
     return due;
   }
 
-  Status choose_failed(const Supposition& supposed) {
-    for (const NodeName& name : supposed.fail) {
+  Status choose_failed(const WhatIfScenario& scenario) {
+    for (const NodeName& name : scenario.fail) {
       if (state().nodes.contains(name)) continue;
       return fail(Code::NotFound,
                   "no node is named " + in_quotes(name) + ": `muster nodes` lists those there are");
     }
-    bool zone_known = supposed.zone.empty();
+    bool zone_known = scenario.zone.empty();
     for (const auto& [name, node] : state().nodes) {
-      const bool in_zone = !supposed.zone.empty() && node.info.zone == supposed.zone;
+      const bool in_zone = !scenario.zone.empty() && node.info.zone == scenario.zone;
       zone_known = zone_known || in_zone;
       if (node.state != NodeState::Alive) continue;
-      if (in_zone || supposed.fail.contains(name)) out_.failed.insert(name);
+      if (in_zone || scenario.fail.contains(name)) out_.failed.insert(name);
     }
     if (zone_known) return {};
-    return fail(Code::NotFound, "no node is in zone " + in_quotes(supposed.zone) +
+    return fail(Code::NotFound, "no node is in zone " + in_quotes(scenario.zone) +
                                     ": `muster nodes` lists their zones");
   }
 
   void count_votes(const NodeName& drained) {
-    std::size_t voters = premises_.voters.size();
+    std::size_t voters = options_.voters.size();
     std::size_t left = 0;
     bool successor = false;
     for (const auto& [name, node] : state().nodes) {
       const bool votes =
-          premises_.voters.empty() ? node.info.master : premises_.voters.contains(name);
+          options_.voters.empty() ? node.info.master : options_.voters.contains(name);
       if (!votes) continue;
-      if (premises_.voters.empty()) ++voters;
+      if (options_.voters.empty()) ++voters;
       if (node.state != NodeState::Alive || out_.failed.contains(name)) continue;
       ++left;
       successor = successor || !node.vacates();
@@ -181,42 +188,45 @@ class Rehearsal {
 
   void fail_nodes() {
     if (out_.failed.empty()) return;
-    // A new coordinator takes every lease for just granted.
+    // A new coordinator treats every lease as just granted.
     const Duration elected =
-        out_.failed.contains(state().coordinator) ? premises_.election : Duration{0};
-    for (const auto& [id, copy] : state().placements) {
-      if (!out_.failed.contains(copy.node) || copy.lost) continue;
-      if (copy.leased()) lease_free_[copy.workload] = elected + LeaseTimes{copy.lease}.wait();
-      if (copy.status.phase != Phase::Done) note(Action::Lose, copy, "its node fails");
+        out_.failed.contains(state().coordinator) ? options_.election : Duration{0};
+    for (const auto& [id, placement] : state().placements) {
+      if (!out_.failed.contains(placement.node) || placement.lost) continue;
+      if (placement.leased())
+        lease_free_[placement.workload] = elected + LeaseTimes{placement.lease}.wait();
+      if (placement.status.phase != Phase::Done) note(Action::Lose, placement, "its node fails");
     }
     if (out_.quorum_lost) return;
-    clock_ = std::max(premises_.detection, elected);
+    clock_ = std::max(options_.detection, elected);
     for (const NodeName& name : out_.failed) {
       const auto done = carry_out(NodeFailed{name, "supposed"});
       CHECK(done.has_value());
     }
   }
 
-  [[nodiscard]] bool stays_in_failsafe(const Placement& copy) const {
-    const Placements all = placements_of(state(), copy.workload);
-    return may_stay_active(state(), copy) &&
-           std::ranges::all_of(promisers_of(state(), copy, all), [&](const Promiser& one) {
+  [[nodiscard]] bool stays_in_failsafe(const Placement& placement) const {
+    const Placements all = placements_of(state(), placement.workload);
+    return may_stay_active(state(), placement) &&
+           std::ranges::all_of(promisers_of(state(), placement, all), [&](const Promiser& one) {
              const auto peer = std::ranges::find(all, one.instance, &Placement::instance);
              return peer != all.end() && !(*peer)->lost && !out_.failed.contains(one.node);
            });
   }
 
   void end_leases() {
-    for (const auto& [id, copy] : state().placements) {
-      if (!copy.leased() || copy.lost || out_.failed.contains(copy.node)) continue;
-      if (copy.status.phase == Phase::Done || !state().workloads.contains(copy.workload)) continue;
-      const WorkloadSpec& spec = spec_of(state().workloads.at(copy.workload), copy.revision);
-      if (spec.without_quorum == WithoutQuorum::Takeover || stays_in_failsafe(copy)) continue;
+    for (const auto& [id, placement] : state().placements) {
+      if (!placement.leased() || placement.lost || out_.failed.contains(placement.node)) continue;
+      if (placement.status.phase == Phase::Done || !state().workloads.contains(placement.workload))
+        continue;
+      const WorkloadSpec& spec =
+          spec_of(state().workloads.at(placement.workload), placement.revision);
+      if (spec.without_quorum == WithoutQuorum::Takeover || stays_in_failsafe(placement)) continue;
       std::string why = "its lease is not renewed";
       if (max_pause_of(spec) != Duration{0})
         why += ": it is paused for " + duration_text(max_pause_of(spec)) + " first";
-      note(copy.exclusive ? Action::Stop : Action::Demote, copy, std::move(why)).at =
-          LeaseTimes{copy.lease}.terminate();
+      note(placement.exclusive ? Action::Stop : Action::Demote, placement, std::move(why)).at =
+          LeaseTimes{placement.lease}.terminate();
     }
     std::stable_sort(out_.steps.begin(), out_.steps.end(),
                      [](const auto& a, const auto& b) { return a.at < b.at; });
@@ -233,60 +243,61 @@ class Rehearsal {
     return found == lease_free_.end() ? clock_ : std::max(clock_, found->second);
   }
 
-  // What has begun before the event ends as well. What is overdue stays as it is.
+  // Starts and stops that began before the event complete too. Overdue starts stay as they are.
   void expect_those_under_way() {
-    for (const auto& [id, copy] : state().placements) {
-      const InstanceStatus& status = copy.status;
-      if (copy.lost) continue;
-      if (copy.wanted == Wanted::Stop) {
+    for (const auto& [id, placement] : state().placements) {
+      const InstanceStatus& status = placement.status;
+      if (placement.lost) continue;
+      if (placement.wanted == Wanted::Stop) {
         expect(Answer::Ended, id, clock_);
         continue;
       }
-      const Duration due = copy.placed_at - began_ + start_of(copy.workload);
+      const Duration due = placement.placed_at - began_ + start_of(placement.workload);
       const bool starts = status.phase == Phase::Pending || status.phase == Phase::Starting ||
                           status.phase == Phase::Running;
       if (starts && status.restarts == 0 && due > -std::chrono::minutes(1)) {
         expect(Answer::Ready, id, due);
       }
-      if (copy.active && status.phase == Phase::Ready && status.standing != Standing::Unfit) {
+      if (placement.active && status.phase == Phase::Ready && status.standing != Standing::Unfit) {
         expect(Answer::Active, id, clock_);
       }
     }
   }
 
-  void take_turns() {
+  void run_rounds() {
     Planner planner;
-    Circumstances beside = premises_.beside;
-    beside.heals = false;
-    beside.lease_ends = [this](const Placement& copy) {
-      return began_ + std::chrono::ceil<milliseconds>(lease_free(copy.workload));
+    PlanContext context = options_.context;
+    context.heals = false;
+    context.lease_ends = [this](const Placement& placement) {
+      return began_ + std::chrono::ceil<milliseconds>(lease_free(placement.workload));
     };
-    for (std::size_t round = 0; round < premises_.rounds_max; ++round) {
-      Plan next = planner.plan(state(), wall(), beside);
+    for (std::size_t round = 0; round < options_.rounds_max; ++round) {
+      Plan next = planner.plan(state(), wall(), context);
       out_.waits = std::move(next.waits);
       bool decided = false;
       for (const CommandBody& command : next.commands) {
-        if (enough()) break;
+        if (should_abort()) break;
         decided = decide(command) || decided;
       }
-      if (enough()) break;
+      if (should_abort()) break;
       if (decided) continue;
       Duration then = Duration::max();
       if (next.again > wall() && next.again - began_ <= horizon_) then = next.again - began_;
       if (!answers_.empty()) then = std::min(then, answers_.begin()->first);
       if (then == Duration::max()) return;
       clock_ = std::max(clock_, then);
-      hear_agents();
+      apply_agent_reports();
     }
     out_.complete = false;
   }
 
-  // Those copies of its workload that a command about a lease concerns as well.
+  // Returns the workload's leased instances, which a command about its lease also affects.
   [[nodiscard]] std::vector<Placement> holders(const std::string& workload) const {
     std::vector<Placement> found;
-    for (const auto& [id, copy] : state().placements) {
-      if (copy.workload != workload || copy.lost || copy.wanted == Wanted::Stop) continue;
-      if (copy.leased()) found.push_back(copy);
+    for (const auto& [id, placement] : state().placements) {
+      if (placement.workload != workload || placement.lost || placement.wanted == Wanted::Stop)
+        continue;
+      if (placement.leased()) found.push_back(placement);
     }
     return found;
   }
@@ -294,15 +305,15 @@ class Rehearsal {
   bool decide(const CommandBody& command) {
     if (const auto* place = get_if<PlaceInstance>(&command)) return decide(*place);
     if (const auto* activate = get_if<Activate>(&command)) return decide(*activate);
-    // Its revert would hide what does not fit.
+    // The rollback of a failed rollout would hide what does not fit.
     const auto* step = get_if<StepRollout>(&command);
-    if (step != nullptr && step->step == RollStep::Fail) return false;
+    if (step != nullptr && step->step == RolloutStep::Fail) return false;
     if (!carry_out(command)) return false;
     if (const auto* stop = get_if<StopInstance>(&command)) {
       stopped(state().placements.at(stop->instance), stop->reason);
     }
     if (const auto* run = get_if<AdvanceRun>(&command)) {
-      for (const TaskNews& one : run->news) {
+      for (const TaskResult& one : run->results) {
         if (state().placements.contains(one.instance))
           stopped(state().placements.at(one.instance), one.why);
       }
@@ -319,8 +330,9 @@ class Rehearsal {
         exclusive ? holders(place.workload) : std::vector<Placement>();
     const InstanceId id = state().next_instance;
     if (!carry_out(place)) return false;
-    for (const Placement& copy : before) stopped(copy, "it is exclusive, and another follows it");
-    ForeseenStep& step = note(Action::Place, state().placements.at(id), place.reason);
+    for (const Placement& placement : before)
+      stopped(placement, "it is exclusive, and another follows it");
+    ForecastStep& step = note(Action::Place, state().placements.at(id), place.reason);
     const Duration from = exclusive ? lease_free(place.workload) : clock_;
     step.ready = expect(Answer::Ready, id, from + start_of(place.workload));
     step.measured = starts_.contains(place.workload);
@@ -330,57 +342,60 @@ class Rehearsal {
   bool decide(const Activate& activate) {
     const auto chosen = state().placements.find(activate.instance);
     if (chosen == state().placements.end()) return false;
-    const Placement copy = chosen->second;
-    const std::vector<Placement> before = holders(copy.workload);
+    const Placement placement = chosen->second;
+    const std::vector<Placement> before = holders(placement.workload);
     if (!carry_out(activate)) return false;
     for (const Placement& one : before) expect(Answer::Standby, one.instance, clock_);
-    const Duration active = expect(Answer::Active, copy.instance, lease_free(copy.workload));
-    note(Action::Activate, copy, activate.reason).ready = active;
+    const Duration active =
+        expect(Answer::Active, placement.instance, lease_free(placement.workload));
+    note(Action::Activate, placement, activate.reason).ready = active;
     return true;
   }
 
-  void stopped(const Placement& copy, const std::string& reason) {
-    if (copy.lost) return;  // nobody hears it
-    note(Action::Stop, copy, reason);
-    expect(Answer::Ended, copy.instance, clock_);
+  void stopped(const Placement& placement, const std::string& reason) {
+    if (placement.lost) return;  // its agent cannot be reached
+    note(Action::Stop, placement, reason);
+    expect(Answer::Ended, placement.instance, clock_);
   }
 
-  void hear_agents() {
-    std::map<InstanceId, InstanceStatus> said;
+  void apply_agent_reports() {
+    std::map<InstanceId, InstanceStatus> statuses;
     for (; !answers_.empty() && answers_.begin()->first <= clock_;
          answers_.erase(answers_.begin())) {
       const auto [id, answer] = answers_.begin()->second;
       const auto found = state().placements.find(id);
       if (found == state().placements.end()) continue;
-      const Placement& copy = found->second;
-      if (copy.wanted == Wanted::Stop && answer != Answer::Ended) continue;
-      const auto node = state().nodes.find(copy.node);
-      if (node == state().nodes.end() || node->second.cut_off) continue;  // nobody hears it
-      InstanceStatus& status = said.try_emplace(id, copy.status).first->second;
+      const Placement& placement = found->second;
+      if (placement.wanted == Wanted::Stop && answer != Answer::Ended) continue;
+      const auto node = state().nodes.find(placement.node);
+      // The agent cannot be reached.
+      if (node == state().nodes.end() || node->second.cut_off) continue;
+      InstanceStatus& status = statuses.try_emplace(id, placement.status).first->second;
       if (answer == Answer::Ready || answer == Answer::Ended) {
         status.phase = answer == Answer::Ready ? Phase::Ready : Phase::Stopped;
         status.at = wall();
         status.why.clear();
         status.probe.clear();
-        status.files.turn = copy.turn;
+        status.files.turn = placement.turn;
         status.files.stale = false;
       }
-      const bool active = answer == Answer::Active && copy.active;
+      const bool active = answer == Answer::Active && placement.active;
       status.standing = active ? Standing::Active : Standing::Standby;
     }
     ReportInstances report;
-    for (auto& [id, status] : said) report.statuses.push_back(std::move(status));
+    for (auto& [id, status] : statuses) report.statuses.push_back(std::move(status));
     const auto done = carry_out(std::move(report));
     CHECK(done.has_value());
   }
 
-  const Premises& premises_;
+  const ForecastOptions& options_;
   WallTime began_;
-  std::map<std::string, Duration> starts_;      // by workload, as measured
-  std::map<std::string, Duration> lease_free_;  // by workload whose lease a failed node has
-  Duration clock_{0};                           // since the event, as all moments here
+  std::map<std::string, Duration> starts_;  // the measured start time of each workload
+  // When each lease that a failed node holds becomes free, by workload.
+  std::map<std::string, Duration> lease_free_;
+  Duration clock_{0};  // counted from the event, like all times here
   Duration horizon_ = kForecastHorizon;
-  std::multimap<Duration, std::pair<InstanceId, Answer>> answers_;  // that are still to come
+  std::multimap<Duration, std::pair<InstanceId, Answer>> answers_;  // still to come
   Forecast out_;
 };
 
@@ -397,11 +412,11 @@ std::string_view to_text(Action action) {
   return "stop";
 }
 
-Result<Forecast> what_if(ClusterState state, WallTime now, const Supposition& supposed,
-                         const Premises& premises) {
-  Rehearsal rehearsal(std::move(state), now, premises);
-  if (Status ok = rehearsal.suppose(supposed); !ok) return tl::unexpected(ok.error());
-  return rehearsal.run();
+Result<Forecast> what_if(ClusterState state, WallTime now, const WhatIfScenario& scenario,
+                         const ForecastOptions& options) {
+  ForecastSimulation simulation(std::move(state), now, options);
+  if (Status ok = simulation.suppose(scenario); !ok) return tl::unexpected(ok.error());
+  return simulation.run();
 }
 
 }  // namespace muster::failover

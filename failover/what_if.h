@@ -1,8 +1,9 @@
-// What would the coordinator do if nodes failed, one were drained, or workloads were applied?
+// Forecasts what the coordinator would do if nodes failed, a node were drained, or workloads were
+// applied (`muster plan`).
 //
-// A pure function; any thread. It applies the event to a copy of the state, and then takes turns
-// with plan() in a time of its own: it answers for the agents, whose copies all get ready and end
-// when they are told to. docs/reference/placement.md says where its seconds come from.
+// A pure function; any thread. It applies the event to a duplicate of the state. Then it
+// alternates, in simulated time, between plan() and simulated agents, whose instances all become
+// ready and stop when ordered. docs/reference/placement.md explains the assumed times.
 #pragma once
 
 #include <cstddef>
@@ -20,63 +21,70 @@
 
 namespace muster::failover {
 
-// All of it happens at once.
-struct Supposition {
+// The assumed events, which all happen at once.
+struct WhatIfScenario {
   std::set<NodeName> fail{};
-  std::string zone{};  // all of its nodes fail; empty: none
-  NodeName drain{};    // empty: none
+  std::string zone{};  // all nodes of this zone fail; empty for none
+  NodeName drain{};    // empty for none
   Duration deadline = std::chrono::hours(1);
   std::vector<WorkloadSpec> apply{};
   std::optional<CommandBody> order{};  // MarkNode or Rebalance
-  std::optional<PruneLabel> prune{};   // with `apply`
+  std::optional<PruneLabel> prune{};   // used with `apply`
 };
 
-// What counts beside the state. The times are those of the default settings.
-struct Premises {
-  Circumstances beside{};
-  std::set<NodeName> voters{};                          // empty: the nodes that are masters
-  Duration detection = std::chrono::milliseconds(800);  // from a node's death to the verdict
-  Duration election = std::chrono::milliseconds(450);   // from a coordinator's death to the next
-  std::size_t rounds_max = 2000;                        // calls of plan()
-  std::function<bool()> enough{};  // asked between two steps; true ends it. May be left out
+// The inputs of a forecast that are not in the state. The times match the default settings.
+struct ForecastOptions {
+  PlanContext context{};
+  std::set<NodeName> voters{};  // if empty, all masters vote
+  // From a node's death until it is declared failed.
+  Duration detection = std::chrono::milliseconds(800);
+  // From a coordinator's death until the next one is elected.
+  Duration election = std::chrono::milliseconds(450);
+  std::size_t rounds_max = 2000;  // the maximum number of calls of plan()
+  std::function<bool()>
+      should_abort{};  // Optional. Called between two steps; true aborts the forecast.
 };
 
 enum class Action {
-  Lose,      // its node fails
-  Place,     // a new copy
-  Activate,  // it is made the active one
-  Demote,    // the active one loses its lease, and no other follows
+  Lose,      // the instance's node fails
+  Place,     // a new instance is placed
+  Activate,  // the instance is made active
+  Demote,    // the active instance loses its lease, and no other takes over
   Stop,
 };
 [[nodiscard]] std::string_view to_text(Action action);  // "lose", "place", ...
 
-struct ForeseenStep {
+struct ForecastStep {
   Action action = Action::Place;
   std::string workload;
-  InstanceId instance = 0;  // of a new copy: the number that it gets unless others come between
+  InstanceId instance = 0;  // for a new instance: the ID that it gets unless others come first
   NodeName node;
   std::string reason{};
-  Duration at{};                    // since the event: when it is decided, or happens
-  std::optional<Duration> ready{};  // likewise: of Place when it is ready, of Activate when active
-  bool measured = false;            // its start is timed by copies that there are, not by probes
+  Duration at{};  // the time from the event until the step is decided or happens
+  // The time from the event until the instance is ready (Place) or active (Activate).
+  std::optional<Duration> ready{};
+  // The start time comes from existing instances, and not from the probe settings.
+  bool measured = false;
 };
 
 struct Forecast {
-  std::set<NodeName> failed;        // by the supposition
-  std::vector<ForeseenStep> steps;  // by `at`
-  // At the end, by workload: why a copy finds no node ("n2: port 80 is taken"), and Plan::waits.
+  std::set<NodeName> failed;        // the nodes that the scenario assumes to fail
+  std::vector<ForecastStep> steps;  // sorted by `at`
+  // At the end, by workload: why an instance finds no node ("n2: port 80 is taken"), and
+  // Plan::waits.
   std::map<std::string, std::vector<std::string>> unplaceable;
   std::map<std::string, std::string> waits;
-  bool brake = false;        // it is engaged at the end
-  bool quorum_lost = false;  // then nothing is decided, and all that has a lease ends
+  bool brake = false;        // the mass-failure brake is engaged at the end
+  bool quorum_lost = false;  // if so, nothing is decided, and all leases expire
   bool new_coordinator = false;
-  bool complete = true;  // false: it was ended by Premises::rounds_max or enough()
+  bool complete = true;  // false if aborted by ForecastOptions::rounds_max or should_abort()
   ClusterState state;    // at the end
 };
 
-// NotFound: there is no such node or zone. InvalidArgument: workloads of more than 10,000 copies.
-// Else it fails as apply() does with the drain or one of the workloads.
+// Fails with NotFound for an unknown node or zone, and with InvalidArgument for workloads of more
+// than 10,000 instances. Also returns the errors of apply() for the drain or a workload.
 [[nodiscard]] Result<Forecast> what_if(ClusterState state, WallTime now,
-                                       const Supposition& supposed, const Premises& premises = {});
+                                       const WhatIfScenario& scenario,
+                                       const ForecastOptions& options = {});
 
 }  // namespace muster::failover

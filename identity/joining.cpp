@@ -8,7 +8,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "identity/clock.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 #include "identity/token.h"
 
 namespace muster::identity {
@@ -62,7 +62,7 @@ bool reads_as_address(std::string_view name) {
 
 // IPv6 in the one spelling by which a neighbour's address is known.
 bool is_address(const std::string& host) {
-  return is_ipv6(host) ? parse_ip(host) && plain_host(host) == host : reads_as_address(host);
+  return is_ipv6(host) ? parse_ip(host) && normalized_host(host) == host : reads_as_address(host);
 }
 
 SignOrder order_of(const ClusterState& state, const AuthorityRecord& authority,

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Copies the shared libraries that muster needs into an installed tree, with their licences.
+"""Installs the shared libraries that muster needs into an installed tree, with their licences.
 
-bundle.py PREFIX SYSROOT all CC    every library but glibc, for the tarball and the .rpm; CC is the target's C compiler
+bundle.py PREFIX SYSROOT all CC    all libraries except glibc, for the tarball and the .rpm; CC is the target's compiler
 bundle.py PREFIX SYSROOT deb       those that the next Debian release lacks; prints the others as Depends
 
-PREFIX has bin/muster, whose RPATH names lib/muster. SYSROOT is /, or what sysroot.sh has made.
+PREFIX contains bin/muster, whose RPATH points to lib/muster. SYSROOT is /, or a directory that sysroot.sh has
+created.
 """
 from __future__ import annotations
 
@@ -22,7 +23,7 @@ import glibc_versions  # noqa: E402
 # Debian 13 has these under the same name, or provides that name. The .deb gets their security fixes from Debian.
 STABLE = {"libbz2-1.0", "libc6", "libcrypt1", "libcurl4", "libgcc-s1", "libldns3", "liblzma5", "libnettle8",
           "libsqlite3-0", "libssl3", "libstdc++6", "libsystemd0", "libzstd1", "zlib1g"}
-# Their code is in the binary itself.
+# These libraries are compiled into the binary.
 LINKED_IN = ["libabsl-dev", "libarchive-dev", "libasio-dev", "libcli11-dev", "libdtl-dev", "libexpected-dev",
              "libkainjow-mustache-dev", "libraft-dev", "nlohmann-json3-dev"]
 HEAD = """muster includes these libraries. Their security fixes reach you only with a new package of muster.
@@ -45,7 +46,7 @@ class Sysroot:
 
     @functools.cache  # a search reads the file lists of all packages
     def library(self, name: str, machine: str) -> tuple[pathlib.Path, str]:
-        """Its file and its package."""
+        """The path of a library, and the package that contains it."""
         for line in self.query("--search", f"*/{name}").splitlines():
             package, path = line.split(": ")
             file = self.root / path[1:]
@@ -70,7 +71,7 @@ def glibc_needed_by(files: list[pathlib.Path]) -> str:
 
 
 def bundle(prefix: pathlib.Path, sysroot: Sysroot, left_out: set[str]) -> tuple[set[str], set[str]]:
-    """The packages whose libraries were copied, and those that the machine must have."""
+    """Bundles the libraries. Returns the packages that were bundled, and the packages that the machine must have."""
     directory = prefix / "lib/muster"
     directory.mkdir(parents=True)
     copied: set[str] = set()
@@ -118,7 +119,7 @@ def main() -> None:
     write_licences(prefix, sysroot, sorted(copied | set(LINKED_IN)), changed)
     if kind == "deb":
         def least(package: str) -> str:
-            """Its version without bug fixes: 3.0 of 3.0.17, and 252 of systemd's 252.39."""
+            """The package's version without the patch level: 3.0 for 3.0.17, and 252 for systemd's 252.39."""
             return str(re.findall(r"^(?:\d+:)?(?:\d{3,}|\d+(?:\.\d+)?)", sysroot.field(package, "${Version}"))[0])
         print("muster:Depends=" + ", ".join(f"{package} (>= {least(package)})" for package in sorted(needed)))
         sources = {sysroot.field(package, "${source:Package} (= ${source:Version})")

@@ -55,8 +55,8 @@ static int find_in_object(struct dl_phdr_info* object, size_t size, void* data) 
   return 1;
 }
 
-// libgcc_s finds the unwind table of a stack frame with this. It does not read dlfo_link_map, which
-// stays null.
+// libgcc_s calls this to find the unwind table of a stack frame. It does not read dlfo_link_map,
+// which stays null.
 int _dl_find_object(void* address, struct dl_find_object* result) {
   struct Search search = {(uintptr_t)address, result};
   return dl_iterate_phdr(find_in_object, &search) != 0 ? 0 : -1;

@@ -38,7 +38,10 @@ def newer_versions(file: pathlib.Path) -> set[str]:
 
 
 def drop_newer_versions(file: pathlib.Path) -> None:
-    """Removes the numbered ones from .gnu.version_r, which patchelf cannot do. For little-endian files."""
+    """Removes the numbered versions that are too new from .gnu.version_r, which patchelf cannot do.
+
+    Only for little-endian files.
+    """
     sections = read_elf(file, "--section-headers")
     need, strings = (int(re.findall(rf" {re.escape(name)} +\w+ +\w+ (\w+)", sections)[0], 16)
                      for name in (".gnu.version_r", ".dynstr"))
@@ -64,7 +67,7 @@ def drop_newer_versions(file: pathlib.Path) -> None:
 
 
 def adapt(directory: pathlib.Path, compiler: list[str]) -> list[str]:
-    """Changes the libraries in `directory` that need nothing newer than COMPAT_FUNCTIONS, and returns their names."""
+    """Patches the libraries in `directory` whose too-new symbols are all in COMPAT_FUNCTIONS. Returns their names."""
     changed = []
     for file in sorted(directory.glob("*.so*")):
         symbols = newer_symbols(file)

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Installs muster from this directory into /usr/local, or upgrades it. As root.
+# Installs muster from this directory into /usr/local, or upgrades it. Run it as root.
 #
-#   ./install.sh                starts nothing, but restarts an agent that runs; its workloads keep running
+#   ./install.sh                starts nothing, but restarts a running agent; its workloads keep running
 #   ./install.sh --uninstall    stops the agent and its workloads, and keeps /etc/muster and /var/lib/muster
 set -eu
 cd "$(dirname "$0")"
@@ -14,7 +14,7 @@ die() {
 }
 has_systemd() { [ -d /run/systemd/system ]; }
 
-# remove_files: those on standard input, and muster's directories that are empty then.
+# Removes the files listed on standard input, and then muster's empty directories.
 remove_files() {
   while IFS= read -r file; do rm -f "$prefix/$file"; done
   for directory in lib/muster share/muster share/doc/muster; do
@@ -43,7 +43,7 @@ install() {
   umask 022
   before=$(cat "$list" 2>/dev/null || true)
   files=$(cd files && find . ! -type d | sort)
-  # All is copied before anything is replaced, and by renaming: a running agent keeps its files.
+  # All files are copied first and then renamed into place, so that a running agent keeps its open files.
   echo "$files" | while IFS= read -r file; do
     mkdir -p "$prefix/${file%/*}"
     cp -P --preserve=mode "files/$file" "$prefix/$file.new"

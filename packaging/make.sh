@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # make.sh BUILD SYSROOT ARCHITECTURE VERSION [FORMAT...]
-# Makes the packages of a finished build in build/, and their checksums. FORMAT: deb, rpm or tar; default: all.
+# Packages a finished build, and writes the packages and their checksums to build/.
+# FORMAT is deb, rpm or tar. The default is all three.
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 umask 022
@@ -12,7 +13,7 @@ triplet=$(dpkg-architecture -a "$architecture" -q DEB_HOST_GNU_TYPE 2>/dev/null)
 work=$PWD/build/packaging
 rm -rf "$work"
 
-# stage ROOT PREFIX: muster with all libraries but glibc.
+# stage ROOT PREFIX: installs muster below ROOT, with all libraries except glibc.
 stage() {
   DESTDIR=$1 cmake --install "$build" --prefix "$2"
   "$triplet-strip" "$1$2/bin/muster"
@@ -22,7 +23,7 @@ stage() {
 
 make_deb() {
   rm -f build/muster_*_"$architecture".deb
-  dh_clean # what a run left that failed
+  dh_clean  # removes the leftovers of a failed run
   DEB_RULES_REQUIRES_ROOT=no DEB_BUILD_OPTIONS=noautodbgsym dpkg-architecture -a "$architecture" -c \
     debian/rules binary VERSION="$version" BUILD="$build" SYSROOT="$sysroot"
   dh_clean

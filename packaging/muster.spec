@@ -1,4 +1,4 @@
-# The .rpm of a tree that is installed already. make.sh defines muster_version, muster_tree and muster_glibc.
+# Builds the .rpm from an installed tree. make.sh defines muster_version, muster_tree and muster_glibc.
 %global debug_package %{nil}
 %global _build_id_links none
 %global __os_install_post %{nil}

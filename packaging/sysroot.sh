@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # sysroot.sh DIRECTORY ARCHITECTURE PACKAGE...
-# Unpacks these Debian packages of another architecture, and all that they need, into DIRECTORY, from this
-# machine's apt sources. Changes nothing on the machine. Does nothing if the same ones are there already.
+# Unpacks Debian packages of another architecture, with their dependencies, into DIRECTORY. Uses this machine's apt
+# sources, and changes nothing else on the machine. Does nothing if DIRECTORY already has the same packages.
 set -euo pipefail
 root=$(readlink -m "${1:?usage: sysroot.sh DIRECTORY ARCHITECTURE PACKAGE...}")
 architecture=$2
@@ -17,7 +17,7 @@ options=(-qq -o "APT::Architecture=$architecture" -o "APT::Architectures=$archit
 apt-get "${options[@]}" update
 apt-get "${options[@]}" install -y --download-only --no-install-recommends "$@"
 
-# With as much of dpkg's database as dpkg-query needs.
+# Unpacks each package, and writes as much of dpkg's database as dpkg-query needs.
 for package in "$root"/apt/archives/*.deb; do
   dpkg-deb --vextract "$package" "$root" | sed -e 's|^\./$|/.|' -e 's|^\./|/|' -e 's|/$||' \
     >"$database/info/$(dpkg-deb --field "$package" Package).list"

@@ -55,7 +55,7 @@ class Batches(InDirectory):
 
 
 class Warnings(InDirectory):
-    def test_they_are_errors_only_when_asked_for_and_in_the_check(self):
+    def test_warnings_are_errors_only_on_request_and_in_the_check_preset(self):
         def fatal(preset, setting):
             self.bash(f"MUSTER_WERROR={setting} cmake -S '{ROOT}' -B . --preset {preset} -DMUSTER_TESTS=OFF "
                       "-DMUSTER_BATCHES=OFF")
@@ -71,7 +71,7 @@ class Progress(InDirectory):
         super().setUp()
         self.copy("run", "debian/control", "cmake/rooms.json")
 
-    def test_it_shows_the_time_left_and_passes_failures_through(self):
+    def test_progress_shows_the_time_left_and_passes_failures_through(self):
         self.write({"lines": "[20/100] ok\nFAIL one\n[21/100] ok\nlast"})
         lines = self.bash("source ./run; show_progress tests <lines").splitlines()
         self.assertRegex(lines[0], r"^tests: 20 of 100, about \d+ s left$")

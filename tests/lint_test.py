@@ -69,7 +69,7 @@ class Lint(unittest.TestCase):
                     "base/b.cpp": "int pick(bool bad) {\n  int* p = nullptr;\n  return bad ? *p : 0;\n}\n"})
         self.assertIn("base/b.cpp:3: Dereference of null pointer", self.lint(passes=False))
 
-    def test_what_only_a_batch_shows_is_no_finding(self):
+    def test_a_warning_caused_only_by_batching_is_not_reported(self):
         self.write({"base/a.cpp": "static int level;\nint first() { return level; }\n",
                     "base/b.cpp": "int second(int x) {\n  int level = x;\n  return level;\n}\n"})
         self.lint(passes=True)

@@ -1,9 +1,13 @@
 #!/usr/bin/env python3
-"""Checks that the manual holds together. Prints one line for each problem.
+"""Validates the consistency of the manual, and prints one line for each problem.
 
-Links lead to a file and to one of its headings. README.md or docs/reference/README.md links every page. The pages
-that code, tests, scripts and settings name exist. The first column of a table of messages quotes muster's own
-words. The terms that people search for occur in the guide. commands_test.py calls problems().
+- Every link leads to an existing file and heading.
+- README.md or docs/reference/README.md links to every page.
+- The pages that code, tests, scripts and settings refer to exist.
+- The first column of a table of messages quotes muster's real messages.
+- The terms that people search for occur in the guide.
+
+commands_test.py calls problems().
 """
 import json
 import pathlib
@@ -14,10 +18,10 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 ROOMS = json.loads((ROOT / "cmake/rooms.json").read_text("utf-8"))["rooms"]
 NAMING = ("run", "CMakeLists.txt", "docs/openapi.yaml", "tests/**/*.py", "systemd/**/*",
           "dashboards/**/*.yml",
-          *(f"{one['room']}/*.{kind}" for one in ROOMS for kind in ("h", "cpp")))  # files that name pages
+          *(f"{one['room']}/*.{kind}" for one in ROOMS for kind in ("h", "cpp")))  # files that refer to pages
 INDEXES = ("README.md", "docs/reference/README.md")
 QUOTING = ("docs/reference/messages.md", "docs/TROUBLESHOOTING.md")
-TERMS = {  # by the guide page that explains them
+TERMS = {  # by the guide page that must explain them
     "docs/INSTALLING.md": ("firewall", "uninstall"),
     "docs/WORKLOADS.md": ("environment variable",),
     "docs/ROLLOUTS.md": ("rollback",),
@@ -27,24 +31,24 @@ TERMS = {  # by the guide page that explains them
 
 
 def read(name):
-    """A missing page counts as empty, so that all that it should have is reported."""
+    """A missing page counts as empty, so that everything it should contain is reported."""
     file = ROOT / name
     return file.read_text(encoding="utf-8") if file.exists() else ""
 
 
 def prose(text):
-    """Without blocks of code, in which brackets are no links and # begins no heading."""
+    """Removes code blocks, in which brackets are not links and # does not start a heading."""
     return re.sub(r"^```[\s\S]*?^```$|^    .*$", "", text, flags=re.M)
 
 
 def anchors(page):
-    """The headings of a page as GitHub makes anchors of them."""
+    """Returns the anchors that GitHub generates for the headings of a page."""
     found = re.findall(r"^#+ +(.+?) *$", prose(page.read_text(encoding="utf-8")), re.M)
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in found}
 
 
 def links(page):
-    """(as written, file, anchor) of each link within the tree."""
+    """Yields (target as written, file, anchor) for each link within the repository."""
     for target in re.findall(r"\]\(([^)\s]+)\)", re.sub(r"`[^`\n]*`", "", prose(read(page)))):
         if not re.match(r"[a-z]+://", target):
             name, _, anchor = target.partition("#")
@@ -71,7 +75,7 @@ def link_problems():
 
 
 def literals():
-    """All that muster may say: its string literals, of which those that follow each other are one."""
+    """Returns all of muster's string literals, with adjacent literals joined."""
     files = [file for one in ROOMS for file in sorted((ROOT / one["room"]).glob("*.*"))
              if file.suffix in (".cpp", ".h")]
     text = "\n".join(file.read_text(encoding="utf-8") for file in files)
@@ -80,7 +84,7 @@ def literals():
 
 
 def quoted(page):
-    """What stands between backticks in the first column of tables of messages."""
+    """Yields the texts between backticks in the first column of the tables of messages."""
     for table in re.findall(r"^\| (?:line|message) \|.*\n\|[-| ]+\n((?:\|.*\n)+)", page, re.M | re.I):
         for row in table.splitlines():
             yield from re.findall(r"`([^`]+)`", row.split("|")[1])
@@ -90,10 +94,10 @@ def quote_problems():
     quotes = [(name, line) for name in QUOTING for line in quoted(read(name))]
     if len(quotes) < 50:
         yield f"only {len(quotes)} quoted messages were found: this test does not see them any more"
-    said = literals()
+    known = literals()
     for name, line in quotes:
         for part in filter(None, (part.strip() for part in line.split("..."))):
-            if part not in said:
+            if part not in known:
                 yield f"{name} quotes {part!r}, which muster does not say"
 
 
@@ -102,7 +106,7 @@ def problems():
     yield from quote_problems()
     for name, terms in TERMS.items():
         for term in terms:
-            if term.lower() not in read(name).lower():  # on one line, where grep finds it
+            if term.lower() not in read(name).lower():  # the term must be on one line, so that grep finds it
                 yield f"{name} does not say {term!r}"
     for one in ROOMS:
         row = f"| {one['room']}/ | {one['question']} |"

@@ -20,7 +20,7 @@ namespace {
 
 using nlohmann::json;
 
-// Whose API this is: clients choose by it how they ask.
+// The Alertmanager version to report. Clients use it to choose the form of their requests.
 constexpr const char* kApiOfVersion = "0.25.0";
 
 std::string regex_of_pattern(std::string_view pattern) {
@@ -42,11 +42,12 @@ json matcher_json(const Matcher& one) {
                           one.kind == MatchKind::Regex}};
 }
 
-// In the order of Alertmanager's list.
+// In the order in which Alertmanager lists silences.
 constexpr std::array kSilenceStates{"active", "pending", "expired"};
 
-// Its state, in kSilenceStates, and how near it is to a change of that.
-std::pair<std::size_t, WallTime::duration> place_of(const SilenceRecord& silence, WallTime now) {
+// Returns the silence's index in kSilenceStates, and the time to its next state change, or since it
+// expired.
+std::pair<std::size_t, WallTime::duration> sort_key_of(const SilenceRecord& silence, WallTime now) {
   if (now >= silence.ends) return {2, now - silence.ends};
   if (now < silence.starts) return {1, silence.starts - now};
   return {0, silence.ends - now};
@@ -55,7 +56,7 @@ std::pair<std::size_t, WallTime::duration> place_of(const SilenceRecord& silence
 json silence_json(const std::string& id, const SilenceRecord& silence, WallTime now) {
   json matchers = json::array();
   for (const Matcher& one : silence.matchers) matchers.push_back(matcher_json(one));
-  const char* state = kSilenceStates.at(place_of(silence, now).first);
+  const char* state = kSilenceStates.at(sort_key_of(silence, now).first);
   return {{"id", id},
           {"status", {{"state", state}}},
           {"matchers", std::move(matchers)},
@@ -72,7 +73,7 @@ json matchers_json(const alerting::Matchers& matchers) {
   return list;
 }
 
-// As much of the document as amtool and Grafana need to show and to try the routes.
+// Converts as much of a route as amtool and Grafana need to show and test the routes.
 json route_json(const alerting::Document& document, const alerting::Route& route) {
   const auto text = [](Duration time) {
     return duration_text(std::chrono::ceil<std::chrono::milliseconds>(time));
@@ -88,7 +89,7 @@ json route_json(const alerting::Document& document, const alerting::Route& route
   for (const alerting::Route& child : route.routes)
     out["routes"].push_back(route_json(document, child));
   if (route.receivers.size() <= 1) return out;
-  for (const std::size_t place : route.receivers)  // there a route has one
+  for (const std::size_t place : route.receivers)  // Alertmanager has one receiver per route
     out["routes"].push_back({{"receiver", document.receivers[place].name}, {"continue", true}});
   return out;
 }
@@ -110,16 +111,18 @@ json receivers_json(const alerting::Document& document) {
   return names;
 }
 
-struct Listed {
+struct ListedAlert {
   json alert;
-  std::vector<std::pair<const alerting::Route*, std::string>> receivers;  // that were asked for
-  alerting::Alert identity;  // its labels and its source
+  // those that match the query
+  std::vector<std::pair<const alerting::Route*, std::string>> receivers;
+  alerting::Alert identity;  // only the labels and the source
 };
 
 json alert_json(const ShownAlert& one, const View& view, json receivers) {
-  const auto lasts = std::chrono::ceil<WallTime::duration>(view.master->document->resolve_timeout);
+  const auto resolve_timeout =
+      std::chrono::ceil<WallTime::duration>(view.master->document->resolve_timeout);
   const bool posted = one.alert.source == AlertSource::Outside;
-  // Clients ask for each id that they find there.
+  // Clients request each listed silence by ID, so list only silences that exist.
   std::vector<std::string> silences = one.muted.silenced_by;
   std::erase_if(silences,
                 [&](const std::string& id) { return !view.master->state->silences.contains(id); });
@@ -127,7 +130,7 @@ json alert_json(const ShownAlert& one, const View& view, json receivers) {
           {"annotations", one.alert.annotations},
           {"fingerprint", one.id},
           {"startsAt", rfc3339(one.alert.starts_at)},
-          {"endsAt", rfc3339(posted ? one.record->ends_at : view.now + lasts)},
+          {"endsAt", rfc3339(posted ? one.record->ends_at : view.now + resolve_timeout)},
           {"updatedAt", rfc3339(view.now)},
           {"generatorURL", one.alert.generator_url},
           {"receivers", std::move(receivers)},
@@ -138,30 +141,31 @@ json alert_json(const ShownAlert& one, const View& view, json receivers) {
             {"mutedBy", json::array()}}}};
 }
 
-// Unless it is left out, only these words are true to Alertmanager, in any case.
-bool wanted(const Query& query, const char* name) {
+// Parses a boolean parameter as Alertmanager does: true if absent or one of these words, in any
+// letter case.
+bool is_true_or_absent(const Query& query, const char* name) {
   const std::string word = lower_case(query.text(name));
   return word.empty() || listed("true,t,1,yes,y,ok,on,selected,checked,enabled", word);
 }
 
-Result<std::vector<Listed>> listed_alerts(const ViewRead& read) {
+Result<std::vector<ListedAlert>> listed_alerts(const ViewRead& read) {
   const MasterView& master = read.master();
   const auto filter = filter_of(read, /*bare_commas=*/true);
   if (!filter) return tl::unexpected(filter.error());
   const Matcher receiver{"", MatchKind::Regex, read.query.text("receiver")};
   if (const Result<bool> tried = master.whole_match("", receiver.value); !tried)
     return tl::unexpected(tried.error());
-  const bool active = wanted(read.query, "active");
-  const bool silenced = wanted(read.query, "silenced");
-  const bool inhibited = wanted(read.query, "inhibited");
-  std::vector<Listed> all;
+  const bool active = is_true_or_absent(read.query, "active");
+  const bool silenced = is_true_or_absent(read.query, "silenced");
+  const bool inhibited = is_true_or_absent(read.query, "inhibited");
+  std::vector<ListedAlert> all;
   for (const ShownAlert& one : alerts_now(read.view)) {
     if ((!one.muted.any() && !active) || (!one.muted.silenced_by.empty() && !silenced) ||
         (!one.muted.inhibited_by.empty() && !inhibited) ||
         !alerting::matches(*filter, one.alert.labels, master.whole_match)) {
       continue;
     }
-    Listed listed{
+    ListedAlert listed{
         {}, {}, {.labels = one.alert.labels, .annotations = {}, .source = one.alert.source}};
     json names = json::array();
     const auto add = [&](const alerting::Route* route, const std::string& name) {
@@ -196,7 +200,7 @@ ApiResponse am_status(const ViewRead& read) {
   return ok_json(
       {{"cluster",
         {{"name", read.view.self.name}, {"status", "ready"}, {"peers", std::move(peers)}}},
-       {"config", {{"original", write_json(config)}}},  // read as YAML, which knows no surrogates
+       {"config", {{"original", write_json(config)}}},  // read as YAML, which has no surrogates
        {"uptime", rfc3339(own == read.state().nodes.end() ? read.view.now : own->second.since)},
        {"versionInfo",
         {{"version", kApiOfVersion},
@@ -221,19 +225,19 @@ ApiResponse am_alerts(const ViewRead& read) {
   auto all = listed_alerts(read);
   if (!all) return problem(all.error());
   json list = json::array();
-  for (Listed& one : *all) list.push_back(std::move(one.alert));
+  for (ListedAlert& one : *all) list.push_back(std::move(one.alert));
   return ok_json(list);
 }
 
 ApiResponse am_groups(const ViewRead& read) {
   const auto all = listed_alerts(read);
   if (!all) return problem(all.error());
-  // By key, receiver and Route::twins.
+  // Keyed by group key, receiver and Route::twins.
   std::map<std::tuple<std::string, std::string, std::size_t>, json> groups;
-  for (const Listed& one : *all) {
+  for (const ListedAlert& one : *all) {
     for (const auto& [route, name] : one.receivers) {
       const alerting::Labels labels = alerting::group_of(*route, one.identity);
-      json& group = groups[{alerting::group_key(labels, route->key), name, route->twins}];
+      json& group = groups[{alerting::group_key(labels, route->key), name, route->duplicate_index}];
       if (group.is_null()) group = {{"labels", labels}, {"receiver", {{"name", name}}}};
       group["alerts"].push_back(one.alert);
     }
@@ -243,7 +247,7 @@ ApiResponse am_groups(const ViewRead& read) {
   return ok_json(list);
 }
 
-// A silence is meant when it has each matcher of the filter, as Alertmanager has it.
+// As in Alertmanager, a silence is selected if it has every matcher of the filter.
 ApiResponse am_silences(const ViewRead& read) {
   const auto filter = filter_of(read, /*bare_commas=*/true);
   if (!filter) return problem(filter.error());
@@ -254,7 +258,7 @@ ApiResponse am_silences(const ViewRead& read) {
       return std::find(all.begin(), all.end(), one) != all.end();
     };
     if (std::all_of(filter->begin(), filter->end(), has))
-      sorted.emplace(place_of(silence, now), silence_json(id, silence, now));
+      sorted.emplace(sort_key_of(silence, now), silence_json(id, silence, now));
   }
   json list = json::array();
   for (auto& [place, silence] : sorted) list.push_back(std::move(silence));

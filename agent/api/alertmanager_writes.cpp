@@ -1,12 +1,12 @@
-// The part of Alertmanager's API that changes something.
+// The write routes of the Alertmanager-compatible API.
 #include <algorithm>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "agent/api/alertmanager.h"
-#include "agent/api/changing.h"
 #include "agent/api/json.h"
+#include "agent/api/write_handlers.h"
 #include "agent/api/writes.h"
 #include "alerting/payload.h"
 #include "base/json_text.h"
@@ -23,14 +23,15 @@ tl::unexpected<Error> wrong(std::string text) {
   return fail(Code::InvalidArgument, std::move(text));
 }
 
-// In any case, as Go finds it. Null: it is not there, or `object` is none.
+// Finds a key case-insensitively, as Go does. Returns null if the key is absent or `object` is not
+// an object.
 const json& member(const json& object, const char* key) {
   static const json nothing;
   if (!object.is_object()) return nothing;
   if (const auto found = object.find(key); found != object.end()) return *found;
-  const std::string small = lower_case(key);
+  const std::string lower_key = lower_case(key);
   for (auto one = object.begin(); one != object.end(); ++one) {
-    if (lower_case(one.key()) == small) return *one;
+    if (lower_case(one.key()) == lower_key) return *one;
   }
   return nothing;
 }
@@ -40,7 +41,8 @@ std::string text_at(const json& object, const char* key) {
   return value.is_string() ? value.get<std::string>() : std::string();
 }
 
-// What is of another type is refused: taken for nothing, it would silence other alerts.
+// Rejects values that are not strings. Treating such a value as empty would silence the wrong
+// alerts.
 Status check_texts(const json& object, std::initializer_list<const char*> keys, bool needed) {
   for (const char* key : keys) {
     const json& value = member(object, key);
@@ -69,7 +71,7 @@ Result<json> parsed(std::string_view body) {
   return value;
 }
 
-Result<json> own_matcher(const json& from) {
+Result<json> to_muster_matcher(const json& from) {
   if (Status good = check_texts(from, {"name", "value"}, true); !good)
     return tl::unexpected(good.error());
   const Result<bool> regex = flag_at(from, "isRegex", false);
@@ -82,8 +84,8 @@ Result<json> own_matcher(const json& from) {
   return json{{"label", written.label}, {"op", written.op}, {"value", written.value}};
 }
 
-// In the words of POST /v1/silences, which then says what else is wrong with it.
-Result<json> own_silence(const json& from, WallTime now) {
+// Converts a silence to the body of POST /v1/silences, whose parser does the remaining validation.
+Result<json> to_muster_silence(const json& from, WallTime now) {
   if (Status good = check_texts(from, {"id", "comment", "createdBy", "startsAt", "endsAt"}, false);
       !good) {
     return tl::unexpected(good.error());
@@ -104,7 +106,7 @@ Result<json> own_silence(const json& from, WallTime now) {
            {"ends_ms", ends->time_since_epoch().count()}};
   if (*starts != WallTime{}) own["starts_ms"] = starts->time_since_epoch().count();
   for (const json& one : matchers) {
-    Result<json> matcher = own_matcher(one);
+    Result<json> matcher = to_muster_matcher(one);
     if (!matcher) return wrong("matchers: " + matcher.error().text);
     own["matchers"].push_back(std::move(*matcher));
   }
@@ -113,7 +115,7 @@ Result<json> own_silence(const json& from, WallTime now) {
 
 constexpr std::size_t kEscapeBytes = 6;  // \ud83d
 
-// Whether the escape of a surrogate stands at `at` whose second digit is one of `digits`.
+// Whether `text` has a surrogate escape at `at` whose second hex digit is one of `digits`.
 bool is_surrogate(std::string_view text, std::size_t at, std::string_view digits) {
   text = text.substr(std::min(at, text.size()), kEscapeBytes);
   return text.size() == kEscapeBytes && (text.starts_with("\\ud") || text.starts_with("\\uD")) &&
@@ -132,7 +134,7 @@ std::string as_utf8(std::string_view bytes) {
 
 }  // namespace
 
-std::string am_mended(std::string body) {
+std::string am_sanitize_json(std::string body) {
   constexpr std::string_view kHigh = "89abAB";
   constexpr std::string_view kLow = "cdefCDEF";
   for (std::size_t at = body.find('\\'); at != std::string::npos; at = body.find('\\', at + 2)) {
@@ -152,13 +154,13 @@ Result<WallTime> am_time(std::string_view text) {
   const auto at = alerting::from_iso8601(text);
   if (!at) return fail(Code::InvalidArgument, "expected a time such as 2030-01-31T12:00:00Z");
   using namespace std::chrono;
-  return std::clamp<WallTime>(*at, {},
-                              sys_days(year(9999) / December / 31));  // what the log can hold
+  // the latest time that the log can store
+  return std::clamp<WallTime>(*at, {}, sys_days(year(9999) / December / 31));
 }
 
-// One that is wrong keeps no other from being taken: Prometheus sends many in one request.
+// An invalid alert does not block the others, because Prometheus sends many alerts in one request.
 ApiResponse am_post_alerts(Request& request) {
-  request.body = am_mended(std::move(request.body));
+  request.body = am_sanitize_json(std::move(request.body));
   std::string problems;
   auto alerts = parse_posted_alerts(request.body, request.now, problems);
   if (!alerts) return problem(alerts.error());
@@ -174,21 +176,21 @@ ApiResponse am_post_alerts(Request& request) {
     if (outcome->text != kAllAlertsTaken) problems = outcome->text;
   }
   if (!problems.empty())
-    return problem(Error{Code::InvalidArgument, problems + "; the others are taken"});
+    return problem(Error{Code::InvalidArgument, problems + "; the others were accepted"});
   return ok_json(json::object());
 }
 
 ApiResponse am_post_silence(Request& request) {
-  const Result<json> from = parsed(am_mended(request.body));
-  const Result<json> own = from ? own_silence(*from, request.now) : from;
+  const Result<json> from = parsed(am_sanitize_json(request.body));
+  const Result<json> own = from ? to_muster_silence(*from, request.now) : from;
   if (!own) return problem(own.error());
   const std::string by = text_at(*from, "createdBy");
   if (by.size() > kIdBytesMax || !one_line_text(by))
     return problem(Error{Code::InvalidArgument, "createdBy: expected a short line"});
   Result<PutSilence> put = silence_in(request, write_json(*own));
   if (put) put = naming_an_alert(std::move(*put), request.whole_match());
-  const auto made = propose_silence(request, std::move(put), by);
-  return made ? ok_json({{"silenceID", made->first}}) : problem(made.error());
+  const auto created = propose_silence(request, std::move(put), by);
+  return created ? ok_json({{"silenceID", created->first}}) : problem(created.error());
 }
 
 ApiResponse am_problem(ApiResponse response) {

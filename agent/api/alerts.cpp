@@ -28,23 +28,25 @@ std::string_view state_of(const ShownAlert& one, WallTime now) {
   return now < one.alert.acknowledged_until ? "acknowledged" : "active";
 }
 
-json ways_json(const ShownAlert& one, const View& view) {
+json deliveries_json(const ShownAlert& one, const View& view) {
   const MasterView& master = *view.master;
   json ways = json::array();
-  for (const alerting::Way& way :
-       alerting::ways_of(*master.document, one.alert, master.whole_match, one.record)) {
-    const AlertTold* known =
-        one.record != nullptr ? alerting::told_in(*one.record, way.flow) : nullptr;
-    const AlertTold told = known != nullptr ? *known : AlertTold{};
-    ways.push_back({{"receiver", way.to->receiver},
-                    {"way", way.to->name},
-                    {"route", way.route->key},
-                    {"open", alerting::is_open(*master.document, *way.route, view.now)},
-                    {"after", way.after == Duration{0} ? json() : json(duration_text(way.after))},
-                    {"first_tried", time_json(told.since)},
-                    {"told", time_json(told.problem.empty() ? told.accepted_at : WallTime{})},
-                    {"refused", time_json(told.problem.empty() ? WallTime{} : told.accepted_at)},
-                    {"problem", told.problem}});
+  for (const alerting::DeliveryPath& way :
+       alerting::delivery_paths_of(*master.document, one.alert, master.whole_match, one.record)) {
+    const NotificationRecord* known =
+        one.record != nullptr ? alerting::find_notification_record(*one.record, way.flow) : nullptr;
+    const NotificationRecord notification = known != nullptr ? *known : NotificationRecord{};
+    ways.push_back(
+        {{"receiver", way.to->receiver},
+         {"way", way.to->name},
+         {"route", way.route->key},
+         {"open", alerting::is_open(*master.document, *way.route, view.now)},
+         {"after", way.after == Duration{0} ? json() : json(duration_text(way.after))},
+         {"first_tried", time_json(notification.since)},
+         {"told", time_json(notification.problem.empty() ? notification.accepted_at : WallTime{})},
+         {"refused",
+          time_json(notification.problem.empty() ? WallTime{} : notification.accepted_at)},
+         {"problem", notification.problem}});
   }
   return ways;
 }
@@ -67,8 +69,10 @@ json alert_json(const ShownAlert& one, WallTime now) {
   const alerting::Alert& alert = one.alert;
   json acknowledged;
   if (one.record != nullptr && one.record->acknowledged && now < alert.acknowledged_until) {
-    const AlertAcknowledgement& said = *one.record->acknowledged;
-    acknowledged = {{"until", rfc3339(said.until)}, {"by", said.by}, {"comment", said.comment}};
+    const AlertAcknowledgement& acknowledgement = *one.record->acknowledged;
+    acknowledged = {{"until", rfc3339(acknowledgement.until)},
+                    {"by", acknowledgement.by},
+                    {"comment", acknowledgement.comment}};
   }
   return {
       {"labels", alert.labels},
@@ -98,19 +102,20 @@ std::vector<ShownAlert> alerts_now(const View& view) {
   std::set<const AlertRecord*> found;
   for (alerting::Alert& alert : own) {
     ShownAlert& one = all.emplace_back(ShownAlert{fingerprint(alert.labels), std::move(alert)});
-    const auto kept = state.alerts.find(one.id);
-    if (kept == state.alerts.end() || kept->second.over) continue;
-    one.record = &kept->second;
-    for (const auto& [name, value] : kept->second.annotations) {  // the coordinator adds the cause
+    const auto stored = state.alerts.find(one.id);
+    if (stored == state.alerts.end() || stored->second.over) continue;
+    one.record = &stored->second;
+    for (const auto& [name, value] :
+         stored->second.annotations) {  // the coordinator adds the cause
       if (!one.alert.annotations.contains(name)) one.alert.annotations.set(name, value);
     }
     found.insert(one.record);
-    one.alert.starts_at = kept->second.starts_at;
-    one.alert.acknowledged_until = alerting::alert_of(kept->second).acknowledged_until;
+    one.alert.starts_at = stored->second.starts_at;
+    one.alert.acknowledged_until = alerting::alert_of(stored->second).acknowledged_until;
   }
   for (const auto& [id, record] : state.alerts) {
     const std::string_view name = text_in(record.labels, "alertname");
-    const bool by_record =  // it does not follow from the state
+    const bool by_record =  // cannot be derived from the state
         record.source == AlertSource::Cluster &&
         (name == "PlannerSuspended" || std::ranges::count(alerting::kAlertNames, name) == 0 ||
          (!record.over && !found.contains(&record) && alerting::awaits_recovery(state, record)));
@@ -141,7 +146,7 @@ Result<alerting::Matchers> filter_of(const ViewRead& read, bool bare_commas) {
   for (const std::string& text : read.query.all("filter")) {
     auto some = alerting::read_matchers(text, read.master().whole_match);
     if (!some && bare_commas) {
-      const auto one = alerting::take_apart(text);
+      const auto one = alerting::split_matcher(text);
       if (one && one->value.find(',') != std::string::npos && one->value[0] != '"') {
         some = alerting::read_matchers(one->label + one->op + alerting::go_quoted(one->value),
                                        read.master().whole_match);
@@ -183,7 +188,7 @@ json alert_details(const View& view, const std::string& id) {
     if (id.empty() || !one.id.starts_with(id)) continue;
     if (!details.is_null()) return {};
     details = alert_json(one, view.now);
-    details["ways"] = ways_json(one, view);
+    details["ways"] = deliveries_json(one, view);
   }
   return details;
 }
@@ -195,7 +200,7 @@ ApiResponse one_alert(const ViewRead& read) {
     const bool several = std::any_of(all.begin(), all.end(), [&](const ShownAlert& one) {
       return one.id.starts_with(read.name);
     });
-    const char* why = several ? " is how the ids of several alerts begin"
+    const char* why = several ? " is a prefix of the IDs of several alerts"
                               : " is not the id of an alert that fires";
     return problem(
         Error{Code::NotFound, in_quotes(read.name) + why + ": `muster alerts` lists them"});
@@ -204,16 +209,16 @@ ApiResponse one_alert(const ViewRead& read) {
   return ok_json(details);
 }
 
-ApiResponse alert_document(const ViewRead& read) {
-  const AlertDocument& kept = read.state().alerting;
+ApiResponse get_alerting_config(const ViewRead& read) {
+  const StoredAlertingConfig& stored = read.state().alerting;
   return ok_json(
-      {{"document", kept.text.empty() ? json() : read_json(read.master().document->shown)},
-       {"revision", kept.revision},
-       {"applied_at", time_json(kept.applied_at)},
-       {"applied_by", kept.applied_by},
+      {{"document", stored.text.empty() ? json() : read_json(read.master().document->shown)},
+       {"revision", stored.revision},
+       {"applied_at", time_json(stored.applied_at)},
+       {"applied_by", stored.applied_by},
        {"warnings", read.master().rule_warnings.texts},
        {"warnings_pending", read.master().rule_warnings.pending},
-       {"over_max", duration_text(alerting::reading_for(read.state()).over_max)},
+       {"over_max", duration_text(alerting::read_options_for(read.state()).over_max)},
        {"stale", !read.master().has_leader}});
 }
 

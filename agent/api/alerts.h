@@ -1,6 +1,6 @@
-// How does the JSON API show what is wrong with the cluster now, and who is told?
+// The JSON API for alerts: which alerts are firing, and which receivers are notified.
 //
-// Pure; each function with a ViewRead or a Request answers a route of agent/api/routes.cpp.
+// Pure. Each function that takes a ViewRead or a Request handles a route of agent/api/routes.cpp.
 #pragma once
 
 #include <array>
@@ -21,35 +21,37 @@ inline constexpr std::array<std::string_view, 4> kAlertStates{"active", "acknowl
                                                               "silenced"};
 
 struct ShownAlert {
-  std::string id;  // its fingerprint
+  std::string id;  // the alert's fingerprint
   alerting::Alert alert;
-  const AlertRecord* record = nullptr;  // in the view's state; null: it is not written down (yet)
+  const AlertRecord* record = nullptr;  // points into the view's state; null if not stored (yet)
   alerting::Muted muted{};
-  std::string_view state{};  // the last of kAlertStates that is true of it
+  std::string_view state{};  // the last entry of kAlertStates that applies
 };
-// Everything that fires now, whether or not there is a receiver; the same on every master but for
-// its own QuorumLost. By name, node and workload. Pre: view.master.
+// Returns all firing alerts, with or without a receiver, sorted by name, node and workload. The
+// result is the same on every master, except for that master's own QuorumLost. Pre: view.master.
 [[nodiscard]] std::vector<ShownAlert> alerts_now(const View& view);
-// Of all parameters `filter`, in Alertmanager's notation. InvalidArgument: one is none.
-// `bare_commas`: one that is no list is one matcher with commas in its value, as to Alertmanager.
+// Parses all `filter` parameters, in Alertmanager's notation. Fails with InvalidArgument. With
+// `bare_commas`, a filter that is not a valid list is read as one matcher with commas in its value,
+// as Alertmanager does.
 [[nodiscard]] Result<alerting::Matchers> filter_of(const ViewRead& read, bool bare_commas = false);
 [[nodiscard]] nlohmann::json alert_json(const ShownAlert& one, WallTime now);
-// With who has been told of it. Null: none that fires has an id that begins so, or several have.
+// Returns an alert with its notification status. Returns null unless the ID of exactly one firing
+// alert starts with `id`.
 [[nodiscard]] nlohmann::json alert_details(const View& view, const std::string& id);
-// {"routes": [...]}: who would be told of an alert with these labels.
+// Returns {"routes": [...]}: the receivers that an alert with these labels would be sent to.
 [[nodiscard]] nlohmann::json routes_json(const alerting::Document& document,
                                          const alerting::Labels& labels,
                                          const alerting::WholeMatch& whole_match, WallTime now);
-// Of words LABEL=VALUE. InvalidArgument: one is none.
+// Parses LABEL=VALUE arguments. Fails with InvalidArgument if an argument is malformed.
 [[nodiscard]] Result<alerting::Labels> labels_in(const std::vector<std::string>& words);
 
 [[nodiscard]] ApiResponse alert_list(const ViewRead& read);
 [[nodiscard]] ApiResponse one_alert(const ViewRead& read);
-[[nodiscard]] ApiResponse alert_document(const ViewRead& read);  // without its secrets
+[[nodiscard]] ApiResponse get_alerting_config(const ViewRead& read);  // without secrets
 [[nodiscard]] ApiResponse alert_routes(const ViewRead& read);
 
-// The agent that is asked passes a test on to the coordinator, as a read of this path whose query
-// is the receiver's name. No route has it, so that only admins may.
+// An agent forwards a receiver test to the coordinator as a read of this path, with the receiver's
+// name as the query. The path has no route, so only admins may read it.
 inline constexpr std::string_view kTestPath = "/v1/receivers";
 [[nodiscard]] ApiResponse test_receiver(Request& request);
 using TestOutcomes = std::map<std::string, alerting::DeliveryOutcome>;  // by Integration::name

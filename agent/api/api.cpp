@@ -16,7 +16,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/vault.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 #include "workloads/spec/node_limits.h"
 
 namespace muster::agent {
@@ -112,7 +112,7 @@ json secrets_json(const View& view) {
   return {{"keys", view.self.secret_keys},
           {"keys_in_use", used},
           {"clear_text", clear},
-          {"problem", configuration::lack_of(state, view.self.secret_keys)}};
+          {"problem", configuration::keyring_problem(state, view.self.secret_keys)}};
 }
 
 json parts_json(const View& view) {
@@ -128,7 +128,7 @@ json parts_json(const View& view) {
 json unkept_limits(const NodeInfo& info) {
   json unkept = json::object();
   for (const char* const name : workloads::kLimitNames) {
-    if (const auto why = workloads::why_unkept(info, name)) unkept[name] = *why;
+    if (const auto why = workloads::why_unenforced(info, name)) unkept[name] = *why;
   }
   return unkept;
 }
@@ -179,9 +179,9 @@ json node_json(const NodeRecord& record, const Placements& placed) {
           {"drivers", drivers_json(info)},
           {"unkept_limits", unkept_limits(info)},
           {"registered", record.state == NodeState::Alive && !record.cut_off},
-          {"parting", !record.parting   ? json(nullptr)
-                      : record.leaves() ? json("leaving")
-                                        : json("restarting")},
+          {"parting", !record.shutdown_notice ? json(nullptr)
+                      : record.leaves()       ? json("leaving")
+                                              : json("restarting")},
           {"maintenance", to_text(record.maintenance)},
           {"drain_by", time_json(record.drain_by)},
           {"fencers", info.fencers},

@@ -9,10 +9,10 @@ namespace {
 
 constexpr Duration kRefillPerByte = std::chrono::seconds(1);
 constexpr Duration kAuditAllowance = kRefillPerByte * (512 << 10);
-constexpr std::size_t kAuditLineBytes = 200;  // beside its texts
+constexpr std::size_t kAuditLineBytes = 200;  // overhead per line, without its strings
 constexpr std::size_t kAuditCallersMax = 8192;
 
-// With 504 nobody knows. The Consul API says that with 500.
+// After a 504 the outcome is unknown. The Consul API reports an unknown outcome as 500.
 bool changed_nothing(const AuditRecord& record) {
   const bool is_unknown = record.status == 500 || record.status == 504;
   return (record.status >= 400 && !is_unknown) || record.by.role == to_text(Role::Viewer);
@@ -30,7 +30,7 @@ bool AuditLimits::admit(AuditRecord& record, Instant now) {
       std::max(caller.full_at, now) + kRefillPerByte * static_cast<Duration::rep>(bytes);
   if (full_at - now <= kAuditAllowance) {
     caller.full_at = full_at;
-  } else if (!std::has_single_bit(++caller.beyond)) {  // so the log shows how many there were
+  } else if (!std::has_single_bit(++caller.beyond)) {  // log a few, to show the count
     ++caller.skipped;
     return false;
   }

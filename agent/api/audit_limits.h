@@ -1,7 +1,8 @@
-// Keeps requests that changed nothing from pushing the changes out of the audit log.
+// Keeps requests that changed nothing from pushing real changes out of the audit log.
 //
-// A core. Each caller has an allowance of bytes for them, which refills slowly; all unknown callers
-// share one. Beyond it such requests are counted, and only a few of them are written.
+// A core. Each caller has an allowance of bytes for such requests, which refills slowly. All
+// unknown callers share one allowance. Requests over the allowance are counted, and only a few are
+// logged.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +16,14 @@ namespace muster::agent {
 
 class AuditLimits {
  public:
-  // False: it is left out. Sets AuditRecord::skipped.
+  // Returns false if the record must not be logged. Sets AuditRecord::skipped.
   [[nodiscard]] bool admit(AuditRecord& record, Instant now);
 
  private:
   struct Allowance {
-    Instant full_at{};  // again
+    Instant full_at{};  // when the allowance is full again
     std::uint64_t beyond = 0;
-    std::uint64_t skipped = 0;  // since the last one that was written
+    std::uint64_t skipped = 0;  // since the last logged record
   };
   std::map<std::string, Allowance> callers_;
 };

@@ -12,12 +12,12 @@ using Pairs = std::vector<std::pair<std::string, std::string>>;
 struct CheckMetric {
   const char* name;
   const char* help;
-  const char* phase = nullptr;  // the value of that label
+  const char* phase = nullptr;  // the value of the label `phase`
   MetricType type = MetricType::Gauge;
 };
 constexpr CheckMetric kPhases{"probe_http_duration_seconds",
                               "Duration of the HTTP request by phase, summed over redirects."};
-// As health::Figure.
+// Indexed by health::Figure.
 constexpr std::array kFigureMetrics{
     CheckMetric{"probe_http_status_code", "Status of the last HTTP response; 0 without one."},
     CheckMetric{"probe_http_redirects", "Redirects that were followed."},
@@ -108,12 +108,12 @@ void add_run(const health::LastRun& run, CheckFamilies& out) {
 }
 
 void add_record(const CheckRecord& record, WallTime now, CheckFamilies& out) {
-  constexpr std::array kNagiosCodes{0, 1, 3, 2};  // as CheckState
+  constexpr std::array kNagiosCodes{0, 1, 3, 2};  // indexed by CheckState
   const Pairs labels = labels_of_check(record.spec);
   out.add(kState, labels, kNagiosCodes.at(static_cast<std::size_t>(record.state)));
   Pairs own;
   for (const auto& [name, value] : record.spec.labels) {
-    if (!name.starts_with("__")) own.emplace_back(name, value);  // Prometheus reserves those
+    if (!name.starts_with("__")) own.emplace_back(name, value);  // reserved by Prometheus
   }
   if (!own.empty()) out.add(kCheckLabels, {{"check", record.spec.name}}, 1, own);
   const Uptime uptime = uptime_of(history_of(record, now), now);
@@ -128,7 +128,7 @@ void add_record(const CheckRecord& record, WallTime now, CheckFamilies& out) {
 Families check_families(const View& view) {
   CheckFamilies out;
   for (const auto& [name, run] : view.checks) {
-    // For a moment after its kind was changed, a check may be both.
+    // Just after its kind has changed, a heartbeat check may still have a run of its old probe.
     const bool is_heartbeat = view.master && view.master->state->checks.contains(name) &&
                               is_pinged(view.master->state->checks.at(name).spec);
     if (!is_heartbeat) add_run(run, out);

@@ -1,5 +1,5 @@
-// The metrics of checks: on each node the last run of its own, under the names that
-// blackbox_exporter has, and on the coordinator the state of all.
+// The metrics of checks. Each node exports its own last run, under the metric names of
+// blackbox_exporter. The coordinator also exports the state of all checks.
 //
 // Pure.
 #pragma once

@@ -6,9 +6,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/changing.h"
 #include "agent/api/json.h"
 #include "agent/api/uptime.h"
+#include "agent/api/write_handlers.h"
 #include "failover/state/decisions.h"
 #include "health/checks/heartbeat.h"
 #include "workloads/spec/probe_json.h"
@@ -20,7 +20,7 @@ using nlohmann::json;
 
 constexpr std::size_t kCheckEventsShownMax = 100;
 constexpr std::size_t kListedWithRunsMax =
-    500;  // checks; a longer list has runs only of those that do not pass
+    500;  // checks; a longer list includes runs only for checks that are not passing
 
 json runs_json(const std::vector<CheckRun>& runs) {
   json list = json::array();
@@ -29,11 +29,12 @@ json runs_json(const std::vector<CheckRun>& runs) {
   return list;
 }
 
-// The runs that are shown are those of the node in the middle, or of the worst if each has a state.
+// Lists the runs of the node with the median failure count, or of the worst node for a per-node
+// check.
 void add_runs(const CheckSpec& spec, const MasterView& master, bool lists_them, json& out) {
   double all = 0;
   double good = 0;
-  std::vector<std::pair<std::ptrdiff_t, std::vector<CheckRun>>> nodes;  // with their failures
+  std::vector<std::pair<std::ptrdiff_t, std::vector<CheckRun>>> nodes;  // failure count, runs
   each_observation(master.checks, spec.name, [&](const NodeName&, const CheckObservation& seen) {
     all += seen.report.runs;
     good += seen.report.good_runs;
@@ -159,7 +160,7 @@ ApiResponse check_list(const ViewRead& read) {
 
 ApiResponse one_check(const ViewRead& read) {
   const auto record = read.state().checks.find(read.name);
-  if (record == read.state().checks.end()) return none_called("check", read.name);
+  if (record == read.state().checks.end()) return name_not_found("check", read.name);
   return indexed(ok_json(check_details(record->second, read)), read.state());
 }
 
@@ -171,7 +172,7 @@ ApiResponse why_check(const ViewRead& read) {
         return event.subject == subject;
       });
   const auto record = state.checks.find(read.name);
-  if (record == state.checks.end() && decisions.empty()) return none_called("check", read.name);
+  if (record == state.checks.end() && decisions.empty()) return name_not_found("check", read.name);
   json events = json::array();
   for (std::size_t i = decisions.size() - std::min(decisions.size(), kCheckEventsShownMax);
        i < decisions.size(); ++i)

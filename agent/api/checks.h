@@ -1,4 +1,4 @@
-// What the JSON API says about checks.
+// The JSON API for checks.
 //
 // Pure functions, for agent/api/routes.cpp.
 #pragma once
@@ -9,7 +9,7 @@ namespace muster::agent {
 
 [[nodiscard]] ApiResponse check_list(const ViewRead& read);
 [[nodiscard]] ApiResponse one_check(const ViewRead& read);
-// The check, and its events of the last week with what each node saw.
+// Returns the check and its events of the last week, with the result from each node.
 [[nodiscard]] ApiResponse why_check(const ViewRead& read);
 
 }  // namespace muster::agent

@@ -7,8 +7,8 @@ namespace muster::agent {
 std::optional<Role> required_role(const CommandBody& body) {
   const auto* put = get_if<PutConfig>(&body);
   const auto* erase = get_if<DeleteConfig>(&body);
-  const bool own =
-      (put != nullptr && is_own_set(put->name)) || (erase != nullptr && is_own_set(erase->name));
+  const bool own = (put != nullptr && is_builtin_set(put->name)) ||
+                   (erase != nullptr && is_builtin_set(erase->name));
   return own ? Role::Admin : kind_of(body).role;
 }
 

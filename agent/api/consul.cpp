@@ -21,7 +21,7 @@ namespace {
 using nlohmann::json;
 using Of = ConsulRead::Of;
 
-// One that ends with a slash is followed by a name.
+// A path that ends with a slash is followed by a name.
 constexpr std::array<std::pair<std::string_view, Of>, 14> kConsulPaths{{
     {"/v1/agent/self", Of::Self},
     {"/v1/agent/members", Of::Members},
@@ -44,7 +44,7 @@ std::uint64_t index_for(const ConsulRead& read, const View& view) {
   return read.of == Of::Nodes ? view.services.nodes_index : view.services.index;
 }
 
-// What `node-meta` and `tag` select.
+// Filters nodes and catalog entries by the parameters `node-meta` and `tag`.
 class CatalogSelection {
  public:
   CatalogSelection(const ConsulRead& read, const View& view)
@@ -112,7 +112,7 @@ void add_health_entry(const View& view, const CatalogEntry& entry, bool only_pas
   json checks = json::array();
   for (const ListedCheck& check : own)
     checks.push_back(consul_check_json(entry.node(), check, &entry));
-  // Consul lists the node's checks first. The readiness of a workload has always been the first.
+  // Consul lists the node's checks first. For a workload, its readiness check stays first.
   auto at = entry.endpoint.registered ? checks.begin() : checks.end();
   for (const ListedCheck& check : of_node)
     at = checks.insert(at, consul_check_json(entry.node(), check, nullptr)) + 1;
@@ -121,7 +121,7 @@ void add_health_entry(const View& view, const CatalogEntry& entry, bool only_pas
                  {"Checks", std::move(checks)}});
 }
 
-// `near` puts one node first. muster does not know the distances to the others.
+// `near` sorts one node first. muster does not know the distances to the other nodes.
 NodeName near_node(const ConsulRead& read, const View& view) {
   const std::string near = lower_case(read.query.text("near"));
   return near == "_agent" ? view.self.name : near;
@@ -129,7 +129,7 @@ NodeName near_node(const ConsulRead& read, const View& view) {
 
 json entries_json(const ConsulRead& read, const View& view, const CatalogSelection& selection) {
   const bool passing =
-      read.query.has("passing") && consul_truth(read.query.text("passing")).value_or(true);
+      read.query.has("passing") && parse_consul_bool(read.query.text("passing")).value_or(true);
   const NodeName near = near_node(read, view);
   json all = json::array();
   const auto add_entries = [&](bool is_near) {
@@ -146,7 +146,7 @@ json entries_json(const ConsulRead& read, const View& view, const CatalogSelecti
   return all;
 }
 
-// Those of one node, or those in one state.
+// Lists the checks of one node, or all checks in one state.
 json consul_checks_json(const ConsulRead& read, const View& view,
                         const CatalogSelection& selection) {
   const bool by_node = read.of == Of::NodeHealth;
@@ -192,8 +192,8 @@ json node_services_json(const ConsulRead& read, const View& view) {
   return {{"Node", std::move(node)}, {"Services", std::move(services)}};
 }
 
-// Status is Serf's number: 1 is alive, 3 left, 4 failed. The versions of Serf's protocols mean
-// nothing here, but typed clients refuse a member without them.
+// Status uses Serf's numbers: 1 is alive, 3 left, 4 failed. Serf's protocol versions mean nothing
+// here, but typed clients reject a member without them.
 json consul_member_json(const View& view, const MemberView& member) {
   const int status = member.state == gossip::MemberState::Left     ? 3
                      : member.state == gossip::MemberState::Failed ? 4
@@ -218,13 +218,13 @@ json consul_member_json(const View& view, const MemberView& member) {
             {"vsn", std::to_string(member.meta.protocol.max)}}}};
 }
 
-// Empty: there is none.
+// Empty if there is no coordinator.
 std::string leader_address(const View& view) {
   const auto leader = view.members->find(view.coordinator);
   return view.registered && leader != view.members->end() ? leader->second.meta.rpc.text() : "";
 }
 
-// What `consul info` prints. Scripts look there to run on the leader only.
+// The statistics that `consul info` prints. Scripts read them in order to run only on the leader.
 json consul_stats_json(const View& view) {
   const bool leads = view.registered && view.coordinator == view.self.name;
   return {{"build", {{"version", view.self.version}}},
@@ -286,7 +286,7 @@ json body_json(const ConsulRead& read, const View& view, const CatalogSelection&
 
 }  // namespace
 
-std::optional<bool> consul_truth(std::string_view text) {
+std::optional<bool> parse_consul_bool(std::string_view text) {
   const std::string word = lower_case(std::string(text));
   if (listed("1,t,true", word)) return true;
   return listed("0,f,false", word) ? std::optional(false) : std::nullopt;
@@ -297,7 +297,7 @@ Result<ConsulRead> parse_consul_read(std::string_view target) {
   const auto* known = std::find_if(kConsulPaths.begin(), kConsulPaths.end(), [&](const auto& one) {
     return one.first.ends_with('/') ? path.starts_with(one.first) : path == one.first;
   });
-  if (known == kConsulPaths.end()) return fail(Code::NotFound, "this is no read of the catalog");
+  if (known == kConsulPaths.end()) return fail(Code::NotFound, "this is not a catalog route");
   auto query = parse_consul_query(target.substr(std::min(target.size(), path.size() + 1)));
   // The parser's error quotes a part of the query, which may be a token.
   if (!query)
@@ -308,8 +308,8 @@ Result<ConsulRead> parse_consul_read(std::string_view target) {
                          : query->number("index", 0, std::numeric_limits<std::uint64_t>::max());
   const auto wait = consul_wait(*query);
   if (const std::string passing = query->text("passing");
-      !passing.empty() && !consul_truth(passing))
-    return fail(Code::InvalidArgument, "passing is true or false");
+      !passing.empty() && !parse_consul_bool(passing))
+    return fail(Code::InvalidArgument, "passing must be true or false");
   if (!name) return fail(Code::InvalidArgument, "the name in the path cannot be decoded");
   if (name->empty() && path.ends_with('/'))
     return fail(Code::InvalidArgument, "a name is missing at the end of the path");

@@ -1,7 +1,7 @@
-// Consul's reads of the catalog, of health and of the cluster's status.
+// The Consul API's reads of the catalog, of health and of the cluster status.
 //
-// Pure. They are answered from this agent's own lists (agent/api/consul_catalog.h). Equal requests
-// have equal answers, so the server makes one for all clients that wait.
+// Pure. Responses come from this agent's own lists (agent/api/consul_catalog.h). Equal requests get
+// equal responses, so the server builds one response for all waiting clients.
 #pragma once
 
 #include <cstdint>
@@ -24,14 +24,14 @@ struct ConsulRead {
     Leader,
     Peers,
     Datacenters,
-    // These may wait for a change:
+    // These can block until something changes:
     Services,
     Nodes,
     Node,
     NodeServices,
     NodeHealth,
     State,
-    // ... and these for one of their service:
+    // These can block until their service changes:
     Catalog,
     Health,
     Checks
@@ -39,18 +39,19 @@ struct ConsulRead {
   Of of = Of::Self;
   std::string name{};  // of the service, node or state; in lower case
   Query query{};
-  std::uint64_t index = 0;  // that the client has; 0: it does not wait
+  std::uint64_t index = 0;  // the client's last index; 0 if the read does not block
   Duration wait{};
 };
-// `target`: path and query as they came. NotFound or InvalidArgument.
+// `target` is the raw path and query. Fails with NotFound or InvalidArgument.
 [[nodiscard]] Result<ConsulRead> parse_consul_read(std::string_view target);
 
-// Nothing has changed for it since its index. Pre, for both: refuse_unsupported() has let it pass.
+// True if the result has not changed since the read's index. Pre, also for consul_answer():
+// refuse_unsupported() has accepted the read.
 [[nodiscard]] bool must_wait(const ConsulRead& read, const View& view);
 [[nodiscard]] ApiResponse consul_answer(const ConsulRead& read, const View& view);
 [[nodiscard]] ApiResponse consul_refusal(int status, std::string_view why);
 
-// As Go reads true and false. Nothing: it is neither.
-[[nodiscard]] std::optional<bool> consul_truth(std::string_view text);
+// Parses a boolean as Go does. Returns nullopt for any other text.
+[[nodiscard]] std::optional<bool> parse_consul_bool(std::string_view text);
 
 }  // namespace muster::agent

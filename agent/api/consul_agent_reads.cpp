@@ -17,7 +17,7 @@ namespace {
 
 using nlohmann::json;
 
-// False: the call has been answered.
+// On false, an error response has already been sent.
 bool can_read_agent(ConsulCall& call) {
   if (call.view().services.known()) return true;
   call.answer(consul_refusal(503, "this agent has not received a service list yet"));
@@ -34,7 +34,7 @@ std::vector<ListedCheck> with_newest_results(const View& view, std::vector<Liste
   return checks;
 }
 
-// Null: there is none.
+// Null if this node has no such service.
 json service_with_id(const View& view, const std::string& id) {
   json found;
   each_entry_at(view, view.self.name, [&](const CatalogEntry& entry) {
@@ -47,7 +47,7 @@ std::string content_hash(const json& service) {
   return std::to_string(fnv1a64(write_json(service)));
 }
 
-// From best to worst, with the status of the answer.
+// An aggregated health state and its HTTP status. kAggregates is ordered from best to worst.
 struct Aggregate {
   std::string_view word;
   int status;
@@ -102,7 +102,7 @@ void consul_agent_services(const ConsulCallPtr& call) {
   call->answer(ok_json(all));
 }
 
-// With `hash`, it waits until the service differs from what the client has.
+// With `hash`, blocks until the service differs from the client's version.
 void consul_agent_service(const ConsulCallPtr& call) {
   if (!can_read_agent(*call)) return;
   const auto wait = consul_wait(call->query);

@@ -1,7 +1,7 @@
-// Consul's reads of what is at this agent: its services, its checks, and their health.
+// The Consul API's reads of this agent's own services, checks and health.
 //
-// Pure. Each answers a route of agent/api/consul_catalog_routes.cpp. A check that runs here is
-// shown with its newest result, which the catalog gets only when its state changes.
+// Pure. Each handles a route of agent/api/consul_catalog_routes.cpp. A check that runs on this node
+// is shown with its latest result. The catalog gets a result only when the state changes.
 #pragma once
 
 #include "agent/api/consul_routes.h"

@@ -17,7 +17,7 @@ using nlohmann::json;
 
 constexpr std::string_view kSerfHealth = "serfHealth";
 constexpr std::string_view kReadinessCheck = "readiness";
-// Neither check has a probe, and Consul gives such checks no type.
+// Neither of these two checks has a probe, and Consul gives such checks no type.
 constexpr ProbeKind kNoType = ProbeKind::Process;
 
 void visit_service(const View& view, const std::string& name, const Service& service,
@@ -50,7 +50,7 @@ json tagged_addresses_json(std::string_view packed) {
   return out;
 }
 
-// `host`: if the node is not known.
+// `host` is the fallback address for an unknown node.
 json node_object(const View& view, const NodeName& node, std::string host, bool is_member) {
   const auto member = view.members->find(node);
   if (const ListedNode* listed = is_member ? find_listed_node(view, node) : nullptr) {
@@ -79,7 +79,7 @@ std::string_view consul_check_type(const ListedCheck& check) {
 std::string CatalogEntry::id() const {
   if (endpoint.registered) return endpoint.registered->service.id;
   return endpoint.workload + "-" +
-         (endpoint_id < kNoCopy ? std::to_string(endpoint_id) : endpoint.address.text());
+         (endpoint_id < kNotAnInstance ? std::to_string(endpoint_id) : endpoint.address.text());
 }
 
 const std::string& CatalogEntry::name() const {
@@ -163,7 +163,7 @@ std::vector<ListedCheck> own_checks(const View& view, const CatalogEntry& entry)
   std::vector<ListedCheck> checks;
   if (entry.endpoint.registered) {
     checks = entry.endpoint.registered->checks;
-    // Without the list of nodes, nothing else would show that the cause is its node.
+    // Without the node list, only a readiness check can show that the node is the cause.
     const auto passes = [](const ListedCheck& one) { return one.health == Health::Passing; };
     if (state == EndpointState::Ready || !view.services.nodes.empty() ||
         !std::ranges::all_of(checks, passes))

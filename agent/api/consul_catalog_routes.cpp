@@ -1,3 +1,4 @@
+// The route table for the services and checks of the Consul API (/v1/agent).
 #include <array>
 
 #include "agent/api/consul.h"
@@ -8,7 +9,7 @@
 namespace muster::agent {
 namespace {
 
-// Clients for Consul before 1.0 send some changes with GET, which Consul refuses too.
+// Clients for Consul before 1.0 send some changes with GET. Current Consul rejects that too.
 void refuse_get(const ConsulCallPtr& call) {
   call->answer(
       consul_refusal(405, "this route needs PUT: upgrade the client").with("Allow", "PUT"));

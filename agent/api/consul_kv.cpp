@@ -16,13 +16,13 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kConsulListBytesMax = std::size_t{48} << 20;  // it fits into one frame
+constexpr std::size_t kConsulListBytesMax = std::size_t{48} << 20;  // must fit into one frame
 
 std::uint64_t last_key_change(const ClusterState& state) {
   return state.kv_changes.empty() ? state.kv_changes_from : state.kv_changes.rbegin()->index;
 }
 
-// It never goes back, also when a deletion has been forgotten.
+// The index never decreases, even after a deletion has been dropped from the change history.
 std::uint64_t last_change_below(const ClusterState& state, const std::string& prefix, bool empty) {
   for (auto change = state.kv_changes.rbegin(); change != state.kv_changes.rend(); ++change) {
     if (concerns(*change, prefix)) return change->index;
@@ -30,10 +30,11 @@ std::uint64_t last_change_below(const ClusterState& state, const std::string& pr
   return empty ? last_key_change(state) : state.kv_changes_from;
 }
 
-// The first text that does not begin with `folder`. Keys are UTF-8, which has no byte 0xff.
+// Returns a string that sorts after every key below `folder`. Keys are UTF-8, which has no byte
+// 0xff.
 std::string after_folder(std::string_view folder) { return std::string(folder) + '\xff'; }
 
-// Reports a key or prefix that muster cannot have, so that it never travels.
+// Responds with an error to an invalid key or prefix, so that it is never forwarded.
 bool accepts_key(ConsulCall& call, bool may_be_empty) {
   if (call.name.empty() && !may_be_empty) {
     call.answer(consul_refusal(400, "Missing key name"));
@@ -44,7 +45,7 @@ bool accepts_key(ConsulCall& call, bool may_be_empty) {
   return valid.has_value();
 }
 
-// With the parameters that writes and deletes share.
+// Builds the command from the parameters that writes and deletes share.
 Result<ChangeKey> key_change_of(ConsulCall& call, KeyVerb verb) {
   constexpr auto kAny = std::numeric_limits<std::uint64_t>::max();
   ChangeKey change{verb, call.name, std::make_shared<const std::string>(std::move(call.body))};
@@ -131,7 +132,7 @@ void consul_get_keys(const ConsulCallPtr& call) {
   read.query = "prefix=" + percent_encoded(call->name);
   read.empty_is_absent = !query.has("keys") || !call->name.empty();
   if (query.has("keys")) {
-    // Consul takes the misspelling too.
+    // Consul accepts the misspelling too.
     const std::string separator = query.text(query.has("separator") ? "separator" : "seperator");
     if (separator.size() > kKeyBytesMax)
       return call->answer(consul_refusal(400, "the separator is longer than any key"));

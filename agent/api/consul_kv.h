@@ -1,4 +1,4 @@
-// Consul's /v1/kv, on muster's own keys.
+// The Consul API's /v1/kv, backed by muster's own key-value store.
 //
 // Pure functions.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace muster::agent {
 
-// Routes of muster's own API, which give Consul's answers.
+// Routes of muster's own API that respond in Consul's format.
 inline constexpr std::string_view kConsulKeysPath = "/v1/consul/kv";
 [[nodiscard]] ApiResponse consul_key(const ViewRead& read);
 [[nodiscard]] ApiResponse consul_key_list(const ViewRead& read);

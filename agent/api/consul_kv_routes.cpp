@@ -1,3 +1,4 @@
+// The route table for the keys, transactions and sessions of the Consul API.
 #include <array>
 
 #include "agent/api/consul_kv.h"

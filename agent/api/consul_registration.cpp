@@ -15,7 +15,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kAwaitCoordinator = std::chrono::seconds(5);  // services start with their agent
+// Services start together with their agent, which may have no coordinator yet.
+constexpr Duration kAwaitCoordinator = std::chrono::seconds(5);
 constexpr Duration kAwaitListing = std::chrono::seconds(4);
 
 using ViewTest = std::function<bool(const View&)>;
@@ -29,7 +30,7 @@ ApiResponse refusal_for(const workloads::ConsulProblems& problems) {
   return consul_refusal(problems.unsupported ? 501 : 400, text);
 }
 
-// A coordinator keeps this agent's lists up to date, and has admitted its node.
+// True if a coordinator keeps this agent's lists up to date and has admitted this node.
 bool lists_are_current(const View& view) {
   return view.registered && view.services.known() && !view.services_stale_since &&
          view.services.nodes.contains(view.self.name);
@@ -50,7 +51,8 @@ const ListedCheck* listed_check(const View& view, const std::string& service_id,
   return found != checks.end() ? &*found : nullptr;
 }
 
-// The ID of the service that has this check; empty for the node. Nothing: it is not listed.
+// Returns the ID of the service that has this check, "" for a node check, or nullopt if the check
+// is not listed.
 std::optional<std::string> owner_of_check(const View& view, const std::string& id) {
   if (listed_check(view, "", id) != nullptr) return "";
   const auto& all = view.services.registered;
@@ -87,7 +89,8 @@ bool has_service(const View& view, const RegisterService& command) {
                              [&](const CheckSpec& spec) { return has_check(view, spec); });
 }
 
-// Registering it again postpones that, so the masters have to know.
+// True if a failing check will deregister the service. Registering again postpones that, so the
+// request must reach the masters.
 bool faces_deregistration(const View& view, const RegisterService& command) {
   return std::ranges::any_of(command.checks, [&](const CheckSpec& spec) {
     const auto run = view.checks.find(spec.name);
@@ -96,7 +99,7 @@ bool faces_deregistration(const View& view, const RegisterService& command) {
   });
 }
 
-// `not_found`: the status if the command names something that does not exist.
+// `not_found` is the HTTP status to return if the command names something that does not exist.
 void make_change(const ConsulCallPtr& call, CommandBody command, ViewTest is_done, int not_found) {
   const auto on_outcome = [call, is_done, not_found](const Result<Outcome>& outcome) {
     const bool is_missing = !outcome && outcome.error().code == Code::NotFound;
@@ -122,13 +125,13 @@ void put_registered_check(const ConsulCallPtr& call, const CheckSpec& spec, int 
 }
 
 void delete_registered_check(const ConsulCallPtr& call, const std::string& id) {
-  if (id.size() > kRegisteredIdBytesMax) return call->answer(empty_success());  // there is none
+  if (id.size() > kRegisteredIdBytesMax) return call->answer(empty_success());  // cannot exist
   make_change(
       call, DeleteCheck{registered_check_name(call->view().self.name, id)},
       [id](const View& view) { return !owner_of_check(view, id); }, 200);
 }
 
-// False: the call has been answered.
+// On false, an error response has already been sent.
 bool names_registered_service(ConsulCall& call) {
   call.subject = "service " + in_quotes(call.name);
   bool is_workload = false;
@@ -147,9 +150,9 @@ bool names_registered_service(ConsulCall& call) {
   return !is_workload;
 }
 
-// `service_id`: empty for the node.
+// An empty `service_id` means the node.
 void set_maintenance(const ConsulCallPtr& call, const std::string& service_id) {
-  const std::optional<bool> enable = consul_truth(call->query.text("enable"));
+  const std::optional<bool> enable = parse_consul_bool(call->query.text("enable"));
   if (!enable) return call->answer(consul_refusal(400, "enable must be true or false"));
   const View& view = call->view();
   const std::string id = maintenance_check_id(service_id);
@@ -173,7 +176,7 @@ void set_maintenance(const ConsulCallPtr& call, const std::string& service_id) {
       404);
 }
 
-// A new output is seen at this agent at once. Only a new state goes to the masters.
+// New output is visible on this agent immediately. Only a state change goes to the masters.
 bool shows_update(const View& view, const health::TtlUpdated& update,
                   const CheckRegistration& own) {
   const auto run = view.checks.find(update.check);
@@ -187,7 +190,7 @@ bool shows_update(const View& view, const health::TtlUpdated& update,
 void apply_ttl_update(const ConsulCallPtr& call, const health::TtlUpdated& update) {
   const CheckSpec* spec = running_check(call->view(), update.check);
   if (spec == nullptr || !spec->registered || spec->probe.kind != ProbeKind::Heartbeat) {
-    // Clients register again when the answer ends with exactly these words.
+    // Clients register again if the response ends with exactly these words.
     return call->answer({500, std::string(kTextType),
                          "CheckID " + in_quotes(call->name) + " does not have associated TTL"});
   }
@@ -207,13 +210,13 @@ void set_ttl_state(const ConsulCallPtr& call, CheckState state, std::string outp
   std::ranges::replace(output, '\n', ' ');
   const health::TtlUpdated update{registered_check_name(call->view().self.name, call->name), state,
                                   health::check_message(output)};
-  // A node that returns after a failure is given its checks again.
-  const bool is_coming = running_check(call->view(), update.check) == nullptr &&
-                         owner_of_check(call->view(), call->name);
+  // A node that returns after a failure gets its checks again, so wait for this check.
+  const bool is_expected = running_check(call->view(), update.check) == nullptr &&
+                           owner_of_check(call->view(), call->name);
   call->hold(
       kAwaitListing,
-      [is_coming, name = update.check](const View& view) {
-        return !is_coming || running_check(view, name) != nullptr;
+      [is_expected, name = update.check](const View& view) {
+        return !is_expected || running_check(view, name) != nullptr;
       },
       [call, update] { apply_ttl_update(call, update); });
 }
@@ -228,7 +231,7 @@ void consul_register_service(const ConsulCallPtr& call) {
   if (!problems.all.empty()) return call->answer(refusal_for(problems));
   const char* const replace = "replace-existing-checks";
   command.replace_checks =
-      call->query.has(replace) && consul_truth(call->query.text(replace)).value_or(true);
+      call->query.has(replace) && parse_consul_bool(call->query.text(replace)).value_or(true);
   make_change(
       call, command, [command](const View& view) { return has_service(view, command); }, 500);
 }

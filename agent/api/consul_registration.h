@@ -1,8 +1,8 @@
-// Consul's writes to an agent: services, checks, TTL updates and maintenance.
+// The Consul API's writes to an agent: services, checks, TTL updates and maintenance.
 //
-// Pure. Each answers a route of agent/api/consul_catalog_routes.cpp. A request that would change
-// nothing is answered from this agent's lists, without the masters. Any other is answered when the
-// lists show the change, so that the client reads what it has written.
+// Pure. Each handles a route of agent/api/consul_catalog_routes.cpp. A request that would change
+// nothing is answered from this agent's lists, without the masters. Any other response waits until
+// the lists show the change, so that the client can read its own writes.
 #pragma once
 
 #include "agent/api/consul_routes.h"

@@ -46,7 +46,7 @@ Result<Duration> consul_wait(const Query& query) {
   const std::string text = query.text("wait");
   if (text.empty()) return kWaitUsual;
   Result<Duration> wait = parse_go_duration(text);
-  if (!wait) wait = parse_duration(text);  // also days
+  if (!wait) wait = parse_duration(text);  // this parser also accepts days
   if (!wait) return fail(Code::InvalidArgument, "wait: " + wait.error().text);
   return *wait <= Duration{0} ? kWaitUsual : std::min(*wait, kWaitMax);
 }
@@ -59,7 +59,7 @@ ApiResponse consul_error(const Error& error) {
   if (error.code == Code::InvalidArgument) return consul_refusal(400, error.text);
   if (error.code == Code::PermissionDenied)
     return consul_refusal(403, "Permission denied: " + error.text);
-  // Clients look for these words.
+  // Clients match on this text.
   if (error.code == Code::Unavailable)
     return consul_refusal(500, "No cluster leader: " + error.text);
   return consul_refusal(500, error.text);

@@ -18,9 +18,9 @@ namespace {
 
 using nlohmann::json;
 
-constexpr Duration kUsualLockDelay = std::chrono::seconds(15);
+constexpr Duration kDefaultLockDelay = std::chrono::seconds(15);
 
-// The fields of a JSON object by their names in lower case. The first wrong one is kept.
+// Reads the fields of a JSON object case-insensitively. status() has the first error.
 class SessionFields {
  public:
   explicit SessionFields(const json& object) {
@@ -36,7 +36,7 @@ class SessionFields {
     return value != nullptr && value->is_string() ? value->get<std::string>() : "";
   }
 
-  // Each is a string, or an object with an ID.
+  // Each item is a string, or an object with an ID.
   std::vector<std::string> check_ids(const char* name) {
     std::vector<std::string> ids;
     const json* list = find(name);
@@ -53,10 +53,10 @@ class SessionFields {
     return ids;
   }
 
-  // A number is nanoseconds; but below 1000 it is seconds.
+  // A number means nanoseconds, but a number below 1000 means seconds.
   Duration lock_delay() {
     const json* value = find("LockDelay");
-    if (value == nullptr) return kUsualLockDelay;
+    if (value == nullptr) return kDefaultLockDelay;
     const bool number = value->is_number() && value->get<double>() < 1e18;
     const auto delay =
         number ? Duration(static_cast<Duration::rep>(std::max(0.0, value->get<double>())))
@@ -98,7 +98,7 @@ json consul_session_json(const std::string& id, const SessionRecord& session) {
           {"ModifyIndex", session.created}};
 }
 
-// Of the path. Nothing: the call has been refused.
+// Returns the session ID in the path. On nullopt, an error response has already been sent.
 std::optional<std::string> session_id_of(ConsulCall& call) {
   std::string id = lower_case(call.name);
   if (failover::is_session_id(id)) return id;
@@ -149,7 +149,7 @@ Result<SessionSpec> parse_consul_session(std::string_view body, const NodeName& 
     spec.node_checks = {std::string(kNodeAliveCheck)};
   for (std::string& id : more_checks) {
     if (std::ranges::count(spec.node_checks, id) == 0) spec.node_checks.push_back(std::move(id));
-    if (spec.node_checks.size() > kSessionChecksMax) break;  // and is refused below
+    if (spec.node_checks.size() > kSessionChecksMax) break;  // the list is rejected below
   }
   const std::string behavior = fields.text("Behavior");
   if (!fields.status()) return tl::unexpected(fields.status().error());

@@ -1,4 +1,4 @@
-// Consul's /v1/session.
+// The Consul API's /v1/session.
 //
 // Pure functions.
 #pragma once
@@ -11,12 +11,13 @@
 
 namespace muster::agent {
 
-// A route of muster's own API, which gives Consul's answer.
+// A route of muster's own API that responds in Consul's format.
 inline constexpr std::string_view kConsulSessionsPath = "/v1/consul/sessions";
 [[nodiscard]] ApiResponse consul_session_list(const ViewRead& read);
 
-// The body of /v1/session/create, whose keys may be written in any case. `node`: this agent's.
-// InvalidArgument: it is no such JSON. Conflict: a value is wrong, for which Consul answers 500.
+// Parses the body of /v1/session/create, whose keys are case-insensitive. `node` is this agent's
+// node. Fails with InvalidArgument if the JSON is malformed, and with Conflict if a value is
+// invalid, for which Consul answers 500.
 [[nodiscard]] Result<SessionSpec> parse_consul_session(std::string_view body, const NodeName& node);
 
 // Routes of the Consul port.

@@ -25,7 +25,7 @@ std::uint64_t index_in(const ApiResponse& response, std::string_view header) {
   return value;
 }
 
-// One request, over all the times that it reads and waits.
+// Serves one request, which may read and wait several times.
 class StateReader : public std::enable_shared_from_this<StateReader> {
  public:
   StateReader(ConsulCallPtr call, ConsulStateRead read, std::uint64_t known, Duration wait)
@@ -36,7 +36,8 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
 
   void ask() {
     const View& view = call_->view();
-    // A master that has not caught up since its start would miss keys that it had before.
+    // Forward if this master has not caught up since its start: it could lack keys that it had
+    // before.
     const auto contact = call_->since_leader();
     stale_ = call_->query.has("stale") && view.master && contact;
     if (!stale_) return forward(read_.query, false);
@@ -58,12 +59,12 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
     const bool over = call_->now() >= until_;
     read_.watched.index = std::max(read_.watched.index, index_in(answer, kIndexHeader));
     if (answer.status == 304) return over ? ask() : wait();
-    // A client whose index is from another cluster still hears of the next change.
+    // A client whose index is from another cluster is still woken by the next change.
     const bool changed = index > known_ || (first_index_ != 0 && index != first_index_);
     if (changed || over) return finish(std::move(answer));
     first_index_ = index;
     if (!waited) return wait();
-    // The coordinator holds too many reads, and answers at once.
+    // The coordinator holds too many reads and has answered immediately. Pause before retrying.
     call_->hold(
         std::min(kConsulPollPause, until_ - call_->now()), [](const View&) { return false; },
         [self = shared_from_this()] { self->wait(); });
@@ -75,7 +76,8 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
     if (const auto& master = call_->view().master; master && (stale_ || master->has_leader)) {
       const auto self = shared_from_this();
       return call_->hold(
-          left, [self](const View& view) { return self->has_news(view); }, [self] { self->ask(); });
+          left, [self](const View& view) { return self->should_resume(view); },
+          [self] { self->ask(); });
     }
     const auto ms =
         std::chrono::ceil<std::chrono::milliseconds>(std::min(left, kConsulForwardedWait));
@@ -84,8 +86,8 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
             true);
   }
 
-  // A master that has lost the others ends the wait, so that the holder of a lock notices it.
-  bool has_news(const View& view) {
+  // A master that has lost the coordinator ends the wait, so that a lock holder notices the loss.
+  bool should_resume(const View& view) {
     if (!view.master || (!stale_ && !view.master->has_leader)) return true;
     const ClusterState& state = *view.master->state;
     Blocking& watched = read_.watched;
@@ -119,7 +121,9 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
   std::uint64_t known_;  // the client's index
   Instant until_;
   std::uint64_t first_index_ = 0;
-  bool stale_ = false;  // the last answer is from this master's own state; then these two count
+  // True if the last response came from this master's own state. Only then do the next two members
+  // apply.
+  bool stale_ = false;
   bool known_leader_ = true;
   Duration last_contact_{0};
 };
@@ -154,7 +158,8 @@ Result<Duration> parse_go_duration(std::string_view text) {
                                                                               {"h", 3600e9}}};
   constexpr std::string_view kNumber = "0123456789.";
   constexpr double kNanosecondsMax = 100 * 365 * 24 * 3600e9;
-  const auto wrong = fail(Code::InvalidArgument, in_quotes(text) + " is no duration, such as 15s");
+  const auto wrong =
+      fail(Code::InvalidArgument, in_quotes(text) + " is not a duration, such as 15s");
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
   if (text == "0") return Duration{0};

@@ -1,7 +1,8 @@
-// Reads of the replicated state through Consul's API: consistency modes and blocking queries.
+// Reads of the replicated state through the Consul API: consistency modes and blocking queries.
 //
 // Pure. Every read is linearizable, except that a master answers `stale` from its own state. The
-// answer comes from a route of muster's own API, so that any agent can ask the coordinator for it.
+// response comes from a route of muster's own API, so that any agent can forward the read to the
+// coordinator.
 #pragma once
 
 #include <cstdint>
@@ -16,19 +17,19 @@ namespace muster::agent {
 inline constexpr std::string_view kConsulIndexHeader = "X-Consul-Index";
 
 struct ConsulStateRead {
-  std::string path;              // of a route that answers with consul_indexed()
-  std::string query;             // raw
-  Blocking watched;              // Keys or Sessions; without an index and a wait
-  bool empty_is_absent = false;  // an empty list is answered 404
+  std::string path;              // of a route that responds with consul_indexed()
+  std::string query;             // percent-encoded
+  Blocking watched;              // Keys or Sessions; index and wait are not set
+  bool empty_is_absent = false;  // respond with 404 instead of an empty list
 };
-// Answers the call, after a wait if its query has an index.
+// Responds to the call. Blocks for a change first if the query has an index.
 void answer_from_state(const ConsulCallPtr& call, ConsulStateRead read);
 
-// `index`: at which the result last changed.
+// `index` is the index at which the result last changed.
 [[nodiscard]] ApiResponse consul_indexed(ApiResponse response, std::uint64_t index,
                                          const ClusterState& state);
 
-// As Go writes them: 1h30m, 0.25s, 100us, 0. Fails with InvalidArgument, also beyond 100 years.
+// Parses a Go duration: 1h30m, 0.25s, 100us, 0. Fails with InvalidArgument, also above 100 years.
 [[nodiscard]] Result<Duration> parse_go_duration(std::string_view text);
 
 }  // namespace muster::agent

@@ -43,9 +43,9 @@ constexpr std::array kVerbNames{
 struct ParsedTransaction {
   KeyTransaction command;
   bool writes = false;
-  json errors = json::array();  // as Consul reports an unknown verb
+  json errors = json::array();  // unknown verbs, in Consul's error format
   workloads::ConsulProblems problems{};
-  bool is_too_large = false;  // a value is
+  bool is_too_large = false;  // some value exceeds kValueBytesMax
 };
 
 std::uint64_t whole_number(workloads::ConsulObject& from, std::string_view key) {
@@ -60,7 +60,7 @@ void read_key_operation(workloads::ConsulObject from, std::size_t number, Parsed
   const std::string verb = from.text("Verb");
   operation.key = from.text("Key");
   std::string encoded = from.text("Value");
-  std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r'; });  // as base64(1) writes it
+  std::erase_if(encoded, [](char c) { return c == '\n' || c == '\r'; });  // base64(1) wraps lines
   std::optional<std::string> value = from_base64(encoded);
   if (!value) from.wrong("Value", "expected base64");
   operation.value = std::make_shared<const std::string>(std::move(value).value_or(""));
@@ -114,7 +114,7 @@ ApiResponse transaction_response(int status, const std::string& list, bool write
   return std::move(response).with("X-Consul-KnownLeader", "true").with("X-Consul-LastContact", "0");
 }
 
-// After a change of the coordinator, the masters remember only the start of a long answer.
+// After a coordinator change, the masters remember only the start of a long result.
 ApiResponse outcome_response(const Result<Outcome>& done, bool writes) {
   if (!done && !done.error().precondition_failed) return consul_error(done.error());
   const std::string& list = done ? done->text : done.error().text;

@@ -1,6 +1,6 @@
-// Consul's /v1/txn, for operations on keys.
+// The Consul API's /v1/txn, for operations on keys.
 //
-// Pure. Every transaction goes through the log, also one that only reads.
+// Pure. Every transaction goes through the replicated log, even a read-only transaction.
 #pragma once
 
 #include <cstddef>

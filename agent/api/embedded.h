@@ -1,6 +1,6 @@
-// Which files lie in the binary, to be served as they are?
+// The static files that are embedded in the binary and served unchanged.
 //
-// Pure. cmake/embed.py writes them when muster is built.
+// Pure. cmake/embed.py generates the table at build time.
 #pragma once
 
 #include <span>
@@ -9,9 +9,9 @@
 namespace muster::agent {
 
 struct Embedded {
-  std::string_view path;  // at which it is served
+  std::string_view path;  // the URL path
   std::string_view type;
-  std::string_view gzip;  // its content, RFC 1952
+  std::string_view gzip;  // the compressed content (RFC 1952)
 };
 // docs/openapi.yaml, and dashboards/page unless MUSTER_PAGE is off.
 [[nodiscard]] std::span<const Embedded> embedded_files();

@@ -12,7 +12,7 @@
 namespace muster::agent {
 namespace {
 
-// Notes the first field that is unknown or of a wrong type.
+// Reads the fields of a body, and records the first field that is unknown or has the wrong type.
 class ExecFields {
  public:
   explicit ExecFields(std::string_view body) : object_(read_json(body)) {
@@ -25,7 +25,7 @@ class ExecFields {
     const nlohmann::json value = std::move(object_[key]);
     object_.erase(key);
     if ((value.*is_of_type)()) return value.get<T>();
-    blame(key);
+    mark_invalid(key);
     return std::nullopt;
   }
   std::optional<std::uint64_t> number(const char* key) {
@@ -41,7 +41,7 @@ class ExecFields {
     };
     return {cells("rows"), cells("columns")};
   }
-  void blame(const char* key) {
+  void mark_invalid(const char* key) {
     if (wrong_.empty()) wrong_ = key;
   }
   [[nodiscard]] Status finish() const {
@@ -67,13 +67,14 @@ Result<ExecStart> parse_exec_start(std::string_view body) {
   ExecFields fields(body);
   ExecStart start{fields.number("instance").value_or(0), {}, fields.text("term"), fields.size()};
   start.request_id = fields.text("request_id");
-  if (start.instance == 0) fields.blame("instance");
+  if (start.instance == 0) fields.mark_invalid("instance");
   const auto words = fields.take<nlohmann::json>("command", &nlohmann::json::is_array);
   for (const nlohmann::json& word : words.value_or(nlohmann::json::array())) {
-    word.is_string() ? start.command.push_back(word.get<std::string>()) : fields.blame("command");
+    word.is_string() ? start.command.push_back(word.get<std::string>())
+                     : fields.mark_invalid("command");
   }
-  if (start.command.empty() || start.command.front().empty()) fields.blame("command");
-  if (!one_line_text(start.term)) fields.blame("term");
+  if (start.command.empty() || start.command.front().empty()) fields.mark_invalid("command");
+  if (!one_line_text(start.term)) fields.mark_invalid("term");
   return fields.finish().map([&] { return std::move(start); });
 }
 
@@ -84,8 +85,8 @@ Result<ExecIo> parse_exec_io(std::string_view body) {
       fields.text("session"), fields.number("after"),    fields.number("input_offset").value_or(0),
       input.value_or(""),     fields.flag("input_ends"), fields.size(),
       fields.flag("close")};
-  if (io.session.empty()) fields.blame("session");
-  if (!input || input->size() > kExecInputBytesMax) fields.blame("input_base64");
+  if (io.session.empty()) fields.mark_invalid("session");
+  if (!input || input->size() > kExecInputBytesMax) fields.mark_invalid("input_base64");
   return fields.finish().map([&] { return std::move(io); });
 }
 
@@ -104,7 +105,7 @@ ApiResponse exec_output(const ExecOutput& output) {
        {"failure", output.failure}});
 }
 
-// Its arguments are not recorded, because people write passwords there.
+// The program's arguments are not audited, because they may contain passwords.
 ApiResponse start_exec(Request& request) {
   const Result<ExecStart> start = parse_exec_start(request.body);
   if (!start) return problem(start.error());

@@ -1,7 +1,8 @@
-// The routes of `muster exec`, and what their bodies mean.
+// The routes of `muster exec`, and the parsers for their bodies.
 //
 // Pure. A session lives on the instance's node. Each request reaches that node as a relayed read
-// whose query is the body, and may be repeated: input has an offset, and output a sequence number.
+// whose query is the body. Requests may be repeated, because input has an offset and output has a
+// sequence number.
 #pragma once
 
 #include <cstdint>
@@ -16,30 +17,31 @@ namespace muster::agent {
 
 inline constexpr std::string_view kExecPath = "/v1/nodes/{name}/exec";
 inline constexpr std::string_view kExecIoPath = "/v1/nodes/{name}/exec/io";
-inline constexpr std::size_t kExecInputBytesMax = std::size_t{32} << 10;  // of one request
+inline constexpr std::size_t kExecInputBytesMax = std::size_t{32} << 10;  // per request
 
 struct WindowSize {
-  std::uint16_t rows = 0;  // 0: as it is
+  std::uint16_t rows = 0;  // 0 means unchanged
   std::uint16_t columns = 0;
 };
 
 struct ExecStart {
   InstanceId instance = 0;
   std::vector<std::string> command;
-  std::string term;  // the value of TERM; empty: it gets pipes, and no terminal
+  std::string term;  // the value of TERM; if empty, the program gets pipes instead of a terminal
   WindowSize size;
-  std::string request_id{};  // set by the agent that was asked; the same one starts nothing twice
+  // Set by the agent that received the request. A repeated ID does not start a second program.
+  std::string request_id{};
 };
 [[nodiscard]] Result<ExecStart> parse_exec_start(std::string_view body);
 
 struct ExecIo {
   std::string session;
-  std::optional<std::uint64_t> after;  // it waits for the output that follows this sequence number
+  std::optional<std::uint64_t> after;  // wait for the output after this sequence number
   std::uint64_t input_offset = 0;
   std::string input;
-  bool input_ends = false;  // after `input`
+  bool input_ends = false;  // end of file after `input`
   WindowSize size;
-  bool close = false;  // the program is killed
+  bool close = false;  // kill the program
 };
 [[nodiscard]] Result<ExecIo> parse_exec_io(std::string_view body);
 
@@ -47,8 +49,8 @@ struct ExecOutput {
   std::uint64_t sequence = 0;
   std::string out;
   std::string errors;
-  std::optional<int> exit_status;  // as a shell has it; nothing: there may be more
-  std::string failure;             // why it could not be started
+  std::optional<int> exit_status;  // as a shell reports it; nullopt if more output may follow
+  std::string failure;             // why the program could not be started
 };
 [[nodiscard]] ApiResponse exec_started(const std::string& session);
 [[nodiscard]] ApiResponse exec_input_taken(std::uint64_t input_offset);

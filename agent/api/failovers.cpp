@@ -17,10 +17,10 @@ using failover::Failover;
 using failover::Takeover;
 using nlohmann::json;
 
-constexpr std::size_t kFailoversUsual = 50;
+constexpr std::size_t kFailoversDefault = 50;
 constexpr std::size_t kFailoversMax = 1000;
 constexpr std::size_t kTakeoversShown = 20;
-// A master sees a failure so long before the coordinator writes it down, at most.
+// The longest time between a master seeing a failure and the coordinator recording it.
 constexpr std::chrono::minutes kSeenWithin{2};
 
 json step_json(WallTime at, json evidence) {
@@ -50,7 +50,8 @@ const health::MemberEvent* seen_here(const View& view, const Failover& one) {
   return nearest;
 }
 
-// The copy that was the last to come so far; null while one has not.
+// Returns the decision of the last instance to reach `step`, or null while some instance has not
+// reached it.
 const Decision* last_of(const Failover& one, const Decision* Takeover::*step) {
   const Decision* last = nullptr;
   for (const Takeover& takeover : one.takeovers) {
@@ -105,7 +106,7 @@ json failover_json(const View& view, const Failover& one) {
 }  // namespace
 
 ApiResponse failover_list(const ViewRead& read) {
-  const auto limit = read.query.number("limit", kFailoversUsual, kFailoversMax);
+  const auto limit = read.query.number("limit", kFailoversDefault, kFailoversMax);
   if (!limit) return problem(limit.error());
   json list = json::array();
   for (const Failover& one : failover::failovers(read.state(), read.query.text("node"), *limit))

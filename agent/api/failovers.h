@@ -1,4 +1,4 @@
-// How does the JSON API show what followed from each failure of a node?
+// The JSON API for failovers: the steps that followed each node failure.
 //
 // Pure.
 #pragma once
@@ -7,8 +7,8 @@
 
 namespace muster::agent {
 
-// /v1/failovers. When a node was last heard is what the answering master saw itself: it does not
-// know that of failures before its own start.
+// Handles /v1/failovers. `last_heard` is the responding master's own observation, so it is missing
+// for failures before that master started.
 [[nodiscard]] ApiResponse failover_list(const ViewRead& read);
 
 }  // namespace muster::agent

@@ -16,9 +16,9 @@
 
 #include "agent/api/history.h"
 #include "agent/api/logs.h"
-#include "agent/api/page.h"
 #include "agent/api/response.h"
 #include "agent/api/view.h"
+#include "agent/api/web_ui.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/model/command.h"
@@ -107,7 +107,7 @@ struct HttpPorts {
   // How long ago this master heard the leader; nothing: not since its start, or it is no master.
   std::function<std::optional<Duration>()> since_leader;
   std::function<Result<LogText>(InstanceId, const LogQuery&)> log_read;
-  std::function<std::vector<KeptLog>()> logs_kept;
+  std::function<std::vector<StoredLog>()> logs_kept;
 
   // Both left out, or Unavailable: no history is recorded.
   std::function<Result<HistoryRead>(const HistoryQuery&)> history;

@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/changing.h"
 #include "agent/api/json.h"
+#include "agent/api/write_handlers.h"
 
 namespace muster::agent {
 namespace {
@@ -59,12 +59,13 @@ ApiResponse job_list(const ViewRead& read) {
 ApiResponse one_job(const ViewRead& read) {
   const ClusterState& state = read.state();
   const auto found = state.jobs.find(read.name);
-  if (found == state.jobs.end()) return none_called("job", read.name);
+  if (found == state.jobs.end()) return name_not_found("job", read.name);
   json out = job_json(read.master(), read.name, found->second);
   out["runs"] = json::array();
   std::map<std::uint64_t, std::vector<InstanceId>> running;
-  for (const auto& [id, copy] : state.placements) {
-    if (copy.workload == read.name && copy.wanted == Wanted::Run) running[copy.run].push_back(id);
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.workload == read.name && placement.wanted == Wanted::Run)
+      running[placement.run].push_back(id);
   }
   for (JobRun run : found->second.runs) {
     for (const InstanceId id : running[run.number]) {

@@ -18,7 +18,7 @@ void add_member(std::string& members, std::string_view key, std::string_view jso
   members += json.empty() ? "null" : json;
 }
 
-// nlohmann's writer calls itself for each level.
+// Limits the nesting depth, because nlohmann's writer recurses once per level.
 bool is_shallow(const nlohmann::json& value, int levels) {
   if (!value.is_structured()) return true;
   return levels > 0 && std::all_of(value.begin(), value.end(),
@@ -51,17 +51,17 @@ void LiveBoard::put(LiveTopic topic, const std::string& key, std::string row) {
   const auto [place, fresh] = table.try_emplace(key);
   Row& kept = place->second;
   if (kept.json == row) return;
-  if (!fresh && kept.json.empty()) --gone_;
-  if (row.empty()) ++gone_;
+  if (!fresh && kept.json.empty()) --deleted_;
+  if (row.empty()) ++deleted_;
   by_change_.erase(kept.change);
   kept = {std::move(row), ++changes_};
   by_change_.try_emplace(by_change_.end(), changes_, static_cast<std::size_t>(topic), key);
-  if (gone_ > kGoneMax) forget_the_gone();
+  if (deleted_ > kDeletedRowsMax) forget_deleted_rows();
 }
 
-// The older half.
-void LiveBoard::forget_the_gone() {
-  for (auto one = by_change_.begin(); gone_ > kGoneMax / 2;) {
+// Forgets the older half of the deleted rows.
+void LiveBoard::forget_deleted_rows() {
+  for (auto one = by_change_.begin(); deleted_ > kDeletedRowsMax / 2;) {
     const auto& [topic, key] = one->second;
     if (!tables_[topic].at(key).json.empty()) {
       ++one;
@@ -69,7 +69,7 @@ void LiveBoard::forget_the_gone() {
     }
     tables_[topic].erase(key);
     known_since_ = one->first;
-    --gone_;
+    --deleted_;
     one = by_change_.erase(one);
   }
 }
@@ -79,37 +79,37 @@ void LiveBoard::replace(LiveTopic topic, Rows rows) {
   for (auto& [key, row] : rows) put(topic, key, std::move(row));
 }
 
-LiveBoard::News LiveBoard::since(std::string_view cursor, LiveTopics topics) const {
+LiveBoard::Update LiveBoard::since(std::string_view cursor, LiveTopics topics) const {
   std::uint64_t seen = 0;
   const std::string_view number = cursor.substr(std::min(cursor.size(), epoch_.size() + 1));
   std::from_chars(number.data(), number.data() + number.size(), seen);
-  News news;
-  news.whole =
+  Update update;
+  update.whole =
       cursor != epoch_ + "-" + std::to_string(seen) || seen < known_since_ || seen > changes_;
   std::array<std::string, kLiveTopics.size()> members;
-  for (auto one = by_change_.upper_bound(news.whole ? 0 : seen); one != by_change_.end(); ++one) {
+  for (auto one = by_change_.upper_bound(update.whole ? 0 : seen); one != by_change_.end(); ++one) {
     const auto& [topic, key] = one->second;
     if (!topics[topic]) continue;
     const std::string& row = tables_[topic].at(key).json;
-    if (!news.whole || !row.empty()) add_member(members[topic], key, row);
+    if (!update.whole || !row.empty()) add_member(members[topic], key, row);
   }
   for (std::size_t topic = 0; topic < members.size(); ++topic) {
-    if (!members[topic].empty() || (news.whole && topics[topic]))
-      add_member(news.rows, kLiveTopics[topic], "{" + members[topic] + "}");
+    if (!members[topic].empty() || (update.whole && topics[topic]))
+      add_member(update.rows, kLiveTopics[topic], "{" + members[topic] + "}");
   }
-  if (!news.rows.empty()) news.rows = "{" + news.rows + "}";
-  return news;
+  if (!update.rows.empty()) update.rows = "{" + update.rows + "}";
+  return update;
 }
 
-std::string LiveBoard::told(const News& news) const {
-  std::string text = news.whole ? R"({"whole":true,"cursor":)" : R"({"whole":false,"cursor":)";
+std::string LiveBoard::encode_update(const Update& update) const {
+  std::string text = update.whole ? R"({"whole":true,"cursor":)" : R"({"whole":false,"cursor":)";
   append_json_string(text, cursor());
-  return text + R"(,"rows":)" + (news.rows.empty() ? "{}" : news.rows) + "}";
+  return text + R"(,"rows":)" + (update.rows.empty() ? "{}" : update.rows) + "}";
 }
 
-Result<std::string> LiveBoard::take(std::string_view told) {
+Result<std::string> LiveBoard::take(std::string_view encoded) {
   constexpr int kLevelsMax = 8;
-  const nlohmann::json all = read_json(told);
+  const nlohmann::json all = read_json(encoded);
   if (!all.is_object() || !is_shallow(all, kLevelsMax) || !all.contains("rows") ||
       !all.contains("cursor") || !all["cursor"].is_string() || !all["rows"].is_object()) {
     return fail(Code::InvalidArgument, "the coordinator's answer cannot be read");

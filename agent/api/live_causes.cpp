@@ -18,7 +18,7 @@ using nlohmann::json;
 constexpr std::size_t kLostNodesShown = 3;
 constexpr std::size_t kVotesShown = 3;
 
-// 0: there is nothing to say about the instance. Higher values explain more.
+// Ranks how well an instance explains a problem. Higher is better, and 0 means not at all.
 int trouble_rank(const Placement& instance) {
   const InstanceStatus& status = instance.status;
   if (instance.lost || instance.wanted != Wanted::Run) return 0;

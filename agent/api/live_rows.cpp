@@ -20,15 +20,15 @@ namespace {
 
 using nlohmann::json;
 
-// Silences end and acknowledgements run out: alerts are looked at so often, and a millisecond later
-// for each that there is.
-constexpr std::chrono::seconds kAlertsAgeWithin{1};
-constexpr std::size_t kRecordsPerMillisecond = 50;  // of the pause
+// Silences and acknowledgements expire, so alerts are examined at this interval, plus one
+// millisecond per alert.
+constexpr std::chrono::seconds kAlertRefreshInterval{1};
+constexpr std::size_t kRecordsPerMillisecond = 50;  // per extra millisecond of that interval
 constexpr std::size_t kReasonsShown = 3;            // there may be one for each node
 constexpr std::size_t kSummaryBytesShown = 1024;
 constexpr std::size_t kRunbookBytesMax = 512;
 
-// Of what CowMap::changes_since() gives.
+// Picks the newer entry of a pair from CowMap::changes_since().
 template <class Entry>
 const Entry& newest_of(const Entry* was, const Entry* is) {
   CHECK(was != nullptr || is != nullptr);
@@ -66,8 +66,9 @@ std::string workload_row(const MasterView& master, const std::string& name,
   json& reasons = all["unplaceable"];
   while (reasons.size() > kReasonsShown) reasons.erase(reasons.size() - 1);
   all["rollout_state"] = all["rollout"].is_object() ? all["rollout"]["state"] : json();
-  all["done"] = std::count_if(placed.begin(), placed.end(), [](const Placement* copy) {
-    return copy->status.phase == Phase::Done && !copy->status.failed && copy->wanted == Wanted::Run;
+  all["done"] = std::count_if(placed.begin(), placed.end(), [](const Placement* placement) {
+    return placement->status.phase == Phase::Done && !placement->status.failed &&
+           placement->wanted == Wanted::Run;
   });
   const auto job = master.state->jobs.find(name);
   const JobRun* last = job == master.state->jobs.end() ? nullptr : job->second.last_ended();
@@ -81,13 +82,14 @@ std::string workload_row(const MasterView& master, const std::string& name,
 }
 
 std::string alert_row(ShownAlert& one, WallTime now) {
-  const alerting::Labels said = std::exchange(one.alert.annotations, {});
-  const std::string_view summary = text_in(said, "summary");
+  const alerting::Labels annotations = std::exchange(one.alert.annotations, {});
+  const std::string_view summary = text_in(annotations, "summary");
   json all = alert_json(one, now);
-  const std::string_view description = text_in(said, "description").substr(0, kSummaryBytesShown);
+  const std::string_view description =
+      text_in(annotations, "description").substr(0, kSummaryBytesShown);
   all["summary"] = summary.empty() ? description : summary.substr(0, kSummaryBytesShown);
   all["description"] = summary.empty() ? std::string_view() : description;
-  const std::string_view runbook = text_in(said, "runbook_url");
+  const std::string_view runbook = text_in(annotations, "runbook_url");
   all["runbook_url"] = runbook.size() <= kRunbookBytesMax ? runbook : std::string_view();
   return row_of(std::move(all), {"labels", "summary", "description", "runbook_url", "state",
                                  "starts_ms", "silenced_by", "acknowledged"});
@@ -104,18 +106,18 @@ void LiveRows::follow(const View& view) {
         row_of(master_json(view, server), {"role", "member", "lag", "disk_failing"});
   }
   board_.replace(LiveTopic::Masters, std::move(masters));
-  Touched touched = follow_copies(state);
+  Touched touched = follow_instances(state);
   follow_nodes(master, touched);
   follow_workloads(master, touched);
   follow_events(state);
   follow_checks(state, view.now);
   follow_users(state);
-  // Problems are found by reading all records, so in a large cluster that is done less often.
+  // Finding problems reads all records, so a large cluster does it less often.
   const std::size_t records = state.nodes.size() + state.placements.size() + state.checks.size();
   const WallTime::duration age = std::chrono::abs(view.now - alerts_at_);
   problems_due_ = problems_due_ || state.index != before_->index;
   if (!state.alerts.shares_all_with(before_->alerts) || state.silences != before_->silences ||
-      age >= (problems_due_ ? WallTime::duration{0} : kAlertsAgeWithin) +
+      age >= (problems_due_ ? WallTime::duration{0} : kAlertRefreshInterval) +
                  WallTime::duration(alerts_ + records / kRecordsPerMillisecond))
     follow_alerts(view);
   board_.put(LiveTopic::Cluster, view.cluster, cluster_row(view, alerts_));
@@ -123,20 +125,20 @@ void LiveRows::follow(const View& view) {
   waits_ = master.waits;
 }
 
-LiveRows::Touched LiveRows::follow_copies(const ClusterState& state) {
+LiveRows::Touched LiveRows::follow_instances(const ClusterState& state) {
   Touched touched;
   state.placements.changes_since(before_->placements, [&](const auto* was, const auto* is) {
-    const Placement& copy = newest_of(was, is).second;
-    touched.nodes.insert(copy.node);
-    touched.workloads.insert(copy.workload);
+    const Placement& placement = newest_of(was, is).second;
+    touched.nodes.insert(placement.node);
+    touched.workloads.insert(placement.workload);
     std::string row;
     if (is != nullptr) {
-      json all = instance_json(copy, state);
-      all["workload"] = copy.workload;
+      json all = instance_json(placement, state);
+      all["workload"] = placement.workload;
       row = row_of(std::move(all),
                    {"workload", "node", "phase", "lost", "failed", "restarts", "at_ms"});
     }
-    board_.put(LiveTopic::Copies, std::to_string(copy.instance), std::move(row));
+    board_.put(LiveTopic::Instances, std::to_string(placement.instance), std::move(row));
   });
   return touched;
 }
@@ -213,7 +215,7 @@ void LiveRows::follow_events(const ClusterState& state) {
   board_.replace(LiveTopic::Events, std::move(rows));
 }
 
-// Uptime changes with time alone: quickly while a check fails, and hardly while it passes.
+// Uptime changes as time passes: quickly while a check fails, and slowly while it passes.
 void LiveRows::follow_checks(const ClusterState& state, WallTime now) {
   using std::chrono::floor;
   std::set<std::string> names;

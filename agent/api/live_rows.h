@@ -1,7 +1,7 @@
-// Which rows does GET /v1/live make of a master's views?
+// Builds the rows of GET /v1/live from a master's views.
 //
-// Pure. A row has those fields of its listing that the page shows, and none that changes with a
-// heartbeat. Only what differs from the view before is looked at.
+// Pure. A row has only the fields that the web UI shows, and no field that changes with each
+// heartbeat. Only the differences from the previous view are examined.
 #pragma once
 
 #include <cstddef>
@@ -19,8 +19,8 @@ namespace muster::agent {
 
 class LiveRows {
  public:
-  static constexpr std::size_t kEvents = 100;   // the newest
-  static constexpr std::size_t kAlerts = 1000;  // active ones first, of those the critical
+  static constexpr std::size_t kEvents = 100;   // the newest are shown
+  static constexpr std::size_t kAlerts = 1000;  // active alerts first, then by critical severity
 
   explicit LiveRows(std::string epoch) : board_(std::move(epoch)) {}
 
@@ -32,7 +32,7 @@ class LiveRows {
     std::set<std::string> nodes;
     std::set<std::string> workloads;
   };
-  [[nodiscard]] Touched follow_copies(const ClusterState& state);
+  [[nodiscard]] Touched follow_instances(const ClusterState& state);
   void follow_nodes(const MasterView& master, Touched& touched);
   void follow_workloads(const MasterView& master, Touched& touched);
   void follow_alerts(const View& view);
@@ -47,8 +47,8 @@ class LiveRows {
   std::set<std::string> checks_not_passing_;
   WallTime checks_at_{};
   WallTime alerts_at_{};
-  std::size_t alerts_ = 0;     // that fired then
-  bool problems_due_ = false;  // the state has changed since
+  std::size_t alerts_ = 0;     // the number that was firing at alerts_at_
+  bool problems_due_ = false;  // the state has changed since alerts_at_
 };
 
 }  // namespace muster::agent

@@ -10,15 +10,15 @@
 namespace muster::agent {
 
 Result<LogQuery> log_query(const Query& query) {
-  constexpr std::size_t kLinesUsual = 100;
+  constexpr std::size_t kDefaultLines = 100;
   LogQuery wanted;
   wanted.json = query.has("json");
   wanted.after = query.text("after");
   if (!wanted.after.empty()) {
     if (!query.has("lines") && !query.has("since")) return wanted;
-    return fail(Code::InvalidArgument, "after stands alone, without lines and since");
+    return fail(Code::InvalidArgument, "after cannot be combined with lines or since");
   }
-  const auto lines = query.number("lines", kLinesUsual, kLogLinesMax);
+  const auto lines = query.number("lines", kDefaultLines, kLogLinesMax);
   if (!lines) return tl::unexpected<Error>(lines.error());
   wanted.lines = *lines;
   if (!query.has("since")) return wanted;
@@ -28,9 +28,9 @@ Result<LogQuery> log_query(const Query& query) {
   return wanted;
 }
 
-ApiResponse log_list(const std::vector<KeptLog>& kept) {
+ApiResponse log_list(const std::vector<StoredLog>& logs) {
   auto list = nlohmann::json::array();
-  for (const KeptLog& one : kept) {
+  for (const StoredLog& one : logs) {
     list.push_back({{"instance", one.instance},
                     {"workload", one.workload},
                     {"bytes", one.bytes},

@@ -1,6 +1,6 @@
-// What is asked of the output of a copy, and how is it answered?
+// Parses queries for the output of an instance, and builds the responses.
 //
-// Pure; what workloads print is in no View.
+// Pure. The output of workloads is not part of a View.
 #pragma once
 
 #include <cstddef>
@@ -20,37 +20,37 @@ namespace muster::agent {
 
 inline constexpr std::size_t kLogLinesMax = 10'000;
 inline constexpr Duration kLogSinceMax = std::chrono::hours(24 * 365);
-// What to ask for as `after` to get all that there is.
+// The value of `after` that requests the whole log.
 inline constexpr std::string_view kLogBeginning = "0-0";
-// What to ask for as `after` to go on where an answer ended.
+// The response header with the value of `after` that continues where the response ended.
 inline constexpr std::string_view kLogPositionHeader = "Muster-Log-Position";
 
 struct LogQuery {
-  std::optional<std::size_t> lines;  // nothing: all from `after` on
+  std::optional<std::size_t> lines;  // nullopt means everything from `after` on
   std::string after;
-  std::optional<Duration> since;  // only what was printed in this time
-  bool json = false;              // the answer as JSON, for those who read no headers
+  std::optional<Duration> since;  // only output that is at most this old
+  bool json = false;              // respond in JSON, for clients that cannot read headers
 };
-// Of /v1/logs/INSTANCE?lines=&since= or ?after=, both with &json. InvalidArgument: a value is none,
-// or both.
+// Parses the query of /v1/logs/INSTANCE: ?lines=&since= or ?after=, each with an optional &json.
+// Fails with InvalidArgument if a value is malformed or the two forms are mixed.
 [[nodiscard]] Result<LogQuery> log_query(const Query& query);
 
 struct LogText {
   std::string text;  // bytes as the workload wrote them
   std::string position;
-  bool skipped = false;  // between `after` and this something was removed that nobody has read
+  bool skipped = false;  // unread output between `after` and this text was deleted
 };
 [[nodiscard]] ApiResponse log_response(LogText log, const LogQuery& query);
 
-// The output of one copy that can be read on this node.
-struct KeptLog {
+// The stored output of one instance on this node.
+struct StoredLog {
   InstanceId instance = 0;
-  std::string workload;     // empty: it is not known any more
-  std::uint64_t bytes = 0;  // of all its files
-  WallTime written{};       // when the last byte came
-  bool ended = false;       // nothing of the copy runs any more
+  std::string workload;     // empty if no longer known
+  std::uint64_t bytes = 0;  // total of all its files
+  WallTime written{};       // the time of the last write
+  bool ended = false;       // no process of the instance is running
 };
-// /v1/logs: {"logs": [...]} by instance.
-[[nodiscard]] ApiResponse log_list(const std::vector<KeptLog>& kept);
+// The response to /v1/logs: {"logs": [...]}, with one entry per instance.
+[[nodiscard]] ApiResponse log_list(const std::vector<StoredLog>& logs);
 
 }  // namespace muster::agent

@@ -26,7 +26,7 @@ ApiResponse results_response(const std::vector<std::string>& results, bool chang
   return {200, std::string(kJsonType), results_json(results, changed)};
 }
 
-// Of a repeated request, the masters remember only the start of the answer.
+// For a repeated request, the masters remember only the start of the result.
 ApiResponse manifest_response(const Outcome& outcome, std::size_t documents) {
   std::vector<std::string> results;
   std::string_view rest = outcome.text;
@@ -39,10 +39,10 @@ ApiResponse manifest_response(const Outcome& outcome, std::size_t documents) {
   return results_response(results, outcome.changed);
 }
 
-// One command for each document, for a single one or while a master is too old for ApplyManifest.
-// Jobs go first, since other workloads may have to wait for their next run.
+// Proposes one command per YAML document. Used for a single document, and while a master is too old
+// for ApplyManifest. Jobs go first, because other workloads may have to wait for their next run.
 ApiResponse propose_one_by_one(Request& request, const ApplyManifest& manifest) {
-  std::vector<std::pair<std::size_t, CommandBody>> writes;  // with the number of the document
+  std::vector<std::pair<std::size_t, CommandBody>> writes;  // document number, command
   for (const PutWorkload& put : manifest.workloads) writes.emplace_back(writes.size(), put);
   std::stable_partition(writes.begin(), writes.end(), [](const auto& write) {
     return get<PutWorkload>(write.second).spec.job.has_value();
@@ -53,17 +53,18 @@ ApiResponse propose_one_by_one(Request& request, const ApplyManifest& manifest) 
   std::size_t done = 0;
   bool changed = false;
   for (auto& [document, command] : writes) {
-    // Each write of a request has an id of its own: a repeated request does what is missing.
+    // Each write has its own ID, so that a retried request applies only the missing writes.
     const std::string suffix = writes.size() == 1 ? "" : "/" + std::to_string(document);
     auto outcome = request.propose(std::move(command), request.id + suffix);
     if (!outcome) {
       Error error = std::move(outcome.error());
-      const bool is_about_it = error.code == Code::InvalidArgument || error.code == Code::Conflict;
+      const bool is_document_error =
+          error.code == Code::InvalidArgument || error.code == Code::Conflict;
       if (done != 0) {
         error.text += "; " + std::to_string(done) + " of " + std::to_string(writes.size()) +
                       " documents were applied, because a master is too old to apply them together";
       }
-      return problem(is_about_it ? manifest.located(document, std::move(error)) : error);
+      return problem(is_document_error ? manifest.located(document, std::move(error)) : error);
     }
     ++done;
     changed = changed || outcome->changed;
@@ -82,7 +83,7 @@ ApiResponse propose_manifest(Request& request, const ApplyManifest& manifest) {
   return problem(outcome.error());
 }
 
-// Consul's definitions are registered at the agent that was asked.
+// Consul definitions are registered at the agent that received the request.
 ApiResponse put_definitions(Request& request) {
   if (request.query.has("prune"))
     return problem(Error{Code::InvalidArgument, "prune: Consul's definitions have no labels"});

@@ -1,4 +1,4 @@
-// The routes that apply workloads, checks and Consul's definitions: all of a body, or nothing.
+// The routes that apply workloads, checks and Consul definitions. A body is applied atomically.
 //
 // Pure.
 #pragma once
@@ -13,9 +13,9 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse put_workloads(Request& request);
 [[nodiscard]] ApiResponse put_checks(Request& request);
 
-// Of LABEL=VALUE. Fails with InvalidArgument.
+// Parses LABEL=VALUE. Fails with InvalidArgument.
 [[nodiscard]] Result<PruneLabel> parse_prune_label(std::string_view text);
-// Of the parameter `prune`; nothing: the query has none.
+// Parses the parameter `prune`. Returns nullopt if the query does not have it.
 [[nodiscard]] Result<std::optional<PruneLabel>> prune_label_in(const Query& query);
 
 }  // namespace muster::agent

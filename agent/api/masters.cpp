@@ -45,8 +45,9 @@ json master_json(const View& view, const ServerView& server) {
        certificate == state.certificates.end() ? json() : time_json(certificate->second.expires)}};
   const auto node = state.nodes.find(server.name);
   out["secret_keys"] = node == state.nodes.end() ? json() : json(node->second.info.secret_keys);
-  out["secrets_problem"] =
-      node == state.nodes.end() ? "" : configuration::lack_of(state, node->second.info.secret_keys);
+  out["secrets_problem"] = node == state.nodes.end() ? ""
+                                                     : configuration::keyring_problem(
+                                                           state, node->second.info.secret_keys);
   const bool known = self || server.last_contact != kNever;
   if (!known) return out;  // only the leader hears of the others
   const raft::Index match = self ? master.last : server.match;

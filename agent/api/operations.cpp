@@ -14,7 +14,7 @@ ApiResponse change_masters(Request& request, rpc::MasterChange change, bool may_
   return request.operate(ChangeMasters{change, std::move(*name)});
 }
 
-ApiResponse elsewhere(const View& view) {
+ApiResponse refer_to_coordinator(const View& view) {
   std::string next = "ask the coordinator";
   if (view.master != nullptr) {
     const auto& nodes = view.master->state->nodes;
@@ -23,7 +23,7 @@ ApiResponse elsewhere(const View& view) {
     }
   }
   return problem(Error{Code::Unavailable,
-                       "the coordinator has changed, or is too old to pass a snapshot on; " + next},
+                       "the coordinator has changed, or is too old to relay a snapshot; " + next},
                  next);
 }
 
@@ -31,7 +31,7 @@ ApiResponse relayed_snapshot(Request& request) {
   ApiResponse whole = request.read({std::string(kSnapshotPath), "", request.caller});
   if (whole.status != 200 || whole.content_type != kBytesType) {
     const bool is_older = whole.status == 404 || whole.status == 200;
-    return is_older ? elsewhere(*request.agent.view()) : whole;
+    return is_older ? refer_to_coordinator(*request.agent.view()) : whole;
   }
   const std::string index(whole.header(kIndexHeader));
   while (true) {
@@ -68,18 +68,20 @@ ApiResponse certify_user(Request& request) {
   return request.operate(std::move(*ask));
 }
 
-ApiResponse rotate_authority(Request& request) { return request.operate(RotateAuthority{}); }
+ApiResponse rotate_ca(Request& request) { return request.operate(RotateAuthority{}); }
 
 ApiResponse rotate_gossip_key(Request& request) { return request.operate(RotateGossipKeys{}); }
 
-// Made on the server's thread from a view that nobody changes: the control thread does not wait.
+// Encodes the snapshot on the server's thread from an immutable view, so the control thread is not
+// blocked.
 ApiResponse save_snapshot(Request& request) {
   const auto known = request.agent.view();
   if (known->master == nullptr || !known->master->coordinating) return relayed_snapshot(request);
   const auto got = request.newest_state();
   if (!got) return problem(got.error());
   const auto* view = std::get_if<std::shared_ptr<const View>>(&*got);
-  if (view == nullptr || (*view)->master == nullptr) return elsewhere(*request.agent.view());
+  if (view == nullptr || (*view)->master == nullptr)
+    return refer_to_coordinator(*request.agent.view());
   Result<std::string> bytes = request.snapshot(**view);
   if (!bytes) return problem(bytes.error());
   return ApiResponse{200, std::string(kBytesType), std::move(*bytes)}.with(

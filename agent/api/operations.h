@@ -1,7 +1,7 @@
-// How is answered what only the coordinator can do and is more than a command?
+// Handlers for operations that need the coordinator and are more than a single command.
 //
-// Pure; each answers a route of agent/api/routes.cpp. A Task of agent/api/http_ports.h is what the
-// coordinator is asked for.
+// Pure. Each handles a route of agent/api/routes.cpp by sending a Task (agent/api/http_ports.h) to
+// the coordinator.
 #pragma once
 
 #include "agent/api/request.h"
@@ -13,12 +13,13 @@ namespace muster::agent {
 [[nodiscard]] ApiResponse transfer_coordination(Request& request);
 [[nodiscard]] ApiResponse join_node(Request& request);
 [[nodiscard]] ApiResponse certify_user(Request& request);
-[[nodiscard]] ApiResponse rotate_authority(Request& request);
+[[nodiscard]] ApiResponse rotate_ca(Request& request);
 [[nodiscard]] ApiResponse rotate_gossip_key(Request& request);
 [[nodiscard]] ApiResponse save_snapshot(Request& request);
 
-// Another agent reads a snapshot from the coordinator in parts, so that its heartbeats wait for
-// little. The query is empty for the first, and INDEX/OFFSET for the others; an empty part ends it.
+// Another agent reads a snapshot from the coordinator in parts, so that its heartbeats are not
+// delayed for long. The query is empty for the first part, and INDEX/OFFSET for the others. An
+// empty part marks the end.
 inline constexpr std::string_view kSnapshotPath = "/v1/snapshot";
 
 }  // namespace muster::agent

@@ -8,7 +8,7 @@
 
 #include "agent/api/json.h"
 #include "agent/api/manifests.h"
-#include "agent/api/marks.h"
+#include "agent/api/node_admin.h"
 #include "agent/api/writes.h"
 
 namespace muster::agent {
@@ -16,14 +16,14 @@ namespace {
 
 using nlohmann::json;
 
-// Of steps and of reasons, each: an answer has to fit into one frame.
+// Limits the steps and the reasons separately, because a response must fit into one frame.
 constexpr std::size_t kForecastLinesMax = 20'000;
 
 json seconds_json(Duration time) {
   return static_cast<double>(std::chrono::ceil<std::chrono::milliseconds>(time).count()) / 1000;
 }
 
-json foreseen_json(const failover::ForeseenStep& step) {
+json forecast_step_json(const failover::ForecastStep& step) {
   const bool places = step.action == failover::Action::Place;
   return {{"action", to_text(step.action)},
           {"workload", step.workload},
@@ -38,9 +38,9 @@ json foreseen_json(const failover::ForeseenStep& step) {
 json forecast_json(const failover::Forecast& forecast, const ClusterState& before) {
   json steps = json::array();
   Duration last{0};
-  for (const failover::ForeseenStep& step : forecast.steps) {
+  for (const failover::ForecastStep& step : forecast.steps) {
     last = std::max(last, step.ready.value_or(step.at));
-    if (steps.size() < kForecastLinesMax) steps.push_back(foreseen_json(step));
+    if (steps.size() < kForecastLinesMax) steps.push_back(forecast_step_json(step));
   }
   json unplaceable = json::array();
   std::size_t room = kForecastLinesMax;
@@ -69,19 +69,20 @@ json forecast_json(const failover::Forecast& forecast, const ClusterState& befor
           {"index", before.index}};
 }
 
-// Leaves what would not happen anyway, as retries of jobs and roll-outs do.
-void subtract(const failover::Forecast& anyway, failover::Forecast& from) {
+// Removes the steps that would happen anyway, such as job retries and rollouts.
+void subtract(const failover::Forecast& baseline, failover::Forecast& from) {
   std::multiset<std::pair<failover::Action, std::string>> known;
-  for (const failover::ForeseenStep& step : anyway.steps) known.emplace(step.action, step.workload);
-  std::erase_if(from.steps, [&](const failover::ForeseenStep& step) {
+  for (const failover::ForecastStep& step : baseline.steps)
+    known.emplace(step.action, step.workload);
+  std::erase_if(from.steps, [&](const failover::ForecastStep& step) {
     return !known.extract({step.action, step.workload}).empty();
   });
-  std::erase_if(from.waits, [&](const auto& one) { return anyway.waits.contains(one.first); });
+  std::erase_if(from.waits, [&](const auto& one) { return baseline.waits.contains(one.first); });
 }
 
 }  // namespace
 
-Result<failover::Supposition> supposition_of(const Query& query) {
+Result<failover::WhatIfScenario> parse_plan_query(const Query& query) {
   std::size_t events = 0;
   for (const char* name : {"node_fails", "zone_fails", "drain", "node"}) {
     if (!query.has(name)) continue;
@@ -94,10 +95,10 @@ Result<failover::Supposition> supposition_of(const Query& query) {
     return fail(Code::InvalidArgument,
                 "expected one of node_fails, zone_fails, drain, node and rebalance");
   }
-  failover::Supposition supposed;
+  failover::WhatIfScenario supposed;
   if (query.has("rebalance")) supposed.order = Rebalance{};
   if (query.has("node") || query.has("label[]") || query.has("taint[]")) {
-    auto marks = marks_of(query.text("node"), query.all("label[]"), query.all("taint[]"));
+    auto marks = parse_node_marks(query.text("node"), query.all("label[]"), query.all("taint[]"));
     if (!marks) return tl::unexpected(marks.error());
     supposed.order = std::move(*marks);
   }
@@ -119,7 +120,7 @@ Result<failover::Supposition> supposition_of(const Query& query) {
 }
 
 ApiResponse plan_event(Request& request) {
-  if (const auto supposed = supposition_of(request.query); !supposed) {
+  if (const auto supposed = parse_plan_query(request.query); !supposed) {
     return problem(supposed.error());
   }
   return request.read({std::string(kPlanPath), std::string(request.raw_query()), request.caller});
@@ -135,20 +136,20 @@ ApiResponse plan_workloads(Request& request) {
   return request.read({std::string(kPlanPath), std::move(query), request.caller});
 }
 
-ApiResponse forecast_response(const View& view, const failover::Supposition& supposed,
-                              failover::Premises premises) {
+ApiResponse forecast_response(const View& view, const failover::WhatIfScenario& supposed,
+                              failover::ForecastOptions premises) {
   const ClusterState& state = *view.master->state;
-  premises.beside.brakes = view.master->brakes;
+  premises.context.brakes = view.master->brakes;
   for (const ServerView& server : view.master->servers) {
     if (server.voter) premises.voters.insert(server.name);
     const auto node = state.nodes.find(server.name);
     if (node == state.nodes.end()) continue;
-    premises.beside.version = std::min(premises.beside.version, node->second.info.state_version);
+    premises.context.version = std::min(premises.context.version, node->second.info.state_version);
   }
   auto forecast = failover::what_if(state, view.now, supposed, premises);
   if (forecast && supposed.order) {
-    if (const auto anyway = failover::what_if(state, view.now, {}, premises))
-      subtract(*anyway, *forecast);
+    if (const auto baseline = failover::what_if(state, view.now, {}, premises))
+      subtract(*baseline, *forecast);
   }
   return forecast ? ok_json(forecast_json(*forecast, state)) : problem(forecast.error());
 }

@@ -1,7 +1,7 @@
-// How is "what if" asked, and how is it answered?
+// The "what if" API, which predicts the effect of a failure or a change without applying it.
 //
-// Pure. The agent that is asked checks the question and passes it on to the coordinator as a read
-// of kPlanPath, which agent/runtime/asio_plans.h answers there, off the control thread.
+// Pure. The receiving agent validates the request and forwards it to the coordinator as a read of
+// kPlanPath. There, agent/runtime/asio_plans.h computes the response off the control thread.
 #pragma once
 
 #include <cstddef>
@@ -13,21 +13,23 @@
 namespace muster::agent {
 
 inline constexpr std::string_view kPlanPath = "/v1/plan";
-// The query of such a read that is about workloads: this, and then their file as it is. The
-// parameter kPlanOfPrune may come before.
+// The query of a read that plans workloads is kPlanOfFile followed by the unencoded file. The
+// parameter kPlanOfPrune may come first.
 inline constexpr std::string_view kPlanOfPrune = "prune=";
 inline constexpr std::string_view kPlanOfFile = "apply=";
-inline constexpr std::size_t kPlanFileBytesMax = std::size_t{60} << 10;  // a query has 64 KiB
+// a query is limited to 64 KiB
+inline constexpr std::size_t kPlanFileBytesMax = std::size_t{60} << 10;
 
 [[nodiscard]] ApiResponse plan_event(Request& request);      // GET
 [[nodiscard]] ApiResponse plan_workloads(Request& request);  // POST
 
-// InvalidArgument: not exactly one of node_fails, zone_fails, drain, node and rebalance, or a
-// deadline that is none.
-[[nodiscard]] Result<failover::Supposition> supposition_of(const Query& query);
-// What failover::what_if() says of this master's state. Of `premises` the view fills in who votes
-// and the circumstances. It takes long. Pre: view.master.
-[[nodiscard]] ApiResponse forecast_response(const View& view, const failover::Supposition& supposed,
-                                            failover::Premises premises);
+// Fails with InvalidArgument unless the query has exactly one of node_fails, zone_fails, drain,
+// node and rebalance, or if the deadline is invalid.
+[[nodiscard]] Result<failover::WhatIfScenario> parse_plan_query(const Query& query);
+// Runs failover::what_if() on this master's state, which is slow. The voters and the planning
+// context in `premises` are filled in from the view. Pre: view.master.
+[[nodiscard]] ApiResponse forecast_response(const View& view,
+                                            const failover::WhatIfScenario& supposed,
+                                            failover::ForecastOptions premises);
 
 }  // namespace muster::agent

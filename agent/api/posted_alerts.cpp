@@ -1,5 +1,5 @@
-// Reads the alerts that somebody posts as the parser meets them: a tree of JSON in between would
-// take twice the time, and ten times the body's room.
+// Parses posted alerts with a streaming (SAX) parser. Building a JSON tree first would take twice
+// the time, and ten times the body's size in memory.
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -13,8 +13,8 @@
 namespace muster::agent {
 namespace {
 
-// What nlohmann::json::sax_parse() calls; false ends it. Its limits are those of
-// identity::JsonGate.
+// The callbacks for nlohmann::json::sax_parse(). Returning false stops the parser. The limits are
+// the same as in identity::JsonGate.
 class PostedAlerts {
  public:
   PostedAlerts(WallTime now, std::string& problems) : now_(now), problems_(problems) {}
@@ -39,22 +39,23 @@ class PostedAlerts {
       bytes_ += name;
     }
     if (depth_ != kInAlert) return true;
-    member_ = member_called(name);
-    return member_ == kMembers.size() || !std::exchange(seen_.at(member_), true) || twice(name);
+    member_ = member_index(name);
+    return member_ == kMembers.size() || !std::exchange(seen_.at(member_), true) ||
+           refuse_duplicate(name);
   }
 
   std::vector<AlertRecord> alerts;
-  std::string refusal;  // of the whole body
+  std::string refusal;  // why the whole body was rejected
 
  private:
   enum class Kind { Null, Text, Object, List, Other };
   enum Member : std::size_t { Labels, Annotations, StartsAt, EndsAt, GeneratorUrl };
   static constexpr std::array<std::string_view, 5> kMembers{"labels", "annotations", "startsAt",
                                                             "endsAt", "generatorURL"};
-  static constexpr std::size_t kInList = 1, kInAlert = 2, kInTexts = 3;  // depths
+  static constexpr std::size_t kInList = 1, kInAlert = 2, kInTexts = 3;  // nesting depths
 
-  // In any case, as Go finds it. None of them: kMembers.size().
-  static std::size_t member_called(std::string_view name) {
+  // Finds a member case-insensitively, as Go does. Returns kMembers.size() for an unknown name.
+  static std::size_t member_index(std::string_view name) {
     const auto lower = [](unsigned char c) { return std::tolower(c); };
     const auto same = [&](std::string_view one) {
       return std::ranges::equal(one, name, {}, lower, lower);
@@ -66,8 +67,10 @@ class PostedAlerts {
     refusal = std::move(why);
     return false;
   }
-  bool twice(std::string_view name) { return refuse(in_quotes(name) + " stands there twice"); }
-  void blame(const std::string& what) {
+  bool refuse_duplicate(std::string_view name) {
+    return refuse(in_quotes(name) + " stands there twice");
+  }
+  void note_error(const std::string& what) {
     if (problem_.empty()) problem_ = std::string(kMembers.at(member_)) + ": " + what;
   }
 
@@ -79,7 +82,8 @@ class PostedAlerts {
     if (depth_ == kInAlert && kind != Kind::Null) read_member(kind, text);
     if (depth_ == kInTexts && in_texts_) {
       if (kind != Kind::Text && kind != Kind::Null)
-        blame(in_quotes(std::string_view(bytes_).substr(begins_.back())) + ": expected a text");
+        note_error(in_quotes(std::string_view(bytes_).substr(begins_.back())) +
+                   ": expected a text");
       begins_.push_back(bytes_.size());
       bytes_ += text;
     }
@@ -100,14 +104,14 @@ class PostedAlerts {
   void read_member(Kind kind, std::string_view text) {
     if (member_ == Labels || member_ == Annotations) {
       in_texts_ = kind == Kind::Object;
-      if (!in_texts_) blame("expected an object");
+      if (!in_texts_) note_error("expected an object");
     } else if (member_ == StartsAt || member_ == EndsAt) {
-      if (kind != Kind::Text) return blame("expected a time");
+      if (kind != Kind::Text) return note_error("expected a time");
       const Result<WallTime> at = am_time(text);
-      if (!at) return blame(at.error().text);
+      if (!at) return note_error(at.error().text);
       (member_ == StartsAt ? alert_.starts_at : alert_.ends_at) = *at;
     } else if (member_ == GeneratorUrl) {
-      if (kind != Kind::Text) blame("expected a text");
+      if (kind != Kind::Text) note_error("expected a text");
       alert_.generator_url = text;
     }
   }
@@ -122,8 +126,8 @@ class PostedAlerts {
       texts_.emplace_back(part(i), part(i + 1));
     std::ranges::sort(texts_);
     const auto same = std::ranges::adjacent_find(texts_, {}, &AlertTexts::value_type::first);
-    if (same != texts_.end()) return twice(same->first);
-    // To Alertmanager a label without a value is no label at all.
+    if (same != texts_.end()) return refuse_duplicate(same->first);
+    // Alertmanager treats a label with an empty value as absent.
     std::erase_if(texts_, [](const auto& one) { return one.second.empty(); });
     (member_ == Labels ? alert_.labels : alert_.annotations) = AlertTexts(texts_);
     begins_.clear();
@@ -150,18 +154,19 @@ class PostedAlerts {
 
   WallTime now_;
   std::string& problems_;
-  std::size_t depth_ = 0;  // objects and lists that have not ended yet
+  std::size_t depth_ = 0;  // open objects and lists
   std::size_t values_ = 0;
-  std::size_t count_ = 0;  // of alerts, good or not
+  std::size_t count_ = 0;  // alerts so far, valid or not
 
-  AlertRecord alert_;    // that is being read
-  std::string problem_;  // its first
+  AlertRecord alert_;    // the alert being parsed
+  std::string problem_;  // the first error in that alert
   std::array<bool, kMembers.size()> seen_{};
-  std::size_t member_ = kMembers.size();  // whose value comes; none of them: it is passed over
+  // The member whose value comes next. kMembers.size() means that the value is skipped.
+  std::size_t member_ = kMembers.size();
 
   bool in_texts_ = false;
-  std::string bytes_;                // their names and values so far, in turn
-  std::vector<std::size_t> begins_;  // of each of these
+  std::string bytes_;  // names and values of the current labels or annotations, alternating
+  std::vector<std::size_t> begins_;  // the offset of each name and value in bytes_
   std::vector<AlertTexts::value_type> texts_;
 };
 
@@ -169,7 +174,7 @@ class PostedAlerts {
 
 Result<std::vector<AlertRecord>> parse_posted_alerts(std::string_view body, WallTime now,
                                                      std::string& problems) {
-  // The parser would take it for the end of the input.
+  // The parser would treat a NUL byte as the end of the input.
   if (body.find('\0') != std::string_view::npos)
     return fail(Code::InvalidArgument, "body: not JSON: it contains a NUL byte");
   PostedAlerts posted(now, problems);

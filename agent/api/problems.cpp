@@ -21,7 +21,7 @@ constexpr std::size_t kProblemsShownMax = 500;
 constexpr std::size_t kAffectedShownMax = 50;
 constexpr std::size_t kAlertsShownOfProblem = 50;
 
-bool is_heard(const View& view, const NodeName& name) {
+bool is_seen_alive(const View& view, const NodeName& name) {
   const auto member = view.members->find(name);
   return name == view.self.name ||
          (member != view.members->end() && (member->second.state == gossip::MemberState::Alive ||
@@ -38,7 +38,8 @@ void add_own_checks(const View& view, ClusterState& state) {
   }
 }
 
-// Without a coordinator: the last state that this agent has, if any, with what it sees itself.
+// The state to use without a coordinator: this agent's last cluster state, if any, updated with its
+// own observations.
 ClusterState own_state(const View& view) {
   ClusterState state = view.master ? *view.master->state : ClusterState{};
   const NodeName& self = view.self.name;
@@ -51,11 +52,11 @@ ClusterState own_state(const View& view) {
   for (const auto& [name, one] : view.components) {
     if (!one.trouble.empty()) node.faults.push_back(one);
   }
-  std::vector<InstanceId> unheard;
+  std::vector<InstanceId> unreachable;
   for (const auto& [id, instance] : std::as_const(state).placements) {
-    if (!instance.lost && !is_heard(view, instance.node)) unheard.push_back(id);
+    if (!instance.lost && !is_seen_alive(view, instance.node)) unreachable.push_back(id);
   }
-  for (const InstanceId id : unheard) state.placements[id].lost = true;
+  for (const InstanceId id : unreachable) state.placements[id].lost = true;
   for (const auto& [id, instance] : view.instances) {
     if (view.master && !state.placements.contains(id)) continue;
     if (!view.master) {
@@ -87,12 +88,12 @@ std::vector<Situation::Voter> voters_of(const View& view) {
   if (view.master) {
     for (const ServerView& server : view.master->servers) {
       if (server.voter)
-        voters.push_back({server.name, is_heard(view, server.name), server.disk_failing});
+        voters.push_back({server.name, is_seen_alive(view, server.name), server.disk_failing});
     }
     return voters;
   }
   for (const auto& [name, member] : *view.members) {
-    if (member.meta.master) voters.push_back({name, is_heard(view, name)});
+    if (member.meta.master) voters.push_back({name, is_seen_alive(view, name)});
   }
   return voters;
 }
@@ -142,7 +143,7 @@ json subject_json(const alerting::ProblemSubject& subject) {
 }
 
 json problem_json(ClusterProblem problem) {
-  // What is down matters more than the names of many failed nodes.
+  // List the workloads first, because they matter more than the names of many failed nodes.
   if (problem.affected.size() > 4) {
     std::stable_partition(problem.affected.begin(), problem.affected.end(),
                           [](const auto& one) { return one.kind == "workload"; });
@@ -174,10 +175,11 @@ json problem_json(ClusterProblem problem) {
 }
 
 bool concerns(const ClusterProblem& problem, std::string_view subject) {
-  const auto is_it = [&](const alerting::ProblemSubject& one) {
+  const auto is_subject = [&](const alerting::ProblemSubject& one) {
     return std::string(one.kind).append("/").append(one.name) == subject;
   };
-  return subject.empty() || is_it(problem.subject) || std::ranges::any_of(problem.affected, is_it);
+  return subject.empty() || is_subject(problem.subject) ||
+         std::ranges::any_of(problem.affected, is_subject);
 }
 
 }  // namespace

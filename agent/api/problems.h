@@ -14,13 +14,13 @@ namespace muster::agent {
 
 inline constexpr std::string_view kProblemsPath = "/v1/problems";
 
-// This agent has had no coordinator for longer than an election takes.
+// True if this agent has had no coordinator for longer than an election takes.
 [[nodiscard]] bool is_isolated(const View& view);
 
-// Also for a view without a master: then it has what the agent knows of its own node.
+// Also works on a worker, where it lists what the agent knows about its own node.
 [[nodiscard]] ApiResponse problem_list(const ViewRead& read);
-// The body of that answer. `alerts`: alerts_now(), or none without a master. `subject`: such as
-// "workload/web"; empty: all.
+// Builds the body for problem_list(). `alerts` is alerts_now(), or empty on a worker. `subject` is
+// a filter such as "workload/web", or empty for all problems.
 [[nodiscard]] nlohmann::json problems_json(const View& view, const std::vector<ShownAlert>& alerts,
                                            std::string_view subject = {});
 

@@ -1,7 +1,7 @@
-// What is at hand for who answers a request?
+// The data and the operations that are available to the handler of an API request.
 //
-// Pure. agent/api/routes.h names who answers each. Everything but the view and the agent is outside
-// data.
+// Pure. agent/api/routes.h assigns a handler to each route. Everything except the view and the
+// agent is untrusted input.
 #pragma once
 
 #include <string>
@@ -21,19 +21,19 @@
 
 namespace muster::agent {
 
-// A read that a View answers.
+// A read that can be answered from a View.
 struct ViewRead {
   const View& view;
   const std::string& name;  // RouteMatch::name
   const Query& query;
 
-  // Both only of a route whose source is no Agent.
+  // Both are valid only for a route whose source is not Source::Agent.
   [[nodiscard]] const MasterView& master() const { return *view.master; }
   [[nodiscard]] const ClusterState& state() const { return *view.master->state; }
 };
 
-// Any other request, on a thread of the server for as long as it lasts. What waits here does so for
-// as long as the server has patience: then the error says what may have happened.
+// Any other request. It occupies a server thread until it is answered. The blocking methods wait at
+// most for the server's timeout, and their error then states what may have happened.
 struct Request {
   Request(const HttpPorts& agent_of, const Route& its_route) : agent(agent_of), route(its_route) {}
   virtual ~Request() = default;
@@ -45,36 +45,39 @@ struct Request {
   std::string name;  // RouteMatch::name
   Query query;
   Caller caller;
-  // Of what changes something:
-  std::string id;       // the same when it is sent again
+  // Only for requests that change something:
+  std::string id;       // stays the same when the client retries
   std::string body;     // at most Route::body_bytes
-  std::string subject;  // AuditRecord::subject: who answers says it
+  std::string subject;  // AuditRecord::subject; set by the handler
   WallTime now{};
 
-  [[nodiscard]] virtual std::string_view path() const = 0;       // as it came, percent-encoded
-  [[nodiscard]] virtual std::string_view raw_query() const = 0;  // as it came
-  // Empty: it has no such header.
+  [[nodiscard]] virtual std::string_view path() const = 0;       // raw, percent-encoded
+  [[nodiscard]] virtual std::string_view raw_query() const = 0;  // raw, percent-encoded
+  // Empty if the request has no such header.
   [[nodiscard]] virtual std::string_view header(const char* field) const = 0;
 
-  // Waits until the masters have taken the command, or refused it. Where one request makes several,
-  // each needs an id of its own.
+  // Blocks until the masters have accepted or rejected the command. If one request proposes several
+  // commands, each needs its own ID.
   virtual Result<Outcome> propose(CommandBody command, std::string command_id) = 0;
   Result<Outcome> propose(CommandBody command) { return propose(std::move(command), id); }
-  // Waits for the answer to a read of the cluster's state.
+  // Reads the cluster state, and blocks until the response arrives.
   virtual ApiResponse read(ReadRequest asked) = 0;
-  // Waits for the state as it is after every change that was acknowledged before.
+  // Blocks for a state that includes every change acknowledged so far.
   virtual Result<ReadAnswer> newest_state() = 0;
-  // Waits for the coordinator.
+  // Sends the task to the coordinator, and blocks until the response arrives.
   virtual ApiResponse operate(Task task) = 0;
-  // Sends the state and what changes for as long as the client listens, or returns a refusal.
+  // Streams the state and its changes while the client stays connected, or returns an error
+  // response.
   virtual ApiResponse follow(LiveTopics topics) = 0;
 
-  // What needs a library:
-  // The workloads and checks of the body. InvalidArgument: every problem of it.
+  // The following methods need a library.
+  //
+  // Parses the workloads and checks in the body. Fails with an InvalidArgument that lists every
+  // problem.
   [[nodiscard]] virtual Result<ApplyManifest> workloads() const = 0;
   [[nodiscard]] virtual alerting::WholeMatch whole_match() const = 0;
-  // All that the masters keep, as `muster snapshot` saves it. DataLoss: it could not be loaded
-  // again. Pre: view.master.
+  // Encodes the whole cluster state, as `muster snapshot` saves it. Fails with DataLoss if the
+  // result could not be loaded again. Pre: view.master.
   [[nodiscard]] virtual Result<std::string> snapshot(const View& view) const = 0;
 };
 

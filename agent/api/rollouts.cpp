@@ -4,8 +4,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/changing.h"
 #include "agent/api/json.h"
+#include "agent/api/write_handlers.h"
 #include "agent/api/writes.h"
 #include "failover/placement.h"
 #include "failover/state/revisions.h"
@@ -30,34 +30,34 @@ json revision_json(const Revision& one, std::string_view outcome) {
   return out;
 }
 
-json wish_json(const failover::Wish& wish) {
+json scale_metric_json(const failover::Recommendation& recommendation) {
   json samples = json::array();
-  for (const auto& [instance, value] : wish.seen.values)
+  for (const auto& [instance, value] : recommendation.seen.values)
     samples.push_back({{"instance", instance}, {"value", value}});
-  return {{"metric", to_text(wish.of.measure)},
-          {"target", from_millionths(wish.of.target)},
+  return {{"metric", to_text(recommendation.of.measure)},
+          {"target", from_millionths(recommendation.of.target)},
           {"samples", std::move(samples)},
-          {"silent", wish.seen.silent},
-          {"unready", wish.seen.unready},
-          {"problem", wish.seen.problem},
-          {"formula", wish.formula},
-          {"wish", wish.copies ? json(*wish.copies) : json()}};
+          {"silent", recommendation.seen.silent},
+          {"unready", recommendation.seen.unready},
+          {"problem", recommendation.seen.problem},
+          {"formula", recommendation.formula},
+          {"wish", recommendation.replicas ? json(*recommendation.replicas) : json()}};
 }
 
 }  // namespace
 
 json rollout_json(const WorkloadRecord& record, const Placements& placed) {
-  const Roll& roll = record.roll;
-  if (roll.stage == Stage::None && roll.like == 0) return nullptr;
+  const WorkloadRollout& roll = record.roll;
+  if (roll.stage == Stage::None && roll.rollback_to == 0) return nullptr;
   std::size_t fresh = 0;
   std::size_t healthy = 0;
   std::size_t old = 0;
-  for (const Placement* copy : placed) {
-    if (copy->lost || copy->wanted == Wanted::Stop) continue;
-    const bool is_new = failover::is_new(record, *copy);
+  for (const Placement* placement : placed) {
+    if (placement->lost || placement->wanted == Wanted::Stop) continue;
+    const bool is_new = failover::is_new(record, *placement);
     ++(is_new ? fresh : old);
-    healthy += is_new &&
-               (roll.open() ? copy->proof == Proof::Healthy : copy->status.phase == Phase::Ready);
+    healthy += is_new && (roll.open() ? placement->rollout_health == RolloutHealth::Healthy
+                                      : placement->status.phase == Phase::Ready);
   }
   return {{"state", to_text(state_of(roll))},
           {"under_way", roll.open()},
@@ -67,7 +67,7 @@ json rollout_json(const WorkloadRecord& record, const Placements& placed) {
           {"healthy", healthy},
           {"old", old},
           {"stable", number_or_null(roll.open() ? roll.stable : 0)},
-          {"like", number_or_null(roll.like)},
+          {"like", number_or_null(roll.rollback_to)},
           {"progress_at", time_json(roll.progress_at)},
           {"passed_over", roll.refused_on},
           {"why", roll.why}};
@@ -76,19 +76,24 @@ json rollout_json(const WorkloadRecord& record, const Placements& placed) {
 ApiResponse revision_list(const ViewRead& read) {
   const ClusterState& state = read.state();
   const auto found = state.workloads.find(read.name);
-  if (found == state.workloads.end()) return none_called("workload", read.name);
+  if (found == state.workloads.end()) return name_not_found("workload", read.name);
   json list = json::array();
-  if (const auto kept = state.revisions.find(read.name); kept != state.revisions.end()) {
-    for (const Revision& one : kept->second.past) {
-      const bool failed = one.fate == Fate::Superseded && !one.failure.empty();
-      list.push_back(revision_json(one, failed ? "failed" : to_text(one.fate)));
+  if (const auto stored = state.revisions.find(read.name); stored != state.revisions.end()) {
+    for (const Revision& one : stored->second.past) {
+      const bool failed = one.outcome == RevisionOutcome::Superseded && !one.failure.empty();
+      list.push_back(revision_json(one, failed ? "failed" : to_text(one.outcome)));
     }
   }
   const WorkloadRecord& record = found->second;
-  const Roll& roll = record.roll;
-  const Revision newest{
-      record.revision, record.spec,  record.pins, record.applied_at,
-      roll.by,         roll.comment, Fate::Done,  roll.pause > Pause::Asked ? roll.why : ""};
+  const WorkloadRollout& roll = record.roll;
+  const Revision newest{record.revision,
+                        record.spec,
+                        record.pins,
+                        record.applied_at,
+                        roll.by,
+                        roll.comment,
+                        RevisionOutcome::Done,
+                        roll.pause > Pause::Asked ? roll.why : ""};
   list.push_back(revision_json(newest, roll.open()                 ? to_text(state_of(roll))
                                        : roll.stage == Stage::Done ? "done"
                                                                    : "applied"));
@@ -104,7 +109,7 @@ ApiResponse steer_rollout(Request& request) {
 ApiResponse scale_status(const ViewRead& read) {
   const ClusterState& state = read.state();
   const auto found = state.workloads.find(read.name);
-  if (found == state.workloads.end()) return none_called("workload", read.name);
+  if (found == state.workloads.end()) return name_not_found("workload", read.name);
   const WorkloadRecord& record = found->second;
   const std::optional<ScaleSpec>& scale = record.spec.scale;
   const bool pinned = record.count && record.count->pinned;
@@ -120,7 +125,8 @@ ApiResponse scale_status(const ViewRead& read) {
            {"stale", !read.master().has_leader}};
   if (const auto& all = read.master().scalings; all && all->contains(read.name)) {
     const failover::Scaling& scaling = all->at(read.name);
-    for (const failover::Wish& wish : scaling.wishes) out["metrics"].push_back(wish_json(wish));
+    for (const failover::Recommendation& recommendation : scaling.recommendations)
+      out["metrics"].push_back(scale_metric_json(recommendation));
     out["held"] = scaling.held;
   }
   return indexed(ok_json(out), state);

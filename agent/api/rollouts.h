@@ -1,6 +1,6 @@
-// What is answered about a workload's revisions, its roll-out and its count?
+// The JSON API for a workload's revisions, its rollout and its number of instances.
 //
-// Pure; all but the first answer a route of agent/api/routes.cpp.
+// Pure. All functions except rollout_json() handle a route of agent/api/routes.cpp.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
@@ -10,7 +10,7 @@
 
 namespace muster::agent {
 
-// Null: its newest revision had no copies to replace.
+// Returns null if the newest revision had no instances to replace.
 [[nodiscard]] nlohmann::json rollout_json(const WorkloadRecord& record, const Placements& placed);
 
 [[nodiscard]] ApiResponse revision_list(const ViewRead& read);

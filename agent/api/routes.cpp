@@ -7,8 +7,8 @@
 #include "agent/api/alertmanager.h"
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
-#include "agent/api/changing.h"
 #include "agent/api/checks.h"
+#include "agent/api/config_sets.h"
 #include "agent/api/consul_kv.h"
 #include "agent/api/consul_sessions.h"
 #include "agent/api/exec.h"
@@ -16,19 +16,19 @@
 #include "agent/api/jobs.h"
 #include "agent/api/kv.h"
 #include "agent/api/live_board.h"
+#include "agent/api/local_reads.h"
 #include "agent/api/manifests.h"
-#include "agent/api/marks.h"
 #include "agent/api/masters.h"
+#include "agent/api/node_admin.h"
 #include "agent/api/operations.h"
-#include "agent/api/own_reads.h"
 #include "agent/api/plans.h"
 #include "agent/api/problems.h"
 #include "agent/api/query.h"
 #include "agent/api/rollouts.h"
 #include "agent/api/services.h"
-#include "agent/api/sets.h"
 #include "agent/api/why.h"
 #include "agent/api/workloads.h"
+#include "agent/api/write_handlers.h"
 
 namespace muster::agent {
 namespace {
@@ -51,15 +51,15 @@ constexpr auto kOperator = Role::Operator;
 constexpr auto kAdmin = Role::Admin;
 
 constexpr std::array kRoutes{
-    Route{"GET", "/", Source::Agent, std::nullopt, "", FromAgent{page_file}},
-    Route{"GET", "/assets/{name}", Source::Agent, std::nullopt, "", FromAgent{page_file}},
+    Route{"GET", "/", Source::Agent, std::nullopt, "", FromAgent{web_ui_file}},
+    Route{"GET", "/assets/{name}", Source::Agent, std::nullopt, "", FromAgent{web_ui_file}},
     Route{"GET", "/healthz", Source::Agent, std::nullopt, "", FromView{healthy}},
     Route{"GET", "/readyz", Source::Agent, std::nullopt, "", FromView{readiness}},
     Route{"GET", "/metrics", Source::Agent, kViewer, "collect[]", FromAgent{metrics_text}},
     Route{"GET", "/v1/openapi.yaml", Source::Agent, std::nullopt, "", FromAgent{api_description}},
     Route{"GET", "/v1/status", Source::Agent, kViewer, "", FromView{agent_status}},
     Route{"GET", kProblemsPath, Source::Cluster, kViewer, "stale,subject", FromView{problem_list}},
-    Route{"GET", "/v1/self", Source::Agent, kViewer, "", FromAgent{caller_itself}},
+    Route{"GET", "/v1/self", Source::Agent, kViewer, "", FromAgent{caller_identity}},
     Route{"GET", "/v1/members", Source::Agent, kViewer, kOwnListing,
           FromView{member_list, Topic::Members}},
     Route{"GET", "/v1/why/node/{name}", Source::Agent, kViewer, "", FromView{why_node}},
@@ -71,12 +71,13 @@ constexpr std::array kRoutes{
     Route{"GET", "/v1/nodes", Source::Cluster, kViewer, kListing,
           FromView{node_list, Topic::Nodes}},
     Route{"GET", "/v1/nodes/{name}/history", Source::Node, kViewer, "series,since,step",
-          FromAgent{any_nodes}},
+          FromAgent{read_from_node}},
     Route{"GET", "/v1/nodes/{name}/logs", Source::Node, kViewer, "instance,lines,since,after,json",
-          FromAgent{any_nodes}},
-    Route{"GET", "/v1/nodes/{name}/usage", Source::Node, kViewer, "", FromAgent{any_nodes}},
-    Route{"GET", "/v1/nodes/{name}/settings", Source::Node, kViewer, "", FromAgent{any_nodes}},
-    Route{"GET", "/v1/nodes/{name}/diagnosis", Source::Node, kViewer, "", FromAgent{any_nodes}},
+          FromAgent{read_from_node}},
+    Route{"GET", "/v1/nodes/{name}/usage", Source::Node, kViewer, "", FromAgent{read_from_node}},
+    Route{"GET", "/v1/nodes/{name}/settings", Source::Node, kViewer, "", FromAgent{read_from_node}},
+    Route{"GET", "/v1/nodes/{name}/diagnosis", Source::Node, kViewer, "",
+          FromAgent{read_from_node}},
     Route{"POST", kExecPath, Source::Node, kOperator, "", FromAgent{start_exec}, kSmall},
     Route{"POST", kExecIoPath, Source::Node, kOperator, "", FromAgent{exchange_exec}, kSmall},
     Route{"DELETE", "/v1/nodes/{name}", Source::Change, kAdmin, "", FromAgent{forget_node}},
@@ -154,7 +155,7 @@ constexpr std::array kRoutes{
           FromAgent{plan_event}},
     Route{"POST", kPlanPath, Source::Operation, kOperator, "prune", FromAgent{plan_workloads},
           kPlanFileBytesMax},
-    Route{"GET", "/v1/logs", Source::Agent, kViewer, "", FromAgent{kept_logs}},
+    Route{"GET", "/v1/logs", Source::Agent, kViewer, "", FromAgent{stored_log_list}},
     Route{"GET", "/v1/logs/{instance}", Source::Agent, kViewer, "lines,since,after,json",
           FromAgent{one_log}},
     Route{"GET", "/v1/history", Source::Agent, kViewer, "series,since,step",
@@ -191,15 +192,17 @@ constexpr std::array kRoutes{
     Route{"GET", "/v1/watch", Source::Stream, kViewer, "prefix,index",
           FromView{key_events, Topic::Keys}},
     Route{"GET", "/v1/config", Source::Cluster, kViewer, kListing,
-          FromView{set_list, Topic::Config}},
+          FromView{config_set_list, Topic::Config}},
     Route{"GET", "/v1/config/{name}", Source::Cluster, kViewer, "stale,index,wait,version,file",
-          FromView{one_set, Topic::Config}},
-    Route{"PUT", "/v1/config/{name}", Source::Change, kOperator, "", FromAgent{put_set}, kSetBody},
-    Route{"DELETE", "/v1/config/{name}", Source::Change, kOperator, "", FromAgent{delete_set}},
+          FromView{one_config_set, Topic::Config}},
+    Route{"PUT", "/v1/config/{name}", Source::Change, kOperator, "", FromAgent{put_config_set},
+          kSetBody},
+    Route{"DELETE", "/v1/config/{name}", Source::Change, kOperator, "",
+          FromAgent{delete_config_set}},
     Route{"GET", "/v1/config/{name}/versions", Source::Cluster, kViewer, kListing,
-          FromView{set_versions, Topic::Config}},
-    Route{"POST", "/v1/config/{name}/revert", Source::Change, kOperator, "", FromAgent{revert_set},
-          kSmall},
+          FromView{config_set_versions, Topic::Config}},
+    Route{"POST", "/v1/config/{name}/revert", Source::Change, kOperator, "",
+          FromAgent{revert_config_set}, kSmall},
     Route{"POST", "/v1/config/agents/pause", Source::Change, kAdmin, "", FromAgent{pause_agents},
           kSmall},
     Route{"POST", "/v1/config/agents/resume", Source::Change, kAdmin, "", FromAgent{resume_agents},
@@ -214,7 +217,7 @@ constexpr std::array kRoutes{
     Route{"PUT", "/v1/secrets/{name}", Source::Change, kOperator, "", FromAgent{put_secret},
           kValueBytes},
     Route{"DELETE", "/v1/secrets/{name}", Source::Change, kOperator, "", FromAgent{delete_secret}},
-    Route{"GET", "/v1/files/{name}", Source::Agent, kViewer, "", FromView{copy_files}},
+    Route{"GET", "/v1/files/{name}", Source::Agent, kViewer, "", FromView{instance_file_list}},
     Route{"GET", "/v1/settings", Source::Agent, kViewer, "", FromAgent{own_settings}},
     Route{"GET", "/v1/leases", Source::Cluster, kViewer, kListing,
           FromView{lease_list, Topic::Leases}},
@@ -238,11 +241,11 @@ constexpr std::array kRoutes{
     Route{"GET", "/v1/alerts", Source::Cluster, kViewer, "stale,index,wait,filter,state",
           FromView{alert_list, Topic::Alerts}},
     Route{"GET", "/v1/alerts/document", Source::Cluster, kViewer, "stale",
-          FromView{alert_document}},
-    Route{"PUT", "/v1/alerts/document", Source::Change, kAdmin, "", FromAgent{put_alert_document},
-          kAlertDocumentBytesMax},
+          FromView{get_alerting_config}},
+    Route{"PUT", "/v1/alerts/document", Source::Change, kAdmin, "", FromAgent{put_alerting_config},
+          kAlertingConfigBytesMax},
     Route{"DELETE", "/v1/alerts/document", Source::Change, kAdmin, "",
-          FromAgent{delete_alert_document}},
+          FromAgent{delete_alerting_config}},
     Route{"GET", "/v1/alerts/routes", Source::Cluster, kViewer, "stale,label[]",
           FromView{alert_routes}},
     Route{"GET", "/v1/alerts/{id}", Source::Cluster, kViewer, "stale", FromView{one_alert}},
@@ -263,8 +266,7 @@ constexpr std::array kRoutes{
     Route{"DELETE", "/v1/masters/{name}", Source::Operation, kAdmin, "", FromAgent{remove_master}},
     Route{"POST", "/v1/join", Source::Operation, std::nullopt, "", FromAgent{join_node}, kSmall},
     Route{"GET", "/v1/ca", Source::Cluster, std::nullopt, "stale", FromView{authority_bundle}},
-    Route{"POST", "/v1/ca/rotate", Source::Operation, kAdmin, "", FromAgent{rotate_authority},
-          kSmall},
+    Route{"POST", "/v1/ca/rotate", Source::Operation, kAdmin, "", FromAgent{rotate_ca}, kSmall},
     Route{"GET", "/v1/keyring", Source::Cluster, kViewer, kListing,
           FromView{gossip_key_list, Topic::GossipKeys}},
     Route{"POST", "/v1/keyring/rotate", Source::Operation, kAdmin, "", FromAgent{rotate_gossip_key},

@@ -13,7 +13,7 @@ namespace {
 
 using nlohmann::json;
 
-// Empty: no registered check that this agent knows of is critical.
+// Empty if this agent knows of no critical registered check for the endpoint.
 std::string why_checks_fail(const View& view, const Endpoint& endpoint) {
   std::vector<ListedCheck> checks = registered_node_checks(view, endpoint.node);
   if (endpoint.registered)
@@ -25,7 +25,7 @@ std::string why_checks_fail(const View& view, const Endpoint& endpoint) {
          registered_check_name(endpoint.node, critical->id) + "`";
 }
 
-std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoint& endpoint) {
+std::string why_listed(const View& view, const ServiceSettings& terms, const Endpoint& endpoint) {
   switch (view.services.state_of(endpoint)) {
     case EndpointState::Ready: break;
     case EndpointState::Starting: return "it is starting";
@@ -35,10 +35,10 @@ std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoi
       if (!endpoint.node.empty()) return "it runs, and is not ready";
       return "its probe fails: see `muster why check " +
              endpoint_check_name(endpoint.workload, endpoint.address) + "`";
-    case EndpointState::Backoff: return "it has ended, and waits to be started again";
+    case EndpointState::Backoff: return "it has exited, and waits to be restarted";
     case EndpointState::Stopping:
       if (endpoint.registered) return endpoint.node + " has left";
-      return "it is being stopped; open connections go on";
+      return "it is being stopped; open connections continue";
     case EndpointState::Standby: return "it is not the active member of its group";
     case EndpointState::NodeFailed:
       return endpoint.node + " has failed, says " +
@@ -46,9 +46,9 @@ std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoi
                                                           : "this agent's gossip");
   }
   const auto ip = parse_ip(endpoint.address.host);
-  if (const auto address = discovery::virtual_address(terms, view.naming);
+  if (const auto address = discovery::service_ip(terms, view.naming);
       ip && address && ip->six != address->six) {
-    return "the service IP does not lead to it: only one of the two is of IPv6";
+    return "the service IP does not lead to it: only one of the two is IPv6";
   }
   if (endpoint.node.empty()) return "it is external, and no probe of it fails";
   if (!ip && endpoint.registered && !endpoint.registered->service.host.empty())
@@ -62,7 +62,8 @@ std::string why_listed(const View& view, const ServiceTerms& terms, const Endpoi
   }
   if (endpoint.return_within_ms != 0)
     return "it was ready, and the agent of " + endpoint.node + " restarts";
-  return "it was ready; gossip misses " + endpoint.node + ", but this agent may be cut off itself";
+  return "it was ready; gossip cannot reach " + endpoint.node +
+         ", but this agent may be cut off itself";
 }
 
 json service_json(const View& view, const std::string& name, const Service& service) {
@@ -71,7 +72,7 @@ json service_json(const View& view, const std::string& name, const Service& serv
   for (const auto& [id, one] : service.endpoints) {
     const EndpointState state = view.services.state_of(one);
     ready += state == EndpointState::Ready ? 1U : 0U;
-    endpoints.push_back({{"instance", id >= kNoCopy ? json() : json(id)},
+    endpoints.push_back({{"instance", id >= kNotAnInstance ? json() : json(id)},
                          {"workload", one.workload},
                          {"node", one.node.empty() ? json() : json(one.node)},
                          {"address", one.address.host},
@@ -87,12 +88,12 @@ json service_json(const View& view, const std::string& name, const Service& serv
                          {"state", to_text(state)},
                          {"why", why_listed(view, service.terms, one)}});
   }
-  const ServiceTerms& terms = service.terms;
+  const ServiceSettings& terms = service.terms;
   json routes = json::array();
   for (const HttpRoute& one : terms.routes) {
     routes.push_back({{"host", one.host.empty() ? "*" : one.host}, {"path", one.path}});
   }
-  const auto address = discovery::virtual_address(terms, view.naming);
+  const auto address = discovery::service_ip(terms, view.naming);
   const char* lacks =
       view.naming.range ? "services.range is too small" : "services.range is not set here";
   return {{"name", name},
@@ -110,7 +111,7 @@ json service_json(const View& view, const std::string& name, const Service& serv
           {"endpoints", std::move(endpoints)}};
 }
 
-ApiResponse of_list(json body, const View& view) {
+ApiResponse service_list_response(json body, const View& view) {
   body["stale"] = view.services_stale_since.has_value();
   body["index"] = view.services.index;
   return ok_json(body).with(kIndexHeader, std::to_string(view.services.index));
@@ -130,20 +131,21 @@ ApiResponse service_list(const ViewRead& read) {
   for (const auto& [name, service] : view.services.services) {
     list.push_back(service_json(view, name, service));
   }
-  return of_list({{"services", std::move(list)}}, view);
+  return service_list_response({{"services", std::move(list)}}, view);
 }
 
 ApiResponse one_service(const ViewRead& read) {
   const View& view = read.view;
   if (!view.services.known()) return no_service_list();
   const Service* service = view.services.find(read.name);
-  if (service != nullptr) return of_list(service_json(view, read.name, *service), view);
+  if (service != nullptr)
+    return service_list_response(service_json(view, read.name, *service), view);
   return problem(404, "not found", "no service is named " + in_quotes(read.name),
-                 "`muster services` lists those there are: workloads with a port")
+                 "`muster services` lists all services: workloads with a port")
       .with(kIndexHeader, std::to_string(view.services.index));
 }
 
-// Of a service that is not there the list is empty: after an error Prometheus keeps its targets.
+// An unknown service gives an empty list, because Prometheus keeps its old targets after an error.
 ApiResponse service_targets(const ViewRead& read) {
   const View& view = read.view;
   if (!view.services.known()) return no_service_list();

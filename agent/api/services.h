@@ -1,6 +1,7 @@
-// What is answered about services? By any agent, from its own list.
+// The JSON API for services. Any agent responds from its own service list.
 //
-// Pure; docs/openapi.yaml has the fields. 503 until an agent has its first list.
+// Pure. docs/openapi.yaml describes the fields. The status is 503 until the agent has received its
+// first list.
 #pragma once
 
 #include "agent/api/request.h"
@@ -9,7 +10,7 @@ namespace muster::agent {
 
 [[nodiscard]] ApiResponse service_list(const ViewRead& read);
 [[nodiscard]] ApiResponse one_service(const ViewRead& read);
-// For Prometheus' http_sd: the copies of ?service= whose program runs.
+// Targets for Prometheus' http_sd: the running instances of ?service=.
 [[nodiscard]] ApiResponse service_targets(const ViewRead& read);
 [[nodiscard]] ApiResponse no_service_list();
 

@@ -17,7 +17,7 @@ constexpr std::size_t kOutagesShownMax = 20;
 constexpr std::chrono::days kShownFor{30};
 constexpr double kMostlyUp = 0.99;
 
-// Each color of text has a contrast of 4.5 on both backgrounds. Bars also differ in height.
+// Each text color has a contrast ratio of 4.5 on both backgrounds. Bars also differ in height.
 constexpr std::string_view kPageStyle = R"(
 :root{color-scheme:light dark;--page:#f5f6f8;--card:#fff;--text:#1b1f27;--quiet:#565f6e;--rule:#dde1e8;
 --good:#17693b;--warn:#875200;--bad:#b3261e;--plan:#1d4f91}
@@ -41,7 +41,13 @@ ul{list-style:none;margin:0;padding:0}li{padding:1rem}li+li{border-top:1px solid
 .bars .warn{height:75%}.bars .bad{height:50%}.bars .off{height:20%;opacity:.5}
 )";
 
-enum class Shown { Operational, NoData, Maintenance, Degraded, Outage };  // the worst is last
+enum class DisplayState {
+  Operational,
+  NoData,
+  Maintenance,
+  Degraded,
+  Outage
+};  // from best to worst
 struct Wording {
   const char* tone;
   const char* state;
@@ -56,34 +62,35 @@ constexpr std::array kWordings{
 
 struct PublicItem {
   std::string_view name;
-  Shown state = Shown::NoData;
+  DisplayState state = DisplayState::NoData;
   UptimeHistory history{};
-  TimeSpans outages{};  // one that goes on ends at the maximum
+  TimeSpans outages{};  // an ongoing outage ends at WallTime::max()
   TimeSpans planned{};
 };
 
 PublicItem item_of(const CheckRecord& record, WallTime now) {
-  constexpr std::array kStates{Shown::Operational, Shown::Degraded, Shown::NoData, Shown::Outage};
-  PublicItem item{record.spec.public_name, Shown::NoData, history_of(record, now), record.outages,
-                  record.planned};
+  constexpr std::array kStates{DisplayState::Operational, DisplayState::Degraded,
+                               DisplayState::NoData, DisplayState::Outage};
+  PublicItem item{record.spec.public_name, DisplayState::NoData, history_of(record, now),
+                  record.outages, record.planned};
   if (record.has_result()) item.state = kStates.at(static_cast<std::size_t>(record.state));
-  if (item.state == Shown::Outage) item.outages.push_back({record.since, WallTime::max()});
+  if (item.state == DisplayState::Outage) item.outages.push_back({record.since, WallTime::max()});
   return item;
 }
 
 PublicItem item_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
-  PublicItem item{record.spec.public_name, Shown::NoData, history_of(state, record, now)};
+  PublicItem item{record.spec.public_name, DisplayState::NoData, history_of(state, record, now)};
   const auto log = state.outages.find(record.spec.name);
   const bool is_wanted = alerting::is_wanted(state, record);
-  if (log == state.outages.end()) {  // it has never served
-    if (is_wanted && !alerting::is_served(state, record)) item.state = Shown::Outage;
+  if (log == state.outages.end()) {  // the workload has never been served
+    if (is_wanted && !alerting::is_served(state, record)) item.state = DisplayState::Outage;
     return item;
   }
   item.planned = log->second.planned;
   for (const Outage& one : log->second.outages)
     item.outages.push_back({one.from, one.is_open() ? WallTime::max() : one.until});
-  if (is_wanted) item.state = Shown::Operational;
-  if (log->second.open() != nullptr) item.state = Shown::Outage;
+  if (is_wanted) item.state = DisplayState::Operational;
+  if (log->second.open() != nullptr) item.state = DisplayState::Outage;
   return item;
 }
 
@@ -148,13 +155,13 @@ std::string outages_html(const std::vector<PublicItem>& items, WallTime now) {
   all.resize(std::min(all.size(), kOutagesShownMax));
   std::string out;
   for (const auto& [span, item] : all) {
-    const bool goes_on = span.until == WallTime::max();
+    const bool is_ongoing = span.until == WallTime::max();
     const bool is_planned =
         is_within(item->planned, span.from) &&
-        is_within(item->planned, (goes_on ? now : span.until) - WallTime::duration(1));
+        is_within(item->planned, (is_ongoing ? now : span.until) - WallTime::duration(1));
     out += "<li><h3>" + as_html(item->name) + "</h3><p class=quiet>" +
            (is_planned ? "Planned maintenance" : "Down") +
-           (goes_on ? " since " : " for " + length_text(span.until - span.from) + " from ") +
+           (is_ongoing ? " since " : " for " + length_text(span.until - span.from) + " from ") +
            minute_text(span.from) + "</p></li>\n";
   }
   return "<h2>Recent outages</h2>\n" +
@@ -178,10 +185,10 @@ ApiResponse public_status(const View& view) {
     if (!record.spec.public_name.empty()) items.push_back(item_of(state, record, view.now));
   }
   std::ranges::stable_sort(items, {}, &PublicItem::name);
-  Shown worst = Shown::Operational;
+  DisplayState worst = DisplayState::Operational;
   std::string list;
   for (PublicItem& item : items) {
-    if (is_within(item.planned, view.now)) item.state = Shown::Maintenance;
+    if (is_within(item.planned, view.now)) item.state = DisplayState::Maintenance;
     worst = std::max(worst, item.state);
     list += item_html(item, view.now);
   }

@@ -1,7 +1,7 @@
-// The public status page: what the coordinator says of all that has a public name, and the page
-// that any agent makes of that.
+// The public status page. The coordinator renders the state of all checks and workloads that have a
+// public name, and any agent builds the full page around that.
 //
-// Pure. It has nothing but those names, states and times.
+// Pure. The page contains only those names, states and times.
 #pragma once
 
 #include <optional>
@@ -15,10 +15,10 @@ namespace muster::agent {
 
 struct View;
 
-// Agents read it from the coordinator, without a token. It is no route of the API.
+// Agents read this path from the coordinator without a token. It is not an API route.
 inline constexpr std::string_view kStatusPagePath = "/v1/status-page";
 
-[[nodiscard]] ApiResponse public_status(const View& view);  // its body is a part of the page
+[[nodiscard]] ApiResponse public_status(const View& view);  // the body is an HTML fragment
 
 struct PublicStatus {
   std::string html;

@@ -18,10 +18,10 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kCausesMax = 4;  // of an alert
+constexpr std::size_t kCausesMax = 4;  // per alert
 
-// Each with the time since the one that it follows from: the last about the same since a workload
-// was changed, else the last of all.
+// Adds to each step the time since its predecessor. The predecessor is the last step with the same
+// subject since the workload was changed, or else the last step of all.
 json timed(const std::vector<const Decision*>& steps) {
   std::map<std::string, WallTime> last;
   std::optional<WallTime> newest;
@@ -33,13 +33,13 @@ json timed(const std::vector<const Decision*>& steps) {
     const bool decides = event.kind == "activated" || event.kind == "instance-stopping";
     const auto since = same == last.end() || decides ? newest : same->second;
     json step = event_json(event);
-    if (event.kind == "node-suspected") {  // its text is the evidence alone
+    if (event.kind == "node-suspected") {  // the event's text has only the evidence
       step["text"] = event.node() + ": " + event.text();
     }
     step["after_ms"] = since ? json((event.at - *since).count()) : json();
     step["grounds"] = event.subject.starts_with("alert/") ? json::array() : json(steps[i]->grounds);
     list.push_back(std::move(step));
-    if (event.subject.starts_with("workload/")) last.clear();  // an operator's word
+    if (event.subject.starts_with("workload/")) last.clear();  // an operator changed the workload
     last[event.subject] = event.at;
     newest = event.at;
   }
@@ -51,11 +51,11 @@ json timed(const std::vector<const Decision*>& steps) {
 json workload_steps(const ClusterState& state, const std::string& workload,
                     const std::string& instance) {
   const std::vector<Decision> all =
-      failover::decisions_about(state, [&](const EventRecord& event, const std::string& whose) {
-        return whose == workload || event.subject.starts_with("node/") ||
+      failover::decisions_about(state, [&](const EventRecord& event, const std::string& owner) {
+        return owner == workload || event.subject.starts_with("node/") ||
                event.kind.starts_with("brake-");
       });
-  std::map<std::string, std::string> nodes;  // of the copies that there are, by their subjects
+  std::map<std::string, std::string> nodes;  // node of each existing instance, both as subjects
   std::map<std::string, const Decision*> suspicions;
   std::vector<const Decision*> steps;
   for (const Decision& decision : all) {
@@ -64,14 +64,15 @@ json workload_steps(const ClusterState& state, const std::string& workload,
       if (event.kind != "committed") nodes[event.subject] = "node/" + event.node();
       if (event.kind == "instance-stopped") nodes.erase(event.subject);
       if (!instance.empty() && event.subject != "instance/" + instance) continue;
-    } else if (event.kind == "node-suspected") {  // told if it comes true
+    } else if (event.kind == "node-suspected") {  // listed only if the node then fails
       suspicions[event.subject] = &decision;
       continue;
     } else if (event.subject.starts_with("node/")) {
       const auto suspicion = suspicions.extract(event.subject);
-      const auto hosts = [&](const auto& copy) { return copy.second == event.subject; };
-      const bool office = event.kind.starts_with("master-") || event.kind == "coordinator-elected";
-      if (office || std::none_of(nodes.begin(), nodes.end(), hosts)) continue;
+      const auto hosts = [&](const auto& entry) { return entry.second == event.subject; };
+      const bool is_master_event =
+          event.kind.starts_with("master-") || event.kind == "coordinator-elected";
+      if (is_master_event || std::none_of(nodes.begin(), nodes.end(), hosts)) continue;
       if (suspicion && event.kind == "node-failed") steps.push_back(suspicion.mapped());
     } else if (event.kind.starts_with("brake-") && nodes.empty()) {
       continue;
@@ -82,23 +83,23 @@ json workload_steps(const ClusterState& state, const std::string& workload,
 }
 
 json alert_steps(const ClusterState& state, const std::string& name, const std::string& id) {
-  const auto is_meant = [&](const Decision& one) {
+  const auto is_selected = [&](const Decision& one) {
     return id.empty() || (!one.grounds.empty() && one.grounds.back() == "alert/" + id);
   };
   std::set<std::string> about;
   for (const Decision& decision : state.decisions) {
-    if (decision.event.subject == "alert/" + name && is_meant(decision))
+    if (decision.event.subject == "alert/" + name && is_selected(decision))
       about.insert(decision.grounds.begin(), decision.grounds.end());
   }
-  const auto key_of = [](const EventRecord& event, const std::string& whose) {
-    return whose.empty() ? event.subject : "workload/" + whose;
+  const auto key_of = [](const EventRecord& event, const std::string& owner) {
+    return owner.empty() ? event.subject : "workload/" + owner;
   };
   const std::vector<Decision> all =
-      failover::decisions_about(state, [&](const EventRecord& event, const std::string& whose) {
+      failover::decisions_about(state, [&](const EventRecord& event, const std::string& owner) {
         return event.subject == "alert/" + name || event.kind.starts_with("brake-") ||
-               (about.contains(key_of(event, whose)) && event.kind != "committed");
+               (about.contains(key_of(event, owner)) && event.kind != "committed");
       });
-  std::map<std::string, std::deque<const Decision*>> causes;  // not told yet
+  std::map<std::string, std::deque<const Decision*>> causes;  // not listed yet
   std::vector<const Decision*> steps;
   for (const Decision& decision : all) {
     if (decision.event.subject != "alert/" + name) {
@@ -107,7 +108,7 @@ json alert_steps(const ClusterState& state, const std::string& name, const std::
       if (latest.size() > kCausesMax) latest.pop_front();
       continue;
     }
-    if (!is_meant(decision)) continue;
+    if (!is_selected(decision)) continue;
     const bool brake = name.starts_with("Brake");
     for (const std::string& subject :
          brake ? std::vector<std::string>{"cluster"} : decision.grounds) {

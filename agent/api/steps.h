@@ -1,7 +1,7 @@
-// How does the JSON API tell the steps that led to something, and how long each took?
+// Builds the timelines of the JSON API: the steps that led to a state, and how long each took.
 //
-// Pure functions of the record of decisions, for agent/api/*.cpp alone. Each gives a list, oldest
-// first, of the newest kStepsMax.
+// Pure functions of the recorded decisions, only for agent/api/*.cpp. Each returns the newest
+// kStepsMax steps, oldest first.
 #pragma once
 
 #include <cstddef>
@@ -15,11 +15,12 @@ namespace muster::agent {
 
 inline constexpr std::size_t kStepsMax = 1000;
 
-// Of a workload and its copies, or of the one with the number `instance`, with what happened to
-// their nodes and to the brake meanwhile.
+// The steps of a workload and its instances, or only of the instance with the number `instance`.
+// Includes the events of their nodes and of the mass-failure brake in that time.
 [[nodiscard]] nlohmann::json workload_steps(const ClusterState& state, const std::string& workload,
                                             const std::string& instance);
-// When alerts of this name fired and were over, each after what last happened to what it is about.
+// The times at which alerts with this name fired and resolved. Each is preceded by the latest
+// events of the alert's subject.
 [[nodiscard]] nlohmann::json alert_steps(const ClusterState& state, const std::string& name,
                                          const std::string& id = {});
 

@@ -9,7 +9,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr double kRequestsPerSecondMin = 0.005;  // less is the rest of requests long ago
+constexpr double kRequestsPerSecondMin = 0.005;  // a lower rate is a residue of old requests
 
 double rounded(double value) { return std::round(value * 10'000) / 10'000; }
 
@@ -60,7 +60,7 @@ void add_traffic(const View& view, const std::string& workload, json& out) {
     outliers.push_back({{"endpoint", one.which},
                         {"load_balancer", balancer},
                         {"why", one.why},
-                        {"on_trial", one.is_on_trial}});
+                        {"on_trial", one.is_on_probation}});
   }
   traffic["history"] = history_json(*summary.history, view.clock);
 }

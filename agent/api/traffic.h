@@ -1,4 +1,4 @@
-// The requests of a workload in the answers of the API.
+// Adds a workload's request statistics to API responses.
 //
 // Pure.
 #pragma once
@@ -11,7 +11,8 @@
 
 namespace muster::agent {
 
-// Sets `traffic`: null if no load balancer has counted any, or this is not the coordinator's view.
+// Sets `traffic`. It is null if no load balancer has counted requests, or if this is not the
+// coordinator's view.
 void add_traffic(const View& view, const std::string& workload, nlohmann::json& out);
 
 }  // namespace muster::agent

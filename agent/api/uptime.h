@@ -1,4 +1,4 @@
-// Uptime and outages in the answers of the JSON API.
+// Adds uptime and outages to responses of the JSON API.
 //
 // Pure.
 #pragma once
@@ -12,7 +12,7 @@ namespace muster::agent {
 // Sets "uptime_24h" and "uptime_30d".
 void add_uptime(const UptimeHistory& history, WallTime now, nlohmann::json& out);
 [[nodiscard]] nlohmann::json days_json(const UptimeHistory& history, WallTime now);
-// Sets those two, "days" and "outages". The workload may have been deleted.
+// Sets both uptime fields, "days" and "outages". The workload may have been deleted.
 void add_availability(const ClusterState& state, const std::string& workload, WallTime now,
                       nlohmann::json& out);
 

@@ -18,9 +18,9 @@
 #include "alerting/matchers.h"
 #include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
+#include "base/model/config_items.h"
 #include "base/model/gossip.h"
 #include "base/model/raft_types.h"
-#include "base/model/supplies.h"
 #include "base/time.h"
 #include "discovery/service_list.h"
 #include "failover/autoscale/autoscaler.h"
@@ -167,7 +167,7 @@ struct View {
   int health_score = 0;              // 0 (well) to health::kHealthScoreMax
   std::map<InstanceId, InstanceView> instances;
   health::LastRuns checks;          // that run here
-  health::KeptChecks kept_checks;   // that this node was given
+  health::SavedChecks kept_checks;  // that this node was given
   bool settled = false;             // the coordinator has said what is wanted here
   std::vector<std::string> images;  // that it wants to be pulled ahead
   discovery::ServiceList services;

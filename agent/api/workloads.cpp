@@ -13,7 +13,7 @@
 #include "agent/api/uptime.h"
 #include "base/json_text.h"
 #include "base/model/instance_index.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 #include "base/problem.h"
 #include "failover/placement.h"
 #include "failover/reconcile.h"

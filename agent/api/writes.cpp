@@ -422,9 +422,9 @@ Result<SteerRollout> parse_steering(const std::string& name, std::string_view bo
   const auto* action = std::find(kOrders.begin(), kOrders.end(),
                                  fields->text("action", true, kIdBytesMax).value_or(""));
   if (action == kOrders.end()) return wrong("action", "pause, resume, promote or revert");
-  const auto order = static_cast<RollOrder>(action - kOrders.begin());
+  const auto order = static_cast<RolloutOrder>(action - kOrders.begin());
   const auto revision = fields->integer("revision", 0, ~std::uint64_t{0});
-  if (!revision || (fields->has("revision") && (*revision == 0 || order != RollOrder::Revert)))
+  if (!revision || (fields->has("revision") && (*revision == 0 || order != RolloutOrder::Revert)))
     return wrong("revision", "a revision's number, and only with revert");
   return fields->text("comment", false, kCommentBytesMax).map([&](const std::string& comment) {
     return SteerRollout{name, order, *revision, comment};
@@ -435,9 +435,9 @@ Result<ScaleWorkload> parse_count(const std::string& name, std::string_view body
   const auto fields = Fields::parse(body, {"copies"});
   if (!fields) return tl::unexpected(fields.error());
   if (fields->has("copies") && fields->at("copies") == "auto") return ScaleWorkload{name};
-  const auto copies = fields->integer("copies", 0, kCopiesMax);
+  const auto copies = fields->integer("copies", 0, kWorkloadInstancesMax);
   if (!copies || !fields->has("copies"))
-    return wrong("copies", "auto, or a number from 0 to " + std::to_string(kCopiesMax));
+    return wrong("copies", "auto, or a number from 0 to " + std::to_string(kWorkloadInstancesMax));
   return ScaleWorkload{name, static_cast<std::uint32_t>(*copies)};
 }
 

@@ -15,7 +15,8 @@ namespace {
 constexpr Duration kMasterProbeTimeout = std::chrono::seconds(2);
 constexpr StreamId kProbeStream = 1;
 
-// Without its identity, a master of a secured cluster learns only who accepts a connection.
+// Null in a plain cluster, or if the node's identity cannot be loaded. In a secured cluster the
+// probe then learns only whether the connection is accepted.
 std::shared_ptr<const identity::OpensslTls> tls_of(const Config& config) {
   if (!config.secured()) return nullptr;
   const auto own = OwnIdentity::open(config);
@@ -53,7 +54,7 @@ MasterPresence probe_master(const Config& config, const std::string& cluster_id,
     io.stop();
   };
   handlers.on_closed = [&](StreamId, const std::string&) { io.stop(); };
-  handlers.on_dropped = [](const AsioRpc::Dropped&) {};  // the stream closes next
+  handlers.on_dropped = [](const AsioRpc::Dropped&) {};  // on_closed follows
   client = AsioRpc::client(io, tls_of(config), std::move(handlers));
   client->connect(kProbeStream, rpc);
   const auto work = asio::make_work_guard(io);  // a TLS handshake runs on another thread

@@ -11,13 +11,13 @@
 namespace muster::agent {
 
 enum class MasterPresence {
-  Absent,   // nobody accepts the connection
-  Emptied,  // an agent answers that it has no log of this cluster, so it cannot vote
+  Absent,   // nothing accepts the connection
+  Emptied,  // the agent has no log of this cluster, so it cannot vote
   Foreign,  // a master of another cluster answers
-  Present,  // anything else: when in doubt, it may hold the cluster's state
+  Present,  // any other result: the master may still hold the cluster's state
 };
 
-// Speaks as the master that `config` describes, whose log has the id `self`.
+// Connects to `rpc` as the master that `config` describes. `self` is the ID of that master's log.
 [[nodiscard]] MasterPresence probe_master(const Config& config, const std::string& cluster_id,
                                           MasterId self, const Address& rpc);
 

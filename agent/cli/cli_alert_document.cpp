@@ -1,4 +1,5 @@
-// muster alerts apply, check, document, routes: the document for alerts.
+// The subcommands of `muster alerts` for the alerting configuration: apply, check, document,
+// withdraw and routes.
 #include <chrono>
 #include <cstdio>
 #include <set>
@@ -38,7 +39,8 @@ struct DocumentArguments {
   std::vector<std::string> labels;
 };
 
-// Lists of mappings by their names, or else their places, so that a difference is of one key.
+// Converts each list of objects into an object keyed by name, or by index if there is no unique
+// name. A diff then shows the single key that changed, not the whole list.
 json by_names(const json& value) {
   const bool has_mappings = value.is_array() && !value.empty() && value.front().is_object();
   if (!value.is_object() && !has_mappings) return value;
@@ -51,14 +53,14 @@ json by_names(const json& value) {
   return out;
 }
 
-Exit show_difference(const Target& target, const json& there, const alerting::Document& document) {
+Exit show_difference(const Target& target, const json& current,
+                     const alerting::Document& document) {
   const std::vector<Difference> all =
-      differences(write_json(by_names(there)), write_json(by_names(read_json(document.shown))));
-  const char* what = there.is_null() ? "would be created"
-                     : all.empty()
-                         ? "would stay as it is, but for its secrets, which are not compared"
-                         : "would change";
-  say_change(target, there.is_null() || !all.empty(),
+      differences(write_json(by_names(current)), write_json(by_names(read_json(document.shown))));
+  const char* what = current.is_null() ? "would be created"
+                     : all.empty()     ? "would stay as it is; its secrets were not compared"
+                                       : "would change";
+  say_change(target, current.is_null() || !all.empty(),
              {{"result", what}, {"differences", differences_json(all)}},
              std::string("the alerting configuration ") + what + "\n");
   if (!target.json()) print_differences(all);
@@ -80,7 +82,8 @@ std::set<std::string> impossible_rules(const alerting::Document& document) {
   return warnings;
 }
 
-// Nodes evaluate new rules at once. If one takes longer, `muster alerts` has the warnings later.
+// Returns the nodes' warnings about rules that cannot fire. Nodes evaluate new rules immediately,
+// so this waits only briefly. `muster alerts` shows the warnings of slower nodes later.
 std::set<std::string> idle_rules(const Target& target) {
   constexpr std::chrono::milliseconds kPause{50};
   const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(3);
@@ -107,24 +110,25 @@ Exit apply(const Target& target, const DocumentArguments& from) {
   print_warnings(file->advice);
   if (file->document->receivers.empty() && file->document->alertmanagers.empty()) {
     complain({Code::Conflict,
-              "warning: it has no receiver, and those of muster.yaml count no more: no "
+              "warning: it has no receiver, and those in muster.yaml no longer apply: no "
               "notification is sent"},
              Exit::Done);
   }
   const auto answer = AgentClient(target).get(kDocumentPath);
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
-  const json there = read_json(*answer);
-  const auto fits = parse_duration(text(there, "over_max")).and_then([&](Duration longest) {
+  const json current = read_json(*answer);
+  const auto fits = parse_duration(text(current, "over_max")).and_then([&](Duration longest) {
     return read_alert_document(file->text, {.file = input_name(from.file), .over_max = longest});
   });
   if (!fits) return complain(fits.error(), Exit::BadConfiguration);
   std::set<std::string> warnings = impossible_rules(*file->document);
   if (from.dry) print_warnings(warnings);
-  if (from.dry) return show_difference(target, field(there, "document"), *file->document);
+  if (from.dry) return show_difference(target, field(current, "document"), *file->document);
   const auto put = AgentClient(target).put(kDocumentPath, std::move(file->text), {});
   if (put && count_rules(*file->document) != 0) warnings.merge(idle_rules(target));
   print_warnings(warnings);
-  const bool in_file = !put && put.error().code == Code::InvalidArgument;  // as a master reads it
+  // a master rejected the file
+  const bool in_file = !put && put.error().code == Code::InvalidArgument;
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
 }
 
@@ -154,7 +158,7 @@ Exit document(const Target& target, const DocumentArguments& /*from*/) {
   return show(target, kDocumentPath, [](const json& body) {
     if (field(body, "document").is_null())
       return stale_line(body) +
-             "none is applied: `alerts` of the coordinator's muster.yaml counts\n";
+             "none is applied: `alerts` in the coordinator's muster.yaml is used\n";
     return stale_line(body) + "# revision " + digits(body, "revision") + ", applied at " +
            moment(body, "applied_at") + "\n" + write_ascii_json(field(body, "document"), 2) + "\n";
   });
@@ -200,7 +204,7 @@ Result<AlertFile> read_alert_file(const std::string& path) {
   auto text = read_input(path);
   if (!text) return tl::unexpected(text.error());
   AttachedAlertText whole = with_attachment(std::move(*text), input_name(path), path);
-  auto document = read_alert_document(whole.text, {.file = input_name(path), .advises = true});
+  auto document = read_alert_document(whole.text, {.file = input_name(path), .wants_advice = true});
   if (!document) whole.problems.push_back(document.error());
   if (!whole.problems.empty()) return tl::unexpected(joined(whole.problems));
   whole.advice.insert(whole.advice.end(), (*document)->advice.begin(), (*document)->advice.end());
@@ -209,13 +213,13 @@ Result<AlertFile> read_alert_file(const std::string& path) {
 
 void add_alert_document(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<DocumentArguments>();
-  CLI::App* made =
+  CLI::App* command =
       add_word(alerts, chosen, "apply",
                "Apply an alerting configuration: routes, receivers and rules", from, apply);
-  made->add_option("-f,--file", from->file, "YAML; - is standard input")
+  command->add_option("-f,--file", from->file, "YAML; - is standard input")
       ->type_name("FILE")
       ->required();
-  made->add_flag("--dry-run", from->dry, "only show what would change");
+  command->add_flag("--dry-run", from->dry, "only show what would change");
   add_word_alone(alerts, chosen, "check", "Check an alerting configuration file, without an agent",
                  [from](const Target& target) { return check(target, *from); })
       ->add_option("file,-f", from->file, "- is standard input")
@@ -225,10 +229,10 @@ void add_alert_document(CLI::App& alerts, Chosen& chosen) {
            from, document);
   add_word(alerts, chosen, "withdraw",
            "Remove the alerting configuration; muster.yaml applies again", from, withdraw);
-  made = add_word(alerts, chosen, "routes",
-                  "Show the routes and receivers that an alert would reach", from, routes);
-  made->add_option("label", from->labels, "such as severity=critical");
-  made->add_option("-f,--file", from->file, "use this file instead of the current configuration")
+  command = add_word(alerts, chosen, "routes",
+                     "Show the routes and receivers that an alert would reach", from, routes);
+  command->add_option("label", from->labels, "such as severity=critical");
+  command->add_option("-f,--file", from->file, "use this file instead of the current configuration")
       ->type_name("FILE");
 }
 

@@ -1,4 +1,4 @@
-// muster alerts render: tries a Go template, without an agent.
+// `muster alerts render`: renders a Go template for notifications, without an agent.
 #include <memory>
 #include <vector>
 
@@ -85,17 +85,19 @@ Exit render_template(const Target& target, const RenderArguments& from) {
 
 void add_alert_render(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<RenderArguments>();
-  CLI::App* made = add_word_alone(
+  CLI::App* command = add_word_alone(
       alerts, chosen, "render", "Render a Go template for notifications, without an agent",
       [from](const Target& target) { return render_template(target, *from); });
-  made->add_option("--template-text", from->text, "the template, as in a receiver")->required();
-  made->add_option("--template", from->patterns,
+  command->add_option("--template-text", from->text, "the template, as in a receiver")->required();
+  command
+      ->add_option("--template", from->patterns,
                    "a file with definitions, or a glob; may be repeated")
       ->type_name("FILE");
-  made->add_option("--data", from->data,
+  command
+      ->add_option("--data", from->data,
                    "JSON as a webhook gets it, in place of an example; - is standard input")
       ->type_name("FILE");
-  made->add_flag("--html", from->html, "escape values as in HTML mail");
+  command->add_flag("--html", from->html, "escape values as in HTML mail");
 }
 
 }  // namespace muster::agent

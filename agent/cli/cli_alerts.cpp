@@ -1,4 +1,4 @@
-// muster alerts: what is wrong with the cluster now, and who has heard of it.
+// `muster alerts`: lists, shows and acknowledges firing alerts, and tests receivers.
 #include "agent/cli/cli_alerts.h"
 
 #include <algorithm>
@@ -21,7 +21,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kIdDigits = 10;  // of thousands of alerts, two hardly ever share so many
+constexpr std::size_t kIdDigits = 10;  // a collision is rare even among thousands of alerts
 constexpr std::size_t kNodesNamed = 10;
 
 struct AlertArguments {
@@ -93,33 +93,37 @@ Exit test(const Target& target, const AlertArguments& from) {
   const json body = read_json(*answer);
   bool all = true;
   std::string out;
-  for (const json& way : objects(body, "ways")) {
-    const std::string problem = text(way, "problem");
-    all = all && yes(way, "accepted");
-    out += text(way, "way") + (yes(way, "accepted") ? " took it" : " did not take it") + " from " +
+  for (const json& integration : objects(body, "ways")) {
+    const std::string problem = text(integration, "problem");
+    all = all && yes(integration, "accepted");
+    out += text(integration, "way") +
+           (yes(integration, "accepted") ? " accepted it" : " did not accept it") + " from " +
            text(body, "from") + (problem.empty() ? "" : ": " + problem) + "\n";
   }
   std::fputs((target.json() ? *answer : out).c_str(), stdout);
   return all ? Exit::Done : Exit::Failed;
 }
 
-std::string told_text(const json& way, const json& alert) {
-  const std::string why = text(way, "problem").empty() ? "" : ": " + text(way, "problem");
-  if (field(way, "told").is_string()) return "told at " + moment(way, "told");
-  if (field(way, "refused").is_string()) return "REFUSED at " + moment(way, "refused") + why;
-  if (field(way, "first_tried").is_string())
-    return "tried since " + moment(way, "first_tried") + why;
+std::string delivery_state_text(const json& integration, const json& alert) {
+  const std::string why =
+      text(integration, "problem").empty() ? "" : ": " + text(integration, "problem");
+  if (field(integration, "told").is_string()) return "notified at " + moment(integration, "told");
+  if (field(integration, "refused").is_string())
+    return "REFUSED at " + moment(integration, "refused") + why;
+  if (field(integration, "first_tried").is_string())
+    return "tried since " + moment(integration, "first_tried") + why;
   const std::string state = text(alert, "state");
-  if (state != "active" && (state != "acknowledged" || field(way, "after").is_string()))
+  if (state != "active" && (state != "acknowledged" || field(integration, "after").is_string()))
     return "not while it is " + state;
-  if (!yes(way, "open")) return "not now: its time intervals";
-  return field(way, "after").is_string() ? "not yet: after " + text(way, "after") : "not told";
+  if (!yes(integration, "open")) return "not now: muted by a time interval";
+  return field(integration, "after").is_string() ? "not yet: after " + text(integration, "after")
+                                                 : "not notified";
 }
 
 }  // namespace
 
 std::string alert_text(const json& alert) {
-  std::string out = "alert " + text(alert, "fingerprint") + " fires since " +
+  std::string out = "alert " + text(alert, "fingerprint") + " has been firing since " +
                     moment(alert, "starts") + " (" + text(alert, "source") + "), and is " +
                     text(alert, "state") + "\n";
   for (const char* kind : {"labels", "annotations"}) {
@@ -132,17 +136,18 @@ std::string alert_text(const json& alert) {
     out += "silenced by " + by + "\n";
   if (const std::string by = words_in(alert, "inhibited_by"); !by.empty() && by != "-")
     out += "inhibited by " + by + "\n";
-  if (const json& said = field(alert, "acknowledged"); said.is_object()) {
-    const std::string by = text(said, "by");
-    const std::string comment = text(said, "comment");
-    out += "acknowledged until " + moment(said, "until") + (by.empty() ? "" : " by " + by) +
-           (comment.empty() ? "" : ": " + comment) + "\n";
+  if (const json& acknowledgement = field(alert, "acknowledged"); acknowledgement.is_object()) {
+    const std::string by = text(acknowledgement, "by");
+    const std::string comment = text(acknowledgement, "comment");
+    out += "acknowledged until " + moment(acknowledgement, "until") +
+           (by.empty() ? "" : " by " + by) + (comment.empty() ? "" : ": " + comment) + "\n";
   }
-  const auto ways = objects(alert, "ways");
-  if (ways.empty()) return out + "no receiver is there for it\n";
+  const auto integrations = objects(alert, "ways");
+  if (integrations.empty()) return out + "no receiver matches this alert\n";
   TextTable table({"TO", "ROUTE", "STATE"});
-  for (const json& way : ways)
-    table.add({text(way, "way"), text(way, "route"), told_text(way, alert)});
+  for (const json& integration : integrations)
+    table.add({text(integration, "way"), text(integration, "route"),
+               delivery_state_text(integration, alert)});
   return out + "\n" + table.text();
 }
 

@@ -1,6 +1,6 @@
-// What do the words about alerts share?
+// Types and functions that the `muster alerts` subcommands share.
 //
-// Driver (files, stdout), for cli_*.cpp alone.
+// A driver (files, stdout), only for cli_*.cpp.
 #pragma once
 
 #include <memory>
@@ -15,17 +15,18 @@
 namespace muster::agent {
 
 struct AlertFile {
-  std::string text;  // with its template files
+  std::string text;  // with its template files attached
   std::shared_ptr<const alerting::Document> document;
-  std::vector<std::string> advice;  // likely mistakes, with their places
+  std::vector<std::string> advice;  // likely mistakes, each with its position
 };
-// Of a file, or of standard input for `-`; problems name it, with line and column.
+// Reads an alerting configuration from a file, or from standard input for `-`. Errors name the
+// file, line and column.
 [[nodiscard]] Result<AlertFile> read_alert_file(const std::string& path);
 
-// An answer of GET /v1/alerts/ID, for people.
+// Formats a response of GET /v1/alerts/ID for the terminal.
 [[nodiscard]] std::string alert_text(const nlohmann::json& alert);
 
-// Below `muster alerts`.
+// These add subcommands to `muster alerts`.
 void add_alert_document(CLI::App& alerts, Chosen& chosen);  // cli_alert_document.cpp
 void add_alert_render(CLI::App& alerts, Chosen& chosen);    // cli_alert_render.cpp
 void add_preview(CLI::App& alerts, Chosen& chosen);         // cli_preview.cpp

@@ -1,4 +1,4 @@
-// muster apply: how an operator starts and changes workloads and checks.
+// `muster apply`: creates and updates workloads and checks from files.
 #include <algorithm>
 #include <cstdio>
 #include <map>
@@ -40,7 +40,7 @@ using nlohmann::json;
 struct ApplyArguments {
   std::vector<std::string> files;
   std::vector<std::string> prune;  // at most one
-  std::string timeout = "15m";     // longer than a roll-out's deadline
+  std::string timeout = "15m";     // longer than a rollout's deadline
   std::string comment;
   bool retry = false;
   bool dry = false;
@@ -49,17 +49,17 @@ struct ApplyArguments {
 
 struct Plan {
   std::string name;
-  std::string what;  // "would be created", "would change", "would stay as it is", ...
+  std::string outcome;  // "would be created", "would change", "would stay as it is", ...
   std::vector<Difference> differences{};
   bool restarts = false;
-  std::string effect{};  // on what runs, for people
+  std::string effect{};  // describes the effect on running instances
   const char* kind = "workload";
   bool changes = false;
 };
 
-void find_effect(Plan& plan, const json& there, const WorkloadSpec& spec) {
-  const auto before = workloads::parse_workloads(write_json(there), spec.name);
-  if (!before || before->size() != 1) return;  // a newer master has keys that are not known here
+void find_effect(Plan& plan, const json& current, const WorkloadSpec& spec) {
+  const auto before = workloads::parse_workloads(write_json(current), spec.name);
+  if (!before || before->size() != 1) return;  // a newer master may use keys that are unknown here
   plan.restarts = !runs_the_same(before->front(), spec);
   plan.effect = !plan.restarts               ? "nothing would restart"
                 : !spec.job                  ? "its instances would be restarted"
@@ -74,17 +74,17 @@ Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
     return tl::unexpected<Error>(answer.error());
   }
   const json body = answer ? read_json(*answer) : json();
-  const json& there = field(body, "spec");  // null of one that is being stopped
-  Plan plan{spec.name, "", differences(write_json(there), spec_text(spec))};
-  const std::vector<json> copies = objects(body, "instances");
-  const bool again = std::any_of(copies.begin(), copies.end(),
-                                 [](const json& copy) { return yes(copy, "given_up"); });
-  plan.what = !there.is_object()          ? "would be created"
-              : !plan.differences.empty() ? "would change"
-              : again                     ? "would be tried again"
-                                          : "would stay as it is";
-  plan.changes = !there.is_object() || !plan.differences.empty() || again;
-  if (there.is_object() && !plan.differences.empty()) find_effect(plan, there, spec);
+  const json& current = field(body, "spec");  // null if the workload is being stopped
+  Plan plan{spec.name, "", differences(write_json(current), spec_text(spec))};
+  const std::vector<json> instances = objects(body, "instances");
+  const bool retries = std::any_of(instances.begin(), instances.end(),
+                                   [](const json& instance) { return yes(instance, "given_up"); });
+  plan.outcome = !current.is_object()        ? "would be created"
+                 : !plan.differences.empty() ? "would change"
+                 : retries                   ? "would be tried again"
+                                             : "would stay as it is";
+  plan.changes = !current.is_object() || !plan.differences.empty() || retries;
+  if (current.is_object() && !plan.differences.empty()) find_effect(plan, current, spec);
   return plan;
 }
 
@@ -100,13 +100,13 @@ Result<Plan> plan_for(const AgentClient& client, const CheckSpec& spec) {
             differences(write_json(field(body, "spec")), write_json(workloads::to_json(spec)))};
   plan.kind = "check";
   plan.changes = !answer || !plan.differences.empty();
-  plan.what = !answer                     ? "would be created"
-              : !plan.differences.empty() ? "would change"
-                                          : "would stay as it is";
+  plan.outcome = !answer                     ? "would be created"
+                 : !plan.differences.empty() ? "would change"
+                                             : "would stay as it is";
   return plan;
 }
 
-// The workloads or checks with the label that `specs` does not have.
+// Returns a deletion plan for each workload or check that has `label` and is not in `specs`.
 template <class Spec>
 Result<std::vector<Plan>> plans_to_prune(const AgentClient& client, const PruneLabel& label,
                                          const std::vector<Spec>& specs, const char* kind) {
@@ -118,23 +118,23 @@ Result<std::vector<Plan>> plans_to_prune(const AgentClient& client, const PruneL
   std::vector<Plan> plans;
   for (const json& one : objects(read_json(*answer), list.c_str())) {
     const std::string name = text(one, "name");
-    const bool has_owner = !valid_name(name);  // the check of an endpoint or a registered service
+    const bool has_owner = !valid_name(name);  // belongs to an endpoint or a registered service
     if (text(field(one, "labels"), label.name.c_str()) == label.value && !has_owner &&
         !kept.contains(name))
-      plans.push_back({.name = name, .what = "would be deleted", .kind = kind, .changes = true});
+      plans.push_back({.name = name, .outcome = "would be deleted", .kind = kind, .changes = true});
   }
   return plans;
 }
 
 void print_plan(const Plan& plan) {
-  std::printf("%s %s %s\n", plan.kind, plan.name.c_str(), plan.what.c_str());
+  std::printf("%s %s %s\n", plan.kind, plan.name.c_str(), plan.outcome.c_str());
   print_differences(plan.differences);
   if (!plan.effect.empty()) std::printf("  %s\n", plan.effect.c_str());
 }
 
 json plan_json(const Plan& plan) {
   return {{"name", plan.name},
-          {"result", plan.what},
+          {"result", plan.outcome},
           {"changed", plan.changes},
           {"restarts", plan.restarts},
           {"differences", differences_json(plan.differences)}};
@@ -165,10 +165,10 @@ Exit show_plans(const Target& target, const workloads::Manifest& manifest,
   return say_change(target, changes, std::move(all), "");
 }
 
-// What was applied before and failed then stays as it is when the same is applied again.
-void tell_failures(const AgentClient& client, const std::vector<std::string>& names) {
+// Warns of workloads that have failed. Applying an unchanged spec does not restart them.
+void warn_of_failures(const AgentClient& client, const std::vector<std::string>& names) {
   const auto answer = client.get("/v1/workloads");
-  if (!answer) return;  // the change itself was answered
+  if (!answer) return;  // the change itself has succeeded
   for (const json& workload : objects(read_json(*answer), "workloads")) {
     if (std::find(names.begin(), names.end(), text(workload, "name")) == names.end()) continue;
     if (yes(workload, "job") || yes(field(workload, "rollout"), "under_way")) continue;
@@ -178,10 +178,11 @@ void tell_failures(const AgentClient& client, const std::vector<std::string>& na
   }
 }
 
-// A revert from before is not this change's.
-std::map<std::string, std::int64_t> reverts_so_far(const AgentClient& client) {
+// Returns the current revision of each workload whose revision is a rollback, so that --wait does
+// not blame that rollback on this change.
+std::map<std::string, std::int64_t> find_earlier_rollbacks(const AgentClient& client) {
   std::map<std::string, std::int64_t> revisions;
-  // Who does not answer refuses the change, too.
+  // An error can be ignored: if the agent does not answer, the change itself fails too.
   for (const json& one :
        objects(read_json(client.get("/v1/workloads").value_or("")), "workloads")) {
     if (!field(field(one, "rollout"), "like").is_null())
@@ -190,13 +191,13 @@ std::map<std::string, std::int64_t> reverts_so_far(const AgentClient& client) {
   return revisions;
 }
 
-// With one master, or two, the loss of that machine ends every lease.
+// With one or two masters, the loss of a single master makes every lease expire.
 void warn_of_single_master(const AgentClient& client, const std::vector<WorkloadSpec>& specs) {
   const auto depends = [](const WorkloadSpec& spec) {
     return spec.floating_address && spec.without_quorum != WithoutQuorum::Takeover;
   };
   if (std::none_of(specs.begin(), specs.end(), depends)) return;
-  const auto count = [&](const char* list) {  // 0: it is not known, and nothing is claimed
+  const auto count = [&](const char* list) {  // 0 if unknown, which suppresses the warning
     const auto answer = client.get(std::string("/v1/") + list);
     return answer ? field(read_json(*answer), list).size() : 0;
   };
@@ -207,7 +208,7 @@ void warn_of_single_master(const AgentClient& client, const std::vector<Workload
     const bool may_take_over = has_active(spec) && !spec.group;
     std::fprintf(stderr,
                  "muster: warning: the floating IP of %s does not survive the loss of a master, "
-                 "because the rest are no majority: use three masters%s\n",
+                 "because the rest have no quorum: use three masters%s\n",
                  spec.name.c_str(), may_take_over ? ", or write withoutQuorum: takeover" : "");
   }
 }
@@ -224,16 +225,16 @@ std::string query_of(const ApplyArguments& from) {
 
 void warn_after_apply(const Target& target, const std::vector<WorkloadSpec>& specs,
                       const std::vector<std::string>& names) {
-  std::vector<std::string> of_units;
+  std::vector<std::string> unit_workloads;
   for (const WorkloadSpec& spec : specs) {
     if (spec.unit.empty() || spec.on_every_node || workloads::is_template(spec.unit)) continue;
-    of_units.push_back(spec.name);
+    unit_workloads.push_back(spec.name);
   }
-  if (!of_units.empty()) warn_of_enabled_units(target, of_units);
-  tell_failures(AgentClient(target), names);
+  if (!unit_workloads.empty()) warn_of_enabled_units(target, unit_workloads);
+  warn_of_failures(AgentClient(target), names);
 }
 
-// A generator that has failed, or a wrong file, must not delete a stack.
+// Refuses to prune on suspicious input. A failed generator or a wrong file must not delete a stack.
 Status check_prunable(const workloads::Manifest& manifest, const PruneLabel& label) {
   if (!manifest.empty_files.empty())
     return fail(Code::InvalidArgument,
@@ -247,7 +248,7 @@ Status check_prunable(const workloads::Manifest& manifest, const PruneLabel& lab
                                          ", so nothing is pruned");
 }
 
-// Checks the files here first, so that a mistake is reported also if no agent answers.
+// Validates the files locally first, so that a mistake is reported even if no agent answers.
 Exit apply_files(const Target& target, const ApplyArguments& from,
                  const std::vector<workloads::ManifestFile>& files,
                  const std::optional<PruneLabel>& prune, Duration timeout) {
@@ -260,7 +261,8 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
   const std::vector<WorkloadSpec>& specs = manifest->workloads;
   warn_of_shell_syntax(specs);
   const AgentClient client(target);
-  // Only the masters know of conflicts between workloads. Without them, only differences are shown.
+  // Only the masters can detect conflicts between workloads. If they do not answer, the dry run
+  // shows only the differences.
   const auto may_conflict = [](const WorkloadSpec& one) {
     return one.service || !one.after.empty();
   };
@@ -270,7 +272,8 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
       return complain(tried.error(), Exit::Failed);
   }
   if (from.dry) return show_plans(target, *manifest, prune);
-  const auto over = from.wait ? reverts_so_far(client) : std::map<std::string, std::int64_t>();
+  const auto earlier_rollbacks =
+      from.wait ? find_earlier_rollbacks(client) : std::map<std::string, std::int64_t>();
   const Exit done =
       say_results(target, client.post("/v1/workloads" + query_of(from), std::move(*body)));
   if (done != Exit::Done) return done;
@@ -282,7 +285,8 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
     if (!names.empty()) warn_after_apply(target, specs, names);
     return Exit::Done;
   }
-  const Exit ready = names.empty() ? Exit::Done : wait_for_workloads(target, names, timeout, over);
+  const Exit ready =
+      names.empty() ? Exit::Done : wait_for_workloads(target, names, timeout, earlier_rollbacks);
   return ready != Exit::Done || manifest->checks.empty()
              ? ready
              : wait_for_checks(target, manifest->checks, timeout);
@@ -317,25 +321,28 @@ Exit apply(const Target& target, const ApplyArguments& from) {
 
 void add_apply(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<ApplyArguments>();
-  CLI::App* made =
+  CLI::App* command =
       add_word(app, chosen, "apply", "Create or update workloads and checks from files",
                [from](const Target& target) { return apply(target, *from); });
-  made->add_option("-f,--file", from->files,
+  command
+      ->add_option("-f,--file", from->files,
                    "YAML or JSON, or a directory of such files; - is standard input; repeatable")
       ->type_name("FILE")
       ->required();
-  made->add_option("--prune", from->prune,
+  command
+      ->add_option("--prune", from->prune,
                    "delete workloads and checks that have this label and are not in the files")
       ->type_name("LABEL=VALUE")
       ->expected(1);
-  CLI::Option* dry = made->add_flag("--dry-run", from->dry, "only show what would change");
-  made->add_flag("--wait", from->wait,
+  CLI::Option* dry = command->add_flag("--dry-run", from->dry, "only show what would change");
+  command
+      ->add_flag("--wait", from->wait,
                  "wait until all instances are ready and all checks have a result; fail on a "
                  "rollback or a failing check")
       ->excludes(dry);
-  made->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
-  made->add_flag("--retry", from->retry, "apply a spec even if it has failed before");
-  made->add_option("--timeout", from->timeout, "maximum time to wait")
+  command->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
+  command->add_flag("--retry", from->retry, "apply a spec even if it has failed before");
+  command->add_option("--timeout", from->timeout, "maximum time to wait")
       ->type_name("DURATION")
       ->capture_default_str();
 }

@@ -1,4 +1,4 @@
-// muster check try: runs checks once, with the probers of an agent and without a cluster.
+// `muster check try`: runs checks once with the agent's probers, without a cluster.
 #include <csignal>
 #include <cstdio>
 #include <memory>
@@ -27,7 +27,7 @@ Result<SecretValues> read_secret_files(const std::vector<std::string>& arguments
   for (const std::string& argument : arguments) {
     const std::size_t equals = argument.find('=');
     if (equals == argument.npos) return fail(Code::InvalidArgument, "--secret: expected NAME=FILE");
-    // Not its name: somebody may have typed the value there.
+    // The error omits the file name, because the user may have typed the secret's value there.
     auto value = read_input(argument.substr(equals + 1));
     if (!value)
       return fail(Code::InvalidArgument,
@@ -37,7 +37,7 @@ Result<SecretValues> read_secret_files(const std::vector<std::string>& arguments
   return values;
 }
 
-json tried_json(const CheckSpec& spec, const health::ProbeResult& result) {
+json check_result_json(const CheckSpec& spec, const health::ProbeResult& result) {
   json performance = json::array();
   for (const health::PerformanceValue& one : result.performance)
     performance.push_back({{"label", one.label}, {"value", one.value}, {"unit", one.unit}});
@@ -48,7 +48,7 @@ json tried_json(const CheckSpec& spec, const health::ProbeResult& result) {
           {"performance", std::move(performance)}};
 }
 
-void print_tried(const CheckSpec& spec, const health::ProbeResult& result) {
+void print_check_result(const CheckSpec& spec, const health::ProbeResult& result) {
   std::printf("%s: %s after %s: %s\n", spec.name.c_str(),
               std::string(to_text(result.state)).c_str(),
               value_text(seconds(result.took), "s").c_str(),
@@ -63,20 +63,21 @@ void warn_of_difference(const std::string& why) {
            Exit::Done);
 }
 
-// Those of this machine's agent. Without one, the default settings apply.
-Result<Surroundings> like_the_agent(const Target& target, const std::string& config_file) {
+// Returns the settings of this machine's agent, or the default settings if there is no agent.
+Result<WorkloadContext> context_of_local_agent(const Target& target,
+                                               const std::string& config_file) {
   ConfigContext context;
   context.offline = true;
   const Result<Config> config =
       load_config(config_file.empty() ? target.config : config_file, context);
-  if (config) {  // an agent that is not root owns its data directory
+  if (config) {  // an agent that does not run as root owns its data directory
     if (const Status same = workloads::become_owner_of(config->data_dir); !same)
       warn_of_difference(same.error().text + "; use sudo");
-    return trial_surroundings(*config);
+    return context_for_check_try(*config);
   }
   if (!config_file.empty()) return tl::unexpected(config.error());
   if (!target.unread.empty()) warn_of_difference(target.unread);
-  Surroundings defaults;
+  WorkloadContext defaults;
   defaults.agent_id = "try";
   return defaults;
 }
@@ -107,16 +108,16 @@ Exit try_checks(const Target& target, const std::string& file,
                       Exit::Usage);
     }
   }
-  const Result<Surroundings> around = like_the_agent(target, config);
-  if (!around) return complain(around.error(), Exit::BadConfiguration);
-  const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);  // of a target's connection
-  const std::vector<health::ProbeResult> results = run_checks_once(*around, checks, *values);
+  const Result<WorkloadContext> context = context_of_local_agent(target, config);
+  if (!context) return complain(context.error(), Exit::BadConfiguration);
+  const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);  // a target may close its connection
+  const std::vector<health::ProbeResult> results = run_checks_once(*context, checks, *values);
   std::signal(SIGPIPE, on_broken_pipe);
   json all = json::array();
   bool good = true;
   for (std::size_t i = 0; i < checks.size(); ++i) {
-    target.json() ? all.push_back(tried_json(checks[i], results[i]))
-                  : print_tried(checks[i], results[i]);
+    target.json() ? all.push_back(check_result_json(checks[i], results[i]))
+                  : print_check_result(checks[i], results[i]);
     good = good && results[i].state <= CheckState::Warning;
   }
   if (target.json()) say_json(write_json(json{{"checks", std::move(all)}}) + "\n");

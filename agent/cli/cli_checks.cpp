@@ -1,4 +1,4 @@
-// muster checks, muster check, muster why check.
+// `muster checks`, `muster check` and `muster why check`: show and manage health checks.
 #include "agent/cli/cli_checks.h"
 
 #include <algorithm>
@@ -40,7 +40,7 @@ std::string latency_text(const json& from) {
   return latency.is_number() ? value_text(latency.get<double>(), "s") : "-";
 }
 
-// Oldest first: . has passed, w had a warning, ? could not be made, X has failed.
+// One character for each run, oldest first: `.` passing, `w` warning, `?` unknown, `X` failing.
 std::string runs_text(const json& from, std::size_t most) {
   std::string out;
   for (const json& run : objects(from, "recent_runs")) {
@@ -138,7 +138,8 @@ Exit ping_check_of(const Target& target, const CheckArguments& typed) {
       "result");
 }
 
-// The state of a check that was changed is the old one until its nodes have run it.
+// Whether the state reflects the current spec. A changed check keeps its old state until its nodes
+// have run it.
 bool is_settled(const json& check) {
   const std::vector<json> nodes = objects(check, "nodes");
   const auto has_result = [](const json& node) { return yes(node, "has_result"); };
@@ -175,8 +176,8 @@ Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks,
 
 void add_checks(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<CheckArguments>();
-  const auto named = [&](CLI::App* word) {
-    return word->add_option("name", typed->name, "the check")->type_name(kCheckName);
+  const auto named = [&](CLI::App* command) {
+    return command->add_option("name", typed->name, "the check")->type_name(kCheckName);
   };
   CLI::App* list = add_word(app, chosen, "checks",
                             "List health checks with state, latency and uptime, or show one", typed,

@@ -1,6 +1,4 @@
-// What other commands need of those about checks.
-//
-// A driver (stdout, an agent's API).
+// Functions for health checks that several subcommands use.
 #pragma once
 
 #include <string>
@@ -11,11 +9,11 @@
 
 namespace muster::agent {
 
-// Prints the state of each check once its nodes have run it; heartbeat checks are not waited for.
-// Failed: one is failing or unknown, or `timeout` is over.
+// Prints the state of each check once its nodes have run it. Does not wait for heartbeat checks.
+// Returns Failed if a check is failing or unknown, or if `timeout` expires.
 Exit wait_for_checks(const Target& target, const std::vector<CheckSpec>& checks, Duration timeout);
 
-// `muster check try`. `secrets`: NAME=FILE each.
+// Implements `muster check try`. Each element of `secrets` has the form NAME=FILE.
 Exit try_checks(const Target& target, const std::string& file,
                 const std::vector<std::string>& secrets, const std::string& config);
 

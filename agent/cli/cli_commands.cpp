@@ -10,7 +10,7 @@
 #include "agent/cli/cli_completion.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/cli_help.h"
-#include "agent/cli/cli_words.h"
+#include "agent/cli/cli_subcommands.h"
 #include "base/version.h"
 
 namespace muster::agent {

@@ -10,7 +10,7 @@
 
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
-#include "agent/cli/cli_words.h"
+#include "agent/cli/cli_subcommands.h"
 #include "base/json_text.h"
 
 namespace muster::agent {
@@ -18,7 +18,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr Duration kPatience = std::chrono::seconds(1);  // somebody waits for it at a prompt
+constexpr Duration kCompletionTimeout = std::chrono::seconds(1);  // the user waits at a prompt
 constexpr std::size_t kBytesMax = std::size_t{8} << 20;
 constexpr std::size_t kNamesMax = 1000;
 
@@ -66,11 +66,11 @@ complete -c muster -f -a '(__muster_words)'
 
 struct Candidate {
   std::string word;
-  std::string what;
+  std::string description;
 };
 
-const CLI::Option* option_named(const CLI::App& word, const std::string& name) {
-  for (const CLI::App* at = &word; at != nullptr; at = at->get_parent()) {
+const CLI::Option* option_named(const CLI::App& command, const std::string& name) {
+  for (const CLI::App* at = &command; at != nullptr; at = at->get_parent()) {
     for (const CLI::Option* option : options_in(*at)) {
       if (option->nonpositional() && option->check_name(name)) return option;
     }
@@ -78,37 +78,37 @@ const CLI::Option* option_named(const CLI::App& word, const std::string& name) {
   return nullptr;
 }
 
-// Where the last word of a command line stands.
-struct Place {
-  const CLI::App* word;
-  const CLI::Option* value_of = nullptr;  // an option that still wants one
-  std::size_t given = 0;                  // words that have no dash and no name of their own
-  bool options = true;                    // no -- before it
+// The parser's state at the last argument of a command line.
+struct CursorContext {
+  const CLI::App* command;
+  const CLI::Option* value_of = nullptr;  // an option that still needs its value
+  std::size_t positionals = 0;            // number of positional arguments so far
+  bool options = true;                    // false after `--`
 };
-Place place_of(const CLI::App& app, const std::vector<std::string>& typed) {
-  Place at{&app};
+CursorContext cursor_context_of(const CLI::App& app, const std::vector<std::string>& typed) {
+  CursorContext at{&app};
   for (std::size_t i = 0; i + 1 < typed.size(); ++i) {
     const std::string& word = typed[i];
-    if (word == "=") continue;  // bash makes it a word of its own
+    if (word == "=") continue;  // bash passes "=" as a separate argument
     if (at.value_of != nullptr) {
       at.value_of = nullptr;
     } else if (at.options && word == "--") {
       at.options = false;
     } else if (at.options && word.starts_with("-")) {
-      const CLI::Option* option = option_named(*at.word, word);
+      const CLI::Option* option = option_named(*at.command, word);
       if (option != nullptr && option->get_items_expected_max() > 0) at.value_of = option;
-    } else if (const auto known = words_of(*at.word);
-               at.given == 0 && std::find(known.begin(), known.end(), word) != known.end()) {
-      at.word = at.word->get_subcommand(word);
+    } else if (const auto known = subcommands_of(*at.command);
+               at.positionals == 0 && std::find(known.begin(), known.end(), word) != known.end()) {
+      at.command = at.command->get_subcommand(word);
     } else {
-      ++at.given;
+      ++at.positionals;
     }
   }
   return at;
 }
 
-// Names of others that no shell takes for anything but a name.
-bool harmless(std::string_view name) {
+// Whether a name from the cluster is free of characters that a shell would interpret.
+bool is_shell_safe(std::string_view name) {
   return !name.empty() && !name.starts_with('-') &&
          std::all_of(name.begin(), name.end(), [](char c) {
            return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
@@ -119,12 +119,12 @@ bool harmless(std::string_view name) {
 std::vector<Candidate> names_at(Target target, const std::string& path, const char* list) {
   std::vector<Candidate> found;
   if (!resolve(target)) return found;
-  const auto answer = AgentClient(target).download(path, kBytesMax, kPatience);
+  const auto answer = AgentClient(target).download(path, kBytesMax, kCompletionTimeout);
   if (!answer) return found;
   const json body = read_json(*answer);
   for (const json& one : field(body, list)) {
     const json& name = one.is_object() ? field(one, "name") : one;
-    if (name.is_string() && harmless(name.get<std::string>())) {
+    if (name.is_string() && is_shell_safe(name.get<std::string>())) {
       found.push_back({name.get<std::string>(), ""});
     }
     if (found.size() == kNamesMax) break;
@@ -132,7 +132,7 @@ std::vector<Candidate> names_at(Target target, const std::string& path, const ch
   return found;
 }
 
-// By what the option calls its value: "FILE", "TEXT:{table,json}".
+// Chooses the completions by the option's type name, such as "FILE" or "TEXT:{table,json}".
 std::vector<Candidate> values_of(const CLI::Option& option, const Target& target) {
   const std::string type = option.get_type_name();
   if (type.starts_with("FILE") || type.starts_with("DIR")) return {{":files", ""}};
@@ -153,23 +153,25 @@ std::vector<Candidate> values_of(const CLI::Option& option, const Target& target
   return found;
 }
 
-std::vector<Candidate> candidates(const Place& at, const std::string& last, const Target& target) {
+std::vector<Candidate> candidates(const CursorContext& at, const std::string& last,
+                                  const Target& target) {
   if (at.value_of != nullptr) return values_of(*at.value_of, target);
   std::vector<Candidate> found;
   if (at.options && last.starts_with("-")) {
-    for (const std::string& name : options_of(*at.word)) {
-      found.push_back({name, option_named(*at.word, name)->get_description()});
+    for (const std::string& name : options_of(*at.command)) {
+      found.push_back({name, option_named(*at.command, name)->get_description()});
     }
     return found;
   }
-  for (const std::string& name : words_of(*at.word)) {
-    if (at.given == 0) found.push_back({name, at.word->get_subcommand(name)->get_description()});
+  for (const std::string& name : subcommands_of(*at.command)) {
+    if (at.positionals == 0)
+      found.push_back({name, at.command->get_subcommand(name)->get_description()});
   }
   std::size_t place = 0;
-  for (const CLI::Option* option : options_in(*at.word)) {
+  for (const CLI::Option* option : options_in(*at.command)) {
     if (!option->get_positional()) continue;
     const bool takes_all = option->get_items_expected_max() > 1;
-    if (place++ != at.given && !(takes_all && place <= at.given)) continue;
+    if (place++ != at.positionals && !(takes_all && place <= at.positionals)) continue;
     const auto values = values_of(*option, target);
     found.insert(found.end(), values.begin(), values.end());
   }
@@ -180,9 +182,10 @@ std::vector<Candidate> candidates(const Place& at, const std::string& last, cons
 
 Exit complete(const CLI::App& app, Target target, const std::vector<std::string>& typed) {
   const std::string last = typed.empty() || typed.back() == "=" ? "" : typed.back();
-  for (const Candidate& one : candidates(place_of(app, typed), last, target)) {
+  for (const Candidate& one : candidates(cursor_context_of(app, typed), last, target)) {
     if (one.word == ":files" || one.word.starts_with(last)) {
-      std::printf("%s%s%s\n", one.word.c_str(), one.what.empty() ? "" : "\t", one.what.c_str());
+      std::printf("%s%s%s\n", one.word.c_str(), one.description.empty() ? "" : "\t",
+                  one.description.c_str());
     }
   }
   return Exit::Done;

@@ -1,7 +1,7 @@
-// What can come next on a command line that is being typed?
+// Shell completion for the muster command line.
 //
-// A driver (CLI11, stdout, an agent's API). The shells' scripts ask muster itself, so that they
-// know every word, flag and name that there is.
+// A driver (CLI11, stdout, an agent's API). The completion scripts call muster itself, so they know
+// every subcommand, flag and name.
 #pragma once
 
 #include <string>
@@ -15,8 +15,9 @@ class App;
 
 namespace muster::agent {
 
-// Prints what the last of `typed`, which may be empty, can become: a line each, and behind a tab
-// what it is for. ":files": the shell knows better. Says nothing of what goes wrong.
+// Prints the completions of the last element of `typed`, which may be empty. Each line has a
+// completion and, after a tab, its description. The line ":files" makes the shell complete file
+// names. Errors are not reported.
 Exit complete(const CLI::App& app, Target target, const std::vector<std::string>& typed);
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// muster config: sets of files that the masters keep in versions.
+// `muster config`: manages config sets, the versioned groups of files that the masters store.
 #include "agent/cli/cli_config.h"
 
 #include <algorithm>
@@ -23,7 +23,7 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "configuration/template_scan.h"
-#include "workloads/spec/files_check.h"
+#include "workloads/spec/files_validation.h"
 
 namespace muster::agent {
 namespace {
@@ -49,11 +49,12 @@ std::string set_path(const SetArguments& from) {
 
 std::string or_dash(std::string text) { return text.empty() ? "-" : std::move(text); }
 
-// The file is stored all the same: its braces may be another program's.
+// Adds a note for each file with invalid template syntax. The file is still stored, because its
+// braces may be meant for another program.
 void note_flawed_templates(FileTree& tree) {
   for (const PutFile& file : tree.files) {
     const configuration::Scan scan = configuration::scan_template(file.bytes);
-    if (!scan.meant || scan.names.flaw.empty()) continue;
+    if (!scan.is_template || scan.names.flaw.empty()) continue;
     tree.notes.push_back(file.name + ":" + scan.names.flaw +
                          "; a workload can use it as config, but not as template");
   }
@@ -77,7 +78,7 @@ bool stores_modes(const Target& target) {
 }
 
 Exit put_files(const Target& target, const SetArguments& from) {
-  const bool is_own = is_own_set(from.name);
+  const bool is_own = is_builtin_set(from.name);
   auto tree = read_paths(from.paths, !is_own);
   if (!tree) return complain(tree.error(), Exit::BadConfiguration);
   if (!is_own) note_flawed_templates(*tree);
@@ -153,7 +154,7 @@ Exit compare_versions(const Target& target, const SetArguments& from) {
   std::map<std::string, std::pair<std::string, std::string>> files;
   for (auto& [name, bytes] : contents_in(*earlier)) files[name].first = std::move(bytes);
   for (auto& [name, bytes] : contents_in(*later)) files[name].second = std::move(bytes);
-  // The document for alerts is shown as one line.
+  // The alerting configuration arrives as one line of JSON, so it is indented for the diff.
   const auto lines = [&](const std::string& bytes) {
     return from.name == kAlertsSet && !bytes.empty() ? write_ascii_json(read_json(bytes), 2) + "\n"
                                                      : bytes;
@@ -189,19 +190,20 @@ std::string rollout_text(const json& rollout) {
 
 Exit wait_for_agents(const Target& target, Duration timeout) {
   const auto end = std::chrono::steady_clock::now() + timeout;
-  std::string told;
+  std::string last_line;
   return wait_until(target, "/v1/config", [&](const json& body) -> std::optional<Exit> {
     for (const json& set : objects(body, "sets")) {
       const std::string line = rollout_text(field(set, "rollout"));
       if (line.empty()) continue;
-      const std::string standing = line.substr(0, line.size() - 1);
+      const std::string progress = line.substr(0, line.size() - 1);
       if (text(field(set, "rollout"), "stage") == "reverted")
-        return complain({Code::Conflict, standing}, Exit::Failed);
+        return complain({Code::Conflict, progress}, Exit::Failed);
       if (std::chrono::steady_clock::now() >= end)
         return complain({Code::Timeout, "not finished after " + duration_text(timeout) +
-                                            ", and it goes on:\n" + standing},
+                                            ", still in progress:\n" + progress},
                         Exit::Failed);
-      if (std::exchange(told, line) != line && !target.json()) std::fputs(line.c_str(), stdout);
+      if (std::exchange(last_line, line) != line && !target.json())
+        std::fputs(line.c_str(), stdout);
       return std::nullopt;
     }
     return Exit::Done;
@@ -283,7 +285,7 @@ Exit show_settings(const Target& target, const SetArguments& from) {
       text(body, "node") + " uses " +
       (number(body, "version") == 0 ? "no version" : "version " + digits(body, "version")) +
       " of agents";
-  if (text(last, "verdict") == "trying") out += ", on trial";
+  if (text(last, "verdict") == "trying") out += ", on probation";
   if (text(last, "verdict") == "failed")
     out += "; not version " + digits(last, "version") + ": it " + text(last, "why");
   TextTable table({"KEY", "FROM", "VALUE"});
@@ -318,41 +320,45 @@ void add_config(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<SetArguments>();
   const auto of_set = [&](const char* name, const char* what,
                           Exit (*run)(const Target&, const SetArguments&)) {
-    CLI::App* made = add_word(config, chosen, name, what, from, run);
-    made->add_option("name", from->name, "the config set")->type_name("SET")->required();
-    return made;
+    CLI::App* command = add_word(config, chosen, name, what, from, run);
+    command->add_option("name", from->name, "the config set")->type_name("SET")->required();
+    return command;
   };
-  const auto with_remarks = [&](CLI::App* made) {
-    made->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
-    made->add_option("--canary", from->canary,
+  const auto with_remarks = [&](CLI::App* command) {
+    command->add_option("--comment", from->comment, "reason, kept in the history")
+        ->type_name("TEXT");
+    command
+        ->add_option("--canary", from->canary,
                      "for the set agents: the node that gets the version first")
         ->type_name(kNodeName);
-    return made;
+    return command;
   };
-  CLI::App* made = with_remarks(
+  CLI::App* command = with_remarks(
       of_set("put", "Store these files as the new version of a config set", put_set_files));
-  add_rollout_wait(*made, from->wait, from->timeout);
-  made->add_option("path", from->paths, "a file, a directory, NAME=FILE or NAME=DIRECTORY")
+  add_rollout_wait(*command, from->wait, from->timeout);
+  command->add_option("path", from->paths, "a file, a directory, NAME=FILE or NAME=DIRECTORY")
       ->type_name("FILE")
       ->required();
-  made->add_option("--if-version", from->expected,
+  command
+      ->add_option("--if-version", from->expected,
                    "only if this is the current version; 0: only if the set is new")
       ->type_name("N");
-  made = of_set("get", "Print the files of a config set, or one file", get_files);
-  made->add_option("file", from->file, "the file's name in the config set");
-  made->add_option("--at", from->version, "read this version instead of the newest")
+  command = of_set("get", "Print the files of a config set, or one file", get_files);
+  command->add_option("file", from->file, "the file's name in the config set");
+  command->add_option("--at", from->version, "read this version instead of the newest")
       ->type_name("VERSION");
   add_watch(*add_word(config, chosen, "list",
                       "List config sets, and the rollout state of the set agents", from, list_sets),
             chosen);
   add_watch(*of_set("history", "List the kept versions", list_versions), chosen);
-  made = of_set("diff", "Compare two versions", compare_versions);
-  made->add_option("from", from->version, "default: the previous version")->type_name("VERSION");
-  made->add_option("to", from->other, "default: the newest version")->type_name("VERSION");
-  made = with_remarks(
+  command = of_set("diff", "Compare two versions", compare_versions);
+  command->add_option("from", from->version, "default: the previous version")->type_name("VERSION");
+  command->add_option("to", from->other, "default: the newest version")->type_name("VERSION");
+  command = with_remarks(
       of_set("revert", "Roll back: store an earlier version as the newest", revert_files));
-  add_rollout_wait(*made, from->wait, from->timeout);
-  made->add_option("version", from->version, "default: the previous version")->type_name("VERSION");
+  add_rollout_wait(*command, from->wait, from->timeout);
+  command->add_option("version", from->version, "default: the previous version")
+      ->type_name("VERSION");
   of_set("delete", "Delete an unused config set", delete_files);
   add_render(config, chosen);
   add_word(config, chosen, "agent", "Show a node's settings and the source of each", from,

@@ -1,6 +1,6 @@
-// What do the words about sets share?
+// Functions that the subcommands for config sets and secrets share.
 //
-// Drivers, for cli_config.cpp, cli_render.cpp and cli_secrets.cpp.
+// A driver, for cli_config.cpp, cli_render.cpp and cli_secrets.cpp.
 #pragma once
 
 #include <map>
@@ -14,7 +14,7 @@
 
 namespace muster::agent {
 
-// The `files` of an answer, by name.
+// Returns the contents of the `files` of a response, by file name.
 [[nodiscard]] std::map<std::string, std::string> contents_in(const nlohmann::json& object);
 
 void add_render(CLI::App& config, Chosen& chosen);

@@ -1,4 +1,5 @@
-// muster apply and muster validate, for a file of Consul's service and check definitions.
+// Implements `muster apply` and `muster validate` for a file of Consul service and check
+// definitions.
 #pragma once
 
 #include <optional>
@@ -10,10 +11,11 @@
 
 namespace muster::agent {
 
-// `file`: its name in messages.
+// `file` is the file name for messages.
 [[nodiscard]] Exit validate_definitions(const Target& target, const std::string& text,
                                         const std::string& file);
-// Registers them at the agent that is asked. `wait`: for the first results of their checks.
+// Registers the definitions at the target agent. `wait`, if set, is how long to wait for the first
+// results of their checks.
 [[nodiscard]] Exit apply_definitions(const Target& target, const std::string& text,
                                      const std::string& file, bool dry_run,
                                      std::optional<Duration> wait);

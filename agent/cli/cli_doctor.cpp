@@ -1,4 +1,4 @@
-// muster doctor: what is wrong with the cluster, and what to do about it.
+// `muster doctor`: lists the cluster's problems, each with a remedy.
 #include <cstdio>
 #include <memory>
 #include <set>
@@ -31,14 +31,15 @@ struct DoctorArguments {
   std::string bundle;
 };
 
-// An answer that is missing is noted under "unread".
+// Returns the response to GET `path`. A failed request is recorded in `report` under "unread".
 json read_into(const AgentClient& client, const std::string& path, json& report) {
   const auto answer = client.get(path);
   if (!answer) report["unread"][path] = answer.error().text;
   return answer ? read_json(*answer) : json();
 }
 
-// Only a workload whose ready instances are all on one node can be lost with it.
+// Simulates the failure of each node that runs all ready instances of some workload. No other
+// workload can be lost with a single node.
 void plan_node_losses(const AgentClient& client, json& report) {
   std::set<std::string> lone;
   for (const json& workload : objects(report["workloads"], "workloads")) {
@@ -78,7 +79,7 @@ void collect_cluster(const Target& target, bool for_bundle, json& report) {
     for (const char* name : {"alerts", "events", "brake"}) read(name);
     for (const json& alert : objects(report["alerts"], "alerts")) {
       if (report["alert_details"].size() == kAlertsReadMax) break;
-      // It may have been resolved meanwhile.
+      // The alert may have been resolved in the meantime.
       report["alert_details"].push_back(
           read_json(client.get("/v1/alerts/" + text(alert, "fingerprint")).value_or("{}")));
     }
@@ -88,7 +89,8 @@ void collect_cluster(const Target& target, bool for_bundle, json& report) {
     report["settings"][node] = answer ? read_json(*answer) : json(answer.error().text);
 }
 
-// The problems, and then the advice. Other notes are about what is planned.
+// Returns the problems, followed by the advice. Entries of severity "note" describe planned states
+// and are skipped.
 std::vector<Finding> listed_problems(const json& list) {
   std::vector<Finding> found;
   for (const char* key : {"problems", "notes"}) {
@@ -110,7 +112,7 @@ std::vector<Finding> examine_all(const Target& target, const DoctorArguments& ty
     report["status"] = read_json(*status);
     collect_cluster(target, !typed.bundle.empty(), report);
     found = listed_problems(report["problems"]);
-    for (Finding& one : judge_tests(report)) found.push_back(std::move(one));
+    for (Finding& one : evaluate_tests(report)) found.push_back(std::move(one));
     for (const char* key : {"blocked", "refusal"}) {
       const std::string why = text(report["status"], key);
       if (!why.empty() && !yes(report["status"], "registered"))

@@ -13,16 +13,16 @@
 #include "base/io/posix_file.h"
 #include "base/value_text.h"
 #include "identity/openssl_certificate.h"
-#include "identity/shown_certificate.h"
-#include "workloads/process/posix_start_check.h"
+#include "identity/presented_certificate.h"
+#include "workloads/process/posix_start_validation.h"
 
 namespace muster::agent {
 namespace {
 
 constexpr Duration kMasterTimeout = std::chrono::seconds(2);
-constexpr double kClockSecondsMax = 3;  // the header Date has whole seconds
+constexpr double kClockSecondsMax = 3;  // the Date header has whole seconds
 
-// Nothing is sent, and only the time is believed.
+// Does not verify the master's certificate: no credentials are sent, and only the time is used.
 void compare_clocks(const Address& master, std::vector<Finding>& found) {
   for (const char* scheme : {"https://", "http://"}) {
     HttpRequest request;
@@ -30,11 +30,11 @@ void compare_clocks(const Address& master, std::vector<Finding>& found) {
     request.verify_tls = false;
     request.keep_header = "date";
     request.timeout = kMasterTimeout;
-    std::tm said{};
-    if (::strptime(run(request).header.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &said) == nullptr)
+    std::tm date{};
+    if (::strptime(run(request).header.c_str(), "%a, %d %b %Y %H:%M:%S GMT", &date) == nullptr)
       continue;
     const double ahead =
-        seconds(wall_now().time_since_epoch() - std::chrono::seconds(::timegm(&said)));
+        seconds(wall_now().time_since_epoch() - std::chrono::seconds(::timegm(&date)));
     if (std::abs(ahead) <= kClockSecondsMax) return;
     return found.push_back({"clock",
                             "this machine's clock is " + value_text(std::abs(ahead), "s") +
@@ -106,7 +106,7 @@ std::vector<Finding> examine_this_node(const std::string& config_file, const std
     if (master.empty())
       found.push_back(
           {"node", "this machine has no " + config_file,
-           "run `muster init` or `muster join`; `muster doctor MASTER` tests the way to a master"});
+           "run `muster init` or `muster join`; `muster doctor MASTER` tests the connection"});
     return found;
   }
   ConfigContext context;

@@ -1,6 +1,4 @@
-// Examines this machine, for `muster doctor` where no agent answers for the cluster.
-//
-// A driver (files, sockets). Blocks for a few seconds.
+// Examines this machine for `muster doctor`, when no agent can report on the cluster.
 #pragma once
 
 #include <string>
@@ -10,8 +8,9 @@
 
 namespace muster::agent {
 
-// Its configuration, its certificate, and the way to the masters: to those of the configuration,
-// or to `master` (HOST[:PORT] of its API), as `muster join` takes it.
+// Examines the node's configuration, its certificate, and its connectivity to the masters of that
+// configuration. If `master` is not empty, tests the connectivity to that master instead. `master`
+// is the HOST[:PORT] of an API, as for `muster join`.
 [[nodiscard]] std::vector<Finding> examine_this_node(const std::string& config_file,
                                                      const std::string& master);
 

@@ -19,10 +19,10 @@ namespace {
 using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kLookEvery = std::chrono::milliseconds(250);
-constexpr auto kDrainOverrun = std::chrono::minutes(5);  // for what is stopped at the deadline
+constexpr auto kDrainPollInterval = std::chrono::milliseconds(250);
+constexpr auto kDrainOverrun = std::chrono::minutes(5);  // for instances stopped at the deadline
 
-// The coordinator, if it is this node and another master could take its place.
+// Whether `node` is the coordinator and another master could take over.
 bool must_hand_over(const json& nodes, const std::string& node, const std::string& coordinator) {
   const std::vector<json> all = objects(nodes, "nodes");
   return coordinator == node && std::any_of(all.begin(), all.end(), [&](const json& one) {
@@ -33,49 +33,50 @@ bool must_hand_over(const json& nodes, const std::string& node, const std::strin
 
 }  // namespace
 
-void DrainWait::look_at(const json& workload, Look& seen) {
+void DrainWait::examine_workload(const json& workload, Progress& progress) {
   const std::string name = text(workload, "name");
   const bool job = yes(workload, "job");
-  const bool stays = yes(workload, "on_every_node") && !job;  // but not as the active instance
-  bool there = false;
+  const bool stays = yes(workload, "on_every_node") && !job;  // but its active role must move
+  bool is_on_node = false;
   bool lost = false;
   for (const json& instance : objects(workload, "instances")) {
     if (text(instance, "node") != node_) continue;
     const std::string phase = phase_of(instance);
-    const bool over = phase == "lost" || phase == "done" || phase == "failed";
-    there = there || (!over && (!stays || text(instance, "standing") != "standby"));
+    const bool has_ended = phase == "lost" || phase == "done" || phase == "failed";
+    is_on_node = is_on_node || (!has_ended && (!stays || text(instance, "standing") != "standby"));
     lost = lost || phase == "lost";
   }
-  if ((there || lost) && !stays && !job) {
-    // A lost instance is not among the ready ones, and still has to be replaced.
-    moved_.try_emplace(name, Before{number(workload, "ready") + (lost ? 1 : 0),
-                                    yes(workload, "has_active") &&
-                                        (lost || !text(workload, "active_node").empty())});
+  if ((is_on_node || lost) && !stays && !job) {
+    // A lost instance does not count as ready, but it still needs a replacement.
+    moved_.try_emplace(name, Baseline{number(workload, "ready") + (lost ? 1 : 0),
+                                      yes(workload, "has_active") &&
+                                          (lost || !text(workload, "active_node").empty())});
   }
-  if (there && yes(workload, "unmanaged")) {
-    seen.failed += name + " is not managed, and stays on " + node_ + "\n";
-  } else if (there) {
-    seen.open += name + " is still on " + node_ + "\n" +
-                 (field(workload, "unplaceable").empty() ? "" : reasons_of(workload));
+  if (is_on_node && yes(workload, "unmanaged")) {
+    progress.failed += name + " is not managed, and stays on " + node_ + "\n";
+  } else if (is_on_node) {
+    progress.pending += name + " is still on " + node_ + "\n" +
+                        (field(workload, "unplaceable").empty() ? "" : reasons_of(workload));
   } else if (moved_.contains(name) && !is_workload_settled(workload)) {
-    judge_moved(workload, moved_.at(name), seen);
+    examine_moved(workload, moved_.at(name), progress);
   }
 }
 
-void DrainWait::judge_moved(const json& workload, const Before& before, Look& seen) const {
+void DrainWait::examine_moved(const json& workload, const Baseline& before,
+                              Progress& progress) const {
   const bool has_active = !text(workload, "active_node").empty();
   const bool lost_active = before.had_active && yes(workload, "has_active") && !has_active;
   const bool lost_ready =
       number(workload, "ready") < std::min(before.ready, number(workload, "wanted"));
   const bool has_no_node = !field(workload, "unplaceable").empty();
   if ((!lost_active && !lost_ready) || (has_no_node && has_active && can_spare_standby(workload))) {
-    seen.notes += "note: " + standing_of(workload) + "\n" + reasons_of(workload);
+    progress.notes += "note: " + workload_status_line(workload) + "\n" + reasons_of(workload);
   } else if (has_no_node) {
-    seen.failed += reasons_of(workload);
+    progress.failed += reasons_of(workload);
   } else if (const std::string failure = failure_of(workload); !failure.empty()) {
-    seen.failed += failure + "\n";
+    progress.failed += failure + "\n";
   } else {
-    seen.open += standing_of(workload) + "\n" + reasons_of(workload);
+    progress.pending += workload_status_line(workload) + "\n" + reasons_of(workload);
   }
 }
 
@@ -86,61 +87,63 @@ bool DrainWait::can_spare_standby(const json& workload) const {
   return whole && field(field(field(read_json(*whole), "spec"), "group"), "promote").empty();
 }
 
-Result<DrainWait::Look> DrainWait::look() {
-  std::map<std::string, json> said;
+Result<DrainWait::Progress> DrainWait::read_progress() {
+  std::map<std::string, json> answers;
   for (const std::string what : {"nodes", "workloads", "masters"}) {
     const auto answer = AgentClient(target_).get_agreed("/v1/" + what);
     if (!answer) return tl::unexpected<Error>(answer.error());
-    said[what] = read_json(*answer);
+    answers[what] = read_json(*answer);
   }
-  Look seen;
-  for (const json& one : objects(said["nodes"], "nodes")) {
-    if (text(one, "name") == node_) seen.draining = text(one, "maintenance") == "draining";
+  Progress progress;
+  for (const json& one : objects(answers["nodes"], "nodes")) {
+    if (text(one, "name") == node_) progress.draining = text(one, "maintenance") == "draining";
   }
-  for (const json& one : objects(said["workloads"], "workloads")) look_at(one, seen);
-  if (must_hand_over(said["nodes"], node_, text(said["masters"], "coordinator"))) {
-    seen.open += node_ + " is still the coordinator\n";
+  for (const json& one : objects(answers["workloads"], "workloads"))
+    examine_workload(one, progress);
+  if (must_hand_over(answers["nodes"], node_, text(answers["masters"], "coordinator"))) {
+    progress.pending += node_ + " is still the coordinator\n";
   }
-  return seen;
+  return progress;
 }
 
-void DrainWait::note_workloads() {
-  [[maybe_unused]] const auto seen = look();  // who does not answer refuses the drain, too
+void DrainWait::record_workloads() {
+  [[maybe_unused]] const auto progress = read_progress();  // if this fails, the drain fails too
 }
 
 Exit DrainWait::until_drained(Duration deadline) {
   const auto end = Clock::now() + deadline + kDrainOverrun;
-  while (std::fflush(stdout) == 0) {  // else nobody reads any more
-    const auto seen = look();
+  while (std::fflush(stdout) == 0) {  // fails once the reader of stdout is gone
+    const auto progress = read_progress();
     const bool late = Clock::now() >= end;
-    if (!seen) {  // an election ends
-      const Exit exit = exit_of(seen.error().code);
-      if (exit != Exit::Unavailable || late) return complain(seen.error(), exit);
-    } else if (!seen->draining) {
-      return complain({Code::Conflict, "the drain of " + node_ + " was called off"}, Exit::Failed);
-    } else if (seen->open.empty() && seen->failed.empty()) {
-      if (!seen->notes.empty()) complain({Code::Conflict, seen->notes}, Exit::Done);
+    if (!progress) {  // Unavailable is temporary during an election
+      const Exit exit = exit_of(progress.error().code);
+      if (exit != Exit::Unavailable || late) return complain(progress.error(), exit);
+    } else if (!progress->draining) {
+      return complain({Code::Conflict, "the drain of " + node_ + " was cancelled"}, Exit::Failed);
+    } else if (progress->pending.empty() && progress->failed.empty()) {
+      if (!progress->notes.empty()) complain({Code::Conflict, progress->notes}, Exit::Done);
       if (!target_.json()) std::printf("%s is drained\n", node_.c_str());
       return Exit::Done;
-    } else if (seen->open.empty() || late) {
-      std::string why = seen->open + seen->failed;
+    } else if (progress->pending.empty() || late) {
+      std::string why = progress->pending + progress->failed;
       why.pop_back();
       return complain({Code::Conflict, "not all work of " + node_ + " is ready elsewhere:\n" + why},
                       Exit::Failed);
-    } else if (std::exchange(told_, seen->open) != seen->open && !target_.json()) {
-      std::fputs(told_.c_str(), stdout);
+    } else if (std::exchange(printed_, progress->pending) != progress->pending && !target_.json()) {
+      std::fputs(printed_.c_str(), stdout);
     }
-    std::this_thread::sleep_for(kLookEvery);
+    std::this_thread::sleep_for(kDrainPollInterval);
   }
   return Exit::Failed;
 }
 
-void DrainWait::tell_of_removal() {
-  const auto seen = look();
-  if (!seen || target_.json()) return;
-  const std::string open =
-      seen->open.empty() ? "waiting until the agent of " + node_ + " has stopped\n" : seen->open;
-  if (std::exchange(told_, open) != open) std::fputs(open.c_str(), stdout);
+void DrainWait::report_removal_progress() {
+  const auto progress = read_progress();
+  if (!progress || target_.json()) return;
+  const std::string pending = progress->pending.empty()
+                                  ? "waiting until the agent of " + node_ + " has stopped\n"
+                                  : progress->pending;
+  if (std::exchange(printed_, pending) != pending) std::fputs(pending.c_str(), stdout);
 }
 
 }  // namespace muster::agent

@@ -1,6 +1,4 @@
-// Waits until a node is drained, and says whether anything serves worse for it.
-//
-// A driver (stdout, an agent's API).
+// Waits until a node is drained, and reports workloads that the drain has degraded.
 #pragma once
 
 #include <cstdint>
@@ -19,35 +17,37 @@ class DrainWait {
  public:
   DrainWait(Target target, std::string node) : target_(std::move(target)), node_(std::move(node)) {}
 
-  // Before the drain is ordered: an exclusive instance may be gone before the first look.
-  void note_workloads();
-  // Prints what is left on the node whenever that changes, until nothing is, no workload serves
-  // worse than before, and the node does not coordinate unless no other can. Failed: something
-  // stays or serves worse, or the drain was called off; the reason was printed.
+  // Call this before requesting the drain: an exclusive instance may be gone before the first poll.
+  void record_workloads();
+  // Waits until the node is empty, no workload is degraded, and the node is not the coordinator
+  // (unless no other master can take over). Prints the remaining work whenever it changes. Returns
+  // Failed, after printing the reason, if an instance stays, a workload stays degraded, or the
+  // drain was cancelled.
   Exit until_drained(Duration deadline);
-  // Prints what the removal of the node waits for, if that has changed.
-  void tell_of_removal();
+  // Prints what the removal of the node is waiting for, if that has changed.
+  void report_removal_progress();
 
  private:
-  struct Look {  // each text has a line for each finding
+  struct Progress {  // each string has one line per finding
     bool draining = false;
-    std::string open;    // what is waited for
-    std::string failed;  // what waiting does not fix
-    std::string notes;   // what is incomplete, but no reason to wait
+    std::string pending;  // conditions to wait for
+    std::string failed;   // problems that waiting does not fix
+    std::string notes;    // incomplete states that are no reason to wait
   };
-  struct Before {  // a workload, when it was first seen on the node
+  struct Baseline {  // the state of a workload when it was first seen on the node
     std::int64_t ready = 0;
     bool had_active = false;
   };
-  [[nodiscard]] Result<Look> look();
-  void look_at(const nlohmann::json& workload, Look& seen);
-  void judge_moved(const nlohmann::json& workload, const Before& before, Look& seen) const;
+  [[nodiscard]] Result<Progress> read_progress();
+  void examine_workload(const nlohmann::json& workload, Progress& progress);
+  void examine_moved(const nlohmann::json& workload, const Baseline& before,
+                     Progress& progress) const;
   [[nodiscard]] bool can_spare_standby(const nlohmann::json& workload) const;
 
   Target target_;
   std::string node_;
-  std::map<std::string, Before> moved_;  // the workloads that had an instance there
-  std::string told_;
+  std::map<std::string, Baseline> moved_;  // the workloads that had an instance on the node
+  std::string printed_;
 };
 
 }  // namespace muster::agent

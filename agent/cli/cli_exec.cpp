@@ -1,4 +1,4 @@
-// muster exec: a command or a shell in an instance.
+// `muster exec`: runs a command or a shell in an instance.
 #include <chrono>
 #include <csignal>
 #include <cstdio>
@@ -26,21 +26,22 @@ namespace {
 
 using nlohmann::json;
 
-constexpr auto kOutageMax = std::chrono::seconds(25);  // less than the node keeps a session
+constexpr auto kOutageMax = std::chrono::seconds(25);  // shorter than the node's session timeout
 constexpr int kInputRetryMs = 10;
-constexpr int kKeepAliveMs = 5000;  // nobody asks for output while a pager reads none
+constexpr int kKeepAliveMs = 5000;  // no output is requested while a pager blocks stdout
 constexpr char kEndOfInput = 4;     // Ctrl-D
 constexpr int kAfterSignal = 128;
 
 struct ExecArguments {
-  std::string what;
+  std::string selector;
   std::vector<std::string> command;
   bool tty = false;
   bool no_tty = false;
 };
 
-// The instance with this number, or the best one of the workload with this name.
-Result<json> find_instance(const AgentClient& client, const std::string& what) {
+// Finds the instance with this ID, or the best instance of the workload with this name. An active
+// instance is preferred, then a ready one, then a running one.
+Result<json> find_instance(const AgentClient& client, const std::string& selector) {
   const auto answer = client.get("/v1/workloads");
   if (!answer) return tl::unexpected<Error>(answer.error());
   const auto rank = [](const json& one) {
@@ -50,13 +51,13 @@ Result<json> find_instance(const AgentClient& client, const std::string& what) {
   json best;
   for (const json& workload : objects(read_json(*answer), "workloads")) {
     for (const json& one : objects(workload, "instances")) {
-      if (digits(one, "instance") == what) return one;
-      const bool is_meant = text(workload, "name") == what && !yes(one, "lost");
-      if (is_meant && (best.is_null() || rank(one) > rank(best))) best = one;
+      if (digits(one, "instance") == selector) return one;
+      const bool matches = text(workload, "name") == selector && !yes(one, "lost");
+      if (matches && (best.is_null() || rank(one) > rank(best))) best = one;
     }
   }
   if (!best.is_null()) return best;
-  return fail(Code::NotFound, "no instance has the number or the workload " + in_quotes(what) +
+  return fail(Code::NotFound, "no instance has the number or the workload " + in_quotes(selector) +
                                   ": see \"muster workloads\"");
 }
 
@@ -74,7 +75,8 @@ class ExecSession {
         has_terminal_(terminal),
         input_(terminal) {}
 
-  // Ends this process: the thread that reads standard input cannot be woken.
+  // Exits the process instead of returning, because the thread that reads standard input cannot be
+  // interrupted.
   [[noreturn]] void run() {
     std::thread([this] { send_input(); }).detach();
     for (std::int64_t after = 0;;) {
@@ -94,7 +96,7 @@ class ExecSession {
            write_all(stream, from_base64(encoded.get<std::string>()).value_or(""));
   }
 
-  // Goes on over an election.
+  // Retries while the cluster is unavailable, so that the session survives an election.
   json exchange(json body) {
     body["session"] = id_;
     const auto give_up_at = std::chrono::steady_clock::now() + kOutageMax;
@@ -117,13 +119,14 @@ class ExecSession {
     while (true) {
       const bool reads = is_open && pending.empty();
       const int wait_ms = pending.empty() ? kKeepAliveMs : was_full ? kInputRetryMs : 0;
-      const PosixInput::News news = input_.wait(reads ? kExecInputBytesMax : 0, wait_ms);
-      if (news.signal != 0) finish(kAfterSignal + news.signal);
-      pending += news.bytes;
-      if (!news.bytes.empty()) is_in_line = news.bytes.back() != '\n';
-      if (is_open && news.ended && has_terminal_) pending.append(is_in_line ? 2 : 1, kEndOfInput);
-      is_open = is_open && !news.ended;
-      json body = news.resized ? window_json() : json::object();
+      const PosixInput::WaitResult received = input_.wait(reads ? kExecInputBytesMax : 0, wait_ms);
+      if (received.signal != 0) finish(kAfterSignal + received.signal);
+      pending += received.bytes;
+      if (!received.bytes.empty()) is_in_line = received.bytes.back() != '\n';
+      if (is_open && received.ended && has_terminal_)
+        pending.append(is_in_line ? 2 : 1, kEndOfInput);
+      is_open = is_open && !received.ended;
+      json body = received.resized ? window_json() : json::object();
       body.update(
           {{"input_offset", offset}, {"input_base64", base64(pending)}, {"input_ends", !is_open}});
       const std::int64_t taken = number(exchange(std::move(body)), "input_offset") - offset;
@@ -134,10 +137,10 @@ class ExecSession {
   }
 
   [[noreturn]] void finish(int status, const std::string& failure = "") {
-    finishing_.lock();  // the other thread waits here until the process ends
+    finishing_.lock();  // the other thread blocks here until the process exits
     input_.restore();
     if (!failure.empty()) complain({Code::Conflict, failure}, Exit::Failed);
-    // If this is lost, the node ends the session by itself.
+    // If this request is lost, the node closes the session automatically.
     if (status != static_cast<int>(Exit::Unavailable) || failure.empty())
       std::ignore = client_.post(path_, write_json({{"session", id_}, {"close", true}}));
     std::_Exit(status);
@@ -153,7 +156,7 @@ class ExecSession {
 
 Exit exec_in_instance(const Target& target, const ExecArguments& typed) {
   const AgentClient client(target);
-  const Result<json> instance = find_instance(client, typed.what);
+  const Result<json> instance = find_instance(client, typed.selector);
   if (!instance) return complain(instance.error(), exit_of(instance.error().code));
   const bool terminal = typed.tty || (!typed.no_tty && stdin_is_terminal() && stdout_is_terminal());
   json body = window_json();
@@ -164,7 +167,7 @@ Exit exec_in_instance(const Target& target, const ExecArguments& typed) {
   const std::string path = "/v1/nodes/" + text(*instance, "node") + "/exec";
   const auto started = client.post(path, write_json(body));
   if (!started) return complain(started.error(), exit_of(started.error().code));
-  if (terminal && digits(*instance, "instance") != typed.what) {
+  if (terminal && digits(*instance, "instance") != typed.selector) {
     complain({Code::Conflict,
               "in instance " + digits(*instance, "instance") + " on " + text(*instance, "node")},
              Exit::Done);
@@ -178,7 +181,7 @@ void add_exec(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<ExecArguments>();
   CLI::App* exec = add_word(app, chosen, "exec", "Run a command or a shell in an instance", typed,
                             exec_in_instance);
-  exec->add_option("workload-or-instance", typed->what,
+  exec->add_option("workload-or-instance", typed->selector,
                    "an instance; or a workload, for its active or a ready instance")
       ->type_name(kWorkloadName)
       ->required();

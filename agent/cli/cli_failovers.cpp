@@ -1,4 +1,5 @@
-// muster failovers: how long each step took, from a node's last word to its work being ready.
+// `muster failovers`: shows the timing of each failover, from the last contact with the failed node
+// until the replacement instances are ready.
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -22,8 +23,8 @@ using nlohmann::json;
 constexpr std::array kFailoverSteps{"last_heard", "suspected", "failed", "elected",
                                     "placed",     "started",   "ready"};
 
-// Since the first step that is known.
-std::string time_into(const json& failover, const char* step) {
+// Formats the time from the earliest known step to `step`.
+std::string time_since_first_step(const json& failover, const char* step) {
   if (!field(failover, step).is_object()) return "-";
   std::int64_t first = number(field(failover, step), "at_ms");
   const std::int64_t at = first;
@@ -38,13 +39,12 @@ std::string time_into(const json& failover, const char* step) {
 
 std::string failovers_table(const json& body) {
   const std::vector<json> all = objects(body, "failovers");
-  if (all.empty())
-    return stale_line(body) + "no such failure is on the record, which goes back a week\n";
+  if (all.empty()) return stale_line(body) + "no such failure was recorded in the last week\n";
   TextTable table({"NODE", "LAST HEARD", "SUSPECTED", "FAILED", "ELECTED", "PLACED", "STARTED",
                    "READY", "MOVED", "NOT MOVED", "FAILED AT"});
   for (const json& one : all) {
     std::vector<std::string> row{text(one, "node")};
-    for (const char* step : kFailoverSteps) row.push_back(time_into(one, step));
+    for (const char* step : kFailoverSteps) row.push_back(time_since_first_step(one, step));
     row.push_back(digits(one, "moved"));
     row.push_back(number(one, "waiting") == 0 ? "-" : digits(one, "waiting"));
     row.push_back(moment(field(one, "failed"), "at"));
@@ -61,9 +61,9 @@ std::string failovers_with_evidence(const json& body) {
     for (const char* name : kFailoverSteps) {
       const json& step = field(one, name);
       if (!step.is_object()) continue;
-      std::string called = name;
-      std::replace(called.begin(), called.end(), '_', ' ');
-      out += moment(step, "at") + "  " + called + "\n";
+      std::string label = name;
+      std::replace(label.begin(), label.end(), '_', ' ');
+      out += moment(step, "at") + "  " + label + "\n";
       for (const json& line : field(step, "evidence")) {
         if (line.is_string()) out += wrapped(shown(line.get<std::string>()), 4);
       }
@@ -80,7 +80,7 @@ void add_failovers(CLI::App& app, Chosen& chosen) {
     unsigned limit = 50;
   };
   const auto typed = std::make_shared<Typed>();
-  CLI::App* word = add_word(
+  CLI::App* command = add_word(
       app, chosen, "failovers", "List node failures with the duration of each failover step",
       [typed](const Target& target) {
         const std::string path = "/v1/failovers?limit=" + std::to_string(typed->limit);
@@ -88,12 +88,12 @@ void add_failovers(CLI::App& app, Chosen& chosen) {
         return show(target, path + "&node=" + percent_encoded(typed->node),
                     failovers_with_evidence);
       });
-  word->add_option("node", typed->node, "show only this node's failures, with the evidence")
+  command->add_option("node", typed->node, "show only this node's failures, with the evidence")
       ->type_name(kNodeName);
-  word->add_option("--limit", typed->limit, "number of failures to show")
+  command->add_option("--limit", typed->limit, "number of failures to show")
       ->check(CLI::Range(1U, 1000U))
       ->capture_default_str();
-  add_watch(*word, chosen);
+  add_watch(*command, chosen);
 }
 
 }  // namespace muster::agent

@@ -162,7 +162,7 @@ Result<FoundIdentity> prove(const Config& config, ClusterState& state) {
   const Result<configuration::Vault> vault = open_vault(config);
   if (!vault) return tl::unexpected(vault.error());
   // No refusal: the keyring may be a credential, which only the service gets, or lost for good.
-  if (const std::string lack = configuration::lack_of(state, vault->keys); !lack.empty()) {
+  if (const std::string lack = configuration::keyring_problem(state, vault->keys); !lack.empty()) {
     std::fprintf(stderr, "muster: warning: this node %s: without that no secret can be read\n",
                  lack.c_str());
   }

@@ -8,7 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
-#include "agent/cli/cli_words.h"
+#include "agent/cli/cli_subcommands.h"
 #include "base/error.h"
 
 namespace muster::agent {
@@ -42,7 +42,7 @@ constexpr auto kCommandAliases = std::to_array<HelpPair>({{"backup", "snapshot s
                                                           {"ui", "page"},
                                                           {"uncordon", "node uncordon"}});
 
-// Commands that only read, and that may follow `get`.
+// The read-only commands that may follow the alias `get`.
 constexpr std::string_view kListings =
     "workloads checks nodes members services events failovers status";
 
@@ -206,18 +206,19 @@ class GroupedHelp : public CLI::Formatter {
         ++listed;
       }
     }
-    CHECK(listed == words_of(*app).size());
+    CHECK(listed == subcommands_of(*app).size());
     return text;
   }
 };
 
-// A subcommand inherits its parent's footer. Only a footer of its own is kept.
+// Adds an example to the footer of each subcommand. CLI11 lets a subcommand inherit its parent's
+// footer, so an inherited footer is dropped.
 void add_examples(CLI::App& parent, const std::string& inherited) {
-  for (const std::string& name : words_of(parent)) {
+  for (const std::string& name : subcommands_of(parent)) {
     CLI::App& command = *parent.get_subcommand(name);
-    const std::string start = spelled(command) + " ";
+    const std::string start = command_path(command) + " ";
     const auto* example = std::ranges::find_if(kCommandExamples, [&](std::string_view one) {
-      return one.starts_with(start) || one == spelled(command);
+      return one.starts_with(start) || one == command_path(command);
     });
     CHECK(example != kCommandExamples.end());
     const std::string footer = command.get_footer();
@@ -227,7 +228,7 @@ void add_examples(CLI::App& parent, const std::string& inherited) {
   }
 }
 
-// The index of the first argument that is no global option, nor the value of one.
+// Returns the index of the first argument that is neither a global option nor its value.
 std::size_t command_position(const CLI::App& app, const std::vector<std::string>& arguments) {
   std::size_t at = 0;
   for (; at < arguments.size() && arguments[at].starts_with('-'); ++at) {
@@ -242,7 +243,7 @@ std::size_t command_position(const CLI::App& app, const std::vector<std::string>
 void complete_help(CLI::App& app) {
   add_examples(app, "");
   app.formatter(std::make_shared<GroupedHelp>());
-  constexpr std::size_t kColumn = 28;  // of CLI11's descriptions
+  constexpr std::size_t kColumn = 28;  // where CLI11 starts its descriptions
   std::string aliases = "Aliases:\n";
   const auto add = [&](std::string alias, std::string_view meaning) {
     alias.resize(kColumn, ' ');

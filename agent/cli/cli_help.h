@@ -15,7 +15,7 @@ namespace muster::agent {
 // Pre: all commands have been added. Each needs a group and an example in cli_help.cpp.
 void complete_help(CLI::App& app);
 
-// The arguments with an alias such as `ps` replaced by the command that it stands for.
+// Returns the arguments with an alias, such as `ps`, replaced by its command.
 [[nodiscard]] std::vector<std::string> without_alias(const CLI::App& app,
                                                      std::vector<std::string> arguments);
 

@@ -106,7 +106,7 @@ Exit create_token(const Target& given, const TokenArguments& from) {
                " is not the configuration of a node with an identity that you can read"},
           Exit::BadConfiguration);
     target.config = from.config;
-    look_into_config(target);
+    apply_local_config(target);
   }
   return say_field(target, AgentClient(target).post("/v1/tokens", token_body(from)), "token");
 }
@@ -149,11 +149,11 @@ void add_tokens(CLI::App& app, Chosen& chosen) {
 CLI::Option* add_advertise(CLI::App& to, std::string& address) {
   const CLI::Validator is_address(
       [](std::string& text) {
-        const std::string host = plain_host(text);
+        const std::string host = normalized_host(text);
         if (const std::string why = ipv6_problem(host); !why.empty()) {
           return in_quotes(text) + " " + why;
         }
-        if (!parse_ip(host) || is_everywhere(host)) {
+        if (!parse_ip(host) || is_wildcard_host(host)) {
           return in_quotes(text) + " is not an address of this machine: write one without a " +
                  "port, such as 10.0.0.2 or fd00::2";
         }

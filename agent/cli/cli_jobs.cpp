@@ -1,4 +1,4 @@
-// muster job, muster run: work that ends.
+// `muster job` and `muster run`: manage workloads that run to completion.
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -80,8 +80,8 @@ std::string runs_text(const json& job) {
 volatile std::sig_atomic_t interrupted = 0;
 
 Exit wait_for_run(const Target& target, const JobArguments& typed, bool& ended) {
-  std::string said;
-  auto tell_at = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  std::string last_waiting;
+  auto hint_at = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   return wait_until(target, typed.path(), [&](const json& job) -> std::optional<Exit> {
     const json& run = field(job, "last_run");
     if (interrupted != 0) {
@@ -90,10 +90,10 @@ Exit wait_for_run(const Target& target, const JobArguments& typed, bool& ended) 
     }
     if (text(run, "state") == "running") {
       const std::string waiting = text(job, "waiting");
-      if (std::exchange(said, waiting) != waiting && !waiting.empty())
+      if (std::exchange(last_waiting, waiting) != waiting && !waiting.empty())
         complain({Code::Conflict, "it waits: " + waiting}, Exit::Done);
-      if (waiting.empty() && std::chrono::steady_clock::now() >= tell_at) {
-        tell_at = decltype(tell_at)::max();
+      if (waiting.empty() && std::chrono::steady_clock::now() >= hint_at) {
+        hint_at = decltype(hint_at)::max();
         complain({Code::Conflict, "waiting for " + typed.name + " to end; `muster logs --follow " +
                                       typed.name + "` shows its output"},
                  Exit::Done);
@@ -132,10 +132,10 @@ Exit run_once(const Target& target, const JobArguments& from) {
   if (const auto read = workloads::parse_workloads(file, ""); !read) {
     const std::string first = read.error().text.substr(0, read.error().text.find('\n'));
     return complain({Code::InvalidArgument, first.substr(first.find(' ') + 1)},
-                    Exit::Usage);  // it has no lines
+                    Exit::Usage);  // omits the position, because there is no file
   }
   const AgentClient client(target);
-  if (names_node) {  // else it would wait for such a node
+  if (names_node) {  // otherwise the job would wait for an unknown node
     if (const auto node = agent_of(target, typed.on); !node)
       return complain(node.error(), exit_of(node.error().code));
   }
@@ -143,22 +143,22 @@ Exit run_once(const Target& target, const JobArguments& from) {
     if (!typed.wait) break;
     std::signal(signal, [](int number) {
       interrupted = 1;
-      std::signal(number, SIG_DFL);  // a second one waits for nothing
+      std::signal(number, SIG_DFL);  // a second signal exits immediately
     });
   }
-  if (const auto made = client.post("/v1/workloads", file); !made)
-    return complain(made.error(), exit_of(made.error().code));
+  if (const auto created = client.post("/v1/workloads", file); !created)
+    return complain(created.error(), exit_of(created.error().code));
   if (!typed.wait) {
     return say_change(target, true, {{"name", typed.name}},
-                      typed.name + " has begun: see `muster job runs " + typed.name +
-                          "` and `muster logs`; `muster stop` forgets it\n");
+                      typed.name + " has started: see `muster job runs " + typed.name +
+                          "` and `muster logs`; `muster stop` deletes it\n");
   }
   bool ended = false;
   const Exit exit = wait_for_run(target, typed, ended);
-  if (!ended) return complain({Code::Unavailable, typed.name + " may go on"}, exit);
+  if (!ended) return complain({Code::Unavailable, typed.name + " may still be running"}, exit);
   const auto gone = client.remove("/v1/workloads/" + typed.name);
   return gone ? exit
-              : complain({gone.error().code, typed.name + " stays on record: " + gone.error().text},
+              : complain({gone.error().code, typed.name + " was not deleted: " + gone.error().text},
                          exit);
 }
 
@@ -167,9 +167,9 @@ Exit run_once(const Target& target, const JobArguments& from) {
 void add_jobs(CLI::App& app, Chosen& chosen) {
   CLI::App* group = add_group(app, "job", "Manage one-off and scheduled jobs");
   const auto typed = std::make_shared<JobArguments>();
-  const auto named = [&](CLI::App* word) {
-    word->add_option("name", typed->name, "the job")->type_name(kWorkloadName)->required();
-    return word;
+  const auto named = [&](CLI::App* command) {
+    command->add_option("name", typed->name, "the job")->type_name(kWorkloadName)->required();
+    return command;
   };
   const auto order = [&](const char* verb, const char* what) {
     named(add_word(*group, chosen, verb, what, [typed, verb](const Target& target) {

@@ -1,6 +1,4 @@
-// How is all printed that the copies of a workload have printed?
-//
-// A driver (stdout, agents' APIs).
+// Prints the complete output of a workload's instances.
 #pragma once
 
 #include <string>
@@ -11,9 +9,9 @@
 
 namespace muster::agent {
 
-// Of one whose copies have ended: of each node the last. When fewer than `runs_on` nodes have any,
-// those that cannot be asked are named, and the result is not Done. If JSON is wanted, it appends
-// to `logs` and prints nothing.
+// For a workload whose instances have exited: prints the output of the last instance on each node.
+// If fewer than `runs_on` nodes have output, names the unreachable nodes and returns an error. With
+// JSON output, appends to `logs` and prints nothing.
 Exit print_output_of(const Target& target, const std::string& workload, std::size_t runs_on,
                      nlohmann::json& logs);
 

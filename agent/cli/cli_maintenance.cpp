@@ -1,4 +1,5 @@
-// muster unmanage, manage, brake, acknowledge, group: where an operator overrules the coordinator.
+// `muster unmanage`, `manage`, `brake`, `acknowledge` and `group`: the commands with which an
+// operator overrides the coordinator.
 #include <memory>
 #include <string>
 
@@ -17,15 +18,15 @@ namespace {
 
 using nlohmann::json;
 
-struct OrderArguments {
+struct MaintenanceArguments {
   std::string name;
   std::string node;
   std::string comment;
 };
 
-// `what`: "workload" or "node".
-Exit give_order(const Target& target, const std::string& what, const std::string& name,
-                const std::string& verb, const std::string& body = "") {
+// `what` is "workload" or "node".
+Exit post_action(const Target& target, const std::string& what, const std::string& name,
+                 const std::string& verb, const std::string& body = "") {
   if (!valid_name(name)) {
     return complain({Code::NotFound, "no " + what + " is called " + in_quotes(name)},
                     Exit::NotFound);
@@ -39,7 +40,7 @@ std::string brake_text(const json& body) {
   if (yes(body, "engaged")) {
     out += "ENGAGED for " + age(body, "since_ms") + ", since " + words_in(body, "nodes") +
            " failed: the work of failed nodes is not moved\n"
-           "It lifts when they are back; \"muster brake release\" has their work moved now.\n";
+           "It lifts when they are back; \"muster brake release\" moves their work now.\n";
   } else {
     out += "not engaged\n";
   }
@@ -59,7 +60,7 @@ std::string brake_text(const json& body) {
          limit("flaps", " of a workload or a node within " + text(set, "flaps_within")) + "\n";
 }
 
-void add_brake(CLI::App& app, Chosen& chosen, const std::shared_ptr<OrderArguments>& typed) {
+void add_brake(CLI::App& app, Chosen& chosen, const std::shared_ptr<MaintenanceArguments>& typed) {
   CLI::App* brake =
       add_word(app, chosen, "brake", "Show or release the mass-failure brake",
                [](const Target& target) { return show(target, "/v1/brake", brake_text); });
@@ -75,12 +76,12 @@ void add_brake(CLI::App& app, Chosen& chosen, const std::shared_ptr<OrderArgumen
 }  // namespace
 
 void add_maintenance(CLI::App& app, Chosen& chosen) {
-  const auto typed = std::make_shared<OrderArguments>();
+  const auto typed = std::make_shared<MaintenanceArguments>();
   const auto on_one = [&](CLI::App& to, const char* name, const char* help, const std::string& what,
                           const std::string& verb) {
     add_word(to, chosen, name, help,
              [typed, what, verb](const Target& target) {
-               return give_order(target, what, typed->name, verb);
+               return post_action(target, what, typed->name, verb);
              })
         ->add_option("name", typed->name, "the " + what)
         ->type_name(what == "node" ? kNodeName : kWorkloadName)
@@ -98,8 +99,8 @@ void add_maintenance(CLI::App& app, Chosen& chosen) {
   CLI::App* group = add_group(app, "group", "Manage workloads with an active member and standbys");
   CLI::App* over = add_word(*group, chosen, "switch", "Switch over to the standby on a node",
                             [typed](const Target& target) {
-                              return give_order(target, "workload", typed->name, "switch",
-                                                write_json(json{{"node", typed->node}}));
+                              return post_action(target, "workload", typed->name, "switch",
+                                                 write_json(json{{"node", typed->node}}));
                             });
   over->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
   over->add_option("node", typed->node, "the node of the standby")

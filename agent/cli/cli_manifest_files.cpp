@@ -19,7 +19,7 @@ Result<std::set<std::string>> manifest_paths_of(const std::string& path) {
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string extension = lower_case(at->path().extension());
     const bool is_hidden = at->path().filename().string().starts_with('.');
-    std::error_code unknown;  // reading it will say why
+    std::error_code unknown;  // reading the file reports the error later
     if ((extension == ".yaml" || extension == ".yml" || extension == ".json") && !is_hidden &&
         !at->is_directory(unknown))
       paths.insert(at->path());

@@ -1,6 +1,4 @@
-// Reads the files and directories that a user names as workloads and checks.
-//
-// A driver (files), for `muster apply`, `validate` and `plan`.
+// Reads the files and directories of workload and check definitions that a user names.
 #pragma once
 
 #include <string>
@@ -10,10 +8,10 @@
 
 namespace muster::agent {
 
-// - is standard input. A directory stands for its .yaml, .yml and .json files, sorted by name,
-// without hidden files and subdirectories. A file that is named twice counts once. Fails as
-// read_input() does, with NotFound for a directory without such files, and with Exhausted when the
-// files are too large together.
+// The path `-` is standard input. A directory expands to its .yaml, .yml and .json files, sorted by
+// name, without hidden files and subdirectories. A file that is named twice is read once. Fails
+// like read_input(), with NotFound for a directory without such files, and with Exhausted if the
+// total size is too large.
 [[nodiscard]] Result<std::vector<workloads::ManifestFile>> read_manifest_files(
     const std::vector<std::string>& paths);
 

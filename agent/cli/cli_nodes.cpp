@@ -1,4 +1,5 @@
-// muster node: what is done with one node that the masters know.
+// `muster node` and `muster rebalance`: label, taint, cordon, drain and remove nodes, and move
+// instances between them.
 #include <algorithm>
 #include <cstdio>
 #include <memory>
@@ -8,7 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "agent/api/marks.h"
+#include "agent/api/node_admin.h"
 #include "agent/api/query.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
@@ -44,7 +45,7 @@ Exit maintain(const Target& target, const std::string& name, const std::string& 
   return say_results(target, AgentClient(target).post("/v1/nodes/" + name + "/" + verb, body));
 }
 
-// `verb`: drain, replace or remove.
+// `verb` is "drain", "replace" or "remove".
 Exit vacate(const Target& target, const NodeArguments& typed, const std::string& verb) {
   const auto deadline = parse_duration(typed.deadline);
   if (!deadline) {
@@ -53,7 +54,7 @@ Exit vacate(const Target& target, const NodeArguments& typed, const std::string&
   nlohmann::json body{{"deadline", typed.deadline}};
   if (verb == "replace") body["by"] = typed.successor;
   DrainWait waiting(target, typed.name);
-  if (typed.wait) waiting.note_workloads();
+  if (typed.wait) waiting.record_workloads();
   const Exit done = maintain(target, typed.name, verb, write_json(body));
   if (done != Exit::Done || !typed.wait) return done;
   if (verb != "remove") return waiting.until_drained(*deadline);
@@ -61,10 +62,10 @@ Exit vacate(const Target& target, const NodeArguments& typed, const std::string&
     for (const nlohmann::json& one : objects(all, "nodes")) {
       if (text(one, "name") != typed.name) continue;
       if (yes(one, "removed")) {
-        waiting.tell_of_removal();
+        waiting.report_removal_progress();
         return std::nullopt;
       }
-      return complain({Code::Conflict, "the removal of " + typed.name + " was called off"},
+      return complain({Code::Conflict, "the removal of " + typed.name + " was cancelled"},
                       Exit::Failed);
     }
     if (!target.json()) std::printf("%s is removed\n", typed.name.c_str());
@@ -72,14 +73,15 @@ Exit vacate(const Target& target, const NodeArguments& typed, const std::string&
   });
 }
 
-// Whether the labels or taints of `node`, as the API lists it, would be different afterwards.
+// Whether `order` would change the labels or taints of `node`, an element of GET /v1/nodes.
 Result<bool> would_mark(const nlohmann::json& node, const MarkNode& order) {
   for (const auto& [key, value] : order.labels) {
     if (text(field(node, "labels"), key.c_str()) != value) return true;
   }
   std::vector<Taint> present;
   for (const nlohmann::json& one : field(node, "taints")) {
-    const auto read = marks_of(order.node, {}, {one.is_string() ? one.get<std::string>() : ""});
+    const auto read =
+        parse_node_marks(order.node, {}, {one.is_string() ? one.get<std::string>() : ""});
     if (!read) return tl::unexpected(read.error());
     present.insert(present.end(), read->taints.begin(), read->taints.end());
   }
@@ -90,7 +92,7 @@ Result<bool> would_mark(const nlohmann::json& node, const MarkNode& order) {
   return std::ranges::any_of(order.taints, is_new) || std::ranges::any_of(order.untaints, removes);
 }
 
-// `what`: label or taint.
+// `what` is "label" or "taint".
 Exit mark_node(const Target& target, const NodeArguments& typed, const std::string& what) {
   if (!typed.dry)
     return maintain(target, typed.name, what + "s",
@@ -99,8 +101,8 @@ Exit mark_node(const Target& target, const NodeArguments& typed, const std::stri
   for (const std::string& change : typed.changes)
     query += "&" + what + "%5B%5D=" + percent_encoded(change);
   return show_dry_run(target, query, [&](const nlohmann::json& /*forecast*/) -> Result<bool> {
-    const auto order = what == "label" ? marks_of(typed.name, typed.changes, {})
-                                       : marks_of(typed.name, {}, typed.changes);
+    const auto order = what == "label" ? parse_node_marks(typed.name, typed.changes, {})
+                                       : parse_node_marks(typed.name, {}, typed.changes);
     if (!order) return tl::unexpected(order.error());
     const auto nodes = AgentClient(target).get("/v1/nodes");
     if (!nodes) return tl::unexpected(nodes.error());
@@ -127,7 +129,7 @@ Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
                     [&](const nlohmann::json& body) -> std::optional<Exit> {
                       if (yes(body, "under_way")) return std::nullopt;
                       const std::string last = text(body, "last");
-                      // An older master has no such field.
+                      // An older master does not send "balanced".
                       if (!yes(body, "balanced") && !last.ends_with(kBalanced))
                         return complain({Code::Conflict, last}, Exit::Failed);
                       if (!target.json()) std::puts(last.c_str());
@@ -139,39 +141,41 @@ Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
 
 void add_rebalance(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<NodeArguments>();
-  CLI::App* word =
+  CLI::App* command =
       add_word(app, chosen, "rebalance", "Move instances to emptier nodes, one at a time", typed,
                rebalance_nodes);
   CLI::Option* dry =
-      word->add_flag("--dry-run", typed->dry, "only show which instances would move");
+      command->add_flag("--dry-run", typed->dry, "only show which instances would move");
   CLI::Option* stop =
-      word->add_flag("--stop", typed->stop, "stop the running rebalance")->excludes(dry);
-  word->add_flag("--wait", typed->wait, "wait until the rebalance ends")->excludes(dry, stop);
+      command->add_flag("--stop", typed->stop, "stop the running rebalance")->excludes(dry);
+  command->add_flag("--wait", typed->wait, "wait until the rebalance ends")->excludes(dry, stop);
 }
 
 void add_nodes(CLI::App& app, Chosen& chosen) {
   CLI::App* node = add_group(app, "node", "Label, drain, replace and remove nodes");
   const auto typed = std::make_shared<NodeArguments>();
-  const auto named = [&](CLI::App* word) {
-    word->add_option("name", typed->name, "the node")->type_name(kNodeName)->required();
-    return word;
+  const auto named = [&](CLI::App* command) {
+    command->add_option("name", typed->name, "the node")->type_name(kNodeName)->required();
+    return command;
   };
   const auto vacating = [&](const char* verb, const char* what, const char* until) {
-    CLI::App* word = named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
-      return vacate(target, *typed, verb);
-    }));
-    word->add_option("--deadline", typed->deadline, "stop instances that remain after this time")
+    CLI::App* command =
+        named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
+          return vacate(target, *typed, verb);
+        }));
+    command->add_option("--deadline", typed->deadline, "stop instances that remain after this time")
         ->type_name("DURATION")
         ->capture_default_str();
-    word->add_flag("--wait", typed->wait, until);
-    return word;
+    command->add_flag("--wait", typed->wait, until);
+    return command;
   };
   const auto marking = [&](const char* verb, const char* what, const char* how) {
-    CLI::App* word = named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
-      return mark_node(target, *typed, verb);
-    }));
-    word->add_option("changes", typed->changes, how)->type_name("CHANGE")->required();
-    word->add_flag("--dry-run", typed->dry, "only show which instances would move");
+    CLI::App* command =
+        named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
+          return mark_node(target, *typed, verb);
+        }));
+    command->add_option("changes", typed->changes, how)->type_name("CHANGE")->required();
+    command->add_flag("--dry-run", typed->dry, "only show which instances would move");
   };
   marking("label", "Set or remove labels; they override those in the node's file",
           "KEY=VALUE, or KEY- to remove a label");

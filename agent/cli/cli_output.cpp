@@ -17,7 +17,7 @@ bool read_by_people() {
   return terminal;
 }
 
-// Digits where `form` has '0', and the rest as it is there.
+// Whether `text` starts with the pattern `form`, in which '0' matches any digit.
 bool has_form(std::string_view text, std::string_view form) {
   if (text.size() < form.size()) return false;
   for (std::size_t i = 0; i < form.size(); ++i) {
@@ -32,10 +32,10 @@ constexpr std::string_view kClock = "00:00:00.000";
 
 struct Moment {
   std::time_t at = 0;
-  std::string fraction;  // ".305" or nothing
-  std::size_t size = 0;  // of the text that it was read from
+  std::string fraction;  // ".305" or empty
+  std::size_t size = 0;  // length of the parsed text
 };
-// At the start of `text`, in UTC.
+// Parses the UTC timestamp at the start of `text`.
 std::optional<Moment> moment_at(std::string_view text) {
   if (!has_form(text, kMoment)) return std::nullopt;
   std::size_t end = kMoment.size();
@@ -67,7 +67,7 @@ std::string local_text(std::time_t at, const char* format) {
   return {text, std::strftime(text, sizeof text, format, &parts)};
 }
 
-// "+01:00"; "Z" for UTC.
+// Returns an offset such as "+01:00", or "Z" for UTC.
 std::string offset_text(std::time_t at) {
   std::string offset = local_text(at, "%z");  // +0100
   if (offset.size() != 5 || offset == "+0000") return "Z";
@@ -80,16 +80,16 @@ std::string local_moment(const Moment& moment) {
 
 }  // namespace
 
-std::string shown(std::string_view outside) {
-  return read_by_people() ? escaped(outside) : printable(outside);
+std::string shown(std::string_view untrusted) {
+  return read_by_people() ? escaped(untrusted) : printable(untrusted);
 }
 
-void print_lines(std::string_view outside) {
+void print_lines(std::string_view untrusted) {
   if (!read_by_people()) {
-    std::fwrite(outside.data(), 1, outside.size(), stdout);
+    std::fwrite(untrusted.data(), 1, untrusted.size(), stdout);
     return;
   }
-  const std::string text = escaped(outside, Lines::Whole);
+  const std::string text = escaped(untrusted, Lines::Whole);
   std::fwrite(text.data(), 1, text.size(), stdout);
 }
 

@@ -1,7 +1,7 @@
-// How does the command line print what others wrote, and when something was?
+// Prints untrusted text and timestamps on the command line.
 //
-// A driver (stdout, the time zone of whoever reads). On a terminal nothing that came from outside
-// is obeyed, and times are local; into a pipe or a file everything goes as it is, for programs.
+// A driver (stdout, the local time zone). On a terminal, control characters are escaped and times
+// are local. Output to a pipe or a file is meant for programs, and is not converted.
 #pragma once
 
 #include <string>
@@ -11,13 +11,14 @@
 
 namespace muster::agent {
 
-// `outside` as one cell or part of a line: never more than a line, wherever it goes.
-[[nodiscard]] std::string shown(std::string_view outside);
+// Formats `untrusted` as a table cell or part of a line. The result never contains a line break,
+// whether or not stdout is a terminal.
+[[nodiscard]] std::string shown(std::string_view untrusted);
 
-// `outside`, which has lines of its own, on stdout.
-void print_lines(std::string_view outside);
+// Prints multi-line text on stdout.
+void print_lines(std::string_view untrusted);
 
-// The same for what comes in pieces that may end within a character.
+// Like print_lines(), for text that arrives in pieces. A piece may end inside a UTF-8 character.
 class PieceWriter {
  public:
   void print(std::string_view piece);
@@ -26,13 +27,15 @@ class PieceWriter {
   std::string rest_;
 };
 
-// "2026-11-21T02:18:36.305Z" in the time of whoever reads on a terminal:
-// "2026-11-21T03:18:36.305+01:00". What is no such time, and everything for programs, stays.
+// On a terminal, converts "2026-11-21T02:18:36.305Z" to local time:
+// "2026-11-21T03:18:36.305+01:00". Returns the text unchanged if it is not such a timestamp, or if
+// stdout is not a terminal.
 [[nodiscard]] std::string shown_time(std::string_view rfc3339);
-// All times in a text that muster made itself: those above, and "at 02:18:36.305" of about `day`.
+// Converts all times in a text that muster generated: timestamps as above, and times of day such as
+// "at 02:18:36.305", which are assumed to be on the date of `day`.
 [[nodiscard]] std::string with_shown_times(std::string text, std::string_view day);
-// How far the clock of whoever reads is ahead of UTC at this moment, and what to call it: "UTC" for
-// programs.
+// The local time zone's offset from UTC at a given time, and its name. The zone is UTC if stdout is
+// not a terminal.
 struct ShownZone {
   std::chrono::seconds ahead{0};
   std::string name = "UTC";

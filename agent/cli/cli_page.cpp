@@ -1,4 +1,4 @@
-// muster page: the page of an agent in a browser on this machine, as whoever the command line is.
+// `muster page`: serves an agent's web UI on a local port, using the command line's credentials.
 #include <chrono>
 #include <cstdint>
 #include <cstdio>
@@ -9,11 +9,11 @@
 #include <CLI/CLI.hpp>
 #include <nlohmann/json.hpp>
 
-#include "agent/api/page.h"
+#include "agent/api/web_ui.h"
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
-#include "agent/http/civetweb_page_door.h"
+#include "agent/http/civetweb_ui_proxy.h"
 
 namespace muster::agent {
 namespace {
@@ -23,29 +23,31 @@ Exit serve_page(const Target& target, std::uint16_t port) {
     return complain({Code::NotFound, "this muster was built without the web UI (MUSTER_PAGE=OFF)"},
                     Exit::Failed);
   }
-  // What a browser would be refused is said here: who may not read, an agent without a page.
+  // Reports here the errors that the browser would get: missing read permission, or an agent
+  // without the web UI.
   const auto ask = [&](const char* path) {
     return AgentClient(target).download(path, std::size_t{1} << 20, std::chrono::seconds(8));
   };
   auto answer = ask("/v1/masters");
-  // Without a quorum there is something to see all the same.
+  // The web UI is useful even without a quorum.
   if (answer || exit_of(answer.error().code) == Exit::Unavailable) answer = ask("/");
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
-  CivetwebPageDoor::Ports ports;
+  CivetwebUiProxy::Ports ports;
   ports.request = [target](const char* method, const std::string& path) {
     return request_to(target, method, path);
   };
   ports.invite = [target, first = true](const std::string& address) mutable {
     std::fputs(std::exchange(first, false)
                    ? "Open this address; it works once. Ctrl-C closes the web UI.\n"
-                   : "That one has been used. For another tab:\n",
+                   : "That address has been used. For another tab:\n",
                stderr);
     say_outcome(target, {{"url", address}}, address + "\n");
     std::fflush(stdout);
   };
-  const auto door = CivetwebPageDoor::open(port, std::move(ports));
-  if (!door) return complain(door.error(), Exit::Failed);
-  while (true) std::this_thread::sleep_for(std::chrono::hours(1));  // until a signal ends it
+  const auto proxy = CivetwebUiProxy::open(port, std::move(ports));
+  if (!proxy) return complain(proxy.error(), Exit::Failed);
+  // until a signal kills the process
+  while (true) std::this_thread::sleep_for(std::chrono::hours(1));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// muster plan: what would happen if.
+// `muster plan`: simulates a failure, a drain or a change without applying it.
 #include "agent/cli/cli_plan.h"
 
 #include <array>
@@ -34,7 +34,7 @@ struct WhatIfArguments {
   std::string file;
 };
 
-std::string foreseen_time(const json& object, const char* key) {
+std::string forecast_time(const json& object, const char* key) {
   const json& value = field(object, key);
   if (!value.is_number()) return "-";
   std::array<char, 32> out{};
@@ -42,7 +42,7 @@ std::string foreseen_time(const json& object, const char* key) {
   return out.data();
 }
 
-std::string foreseen_steps(const json& body) {
+std::string forecast_steps_text(const json& body) {
   const std::vector<json> steps = objects(body, "steps");
   if (steps.empty()) return "no instance would be placed or stopped\n";
   TextTable table({"AT", "STEP", "WORKLOAD", "INSTANCE", "NODE", "READY", "WHY"});
@@ -50,13 +50,13 @@ std::string foreseen_steps(const json& body) {
   for (const json& step : steps) {
     const bool by_probes = text(step, "timed_by") == "probes";
     guessed = guessed || by_probes;
-    table.add({foreseen_time(step, "at_seconds"), text(step, "action"), text(step, "workload"),
+    table.add({forecast_time(step, "at_seconds"), text(step, "action"), text(step, "workload"),
                digits(step, "instance"), text(step, "node"),
-               foreseen_time(step, "ready_seconds") + (by_probes ? "*" : ""),
+               forecast_time(step, "ready_seconds") + (by_probes ? "*" : ""),
                text(step, "reason")});
   }
   return table.text() +
-         (guessed ? "* by its probes: no instance of it tells how long it takes\n" : "");
+         (guessed ? "* estimated from its probes: no start time has been measured\n" : "");
 }
 
 std::string forecast_text(const json& body) {
@@ -71,7 +71,7 @@ std::string forecast_text(const json& body) {
     out += "THE BRAKE would be engaged: the work of failed nodes is not moved\n";
   }
   if (yes(body, "new_coordinator")) out += "another master would be the coordinator\n";
-  out += foreseen_steps(body);
+  out += forecast_steps_text(body);
   for (const json& one : objects(body, "unplaceable")) {
     const std::string head =
         text(one, "workload") + (yes(one, "already") ? " would still" : " would") + " not fit: ";
@@ -82,11 +82,11 @@ std::string forecast_text(const json& body) {
   for (const json& one : objects(body, "waiting")) {
     out += text(one, "workload") + " would wait: " + text(one, "why") + "\n";
   }
-  if (!yes(body, "complete")) out += "INCOMPLETE: more would follow than was worked out\n";
+  if (!yes(body, "complete")) out += "INCOMPLETE: the simulation stopped before the last step\n";
   return out;
 }
 
-// Checks the file here first, so that a mistake is named by its file, line and column.
+// Validates the file locally first, so that an error names the file, line and column.
 Exit what_if_applied(const Target& target, const std::string& file) {
   auto yaml = read_manifest_files({file}).and_then([](const auto& files) {
     return workloads::parse_manifest(files).and_then(

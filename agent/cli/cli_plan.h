@@ -1,6 +1,4 @@
-// How is "what if" printed?
-//
-// A driver (stdout, an agent's API).
+// Prints the forecast of a dry run.
 #pragma once
 
 #include <functional>
@@ -13,7 +11,7 @@
 namespace muster::agent {
 
 using WouldChange = std::function<Result<bool>(const nlohmann::json& forecast)>;
-// Prints the forecast of GET /v1/plan for a command's --dry-run. JSON also gets `changed`.
+// Prints the forecast of GET /v1/plan for a command's --dry-run. JSON output also has `changed`.
 Exit show_dry_run(const Target& target, const std::string& query, const WouldChange& would_change);
 
 }  // namespace muster::agent

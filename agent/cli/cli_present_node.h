@@ -1,7 +1,5 @@
-// What `muster init` and `muster join` find on a machine that is already a node, and how they
-// report it.
-//
-// A driver (files, stdout).
+// Loads, compares and reports the existing node when `muster init` or `muster join` runs on a
+// machine that is already a node.
 #pragma once
 
 #include <string>
@@ -21,10 +19,10 @@ struct PresentNode {
   NodeRole role = NodeRole::Agent;
 };
 
-// Conflict: the file is there, but is not the configuration of a node with an identity.
+// Fails with Conflict if the file is not the configuration of a node with an identity.
 [[nodiscard]] Result<PresentNode> load_present_node(const std::string& config_file);
 
-struct WantedNode {  // what is empty was not given, and does not count
+struct WantedNode {  // an empty member was not given, and is not compared
   std::string cluster;
   NodeName name;
   std::string advertise;
@@ -32,7 +30,7 @@ struct WantedNode {  // what is empty was not given, and does not count
   NodeRole role = NodeRole::Agent;
   std::vector<std::string> dns_names;
 };
-// Conflict: the text names the first difference.
+// Fails with Conflict, and names the first difference, if `present` is not the wanted node.
 [[nodiscard]] Status check_same_node(const PresentNode& present, const WantedNode& wanted,
                                      const std::string& config_file);
 
@@ -46,7 +44,7 @@ struct NodeReport {
   std::string config_file;
 };
 [[nodiscard]] NodeReport report_of(const PresentNode& present, const std::string& config_file);
-// Prints `text`, or with -o json the report.
+// Prints `text`, or the report if the output format is JSON.
 void print_node(const Target& target, const NodeReport& report, const std::string& text);
 void print_unchanged(const Target& target, const NodeReport& report);
 

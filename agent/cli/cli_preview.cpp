@@ -1,4 +1,5 @@
-// muster alerts preview: when the rules of a file would have fired on a node.
+// `muster alerts preview`: replays a node's metric history to show when the rules of a file would
+// have fired.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>
@@ -29,7 +30,7 @@ struct PreviewArguments {
   std::string since = "24h";
 };
 
-struct Past {
+struct RecordedHistory {
   std::map<WallTime, collector::Measured> values;
   WallTime now{};
   Duration step{};
@@ -43,8 +44,10 @@ bool reads(const std::vector<NodeRule>& rules, const std::string& series) {
   });
 }
 
-// From so long before `since` on that every window is full then.
-Result<Past> past_of(const Meant& node, const std::vector<NodeRule>& rules, Duration since) {
+// Reads the series that the rules use. Starts early enough that every rule's window is full at the
+// start of the range `since`.
+Result<RecordedHistory> read_recorded_history(const Meant& node, const std::vector<NodeRule>& rules,
+                                              Duration since) {
   Duration lead{0};
   for (const NodeRule& rule : rules) {
     for (const alerting::Condition& one : rule.conditions)
@@ -55,7 +58,7 @@ Result<Past> past_of(const Meant& node, const std::vector<NodeRule>& rules, Dura
   if (!listed) return tl::unexpected(listed.error());
   const auto first = ask_agent(node, "/v1/history?series=load1&since=1m").and_then(parse_history);
   if (!first) return tl::unexpected(first.error());
-  Past past{
+  RecordedHistory past{
       {},
       first->now,
       first->interval * (whole / first->interval / static_cast<int>(kHistoryPointsMax - 10) + 1)};
@@ -93,9 +96,9 @@ Result<alerting::EvaluatorOptions> options_of(const Target& target, const std::s
   return evaluator_options("preview", name, zone, labels);
 }
 
-json replay(alerting::Evaluator& evaluator, const Past& past, WallTime from) {
+json replay(alerting::Evaluator& evaluator, const RecordedHistory& past, WallTime from) {
   json all = json::array();
-  std::map<std::string, std::size_t> open;  // places in `all`, by fingerprint
+  std::map<std::string, std::size_t> open;  // indexes in `all`, by fingerprint
   for (const auto& [at, values] : past.values) {
     evaluator.evaluate(at, values, {});
     if (at < from) continue;
@@ -117,8 +120,9 @@ json replay(alerting::Evaluator& evaluator, const Past& past, WallTime from) {
   return all;
 }
 
-// The names of rules with a condition for which nothing was recorded.
-std::set<std::string> without_values(const std::vector<NodeRule>& rules, const Past& past) {
+// Returns the names of the rules that have a condition without any recorded values.
+std::set<std::string> without_values(const std::vector<NodeRule>& rules,
+                                     const RecordedHistory& past) {
   std::set<std::string_view> recorded;
   for (const auto& [at, values] : past.values) {
     for (const auto& [series, value] : values) recorded.insert(series);
@@ -145,7 +149,7 @@ std::string preview_text(const json& body) {
   }
   std::string out = alerts.empty() ? "nothing would have fired\n" : table.text();
   if (!field(body, "left_out").empty())
-    out += "left out, as the history has no metric: " + words_in(body, "left_out") + "\n";
+    out += "skipped, because the history lacks their metrics: " + words_in(body, "left_out") + "\n";
   if (!field(body, "without_values").empty())
     out += "the history has no values for: " + words_in(body, "without_values") + "\n";
   return out;
@@ -169,7 +173,7 @@ Exit preview(const Target& target, const PreviewArguments& from) {
   }
   for (const NodeRule& rule : file->document->workload_rules) left_out.insert(rule.alert);
   const auto past = agent_of(target, from.node).and_then([&](const Meant& node) {
-    return past_of(node, rules, *since);
+    return read_recorded_history(node, rules, *since);
   });
   if (!past) return complain(past.error(), exit_of(past.error().code));
   auto options = options_of(target, from.node);
@@ -189,13 +193,13 @@ Exit preview(const Target& target, const PreviewArguments& from) {
 
 void add_preview(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<PreviewArguments>();
-  CLI::App* made = add_word(alerts, chosen, "preview",
-                            "Show when the rules of a file would have fired", from, preview);
-  made->add_option("file,-f", from->file, "- is standard input")->type_name("FILE")->required();
-  made->add_option("--node", from->node, "the node whose history is used")
+  CLI::App* command = add_word(alerts, chosen, "preview",
+                               "Show when the rules of a file would have fired", from, preview);
+  command->add_option("file,-f", from->file, "- is standard input")->type_name("FILE")->required();
+  command->add_option("--node", from->node, "the node whose history is used")
       ->type_name(kNodeName)
       ->required();
-  made->add_option("--since", from->since, "time range, ending now")
+  command->add_option("--since", from->since, "time range, ending now")
       ->type_name("DURATION")
       ->capture_default_str();
 }

@@ -21,7 +21,7 @@ using nlohmann::json;
 constexpr std::size_t kProblemsPrintedMax = 10;
 constexpr std::size_t kAffectedPrintedMax = 6;
 
-// These commands must answer quickly also during an election.
+// Falls back to stale data, because the commands must respond quickly even during an election.
 Result<json> read_problems(const Target& target, const std::string& subject) {
   constexpr std::size_t kBytesMax = std::size_t{16} << 20;
   constexpr std::chrono::seconds kTimeout{2};
@@ -101,7 +101,7 @@ std::string all_problems_text(const Target& target) {
 }
 
 std::string problems_text(const Target& target, const std::string& subject) {
-  // An agent of an earlier release has no list, and the rest of the explanation still holds.
+  // An agent of an earlier release has no problem list. The rest of the explanation is still valid.
   return first_problems_text(read_problems(target, subject).value_or(json()));
 }
 

@@ -1,4 +1,4 @@
-// muster reload: an agent that runs takes what has changed in its configuration.
+// `muster reload`: makes the running agent on this machine reload its configuration.
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -18,26 +18,27 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(30);
+constexpr Duration kReloadTimeout = std::chrono::seconds(30);
 
 Exit reload(const Target& target, const std::string& file) {
   ConfigContext context;
-  context.offline = true;  // the agent knows its own command line
+  context.offline = true;  // the agent's own flags are not known here
   const auto config = load_config(file, context);
   if (!config) {
     complain(config.error(), Exit::BadConfiguration);
-    return complain({Code::InvalidArgument, "nothing was reloaded: what held before still holds"},
+    return complain({Code::InvalidArgument, "nothing was reloaded: the old settings still apply"},
                     Exit::BadConfiguration);
   }
-  const auto word = ask_for_reload(config->data_dir, kPatience);
-  if (!word) return complain(word.error(), exit_of(word.error().code));
+  const auto result = ask_for_reload(config->data_dir, kReloadTimeout);
+  if (!result) return complain(result.error(), exit_of(result.error().code));
   std::string lines;
-  for (const std::string& line : word->done) lines += shown(line) + "\n";
-  say_change(target, word->changed, {{"results", word->done}, {"refused", word->refused}}, lines);
-  for (const std::string& line : word->refused) {
+  for (const std::string& line : result->done) lines += shown(line) + "\n";
+  say_change(target, result->changed, {{"results", result->done}, {"refused", result->refused}},
+             lines);
+  for (const std::string& line : result->refused) {
     complain({Code::InvalidArgument, line}, Exit::BadConfiguration);
   }
-  return word->refused.empty() ? Exit::Done : Exit::BadConfiguration;
+  return result->refused.empty() ? Exit::Done : Exit::BadConfiguration;
 }
 
 }  // namespace

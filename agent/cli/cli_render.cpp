@@ -1,4 +1,4 @@
-// muster config render: what the files of a workload would be on a node. It only reads.
+// `muster config render`: prints a workload's files as a node would render them. Changes nothing.
 #include <algorithm>
 #include <cstdio>
 #include <set>
@@ -30,10 +30,12 @@ struct RenderArguments {
   std::vector<std::string> paths;
 };
 
-// Asks for what a template names. What is not there is null; any other failure is kept.
-class Asking {
+// Fetches the data that a template refers to. Missing data is returned as null. Any other error is
+// stored in `failure`.
+class TemplateDataReader {
  public:
-  Asking(const Target& target, Meant meant) : client_(target), meant_(std::move(meant)) {}
+  TemplateDataReader(const Target& target, Meant meant)
+      : client_(target), meant_(std::move(meant)) {}
 
   Blob bytes(const std::string& path) { return found(client_.get(path)); }
   json of_node(const std::string& path) {
@@ -47,7 +49,7 @@ class Asking {
         [this](const std::string& name) {
           return bytes("/v1/secrets/" + name) ? configuration::concealed(name) : nullptr;
         },
-        [this](const std::string& name) { return copies(name); }, names()};
+        [this](const std::string& name) { return instances(name); }, names()};
   }
 
   Status failure;
@@ -59,8 +61,8 @@ class Asking {
     return nullptr;
   }
 
-  std::vector<configuration::ServiceCopy> copies(const std::string& service) {
-    std::vector<configuration::ServiceCopy> all;
+  std::vector<configuration::ServiceInstance> instances(const std::string& service) {
+    std::vector<configuration::ServiceInstance> all;
     for (const json& one : objects(of_node("/v1/services/" + service), "endpoints")) {
       if (text(one, "state") != "ready" && !yes(one, "published")) continue;
       all.push_back({{text(one, "address"), static_cast<std::uint16_t>(number(one, "port"))},
@@ -97,7 +99,7 @@ class Asking {
   Meant meant_;
 };
 
-bool stands_for(const PutFile& local, const FileSpec& file) {
+bool substitutes_for(const PutFile& local, const FileSpec& file) {
   return file.source != FileSource::Secret &&
          (file.from == local.name ||
           file.from == std::string(set_of(file.from)) + "/" + local.name);
@@ -105,14 +107,15 @@ bool stands_for(const PutFile& local, const FileSpec& file) {
 
 using Files = std::map<std::string, FileSpec>;
 
-// With the files of each directory, as they are in the newest version of its config set.
+// Returns the workload's files, with each directory expanded to the files in the newest version of
+// its config set.
 Files files_of(const Target& target, const WorkloadSpec& spec) {
   std::set<Pin> pins;
   for (const auto& [name, file] : spec.files) {
     if (file.directory().empty()) continue;
     const std::string set(set_of(file.from));
     const auto answer =
-        AgentClient(target).get("/v1/config/" + set);  // a failure shows at the file
+        AgentClient(target).get("/v1/config/" + set);  // reading the file reports an error
     for (const json& one : objects(answer ? read_json(*answer) : json(), "files"))
       pins.insert({file.source, set + "/" + text(one, "name"), 1});
   }
@@ -121,23 +124,23 @@ Files files_of(const Target& target, const WorkloadSpec& spec) {
 
 Status check_used(const std::vector<PutFile>& local, const WorkloadSpec& spec, const Files& files) {
   for (const PutFile& one : local) {
-    const auto uses = [&](const auto& file) { return stands_for(one, file.second); };
+    const auto uses = [&](const auto& file) { return substitutes_for(one, file.second); };
     if (std::ranges::any_of(files, uses)) return {};
   }
   if (local.empty()) return {};
   return fail(Code::NotFound, spec.name + " uses no file " + in_quotes(local.front().name) +
-                                  " of a set: say which one it stands for, as NAME=FILE");
+                                  " of a config set: name the file to replace, as NAME=FILE");
 }
 
 Result<std::string> file_text(const FileSpec& file, const std::vector<PutFile>& local,
-                              Asking& asking, configuration::Sources sources) {
+                              TemplateDataReader& reader, configuration::Sources sources) {
   const std::string set(set_of(file.from));
   const std::string name = file.from.substr(std::min(file.from.size(), set.size() + 1));
   const bool secret = file.source == FileSource::Secret;
   Blob bytes = secret ? sources.secret(file.from)
-                      : asking.bytes("/v1/config/" + set + "?file=" + percent_encoded(name));
+                      : reader.bytes("/v1/config/" + set + "?file=" + percent_encoded(name));
   for (const PutFile& one : local) {
-    if (stands_for(one, file)) bytes = std::make_shared<const std::string>(one.bytes);
+    if (substitutes_for(one, file)) bytes = std::make_shared<const std::string>(one.bytes);
   }
   if (!bytes)
     return fail(Code::NotFound, (secret ? "there is no secret " : "there is no file ") + file.from);
@@ -174,52 +177,53 @@ Exit render_files(const Target& target, const RenderArguments& from) {
       specs.and_then([&](const auto& all) { return check_used(local->files, all.front(), wanted); })
           .and_then([&] { return agent_of(target, from.node); });
   if (!meant) return complain(meant.error(), exit_of(meant.error().code));
-  Asking asking(target, *meant);
-  const std::vector<json> copies =
-      objects(asking.of_node("/v1/files/" + specs->front().name), "instances");
-  const auto there = contents_in(copies.empty() ? json() : copies.back());
-  configuration::Sources sources = asking.sources();
+  TemplateDataReader reader(target, *meant);
+  const std::vector<json> instances =
+      objects(reader.of_node("/v1/files/" + specs->front().name), "instances");
+  const auto current = contents_in(instances.empty() ? json() : instances.back());
+  configuration::Sources sources = reader.sources();
   sources.variables =
       configuration::example_variables(specs->front(), sources.node, "/run/muster/AGENT/INSTANCE");
-  const json variables = copies.empty() ? json() : field(copies.back(), "variables");
+  const json variables = instances.empty() ? json() : field(instances.back(), "variables");
   for (const auto& one : variables.items())
     sources.variables[one.key()] = text(variables, one.key().c_str());
   json files = json::array();
-  bool whole = true;
+  bool all_rendered = true;
   for (const auto& [name, file] : wanted) {
-    const Result<std::string> made = file_text(file, local->files, asking, sources);
-    if (!asking.failure)
-      return complain(asking.failure.error(), exit_of(asking.failure.error().code));
-    whole = whole && made;
-    const auto old = there.find(name);
+    const Result<std::string> rendered = file_text(file, local->files, reader, sources);
+    if (!reader.failure)
+      return complain(reader.failure.error(), exit_of(reader.failure.error().code));
+    all_rendered = all_rendered && rendered;
+    const auto old = current.find(name);
     files.push_back(
         {{"name", name},
-         {"content", made ? json(*made) : json()},
-         {"kept", made ? "" : made.error().text},
-         {"difference", made && old != there.end()
+         {"content", rendered ? json(*rendered) : json()},
+         {"kept", rendered ? "" : rendered.error().text},
+         {"difference", rendered && old != current.end()
                             ? json(unified_difference(from.node + "/" + name, old->second,
-                                                      "rendered/" + name, *made))
+                                                      "rendered/" + name, *rendered))
                             : json()}});
   }
   if (target.json()) say_json(write_json({{"files", files}}) + "\n");
   if (!target.json() && files.empty())
     std::printf("workload %s has no files\n", from.workload.c_str());
   for (const json& file : target.json() ? json::array() : files) print_file(file, from.node);
-  return whole ? Exit::Done : Exit::Failed;
+  return all_rendered ? Exit::Done : Exit::Failed;
 }
 
 }  // namespace
 
 void add_render(CLI::App& config, Chosen& chosen) {
   const auto from = std::make_shared<RenderArguments>();
-  CLI::App* made =
+  CLI::App* command =
       add_word(config, chosen, "render", "Print a workload's files as a node would render them",
                from, render_files);
-  made->add_option("workload", from->workload, "")->type_name(kWorkloadName)->required();
-  made->add_option("--node", from->node, "the node to render for")
+  command->add_option("workload", from->workload, "")->type_name(kWorkloadName)->required();
+  command->add_option("--node", from->node, "the node to render for")
       ->type_name(kNodeName)
       ->required();
-  made->add_option("--with", from->paths,
+  command
+      ->add_option("--with", from->paths,
                    "use this file instead of the stored one with that name; or NAME=FILE")
       ->type_name("FILE");
 }

@@ -1,4 +1,4 @@
-// muster rollout: a workload's revisions, and how the newest goes out.
+// `muster rollout`: shows a workload's revisions, and controls the rollout of the newest.
 #include <algorithm>
 #include <cstdio>
 #include <memory>
@@ -106,25 +106,26 @@ std::string rollout_text(const json& workload) {
          digits(rollout, "new") + " new of " + digits(workload, "wanted") + ", " +
          digits(rollout, "healthy") + " healthy, " + digits(rollout, "old") + " old\n";
   if (!field(rollout, "like").is_null())
-    out += "it is as revision " + digits(rollout, "like") + "\n";
+    out += "it restores revision " + digits(rollout, "like") + "\n";
   if (!text(rollout, "why").empty() && !yes(rollout, "needs_operator"))
-    out += "the one before has failed: " + text(rollout, "why") + "\n";
+    out += "the previous revision has failed: " + text(rollout, "why") + "\n";
   if (!text(rollout, "passed_over").empty())
-    out += text(rollout, "passed_over") + " has refused it, and is passed over\n";
+    out += text(rollout, "passed_over") + " has refused it, and is skipped\n";
   return out + reasons_of(workload);
 }
 
 Exit rollout_status(const Target& target, const RolloutArguments& typed) {
-  const auto patience = parse_duration(typed.timeout);
-  if (!patience)
-    return complain({Code::InvalidArgument, "--timeout: " + patience.error().text}, Exit::Usage);
+  const auto timeout = parse_duration(typed.timeout);
+  if (!timeout)
+    return complain({Code::InvalidArgument, "--timeout: " + timeout.error().text}, Exit::Usage);
   if (!typed.wait) return show(target, typed.path(), rollout_text);
-  // A revert that an operator has asked for is no failure. Who does not answer is asked again.
+  // A rollback that an operator requested is not a failure. An error can be ignored here, because
+  // the wait below repeats the request.
   const json before = read_json(AgentClient(target).get(typed.path()).value_or(""));
   const std::string name = percent_encoded(typed.name);
   std::map<std::string, std::int64_t> asked_for;
   if (text(field(before, "rollout"), "why").empty()) asked_for[name] = number(before, "revision");
-  const Exit waited = wait_for_workloads(target, {name}, *patience, asked_for);
+  const Exit waited = wait_for_workloads(target, {name}, *timeout, asked_for);
   return waited == Exit::Done ? show(target, typed.path(), rollout_text) : waited;
 }
 
@@ -133,9 +134,9 @@ Exit rollout_status(const Target& target, const RolloutArguments& typed) {
 void add_rollouts(CLI::App& app, Chosen& chosen) {
   CLI::App* group = add_group(app, "rollout", "Manage the rollout and rollback of a workload");
   const auto typed = std::make_shared<RolloutArguments>();
-  const auto named = [&](CLI::App* word) {
-    word->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
-    return word;
+  const auto named = [&](CLI::App* command) {
+    command->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
+    return command;
   };
   const auto order = [&](const char* action, const char* what) {
     return named(add_word(*group, chosen, action, what, [typed, action](const Target& target) {
@@ -145,10 +146,10 @@ void add_rollouts(CLI::App& app, Chosen& chosen) {
                          AgentClient(target).post(typed->path() + "/rollout", write_json(body)));
     }));
   };
-  const auto commented = [&](CLI::App* word) {
-    word->add_option("--comment", typed->comment, "reason, shown to other users")
+  const auto commented = [&](CLI::App* command) {
+    command->add_option("--comment", typed->comment, "reason, shown to other users")
         ->type_name("TEXT");
-    return word;
+    return command;
   };
   CLI::App* status = named(add_word(*group, chosen, "status", "Show the progress of the rollout",
                                     typed, rollout_status));

@@ -1,4 +1,4 @@
-// muster scale: how many copies a workload has, and why.
+// `muster scale`: sets or explains the number of instances of a workload.
 #include <memory>
 #include <string>
 
@@ -30,7 +30,7 @@ std::string scale_text(const json& body) {
   out += "\n";
   for (const json& metric : objects(body, "metrics")) {
     out += text(metric, "formula") +
-           (field(metric, "wish").is_null() ? "" : ": wishes " + digits(metric, "wish")) + "\n";
+           (field(metric, "wish").is_null() ? "" : ": asks for " + digits(metric, "wish")) + "\n";
     for (const json& sample : objects(metric, "samples")) {
       const json& value = field(sample, "value");
       if (value.is_number())
@@ -45,22 +45,23 @@ std::string scale_text(const json& body) {
 Exit scale_or_show(const Target& target, const ScaleArguments& typed) {
   const std::string path = "/v1/workloads/" + percent_encoded(typed.name) + "/scale";
   if (typed.count.empty()) return show(target, path, scale_text);
-  const json copies = typed.count == "auto" ? json("auto") : read_json(typed.count);
-  if (typed.count != "auto" && !copies.is_number_unsigned())
+  const json replicas = typed.count == "auto" ? json("auto") : read_json(typed.count);
+  if (typed.count != "auto" && !replicas.is_number_unsigned())
     return complain({Code::InvalidArgument, "the count is a number of instances, or auto"},
                     Exit::Usage);
-  return say_results(target, AgentClient(target).post(path, write_json(json{{"copies", copies}})));
+  return say_results(target,
+                     AgentClient(target).post(path, write_json(json{{"copies", replicas}})));
 }
 
 }  // namespace
 
 void add_scale(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<ScaleArguments>();
-  CLI::App* word =
+  CLI::App* command =
       add_word(app, chosen, "scale", "Set the number of instances, or explain the current number",
                typed, scale_or_show);
-  word->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
-  word->add_option("count", typed->count, "a number, or auto to resume autoscaling")
+  command->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
+  command->add_option("count", typed->count, "a number, or auto to resume autoscaling")
       ->type_name("COUNT");
 }
 

@@ -1,4 +1,4 @@
-// muster secret: values that the masters keep for workloads, and show to nobody.
+// `muster secret`: manages secrets, the values that the masters store and only workloads can read.
 #include <algorithm>
 #include <filesystem>
 
@@ -22,7 +22,7 @@ using nlohmann::json;
 
 struct SecretArguments {
   std::string name;
-  std::vector<std::string> changed;  // of `put`: one name, or several NAME=FILE
+  std::vector<std::string> changed;  // for `put`: one name, or several NAME=FILE
   std::string file = "-";
   bool wait = false;
   std::string timeout = "10m";
@@ -36,18 +36,18 @@ using SecretFiles = std::vector<std::pair<std::string, std::string>>;  // names 
 
 Result<SecretFiles> files_of(const SecretArguments& from) {
   SecretFiles files;
-  for (const std::string& word : from.changed) {
-    const std::size_t equals = word.find('=');
-    if (equals == word.npos ? from.changed.size() > 1 : from.file != "-")
+  for (const std::string& argument : from.changed) {
+    const std::size_t equals = argument.find('=');
+    if (equals == argument.npos ? from.changed.size() > 1 : from.file != "-")
       return fail(Code::InvalidArgument,
                   "write one NAME with --file or standard input, or NAME=FILE for each secret");
-    files.emplace_back(word.substr(0, equals),
-                       equals == word.npos ? from.file : word.substr(equals + 1));
+    files.emplace_back(argument.substr(0, equals),
+                       equals == argument.npos ? from.file : argument.substr(equals + 1));
   }
   return files;
 }
 
-// The error does not quote the path: somebody may have written NAME=VALUE.
+// The error omits the path, because the user may have typed NAME=VALUE.
 Result<std::string> read_value(const std::string& name, const std::string& path, bool is_pair) {
   auto value = read_bytes(path, kSecretBytesMax);
   std::error_code error;
@@ -113,9 +113,9 @@ void add_secrets(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<SecretArguments>();
   const auto named = [&](const char* name, const char* what,
                          Exit (*run)(const Target&, const SecretArguments&)) {
-    CLI::App* made = add_word(secret, chosen, name, what, from, run);
-    made->add_option("name", from->name, "the secret")->type_name("SECRET")->required();
-    return made;
+    CLI::App* command = add_word(secret, chosen, name, what, from, run);
+    command->add_option("name", from->name, "the secret")->type_name("SECRET")->required();
+    return command;
   };
   CLI::App* put =
       add_word(secret, chosen, "put", "Store a new version from standard input or a file", from,

@@ -1,4 +1,5 @@
-// muster services, why service, dns forward, discover: where things are found.
+// The service discovery commands: `muster services`, `why service`, `deregister`, `dns forward` and
+// `discover`.
 #include <algorithm>
 #include <cstdio>
 #include <map>
@@ -46,7 +47,7 @@ std::string ports_text(const json& object) {
   return all.empty() ? "-" : all;
 }
 
-// Without the name of its workload, which has a column of its own.
+// Omits the tag with the workload's name, which has its own column.
 std::string tags_text(const json& endpoint) {
   std::string all;
   for (const json& tag : field(endpoint, "tags")) {
@@ -93,21 +94,23 @@ std::string service_text(const json& body) {
   return services_text(body, {body}) + "\n" + table.text();
 }
 
-// What a copy's agent last said only the masters know; without them the list says enough.
+// Only the masters know the last status that an instance's agent reported. If they do not answer,
+// the list of endpoints is printed without it.
 std::string why_service_text(const Target& target, const json& body) {
   std::map<std::string, json> workloads;
   std::string out = services_text(body, {body}) + "\n";
   for (const json& one : objects(body, "endpoints")) {
-    const bool copy = field(one, "instance").is_number();
+    const bool is_instance = field(one, "instance").is_number();
     const std::string origin =
-        copy ? "instance " + digits(one, "instance") + " of " + text(one, "workload") + " on " +
-                   text(one, "node")
+        is_instance ? "instance " + digits(one, "instance") + " of " + text(one, "workload") +
+                          " on " + text(one, "node")
         : field(one, "id").is_string()
             ? "registered as " + in_quotes(text(one, "id")) + " at " + text(one, "node")
             : "of " + text(one, "workload");
     out += (yes(one, "ready") ? "in   " : "out  ") + place_text(one, "port") + ", " + origin +
            ": " + text(one, "why") + "\n";
-    if (!copy || yes(one, "ready") || yes(body, "stale") || text(one, "state") == "node-failed")
+    if (!is_instance || yes(one, "ready") || yes(body, "stale") ||
+        text(one, "state") == "node-failed")
       continue;
     const auto [workload, fresh] = workloads.try_emplace(text(one, "workload"));
     if (fresh) {
@@ -117,9 +120,9 @@ std::string why_service_text(const Target& target, const json& body) {
       if (answer) workload->second = read_json(*answer);
     }
     for (const json& known : objects(workload->second, "instances")) {
-      const std::string said = text(known, text(known, "probe").empty() ? "why" : "probe");
-      if (number(known, "instance") == number(one, "instance") && !said.empty())
-        out += "     " + said + "\n";
+      const std::string detail = text(known, text(known, "probe").empty() ? "why" : "probe");
+      if (number(known, "instance") == number(one, "instance") && !detail.empty())
+        out += "     " + detail + "\n";
     }
   }
   return field(body, "endpoints").empty() ? out + "it has no instance: see \"muster workloads\"\n"
@@ -176,7 +179,7 @@ void add_deregister(CLI::App& app, Chosen& chosen) {
     std::string id;
   };
   const auto typed = std::make_shared<Arguments>();
-  CLI::App* word = add_word(
+  CLI::App* command = add_word(
       app, chosen, "deregister", "Remove registered instances of a service, with their checks",
       [typed](const Target& target) {
         return say_results(
@@ -184,9 +187,9 @@ void add_deregister(CLI::App& app, Chosen& chosen) {
                                                "?node=" + percent_encoded(typed->node) +
                                                "&id=" + percent_encoded(typed->id)));
       });
-  word->add_option("name", typed->service, "the service")->type_name("SERVICE")->required();
-  word->add_option("--node", typed->node, "only the instances at this node")->type_name("NODE");
-  word->add_option("--id", typed->id, "only the instances with this ID")->type_name("ID");
+  command->add_option("name", typed->service, "the service")->type_name("SERVICE")->required();
+  command->add_option("--node", typed->node, "only the instances at this node")->type_name("NODE");
+  command->add_option("--id", typed->id, "only the instances with this ID")->type_name("ID");
 }
 
 }  // namespace

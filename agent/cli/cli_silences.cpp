@@ -68,7 +68,7 @@ Exit list(const Target& target, const SilenceArguments&) {
 }
 
 Result<Matcher> matcher_of(const std::string& text) {
-  return alerting::take_apart(text).and_then([](const alerting::WrittenMatcher& written) {
+  return alerting::split_matcher(text).and_then([](const alerting::WrittenMatcher& written) {
     return alerting::read_matcher(written, make_whole_match());
   });
 }

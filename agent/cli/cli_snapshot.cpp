@@ -28,7 +28,7 @@
 #include "failover/consensus/openssl_seal.h"
 #include "failover/consensus/posix_snapshots.h"
 #include "failover/consensus/sqlite_log_store.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 #include "identity/openssl_authority.h"
 
 namespace muster::agent {

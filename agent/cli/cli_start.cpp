@@ -1,4 +1,4 @@
-// muster agent, validate, version: how an agent is started, and a file checked, from a shell.
+// `muster agent`, `validate` and `version`: start an agent, validate a file, print the version.
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -38,34 +38,34 @@ namespace {
 namespace fs = std::filesystem;
 
 struct AgentArguments {
-  std::string config;                 // a file; empty with dev
-  std::string procfs, sysfs, rootfs;  // of metrics; empty: as the file says
+  std::string config;                 // path of the file; empty with --dev
+  std::string procfs, sysfs, rootfs;  // for metrics; empty: use the configured paths
   bool dev = false;
   bool insecure = false;
-  std::string data_dir;           // dev; empty: a new directory that is removed at the end
-  std::string address;            // dev; empty: 127.0.0.1
-  std::uint16_t gossip_port = 0;  // dev; 0: the usual one
+  std::string data_dir;           // with --dev; empty: a temporary directory
+  std::string address;            // with --dev; empty: 127.0.0.1
+  std::uint16_t gossip_port = 0;  // with --dev; 0: the default port
   std::uint16_t rpc_port = 0;
   std::uint16_t http_port = 0;
 };
 
-// A new directory that goes away with this object.
-class ThrowAwayDirectory {
+// A new directory that the destructor removes.
+class TemporaryDirectory {
  public:
-  ThrowAwayDirectory() {
+  TemporaryDirectory() {
     std::error_code error;
     fs::path parent = fs::temp_directory_path(error);
     if (error) parent = "/tmp";
     std::string pattern = (parent / "muster-dev-XXXXXX").string();
     if (::mkdtemp(pattern.data()) != nullptr) path_ = pattern;
   }
-  ~ThrowAwayDirectory() {
+  ~TemporaryDirectory() {
     std::error_code ignored;
     if (!path_.empty()) fs::remove_all(path_, ignored);
   }
-  ThrowAwayDirectory(const ThrowAwayDirectory&) = delete;
-  ThrowAwayDirectory& operator=(const ThrowAwayDirectory&) = delete;
-  [[nodiscard]] const std::string& path() const { return path_; }  // empty: it could not be made
+  TemporaryDirectory(const TemporaryDirectory&) = delete;
+  TemporaryDirectory& operator=(const TemporaryDirectory&) = delete;
+  [[nodiscard]] const std::string& path() const { return path_; }  // empty if creation failed
 
  private:
   std::string path_;
@@ -77,7 +77,7 @@ void set_roots(MetricsConfig& metrics, const AgentArguments& arguments) {
   if (!arguments.rootfs.empty()) metrics.rootfs = arguments.rootfs;
 }
 
-// One node that is its own only master.
+// Returns the configuration of a single node that is the only master.
 Config dev_config(const AgentArguments& arguments) {
   Config config;
   config.cluster = "dev";
@@ -86,7 +86,7 @@ Config dev_config(const AgentArguments& arguments) {
   config.leave_on_terminate = true;
   config.alerts.receivers.clear();
   set_roots(config.metrics, arguments);
-  if (!arguments.address.empty()) config.listen.address = plain_host(arguments.address);
+  if (!arguments.address.empty()) config.listen.address = normalized_host(arguments.address);
   if (arguments.gossip_port != 0) config.listen.gossip_port = arguments.gossip_port;
   if (arguments.rpc_port != 0) config.listen.rpc_port = arguments.rpc_port;
   if (arguments.http_port != 0) config.listen.http_port = arguments.http_port;
@@ -112,29 +112,29 @@ int run_dev_agent(const AgentArguments& arguments) {
           : (" --address " + config.advertised_http().text()).c_str());
   std::fflush(stdout);
   const auto run = [&] {
-    config.run_dir = config.data_dir + "/run";  // whoever tries it may not write to /run
+    config.run_dir = config.data_dir + "/run";  // the user may not have write access to /run
     return run_agent(config, {});
   };
   if (!arguments.data_dir.empty()) return run();
-  const ThrowAwayDirectory directory;
+  const TemporaryDirectory directory;
   if (directory.path().empty()) {
-    return static_cast<int>(complain(
-        {Code::Internal, "cannot make a directory for throw-away data: set TMPDIR or --data-dir"},
-        Exit::BadConfiguration));
+    return static_cast<int>(
+        complain({Code::Internal, "cannot create a temporary directory: set TMPDIR or --data-dir"},
+                 Exit::BadConfiguration));
   }
   config.data_dir = directory.path();
   return run();
 }
 
-// glibc learns from each large piece to keep more of what is free, up to 64 MiB for each thread. An
-// agent is there for months: what one request needed goes back to the system.
-void keep_little_memory() {
-  constexpr int kKeptBytesMax = 256 << 10;   // by one thread
+// By default, glibc retains more free memory after each large allocation, up to 64 MiB per thread.
+// An agent runs for months, so the memory that one request needed should return to the system.
+void limit_retained_memory() {
+  constexpr int kKeptBytesMax = 256 << 10;   // per thread
   mallopt(M_TRIM_THRESHOLD, kKeptBytesMax);  // NOLINT(concurrency-mt-unsafe): it has one thread
 }
 
-// What keeps a service from starting is as much an error in systemd's journal as what an agent
-// says.
+// Reports why the agent cannot start. Under systemd, logs it to the journal with error priority,
+// like the agent's other errors.
 int refuse_to_start(const Error& error) {
   if (!stderr_is_journal()) return static_cast<int>(complain(error, Exit::BadConfiguration));
   open_journal("error", "text", "agent");
@@ -143,8 +143,8 @@ int refuse_to_start(const Error& error) {
   return static_cast<int>(Exit::BadConfiguration);
 }
 
-// As the command line has it, whatever the file says.
-Result<Config> configured(const AgentArguments& arguments) {
+// Loads the configuration file. Command-line options override its settings.
+Result<Config> load_agent_config(const AgentArguments& arguments) {
   ConfigContext context;
   context.insecure = arguments.insecure;
   auto config = load_config(arguments.config, context);
@@ -156,19 +156,20 @@ Result<Config> configured(const AgentArguments& arguments) {
   return config;
 }
 
-// A pipe gives a configuration once, and who opens it again may wait for ever.
-Result<Config> configured_anew(const AgentArguments& arguments) {
+// Refuses to reload from a pipe: a pipe can be read only once, and opening it again may block
+// forever.
+Result<Config> reload_agent_config(const AgentArguments& arguments) {
   std::error_code error;
   if (fs::is_other(arguments.config, error)) {
     return fail(Code::InvalidArgument,
-                arguments.config + " is no file that can be read again: restart the agent");
+                arguments.config + " is not a file that can be read again: restart the agent");
   }
-  return configured(arguments);
+  return load_agent_config(arguments);
 }
 
-// Until it is told to stop. Returns the exit status.
+// Runs the agent until it is asked to stop. Returns the exit status.
 int run_configured(const AgentArguments& arguments) {
-  keep_little_memory();
+  limit_retained_memory();
   if (arguments.dev != arguments.config.empty()) {
     return static_cast<int>(complain(
         {Code::InvalidArgument, arguments.dev ? "--config and --dev exclude each other"
@@ -176,7 +177,7 @@ int run_configured(const AgentArguments& arguments) {
         Exit::Usage));
   }
   if (arguments.dev) return run_dev_agent(arguments);
-  const auto config = configured(arguments);
+  const auto config = load_agent_config(arguments);
   if (!config) {
     Error why = config.error();
     if (why.code == Code::NotFound) {
@@ -184,10 +185,12 @@ int run_configured(const AgentArguments& arguments) {
     }
     return refuse_to_start(why);
   }
-  return run_agent(*config, {arguments.config, [arguments] { return configured_anew(arguments); }});
+  return run_agent(*config,
+                   {arguments.config, [arguments] { return reload_agent_config(arguments); }});
 }
 
-// Neither an agent's settings nor a workload have these keys at the top.
+// Recognizes an alerting configuration by top-level keys that agent configurations and workloads do
+// not have.
 bool is_for_alerts(const std::string& text, const std::string& name) {
   const auto yaml = YamlFile::parse(text, name, YamlDialect::Extended);
   if (!yaml) return false;
@@ -216,8 +219,8 @@ Exit validate_manifest(const Target& target, const Result<workloads::Manifest>& 
                          (warnings.empty() ? "nothing wrong\n" : "valid, with warnings\n"));
 }
 
-// Says every problem of a configuration or of a file of workloads, a line each, on stderr; nothing
-// but one line on stdout when there is none. `-` is standard input.
+// Validates an agent configuration or a workload file. Prints each problem as one line on stderr,
+// or a single line on stdout if there is none. The path `-` is standard input.
 Exit validate_file(const Target& target, const std::string& path) {
   if (std::error_code unknown; path != "-" && fs::is_directory(path, unknown)) {
     const auto parse = [](const auto& files) { return workloads::parse_manifest(files); };
@@ -243,11 +246,11 @@ Exit validate_file(const Target& target, const std::string& path) {
   }
   std::vector<std::string> warnings;
   if (const auto sealer = open_sealer(*config); !sealer) {
-    // The file may be for another machine, which has its keys.
+    // The file may be meant for another machine, which has the keyring.
     if (sealer.error().code != Code::NotFound) {
       return complain(sealer.error(), Exit::BadConfiguration);
     }
-    warnings.push_back("no agent starts here with it: " + sealer.error().text);
+    warnings.push_back("an agent cannot start here with this file: " + sealer.error().text);
     std::fprintf(stderr, "muster: %s\n", warnings.back().c_str());
   }
   return say_outcome(target,

@@ -15,18 +15,20 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(10);  // the agent's own limits are shorter
-constexpr Duration kConnecting = std::chrono::seconds(1);
+constexpr Duration kAgentRequestTimeout =
+    std::chrono::seconds(10);  // the agent's own limits are shorter
+constexpr Duration kAgentConnectTimeout = std::chrono::seconds(1);
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;
 constexpr std::size_t kTokenBytesMax = 4096;
-constexpr const char* kTokenBegin = "MUSTER-";  // identity/token.h, of this and later forms
+// prefix of current and future tokens (identity/token.h)
+constexpr const char* kTokenBegin = "MUSTER-";
 
 bool is_file(const std::string& path) {
   std::error_code error;
   return std::filesystem::is_regular_file(path, error);
 }
 
-// libcurl would say of a file that it cannot read that nobody answered.
+// libcurl would report an unreadable file as a failed connection.
 Status check_readable(const std::string& path, const char* option) {
   if (!is_file(path)) {
     return fail(Code::PermissionDenied, std::string(option) + ": there is no file " + path);
@@ -61,43 +63,44 @@ Result<std::string> token_in(const std::string& path) {
   return token;
 }
 
-// Never on the command line, where others could see it. Empty: there is none.
+// Finds the token, or returns an empty string if there is none. A token is never a command-line
+// argument, because other users could see it there.
 Result<std::string> token_of(const Target& target) {
   if (!target.token_file.empty()) return token_in(target.token_file);
   if (target.plain) return std::string();
   if (const std::string file = variable("MUSTER_TOKEN_FILE"); !file.empty()) return token_in(file);
-  // A workload's fencing number has the same name.
+  // In a workload, this variable holds the fencing token, so the prefix is tested.
   if (std::string token = variable("MUSTER_TOKEN"); token.starts_with(kTokenBegin)) return token;
   const std::string usual = target.identity_dir + "/admin.token";
   return is_file(usual) ? token_in(usual) : std::string();
 }
 
-// What is sent there leaves this machine on no wire.
-bool stays_here(const std::string& address) {
+// Whether traffic to `address` stays on this machine.
+bool is_loopback_address(const std::string& address) {
   const auto parsed = parse_address(address);
   return parsed && is_loopback(parsed->host);
 }
 
 bool listens(const std::string& address) {
-  HttpRequest knock;
-  knock.url = "http://" + address;
-  knock.connect_only = true;
-  knock.timeout = kConnecting;
-  return run(std::move(knock)).reached;
+  HttpRequest probe;
+  probe.url = "http://" + address;
+  probe.connect_only = true;
+  probe.timeout = kAgentConnectTimeout;
+  return run(std::move(probe)).reached;
 }
 
-// Where the agent that this file starts is reached on its own machine.
+// Returns the address at which the agent with this configuration is reached from its own machine.
 std::string address_here(const Config& config) {
-  return Address{reached_here(config.listen.address), config.listen.http_port}.text();
+  return Address{local_connect_host(config.listen.address), config.listen.http_port}.text();
 }
 
 }  // namespace
 
-void look_into_config(Target& target) {
+void apply_local_config(Target& target) {
   std::error_code error;
   if (!std::filesystem::exists(target.config, error)) {
     if (error)
-      target.unread = target.config + ": " + error.message();  // /etc/muster is closed to most
+      target.unread = target.config + ": " + error.message();  // most users cannot read /etc/muster
     return;
   }
   ConfigContext context;
@@ -107,13 +110,13 @@ void look_into_config(Target& target) {
     target.unread = config.error().text.substr(0, config.error().text.find('\n'));
     return;
   }
-  // One whose identity is gone starts no agent.
+  // A secured configuration whose identity is missing cannot start an agent.
   const bool secured = config->secured() && is_file(config->identity.dir + "/ca.pem");
   if (secured) target.identity_dir = config->identity.dir;
   if (target.address_given) return;
   const std::string here = address_here(*config);
   if (here == target.address) return;
-  // `muster agent --dev` may run beside a configuration whose agent does not.
+  // `muster agent --dev` may be running while the configured agent is not.
   if (secured || listens(here) || !listens(target.address)) target.address = here;
 }
 
@@ -127,7 +130,7 @@ Status resolve(Target& target) {
   const auto parsed = parse_address(address, ListenConfig().http_port);
   if (!parsed) return fail(Code::InvalidArgument, "--address: " + parsed.error().text);
   address = parsed->text();
-  look_into_config(target);
+  apply_local_config(target);
   return {};
 }
 
@@ -155,9 +158,10 @@ Result<HttpRequest> request_to(const Target& target, const char* method, const s
   const bool tls = target.https || !ca.empty() || certified;
   request.method = method;
   request.url = (tls ? "https://" : "http://") + target.address + path;
-  request.timeout = kPatience;
+  request.timeout = kAgentRequestTimeout;
   request.body_bytes_max = kAnswerBytesMax;
-  // Every node has a certificate of the cluster: only one for this address is that of who is asked.
+  // Every node has a certificate from the cluster's CA, so the certificate must also match this
+  // address.
   request.ca_file = ca;
   if (!ca.empty()) {
     if (Status read = check_readable(ca, "--ca"); !read) return tl::unexpected<Error>(read.error());
@@ -178,7 +182,7 @@ Result<HttpRequest> request_to(const Target& target, const char* method, const s
   if (!token) return tl::unexpected<Error>(token.error());
   if (const auto master = token->empty() && tls ? as_this_master(target) : std::nullopt)
     return request_to(*master, method, path);
-  if (!token->empty() && !tls && !stays_here(target.address)) {
+  if (!token->empty() && !tls && !is_loopback_address(target.address)) {
     return fail(Code::PermissionDenied,
                 "a token is not sent to " + target.address +
                     " in clear: write https:// before the address, and give --ca");

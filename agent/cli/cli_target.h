@@ -1,6 +1,4 @@
-// Which agent does the command line ask, and as whom?
-//
-// A driver (files, environment).
+// Determines which agent the command line talks to, and with which credentials.
 #pragma once
 
 #include <optional>
@@ -11,22 +9,22 @@
 
 namespace muster::agent {
 
-// Of the command line; what it does not say is found by resolve().
+// The global command-line options. resolve() fills in the values that were not given.
 struct Target {
   std::string address = "127.0.0.1:7948";
   bool address_given = false;  // by an option or the environment
-  bool https = false;          // also whenever a CA is there
-  std::string ca;              // PEM file; empty: ca.pem of identity_dir, if there is one
-  std::string token_file;  // empty: MUSTER_TOKEN_FILE, MUSTER_TOKEN, admin.token of identity_dir
-  // PEM files of a user's certificate and of its key; used unless token_file is given.
+  bool https = false;          // HTTPS is also used whenever a CA is found
+  std::string ca;              // PEM file; empty: ca.pem in identity_dir, if it exists
+  std::string token_file;  // empty: MUSTER_TOKEN_FILE, MUSTER_TOKEN, or admin.token in identity_dir
+  // PEM files of a user's certificate and key. Ignored if token_file is given.
   std::string certificate;
-  std::string key;  // empty: it is in the certificate's file
+  std::string key;  // empty: the key is in the certificate's file
   std::string identity_dir = "/var/lib/muster/identity";
-  std::string config = "/etc/muster/muster.yaml";  // of the agent of this machine
-  std::string unread;                              // why `config` does not help; empty: it may
-  bool plain = false;                              // http:// was written: neither TLS nor a token
-  std::string output = "table";                    // table or json
-  bool watch = false;                              // a listing is shown again when it changes
+  std::string config = "/etc/muster/muster.yaml";  // configuration of this machine's agent
+  std::string unread;            // why `config` cannot be read; empty if there was no error
+  bool plain = false;            // the address starts with http://: no TLS and no token
+  std::string output = "table";  // table or json
+  bool watch = false;            // print a listing again whenever it changes
   [[nodiscard]] bool json() const { return output == "json"; }
   [[nodiscard]] Target at(std::string other) const {
     Target target = *this;
@@ -35,20 +33,22 @@ struct Target {
   }
 };
 
-// Takes http:// and https:// off the address, as Consul and Nomad write it. Without an address it
-// is that of the agent which `config` starts here, if one listens there; its identity is used
-// either way. InvalidArgument: the address is none.
+// Strips http:// or https:// from the address, which may be written as for Consul and Nomad. If no
+// address was given, uses the address of the local agent in `config`, provided that an agent
+// listens there. The identity directory of `config` is used in either case. Fails with
+// InvalidArgument if the address is invalid.
 [[nodiscard]] Status resolve(Target& target);
 
 // The part of resolve() that reads `config`.
-void look_into_config(Target& target);
+void apply_local_config(Target& target);
 
-// The same target with this node's own certificate in place of a token; on a master that is an
-// admin's. Nothing: the user has named a credential, or cannot read the node's key.
+// Returns the same target with this master's own certificate, which has admin rights, instead of a
+// token. Returns nullopt if the user has given a credential, if the node's key is unreadable, or if
+// this node is not a master.
 [[nodiscard]] std::optional<Target> as_this_master(const Target& target);
 
-// A request with everything that proves who asks. PermissionDenied: that cannot be read, or must
-// not be sent there.
+// Builds a request that carries the user's credentials. Fails with PermissionDenied if they cannot
+// be read, or must not be sent to this address.
 [[nodiscard]] Result<HttpRequest> request_to(const Target& target, const char* method,
                                              const std::string& path);
 

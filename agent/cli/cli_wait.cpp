@@ -21,46 +21,48 @@ namespace {
 using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
-constexpr auto kLookEvery = std::chrono::milliseconds(250);
+constexpr auto kWaitPollInterval = std::chrono::milliseconds(250);
 constexpr auto kRemarksWithin = std::chrono::seconds(2);
 
-// On every node, its roll-out is over but for nodes that were not waited for.
-bool is_out_but_for_some(const json& workload) {
-  const std::vector<json> copies = objects(workload, "instances");
+// Whether the rollout of an every-node workload has finished, except on nodes that it skipped.
+bool is_rolled_out_except_skipped(const json& workload) {
+  const std::vector<json> instances = objects(workload, "instances");
   return yes(workload, "on_every_node") && number(field(workload, "rollout"), "old") != 0 &&
-         std::all_of(copies.begin(), copies.end(), [&](const json& copy) {
-           const bool newest = number(copy, "revision") == number(workload, "revision");
-           return yes(copy, "lost") ||
-                  (text(copy, "wanted") == "run" && (!newest || phase_of(copy) == "ready"));
+         std::all_of(instances.begin(), instances.end(), [&](const json& instance) {
+           const bool newest = number(instance, "revision") == number(workload, "revision");
+           return yes(instance, "lost") ||
+                  (text(instance, "wanted") == "run" && (!newest || phase_of(instance) == "ready"));
          });
 }
 
-// What a copy that is not ready says, and why one finds no node.
+// Returns why instances cannot be placed, and why each instance that is not ready is not.
 std::string reasons_for(const json& workload) {
   std::string out = reasons_of(workload);
-  for (const json& copy : objects(workload, "instances")) {
-    if (yes(copy, "lost") || phase_of(copy) == "ready") continue;
-    out += "instance " + digits(copy, "instance") + " on " + text(copy, "node") + " is " +
-           phase_of(copy) + ": " + why_of(copy) + "\n";
+  for (const json& instance : objects(workload, "instances")) {
+    if (yes(instance, "lost") || phase_of(instance) == "ready") continue;
+    out += "instance " + digits(instance, "instance") + " on " + text(instance, "node") + " is " +
+           phase_of(instance) + ": " + why_of(instance) + "\n";
   }
   if (!out.empty()) out.pop_back();
   return out;
 }
 
-void tell_remarks(const std::map<std::string, json>& workloads) {
+void print_remarks(const std::map<std::string, json>& workloads) {
   for (const auto& [name, workload] : workloads) {
-    for (const json& copy : objects(workload, "instances")) {
-      const std::string remark = remark_on(copy);
+    for (const json& instance : objects(workload, "instances")) {
+      const std::string remark = remark_on(instance);
       if (remark.empty()) continue;
-      std::string line = "instance " + digits(copy, "instance") + " of " + name;
-      line.append(" on ").append(text(copy, "node")).append(": ").append(remark);
+      std::string line = "instance " + digits(instance, "instance") + " of " + name;
+      line.append(" on ").append(text(instance, "node")).append(": ").append(remark);
       complain({Code::Conflict, std::move(line)}, Exit::Done);
     }
   }
 }
 
-// How a change of it has ended; nothing: it has not. A failure is for people.
-std::optional<Status> outcome_of(const AgentClient& client, const json& workload, bool was_over) {
+// Returns the result of the workload's change, or nullopt while the change is in progress. The
+// error text is meant for the user.
+std::optional<Status> outcome_of(const AgentClient& client, const json& workload,
+                                 bool is_earlier_rollback) {
   const std::string name = text(workload, "name");
   if (yes(workload, "job")) {
     const json job = read_json(client.get("/v1/jobs/" + name).value_or(""));
@@ -75,12 +77,12 @@ std::optional<Status> outcome_of(const AgentClient& client, const json& workload
   if (yes(rollout, "needs_operator"))
     return fail(Code::Conflict, "the rollout of " + name + " is paused" + why);
   if (yes(rollout, "under_way")) return std::nullopt;
-  if (text(rollout, "state") == "reverted" && !was_over)
+  if (text(rollout, "state") == "reverted" && !is_earlier_rollback)
     return fail(Code::Conflict,
                 name + " was rolled back to revision " + digits(rollout, "like") + why);
   if (const std::string failure = failure_of(workload); !failure.empty())
     return fail(Code::Conflict, failure);
-  if (is_out_but_for_some(workload)) {
+  if (is_rolled_out_except_skipped(workload)) {
     if (const std::string waiting = text(workload, "waiting"); !waiting.empty())
       complain({Code::Conflict, name + ": " + waiting}, Exit::Done);
     return Status();
@@ -92,14 +94,15 @@ std::optional<Status> outcome_of(const AgentClient& client, const json& workload
 
 bool is_workload_settled(const json& workload) {
   std::int64_t good = 0;
-  for (const json& copy : objects(workload, "instances")) {
-    const std::string phase = phase_of(copy);
-    const bool current =
-        number(copy, "revision") == number(workload, "revision") && text(copy, "wanted") == "run";
-    // A job stays done when its node goes, but one for every node is not wanted there any more.
+  for (const json& instance : objects(workload, "instances")) {
+    const std::string phase = phase_of(instance);
+    const bool current = number(instance, "revision") == number(workload, "revision") &&
+                         text(instance, "wanted") == "run";
+    // A finished job instance still counts when its node is lost, unless the job runs on every
+    // node: such a job no longer needs that node.
     const bool stays = current && phase == "done" && !yes(workload, "on_every_node");
-    if (yes(copy, "lost") && !stays) continue;
-    if (!current) return false;  // it is still to go
+    if (yes(instance, "lost") && !stays) continue;
+    if (!current) return false;  // this instance has yet to be removed
     good += phase == "ready" || phase == "done" ? 1 : 0;
   }
   const bool lacks_active = yes(workload, "has_active") && text(workload, "active_node").empty();
@@ -124,7 +127,8 @@ Exit put_and_wait(const Target& target, const std::vector<std::string>& versions
     if (!all.empty()) newest.push_back(all.back());
   }
   std::vector<std::string> users;
-  std::map<std::string, std::int64_t> over;  // an earlier rollback says nothing of this version
+  std::map<std::string, std::int64_t>
+      earlier_rollbacks;  // an earlier rollback says nothing about this version
   for (const json& workload : objects(read_json(*before), "workloads")) {
     const std::string name = text(workload, "name");
     const auto is_used = [&](const json& version) {
@@ -133,11 +137,12 @@ Exit put_and_wait(const Target& target, const std::vector<std::string>& versions
     };
     if (std::ranges::none_of(all, is_used)) continue;
     users.push_back(name);
-    if (std::ranges::any_of(newest, is_used)) over[name] = number(workload, "revision");
+    if (std::ranges::any_of(newest, is_used))
+      earlier_rollbacks[name] = number(workload, "revision");
   }
   if (users.empty() && !target.json())
-    std::puts("no workload has to take it: there is nothing to wait for");
-  return wait_for_workloads(target, users, *limit, over);
+    std::puts("no workload uses it: there is nothing to wait for");
+  return wait_for_workloads(target, users, *limit, earlier_rollbacks);
 }
 
 void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names) {
@@ -149,42 +154,42 @@ void warn_of_enabled_units(const Target& target, const std::vector<std::string>&
     const bool known = answer && (is_workload_settled(workload) || !failure_of(workload).empty() ||
                                   !field(workload, "unplaceable").empty());
     if (!known && Clock::now() < end) {
-      std::this_thread::sleep_for(kLookEvery / 5);
+      std::this_thread::sleep_for(kWaitPollInterval / 5);
       continue;
     }
-    tell_remarks({{*name, workload}});
+    print_remarks({{*name, workload}});
     if (!known) {
-      complain(
-          {Code::Timeout, "should the unit of " + *name + " be enabled, it starts at boot on " +
-                              "every node: \"muster workloads " + *name +
-                              "\" says so once its instances are ready"},
-          Exit::Done);
+      complain({Code::Timeout, "if the unit of " + *name + " is enabled, it starts at boot on " +
+                                   "every node: \"muster workloads " + *name +
+                                   "\" says so once its instances are ready"},
+               Exit::Done);
     }
     ++name;
   }
 }
 
-Exit wait_until(const Target& target, const std::string& path, const Judge& judge) {
+Exit wait_until(const Target& target, const std::string& path, const ExitCondition& condition) {
   constexpr auto kUnansweredMax = std::chrono::minutes(1);
   for (auto answered = Clock::now(); std::fflush(stdout) == 0;
-       std::this_thread::sleep_for(kLookEvery)) {
+       std::this_thread::sleep_for(kWaitPollInterval)) {
     const auto answer = AgentClient(target).get_agreed(path);
     if (answer) {
       answered = Clock::now();
-      if (const std::optional<Exit> exit = judge(read_json(*answer))) return *exit;
+      if (const std::optional<Exit> exit = condition(read_json(*answer))) return *exit;
     } else if (const Exit exit = exit_of(answer.error().code);
                exit != Exit::Unavailable || Clock::now() - answered > kUnansweredMax) {
       return complain(answer.error(), exit);
     }
   }
-  return Exit::Failed;  // nobody reads any more
+  return Exit::Failed;  // the reader of stdout is gone
 }
 
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
-                        Duration patience, const std::map<std::string, std::int64_t>& over) {
+                        Duration timeout,
+                        const std::map<std::string, std::int64_t>& earlier_rollbacks) {
   const AgentClient client(target);
-  const auto end = Clock::now() + patience;
-  std::map<std::string, std::string> said;
+  const auto end = Clock::now() + timeout;
+  std::map<std::string, std::string> printed;
   while (true) {
     std::string missing;
     std::optional<Error> unanswered;
@@ -195,35 +200,36 @@ Exit wait_for_workloads(const Target& target, const std::vector<std::string>& na
         if (exit_of(answer.error().code) != Exit::Unavailable) {
           return complain(answer.error(), exit_of(answer.error().code));
         }
-        unanswered = answer.error();  // an election ends
+        unanswered = answer.error();  // temporary during an election
         continue;
       }
       const json workload = read_json(*answer);
-      const std::string standing = standing_of(workload);
+      const std::string summary = workload_status_line(workload);
       const bool rolls = yes(field(workload, "rollout"), "under_way");
-      const std::string told = standing + "\n" + (rolls ? reasons_of(workload) : "");
-      if (std::exchange(said[name], told) != told && !target.json())
-        std::fputs(told.c_str(), stdout);
-      const bool was_over = over.contains(name) && over.at(name) == number(workload, "revision");
-      if (const std::optional<Status> outcome = outcome_of(client, workload, was_over)) {
+      const std::string lines = summary + "\n" + (rolls ? reasons_of(workload) : "");
+      if (std::exchange(printed[name], lines) != lines && !target.json())
+        std::fputs(lines.c_str(), stdout);
+      const bool is_earlier_rollback = earlier_rollbacks.contains(name) &&
+                                       earlier_rollbacks.at(name) == number(workload, "revision");
+      if (const std::optional<Status> outcome = outcome_of(client, workload, is_earlier_rollback)) {
         if (!*outcome) return complain(outcome->error(), Exit::Failed);
         settled[name] = workload;
         continue;
       }
-      missing += (missing.empty() ? "" : "\n") + standing + "\n" + reasons_for(workload);
+      missing += (missing.empty() ? "" : "\n") + summary + "\n" + reasons_for(workload);
     }
-    if (std::fflush(stdout) != 0) return Exit::Failed;  // nobody reads any more
+    if (std::fflush(stdout) != 0) return Exit::Failed;  // the reader of stdout is gone
     if (missing.empty() && !unanswered) {
-      tell_remarks(settled);
+      print_remarks(settled);
       return Exit::Done;
     }
     if (Clock::now() >= end) {
       if (unanswered) return complain(*unanswered, Exit::Unavailable);
-      return complain({Code::Timeout, "not finished after " + duration_text(patience) +
-                                          ", and it goes on:\n" + missing},
+      return complain({Code::Timeout, "not finished after " + duration_text(timeout) +
+                                          ", still in progress:\n" + missing},
                       Exit::Failed);
     }
-    std::this_thread::sleep_for(kLookEvery);
+    std::this_thread::sleep_for(kWaitPollInterval);
   }
 }
 

@@ -1,6 +1,4 @@
-// When is a change of workloads finished, and did it go well?
-//
-// A driver (stdout, an agent's API).
+// Waits until a change of workloads has finished, and reports whether it succeeded.
 #pragma once
 
 #include <cstdint>
@@ -17,29 +15,33 @@
 
 namespace muster::agent {
 
-// Of a workload as the API shows it: all wanted instances are ready at the newest revision.
+// Whether all wanted instances are ready at the newest revision. `workload` comes from the API.
 [[nodiscard]] bool is_workload_settled(const nlohmann::json& workload);
 
-// Prints how each of these workloads stands, whenever that changes, until all copies are ready at
-// the newest revision (or, of a job, have ended well), older ones are gone, and one is active
-// where one is to be. Failed: a copy cannot run or has failed for good, or `patience` is over; the
-// reason was said. So is a roll-out that is reverted or cannot go on, unless the revert is the
-// revision that `over` has for its workload. A job without a schedule is waited for until its run
-// ends.
+// Waits until all instances of these workloads are ready at the newest revision (or, for a job,
+// have succeeded), older instances are gone, and each workload that needs an active instance has
+// one. For a job without a schedule, waits until its run ends. Prints the status of each workload
+// whenever it changes.
+//
+// Returns Failed, after printing the reason, if an instance cannot run or has failed permanently,
+// if a rollout is stuck or rolled back, or if `timeout` expires. A rollback is not a failure if its
+// revision is the workload's entry in `earlier_rollbacks`.
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
-                        Duration patience, const std::map<std::string, std::int64_t>& over = {});
+                        Duration timeout,
+                        const std::map<std::string, std::int64_t>& earlier_rollbacks = {});
 
-// For `config put --wait` and `secret put --wait`. `versions`: the paths that list the versions of
-// the config set or the secrets. Calls `put`, and then waits for the workloads that use it.
+// For `config put --wait` and `secret put --wait`. Calls `put`, and then waits for the workloads
+// that use the config set or the secrets. `versions` has the API paths that list their versions.
 Exit put_and_wait(const Target& target, const std::vector<std::string>& versions,
                   const std::string& timeout, const std::function<Exit()>& put);
 
-// Asks for `path` until `judge` says how it ends, also over elections.
-using Judge = std::function<std::optional<Exit>(const nlohmann::json&)>;
-Exit wait_until(const Target& target, const std::string& path, const Judge& judge);
+// Polls `path` until `condition` returns an exit status. Keeps polling during an election.
+using ExitCondition = std::function<std::optional<Exit>(const nlohmann::json&)>;
+Exit wait_until(const Target& target, const std::string& path, const ExitCondition& condition);
 
-// Of these workloads of units, just applied: warns of each unit that is enabled. Only the nodes of
-// its copies know that, for whose word it waits two seconds at most.
+// For workloads that run systemd units and were just applied: warns of each unit that is enabled.
+// Only the nodes that run the instances know that, so this waits up to two seconds for their
+// reports.
 void warn_of_enabled_units(const Target& target, const std::vector<std::string>& names);
 
 }  // namespace muster::agent

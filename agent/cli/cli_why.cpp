@@ -98,7 +98,7 @@ std::string step_text(const json& step) {
 
 std::string why_workload_text(const json& body, const std::string& problems) {
   const json& workload = field(body, "workload");
-  std::string out = stale_line(body) + standing_of(workload) + "\n" + reasons_of(workload);
+  std::string out = stale_line(body) + workload_status_line(workload) + "\n" + reasons_of(workload);
   for (const json& copy : objects(workload, "instances")) {  // no event tells these
     if (const std::string remark = remark_on(copy); !remark.empty()) {
       out += "instance " + digits(copy, "instance") + " on " + text(copy, "node") + ": " + remark +

@@ -1,4 +1,4 @@
-// muster workloads: what runs where.
+// `muster workloads`: lists the workloads, or the instances of one workload.
 #include "agent/cli/cli_workloads.h"
 
 #include <cstdio>
@@ -61,15 +61,15 @@ std::string unmanaged_line(const json& workload) {
   return text(workload, "name") + " is not managed: neither probed, restarted nor moved\n";
 }
 
-// What a copy is beside the others of its workload.
-std::string standing_text(const json& workload, const json& copy) {
-  if (yes(copy, "exclusive")) return "exclusive";
-  if (!yes(workload, "has_active") || yes(copy, "lost")) return "-";
-  const std::string standing = text(copy, "standing");
-  return standing == "standby" && yes(copy, "active") ? "chosen" : standing;
+// Returns the instance's role in its workload, such as "exclusive", "active" or "standby".
+std::string standing_text(const json& workload, const json& instance) {
+  if (yes(instance, "exclusive")) return "exclusive";
+  if (!yes(workload, "has_active") || yes(instance, "lost")) return "-";
+  const std::string standing = text(instance, "standing");
+  return standing == "standby" && yes(instance, "active") ? "chosen" : standing;
 }
 
-// What is unusual about it.
+// Returns the rollout's state in parentheses if that state is unusual.
 std::string rollout_remark(const json& workload) {
   const std::string state = text(field(workload, "rollout"), "state");
   return state.empty() || state == "done" || state == "rolling" ? "" : " (" + state + ")";
@@ -91,7 +91,7 @@ std::string workloads_text(const json& body) {
   return stale_line(body) + table.text() + remarks;
 }
 
-// By instance, as its node has last measured it. A node that does not answer at once is left out.
+// Returns the last measured resource usage, by instance ID. Omits nodes that do not answer quickly.
 std::map<std::int64_t, json> usage_of(const Target& target, const json& workload) {
   constexpr std::size_t kNodesAskedMax = 128;
   std::set<NodeName> nodes;
@@ -116,7 +116,8 @@ std::string measured_text(const json& usage, const char* key, std::string_view u
 std::string traffic_text(const json& traffic) {
   std::string out;
   for (const json& one : objects(traffic, "taken_out")) {
-    out += text(one, "endpoint") + (yes(one, "on_trial") ? " is on trial at" : " is taken out by") +
+    out += text(one, "endpoint") +
+           (yes(one, "on_trial") ? " is on probation at" : " is taken out by") +
            " the load balancer on " + text(one, "load_balancer") + ": " + text(one, "why") + "\n";
   }
   return out;
@@ -131,7 +132,7 @@ std::string workload_text(const Target& target, const json& body) {
   if (!progress.empty()) head.insert(head.end() - 1, "REVISION");
   std::map<std::int64_t, json> requests;
   for (json& one : objects(field(body, "traffic"), "instances")) {
-    if (!target.watch) requests[number(one, "instance")] = one;  // every line would change
+    if (!target.watch) requests[number(one, "instance")] = one;  // --watch would reprint every line
   }
   TextTable table(head);
   for (const json& one : field(body, "instances")) {
@@ -155,13 +156,13 @@ std::string workload_text(const Target& target, const json& body) {
     table.add(std::move(row));
   }
   table.drop_unused({"REQUESTS", "FAILED", "TIME", "STANDING", "ADDRESS"});
-  if (target.watch) table.drop_unused({"CPU", "MEMORY"});  // every line would change
-  std::string out = stale_line(body) + standing_of(body) + "\n" + table.text() +
+  if (target.watch) table.drop_unused({"CPU", "MEMORY"});  // --watch would reprint every line
+  std::string out = stale_line(body) + workload_status_line(body) + "\n" + table.text() +
                     traffic_text(field(body, "traffic")) + unmanaged_line(body) + reasons_of(body);
   for (const json& one : objects(body, "setbacks")) {
     out += "not acknowledged: " + moment(one, "at") + " " + text(one, "what") + "\n";
   }
-  // With --watch the uptime would be printed again whenever it creeps up.
+  // With --watch, the uptime would be printed again at every small increase.
   if (target.watch || !field(body, "uptime_30d").is_number()) return out;
   return out + "uptime: " + both_uptimes_text(body) + "\n" + outages_text(body, kOutagesListedMax);
 }
@@ -177,23 +178,23 @@ Exit show_workloads(const Target& target, const std::string& name) {
 
 }  // namespace
 
-std::string phase_of(const json& copy) {
-  // What had ended before its node went stays so: nothing takes its place.
-  if (yes(copy, "lost") && text(copy, "phase") != "done") return "lost";
-  return yes(copy, "failed") ? "failed" : text(copy, "phase");
+std::string phase_of(const json& instance) {
+  // An instance that finished before its node was lost stays "done", because it is not replaced.
+  if (yes(instance, "lost") && text(instance, "phase") != "done") return "lost";
+  return yes(instance, "failed") ? "failed" : text(instance, "phase");
 }
 
 std::string progress_of(const json& workload) {
-  std::int64_t there = 0;
+  std::int64_t updated = 0;
   bool changing = false;
   for (const json& one : field(workload, "instances")) {
     if (yes(one, "lost")) continue;
     const bool current = number(one, "revision") == number(workload, "revision");
-    there += current && text(one, "wanted") == "run" ? 1 : 0;
+    updated += current && text(one, "wanted") == "run" ? 1 : 0;
     changing = changing || !current;
   }
   if (!changing || number(workload, "wanted") == 0) return "";
-  return std::to_string(there) + " of " + digits(workload, "wanted") + " at revision " +
+  return std::to_string(updated) + " of " + digits(workload, "wanted") + " at revision " +
          digits(workload, "revision");
 }
 
@@ -208,44 +209,45 @@ std::string reasons_of(const json& workload) {
   return out;
 }
 
-std::string remark_on(const json& copy) {
-  const json& files = field(copy, "files");
-  if (phase_of(copy) == "ready" && !text(files, "kept").empty())
+std::string remark_on(const json& instance) {
+  const json& files = field(instance, "files");
+  if (phase_of(instance) == "ready" && !text(files, "kept").empty())
     return "files stay as they are: " + text(files, "kept");
-  if (phase_of(copy) == "ready" && yes(files, "waits_for_restart"))
+  if (phase_of(instance) == "ready" && yes(files, "waits_for_restart"))
     return "waits for its turn to restart";
-  const std::string why = text(copy, "why");
-  return phase_of(copy) == "ready" && why != "adopted" ? why : "";
+  const std::string why = text(instance, "why");
+  return phase_of(instance) == "ready" && why != "adopted" ? why : "";
 }
 
-std::string why_of(const json& copy) {
-  if (phase_of(copy) == "ready") {  // not how it came to be so
-    const std::string remark = remark_on(copy);
-    return remark.empty() ? text(copy, "reason") : remark;
+std::string why_of(const json& instance) {
+  if (phase_of(instance) == "ready") {  // omit the messages from before it became ready
+    const std::string remark = remark_on(instance);
+    return remark.empty() ? text(instance, "reason") : remark;
   }
-  std::string why = text(copy, "probe");
-  if (why.empty()) why = text(copy, "why");
-  if (why.empty()) why = text(copy, "reason");
-  if (yes(copy, "moving")) return why + "; to be moved";
-  const std::string next = text(copy, "next_start");
+  std::string why = text(instance, "probe");
+  if (why.empty()) why = text(instance, "why");
+  if (why.empty()) why = text(instance, "reason");
+  if (yes(instance, "moving")) return why + "; to be moved";
+  const std::string next = text(instance, "next_start");
   return next.empty() ? why : why + "; next start " + shown_time(next);
 }
 
 std::string failure_of(const json& workload) {
   const std::string name = text(workload, "name");
-  for (const json& copy : objects(workload, "instances")) {
-    if (number(copy, "revision") != number(workload, "revision")) continue;
-    if (yes(copy, "moving")) continue;
-    const std::string phase = phase_of(copy);
+  for (const json& instance : objects(workload, "instances")) {
+    if (number(instance, "revision") != number(workload, "revision")) continue;
+    if (yes(instance, "moving")) continue;
+    const std::string phase = phase_of(instance);
     if (phase != "failed" && phase != "refused") continue;
-    std::string said = "instance " + digits(copy, "instance") + " of ";
-    said.append(name).append(" on " + text(copy, "node")).append(" is " + phase + ": ");
-    return said.append(why_of(copy)).append("\n\"muster restart " + name + "\" runs it again");
+    std::string message = "instance " + digits(instance, "instance") + " of ";
+    message.append(name).append(" on " + text(instance, "node")).append(" is " + phase + ": ");
+    return message.append(why_of(instance))
+        .append("\n\"muster restart " + name + "\" runs it again");
   }
   return "";
 }
 
-std::string standing_of(const json& workload) {
+std::string workload_status_line(const json& workload) {
   if (number(workload, "revision") == 0) return text(workload, "name") + ": stopped";
   if (yes(workload, "job"))
     return text(workload, "name") + ": a job, " + digits(workload, "running") + " running";

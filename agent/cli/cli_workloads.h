@@ -1,7 +1,7 @@
-// How does a workload stand, by what an agent says of it?
+// Describes the state of a workload and its instances as text.
 //
-// Driver, for cli_*.cpp alone: the JSON library is only declared here. All take a workload or one
-// of its copies as GET /v1/workloads has them.
+// A driver, only for cli_*.cpp: the JSON library is only forward-declared here. The functions take
+// a workload or an instance in the format of GET /v1/workloads.
 #pragma once
 
 #include <string>
@@ -13,20 +13,20 @@
 
 namespace muster::agent {
 
-// "ready", "failed", "lost"...
-[[nodiscard]] std::string phase_of(const nlohmann::json& copy);
-// What is to be known of a copy that is ready; empty: nothing.
-[[nodiscard]] std::string remark_on(const nlohmann::json& copy);
-// What keeps it from being ready, else why it is where it is.
-[[nodiscard]] std::string why_of(const nlohmann::json& copy);
-// During a change "2 of 3 at revision 3"; empty: there is none.
+// Returns a phase such as "ready", "failed" or "lost".
+[[nodiscard]] std::string phase_of(const nlohmann::json& instance);
+// Returns a remark about a ready instance, or an empty string if there is none.
+[[nodiscard]] std::string remark_on(const nlohmann::json& instance);
+// Returns why the instance is not ready, or otherwise why it was placed on its node.
+[[nodiscard]] std::string why_of(const nlohmann::json& instance);
+// Returns text such as "2 of 3 at revision 3" during a rollout, and otherwise an empty string.
 [[nodiscard]] std::string progress_of(const nlohmann::json& workload);
-// Of a copy of the newest revision that will not get ready by itself: which, why and, on a second
-// line, what helps; empty: there is none.
+// Describes an instance of the newest revision that will not become ready automatically: its ID,
+// the reason and, on a second line, the remedy. Empty if there is no such instance.
 [[nodiscard]] std::string failure_of(const nlohmann::json& workload);
-// "web: 2 of 3 ready, revision 3"
-[[nodiscard]] std::string standing_of(const nlohmann::json& workload);
-// A line for each reason why a copy finds no node.
+// Returns a line such as "web: 2 of 3 ready, revision 3".
+[[nodiscard]] std::string workload_status_line(const nlohmann::json& workload);
+// Returns one line for each reason why an instance cannot be placed.
 [[nodiscard]] std::string reasons_of(const nlohmann::json& workload);
 
 // Prints workloads::command_warnings() on stderr, and returns them.

@@ -9,7 +9,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "base/value_text.h"
 
 namespace muster::agent {
@@ -79,7 +79,7 @@ class Examination {
   }
 
   void ports() {
-    // By node, port, protocol and purpose: who cannot reach it, and why.
+    // Maps node, port, protocol and purpose to the nodes that cannot reach the port, and the error.
     using Port = std::tuple<std::string, std::int64_t, std::string, std::string>;
     std::map<Port, std::pair<std::set<std::string>, std::string>> closed;
     for (const auto& [from, diagnosis] : diagnoses_.items()) {
@@ -95,7 +95,7 @@ class Examination {
     }
     for (const auto& [port, failed] : closed) {
       const auto& [node, number, protocol, purpose] = port;
-      if (failed.first.contains(node)) continue;  // the program itself takes no TCP there
+      if (failed.first.contains(node)) continue;  // the program itself does not accept TCP there
       const std::string named = "port " + std::to_string(number) + " " + protocol;
       add("port",
           (named + " of ").append(node).append(" (").append(purpose) + ") cannot be reached from " +
@@ -178,15 +178,16 @@ constexpr std::array<std::string_view, 16> kRedactedKeys{
     "env",   "headers",   "httpHeaders", "command", "postStart", "preStop", "promote", "demote",
     "check", "onAcquire", "onRelease",   "run",     "body",      "send",    "url",     "path"};
 
-// Sections whose sentences may quote what programs print, their paths, or URLs.
+// Sections whose messages may quote the output of programs, their paths, or URLs.
 constexpr std::array<std::string_view, 9> kQuotingSections{"problems",  "findings", "workloads",
                                                            "events",    "alerts",   "alert_details",
                                                            "failovers", "services", "plans"};
-// Their keys whose values do not begin with words of muster.
+// Keys in those sections whose values do not start with muster's own text, and are removed
+// entirely.
 constexpr std::array<std::string_view, 5> kQuotedKeys{"probe", "output", "annotations", "summary",
                                                       "description"};
 
-// Up to the first colon, path or quotation.
+// Keeps the text up to the first colon, path or quotation, and redacts the rest.
 std::string without_quotations(const std::string& text) {
   const std::size_t mark = std::min(text.find(": "), text.find_first_of("/\"\n"));
   if (mark == text.npos) return text;
@@ -215,7 +216,7 @@ void redact_below(json& value, bool in_spec, bool quotes) {
 
 }  // namespace
 
-std::vector<Finding> judge_tests(const json& report) { return Examination(report).run(); }
+std::vector<Finding> evaluate_tests(const json& report) { return Examination(report).run(); }
 
 void redact(json& report) { redact_below(report, false, false); }
 

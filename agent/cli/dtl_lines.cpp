@@ -9,7 +9,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kLinesMax = 50'000;  // it takes their square where nothing is alike
+constexpr std::size_t kLinesMax = 50'000;  // the diff takes quadratic time if no lines match
 
 std::vector<std::string> lines_in(std::string_view text) {
   std::vector<std::string> lines;

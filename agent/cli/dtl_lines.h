@@ -1,6 +1,6 @@
-// In which lines do two texts differ?
+// Compares two texts line by line.
 //
-// Driver (dtl), without state.
+// A stateless driver (dtl).
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace muster::agent {
 
-// As `diff -u` with these names prints it; empty: in none.
+// Returns the difference in the format of `diff -u`, or an empty string if the texts are equal.
 [[nodiscard]] std::string unified_difference(const std::string& old_name, std::string_view before,
                                              const std::string& new_name, std::string_view after);
 

@@ -15,9 +15,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kEntriesMax = 16 * kFilesMax;  // links to directories can multiply them
+constexpr std::size_t kEntriesMax = 16 * kFilesMax;  // directory symlinks can multiply the entries
 
-// Why a name in a directory is not stored unless it is named itself; empty: it is stored.
+// Returns why a directory entry is skipped unless the user names it explicitly, or an empty string
+// if the entry is stored.
 std::string why_left_out(const std::string& name, bool with_dot_files) {
   if (name == ".git" || name == ".hg" || name == ".svn") return "it belongs to version control";
   if (name == ".env" || name.starts_with(".env."))
@@ -46,7 +47,7 @@ class TreeReader {
     return {};
   }
 
-  // `prefix`: empty, or a name and a slash.
+  // `prefix` is empty, or a name followed by a slash.
   Status add_directory(const std::string& prefix, const fs::path& directory) {
     std::error_code error;
     const fs::path real = fs::canonical(directory, error);
@@ -89,7 +90,7 @@ class TreeReader {
     std::string why = why_left_out(path.filename(), with_dot_files_);
     if (why.empty() && !fs::is_regular_file(status) && !fs::is_directory(status)) {
       if (!is_link && !fs::exists(status))
-        return add_file(name, path);  // says why it cannot be read
+        return add_file(name, path);  // reports why the file cannot be read
       why = fs::exists(status) ? "it is neither a file nor a directory"
                                : "it is a link that leads nowhere";
     }

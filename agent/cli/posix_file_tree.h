@@ -13,14 +13,16 @@ namespace muster::agent {
 
 struct FileTree {
   std::vector<PutFile> files;
-  std::vector<std::string> notes;  // for people: what was left out, or is not stored as it is
+  // for the user: files that were skipped, or are stored with changes
+  std::vector<std::string> notes;
 };
 
-// A file by its own name, and what is in a directory by its path below that. NAME=PATH gives a file
-// or a directory another name. Links are followed. Fails as check_files() does, too.
+// Stores a file under its base name, and the files of a directory under their relative paths.
+// NAME=PATH gives a file or a directory another name. Follows symbolic links. Also returns the
+// errors of check_files().
 [[nodiscard]] Result<FileTree> read_paths(const std::vector<std::string>& paths,
                                           bool with_dot_files = true);
-// `bytes_max`: kFileBytesMax or kSecretBytesMax. - is standard input.
+// `bytes_max` is kFileBytesMax or kSecretBytesMax. The path `-` is standard input.
 [[nodiscard]] Result<std::string> read_bytes(const std::string& path, std::size_t bytes_max);
 
 }  // namespace muster::agent

@@ -1,7 +1,7 @@
-// Passes the keys of this terminal on as they are, and reports signals.
+// Reads raw input from the terminal, and reports signals.
 //
-// A driver (termios, signalfd), for `muster exec`. Made before any other thread, so that none takes
-// its signals.
+// A driver (termios, signalfd), for `muster exec`. Create it before any other thread starts, so
+// that no other thread receives its signals.
 #pragma once
 
 #include <optional>
@@ -17,22 +17,23 @@ namespace muster::agent {
 
 class PosixInput {
  public:
-  // `raw`: standard input, if it is a terminal, neither echoes nor interprets any key.
+  // If `raw` is set and standard input is a terminal, turns off echo and the processing of special
+  // keys.
   explicit PosixInput(bool raw);
   ~PosixInput() { restore(); }
   PosixInput(const PosixInput&) = delete;
   PosixInput& operator=(const PosixInput&) = delete;
 
-  struct News {
+  struct WaitResult {
     std::string bytes{};
-    bool ended = false;  // standard input
+    bool ended = false;  // end of standard input
     bool resized = false;
-    int signal = 0;  // that asks this program to end
+    int signal = 0;  // a signal that asks this program to exit, or 0
   };
-  // Waits for at most `bytes_max` bytes or a signal; with 0 for a signal only, and at most
-  // `milliseconds` (-1: without end).
-  [[nodiscard]] News wait(std::size_t bytes_max, int milliseconds) const;
-  void restore() const;  // any thread, any number of times
+  // Waits for up to `bytes_max` bytes of input or for a signal, for at most `milliseconds` (-1
+  // means forever). If `bytes_max` is 0, waits only for a signal.
+  [[nodiscard]] WaitResult wait(std::size_t bytes_max, int milliseconds) const;
+  void restore() const;  // thread-safe, and may be called repeatedly
 
  private:
   std::optional<termios> before_;

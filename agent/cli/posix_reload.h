@@ -1,19 +1,18 @@
-// How is an agent of this machine told to read its configuration anew, and what does it answer?
-//
-// A driver (signals, files). Blocks.
+// Signals the agent on this machine to reload its configuration, and reads the result.
 #pragma once
 
 #include <string>
 
-#include "agent/runtime/host/posix_reload_words.h"
+#include "agent/runtime/host/posix_reload_results.h"
 #include "base/error.h"
 #include "base/time.h"
 
 namespace muster::agent {
 
-// Sends SIGHUP to the agent whose data is in `data_dir` and waits for what came of that very
-// reload. Unavailable: no agent runs there that would answer, or it ended meanwhile. Timeout: it
-// said nothing for so long. PermissionDenied: it is another user's.
-[[nodiscard]] Result<ReloadWord> ask_for_reload(const std::string& data_dir, Duration patience);
+// Sends SIGHUP to the agent that uses `data_dir`, and waits for the result of that reload. Fails
+// with Unavailable if no agent that can reload runs there or if the agent exits meanwhile, with
+// Timeout if there is no result within `timeout`, and with PermissionDenied if the agent belongs to
+// another user.
+[[nodiscard]] Result<ReloadResult> ask_for_reload(const std::string& data_dir, Duration timeout);
 
 }  // namespace muster::agent

@@ -1,6 +1,6 @@
-// What would change?
+// Compares two JSON documents, and returns the keys that differ.
 //
-// Pure: two documents in, the keys that differ out.
+// Pure functions.
 #pragma once
 
 #include <string>
@@ -10,11 +10,12 @@ namespace muster::agent {
 
 struct Difference {
   std::string path;    // "readiness.httpGet.path"
-  std::string before;  // as JSON; empty: it is new
-  std::string after;   // as JSON; empty: it goes
+  std::string before;  // as JSON; empty if the key is added
+  std::string after;   // as JSON; empty if the key is removed
   bool operator==(const Difference&) const = default;
 };
-// Of two JSON objects, by path. A list is one value. What is no JSON object counts as an empty one.
+// Returns the differences of two JSON objects, sorted by path. A list counts as one value. Text
+// that is not a JSON object counts as an empty object.
 [[nodiscard]] std::vector<Difference> differences(const std::string& before,
                                                   const std::string& after);
 

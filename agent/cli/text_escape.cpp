@@ -9,8 +9,8 @@
 namespace muster::agent {
 namespace {
 
-// By its first byte; 1 also for what begins no character.
-std::size_t length_by(char first) {
+// Returns the length of a UTF-8 sequence from its first byte, or 1 for a continuation byte.
+std::size_t length_from_first_byte(char first) {
   const auto byte = static_cast<unsigned char>(first);
   if (byte >= 0xf0) return 4;
   if (byte >= 0xe0) return 3;
@@ -26,7 +26,7 @@ std::uint32_t code_point(std::string_view sequence) {
   return point;
 }
 
-bool obeyed(std::uint32_t point) {
+bool needs_escape(std::uint32_t point) {
   const auto in = [&](std::uint32_t low, std::uint32_t high) {
     return point >= low && point <= high;
   };
@@ -45,26 +45,26 @@ std::string escape(std::uint32_t point) {
 
 }  // namespace
 
-std::string escaped(std::string_view outside, Lines lines) {
+std::string escaped(std::string_view untrusted, Lines lines) {
   std::string text;
-  text.reserve(outside.size());
-  while (!outside.empty()) {
-    const std::string_view one = outside.substr(0, length_by(outside.front()));
+  text.reserve(untrusted.size());
+  while (!untrusted.empty()) {
+    const std::string_view one = untrusted.substr(0, length_from_first_byte(untrusted.front()));
     if (!valid_utf8(one)) {
       char byte[8];
-      std::snprintf(byte, sizeof byte, "\\x%02x", static_cast<unsigned char>(outside.front()));
+      std::snprintf(byte, sizeof byte, "\\x%02x", static_cast<unsigned char>(untrusted.front()));
       text += byte;
-      outside.remove_prefix(1);
+      untrusted.remove_prefix(1);
       continue;
     }
     const std::uint32_t point = code_point(one);
     const bool stays = lines == Lines::Whole && (point == '\n' || point == '\t');
-    if (obeyed(point) && !stays) {
+    if (needs_escape(point) && !stays) {
       text += escape(point);
     } else {
       text += one;
     }
-    outside.remove_prefix(one.size());
+    untrusted.remove_prefix(one.size());
   }
   return text;
 }
@@ -72,8 +72,8 @@ std::string escaped(std::string_view outside, Lines lines) {
 std::size_t unfinished_bytes(std::string_view utf8) {
   for (std::size_t back = 1; back <= std::min<std::size_t>(3, utf8.size()); ++back) {
     const char byte = utf8[utf8.size() - back];
-    if ((static_cast<unsigned char>(byte) & 0xc0) == 0x80) continue;  // within a character
-    return length_by(byte) > back ? back : 0;
+    if ((static_cast<unsigned char>(byte) & 0xc0) == 0x80) continue;  // a continuation byte
+    return length_from_first_byte(byte) > back ? back : 0;
   }
   return 0;
 }

@@ -5,7 +5,7 @@
 namespace muster::agent {
 
 std::size_t distance(std::string_view a, std::string_view b) {
-  // Rows of the table: [0] two back, [1] the last, [2] the one that is made.
+  // The last three rows of the table: [2] is the current row, [1] and [0] precede it.
   std::vector<std::vector<std::size_t>> rows(3, std::vector<std::size_t>(b.size() + 1));
   for (std::size_t j = 0; j <= b.size(); ++j) rows[2][j] = j;
   for (std::size_t i = 1; i <= a.size(); ++i) {
@@ -22,10 +22,10 @@ std::size_t distance(std::string_view a, std::string_view b) {
 }
 
 std::string nearest(std::string_view typed, const std::vector<std::string>& known) {
-  constexpr std::size_t kTypedMax = 64;  // nobody mistypes more than that
+  constexpr std::size_t kTypedMax = 64;  // longer input is not a typo
   if (typed.size() > kTypedMax) return "";
   std::string best;
-  // A third of its letters may be wrong, and one of a short word.
+  // A third of the letters may be wrong, or one letter in a short word.
   std::size_t least = std::max<std::size_t>(1, typed.size() / 3) + 1;
   for (const std::string& word : known) {
     const bool begun = typed.size() >= 3 && word.starts_with(typed);

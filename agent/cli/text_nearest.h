@@ -1,4 +1,4 @@
-// Which word was meant by one that was mistyped?
+// Suggests a correction for a mistyped word.
 //
 // Pure functions.
 #pragma once
@@ -10,12 +10,12 @@
 
 namespace muster::agent {
 
-// How many letters are put in, left out, changed, or exchanged with their neighbour between the two
-// (optimal string alignment).
+// Returns the edit distance: the number of insertions, deletions, substitutions and swaps of
+// adjacent letters (optimal string alignment).
 [[nodiscard]] std::size_t distance(std::string_view a, std::string_view b);
 
-// The word of `known` that is nearest to `typed`, the first of equals; empty: none is near enough
-// to have been meant.
+// Returns the word of `known` that is nearest to `typed`, or an empty string if none is near
+// enough. The first word wins a tie.
 [[nodiscard]] std::string nearest(std::string_view typed, const std::vector<std::string>& known);
 
 }  // namespace muster::agent

@@ -196,11 +196,11 @@ class Check {
     const std::string& host = config_.node.address;
     const std::string& own = config_.listen.address;
     if (host.empty()) {
-      if (!is_everywhere(own)) return;
+      if (!is_wildcard_host(own)) return;
       add("node.address", "is missing: others cannot connect to " + own + ", the listen.address");
     } else if (const std::string why = ipv6_problem(host); !why.empty()) {
       add("node.address", in_quotes(host) + " " + why);
-    } else if (!valid_host(host) || is_everywhere(host)) {
+    } else if (!valid_host(host) || is_wildcard_host(host)) {
       add("node.address",
           in_quotes(host) + " is not a host name or numeric address that others can connect to");
     } else if (parse_ip(host) && own != "::" && is_ipv6(host) != is_ipv6(own)) {

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/api/page.h"
+#include "agent/api/web_ui.h"
 #include "agent/config/metrics_config.h"
 #include "base/error.h"
 #include "base/ids.h"
@@ -34,7 +34,7 @@ struct NodeConfig {
   std::string address;  // what others are told to connect to; empty: listen.address
   // Who restarts is waited for so long before its workloads are replaced; 0: not at all.
   Duration return_within = std::chrono::seconds(10);
-  std::uint32_t busy_percent = 80;  // health::Busy; 0: never busy
+  std::uint32_t busy_percent = 80;  // health::BusyDetector; 0: never busy
   std::map<std::string, std::string>
       volumes{};  // data that lies here: absolute directories, by name
 };

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/quantity.h"
-#include "workloads/spec/failover_check.h"
+#include "workloads/spec/failover_validation.h"
 
 namespace muster::agent {
 

@@ -1,6 +1,6 @@
-// What about `failover` and `node.volumes` of a configuration cannot work?
+// Validates the `failover` and `node.volumes` settings of an agent.
 //
-// Pure: a part of problems() in agent/config/config.h.
+// Pure. problems() in agent/config/config.h calls it.
 #pragma once
 
 #include <vector>

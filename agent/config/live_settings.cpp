@@ -8,29 +8,30 @@
 namespace muster::agent {
 namespace {
 
-// A function a section. Each takes the section apart by its members, so that a new one is missed.
-class Renewal {
+// Has one function for each section. The functions use structured bindings, so a new member that is
+// not handled is a compile error.
+class Reloader {
  public:
-  explicit Renewal(const Config& running) { out_.config = running; }
+  explicit Reloader(const Config& running) { out_.config = running; }
 
-  Renewed take(const Config& read) {
+  ReloadedConfig take(const Config& read) {
     auto& [cluster, node, data_dir, run_dir, listen, join, role, masters, identity, insecure,
            resources, gossip, secrets, membership, consensus, failover, alerts, services, snapshots,
            metrics, logs, podman, artifacts, history, log, page, leave_on_terminate,
            allow_workloads, allow_root_workloads, written] = out_.config;
-    fixed("cluster", cluster, read.cluster);
+    needs_restart("cluster", cluster, read.cluster);
     section(node, read.node);
-    fixed("data_dir", data_dir, read.data_dir);
-    fixed("run_dir", run_dir, read.run_dir);
+    needs_restart("data_dir", data_dir, read.data_dir);
+    needs_restart("run_dir", run_dir, read.run_dir);
     section(listen, read.listen);
-    fixed("join", join, read.join);
-    fixed("role", role, read.role);
-    fixed("masters", masters, read.masters);
+    needs_restart("join", join, read.join);
+    needs_restart("role", role, read.role);
+    needs_restart("masters", masters, read.masters);
     section(identity, read.identity);
-    fixed("insecure", insecure, read.insecure);
+    needs_restart("insecure", insecure, read.insecure);
     section(resources, read.resources);
     section(gossip, read.gossip);
-    fixed("secrets.keyring", secrets.keyring, read.secrets.keyring);
+    needs_restart("secrets.keyring", secrets.keyring, read.secrets.keyring);
     section(membership, read.membership);
     section(consensus, read.consensus);
     section(failover, read.failover);
@@ -39,8 +40,8 @@ class Renewal {
     section(snapshots, read.snapshots);
     section(metrics, read.metrics);
     section(logs, read.logs);
-    fixed("podman.socket", podman.socket, read.podman.socket);
-    fixed("artifacts.max_bytes", artifacts.max_bytes, read.artifacts.max_bytes);
+    needs_restart("podman.socket", podman.socket, read.podman.socket);
+    needs_restart("artifacts.max_bytes", artifacts.max_bytes, read.artifacts.max_bytes);
     section(history, read.history);
     section(log, read.log);
     section(page, read.page);
@@ -59,58 +60,58 @@ class Renewal {
     out_.applied.push_back(path);
   }
   template <class T>
-  void fixed(const std::string& path, const T& running, const T& read) {
+  void needs_restart(const std::string& path, const T& running, const T& read) {
     if (running != read) out_.restarts.push_back(path);
   }
 
   void section(NodeConfig& running, const NodeConfig& read) {
     auto& [name, zone, labels, address, return_within, busy_percent, volumes] = running;
-    fixed("node.name", name, read.name);
-    fixed("node.zone", zone, read.zone);
-    fixed("node.labels", labels, read.labels);
-    fixed("node.address", address, read.address);
+    needs_restart("node.name", name, read.name);
+    needs_restart("node.zone", zone, read.zone);
+    needs_restart("node.labels", labels, read.labels);
+    needs_restart("node.address", address, read.address);
     live("node.return_within", return_within, read.return_within);
     live("node.busy_percent", busy_percent, read.busy_percent);
-    fixed("node.volumes", volumes, read.volumes);
+    needs_restart("node.volumes", volumes, read.volumes);
   }
 
   void section(const ListenConfig& running, const ListenConfig& read) {
     const auto& [address, gossip_port, rpc_port, http_port] = running;
-    fixed("listen.address", address, read.address);
-    fixed("listen.gossip_port", gossip_port, read.gossip_port);
-    fixed("listen.rpc_port", rpc_port, read.rpc_port);
-    fixed("listen.http_port", http_port, read.http_port);
+    needs_restart("listen.address", address, read.address);
+    needs_restart("listen.gossip_port", gossip_port, read.gossip_port);
+    needs_restart("listen.rpc_port", rpc_port, read.rpc_port);
+    needs_restart("listen.http_port", http_port, read.http_port);
   }
 
   void section(const IdentityConfig& running, const IdentityConfig& read) {
     const auto& [dir, certificate_life] = running;
-    fixed("identity.dir", dir, read.dir);
-    fixed("identity.certificate_life", certificate_life, read.certificate_life);
+    needs_restart("identity.dir", dir, read.dir);
+    needs_restart("identity.certificate_life", certificate_life, read.certificate_life);
   }
 
   void section(const Resources& running, const Resources& read) {
     const auto& [cpu_millis, memory_bytes] = running;
-    fixed("resources.cpu", cpu_millis, read.cpu_millis);
-    fixed("resources.memory", memory_bytes, read.memory_bytes);
+    needs_restart("resources.cpu", cpu_millis, read.cpu_millis);
+    needs_restart("resources.memory", memory_bytes, read.memory_bytes);
   }
 
   void section(const GossipConfig& running, const GossipConfig& read) {
     const auto& [keyring] = running;
-    fixed("gossip.keyring", keyring, read.keyring);
+    needs_restart("gossip.keyring", keyring, read.keyring);
   }
 
   void section(MembershipConfig& running, const MembershipConfig& read) {
     auto& [profile, swim, forget_after] = running;
-    fixed("membership.profile", profile, read.profile);
-    // What only follows from another profile is not named besides it.
-    const auto usual = health::swim_profile(profile).value_or(health::SwimOptions{});
-    const auto usual_then = health::swim_profile(read.profile).value_or(health::SwimOptions{});
+    needs_restart("membership.profile", profile, read.profile);
+    // A value that changes only because the profile has changed is not reported separately.
+    const auto old_defaults = health::swim_profile(profile).value_or(health::SwimOptions{});
+    const auto new_defaults = health::swim_profile(read.profile).value_or(health::SwimOptions{});
     for (const auto& [key, value] : membership_settings::kAll) {
       const auto compare = [&, &now = swim, name = key](auto member) {
-        const bool written = now.*member != usual.*member;
-        const bool written_then = read.swim.*member != usual_then.*member;
-        if (written || written_then) {
-          fixed(std::string("membership.") + name, now.*member, read.swim.*member);
+        const bool was_overridden = now.*member != old_defaults.*member;
+        const bool is_overridden = read.swim.*member != new_defaults.*member;
+        if (was_overridden || is_overridden) {
+          needs_restart(std::string("membership.") + name, now.*member, read.swim.*member);
         }
       };
       std::visit([&](const auto& setting) { compare(setting.member); }, value);
@@ -120,8 +121,8 @@ class Renewal {
 
   void section(const ConsensusConfig& running, const ConsensusConfig& read) {
     const auto& [election_timeout, heartbeat_interval] = running;
-    fixed("consensus.election_timeout", election_timeout, read.election_timeout);
-    fixed("consensus.heartbeat_interval", heartbeat_interval, read.heartbeat_interval);
+    needs_restart("consensus.election_timeout", election_timeout, read.election_timeout);
+    needs_restart("consensus.heartbeat_interval", heartbeat_interval, read.heartbeat_interval);
   }
 
   void section(FailoverConfig& running, const FailoverConfig& read) {
@@ -134,8 +135,8 @@ class Renewal {
     live("failover.flaps", flaps, read.brakes.flaps);
     live("failover.flaps_within", flaps_within, read.brakes.flaps_within);
     live("failover.decision_log_size", decision_log_size, read.decision_log_size);
-    fixed("failover.coordinator_address", coordinator_address, read.coordinator_address);
-    fixed("failover.watchdog", watchdog, read.watchdog);
+    needs_restart("failover.coordinator_address", coordinator_address, read.coordinator_address);
+    needs_restart("failover.watchdog", watchdog, read.watchdog);
   }
 
   void section(AlertsConfig& running, const AlertsConfig& read) {
@@ -151,38 +152,39 @@ class Renewal {
     const auto& [dns, mdns, range, router, consul, consul_write, status_page, status_title] =
         running;
     const auto& [listen, domain, ttl, resolved, allow] = dns;
-    fixed("dns.listen", listen, read.dns.listen);
-    fixed("dns.domain", domain, read.dns.domain);
-    fixed("dns.ttl", ttl, read.dns.ttl);
-    fixed("dns.resolved", resolved, read.dns.resolved);
-    fixed("dns.allow", allow, read.dns.allow);
-    fixed("discovery.mdns", mdns, read.mdns);
-    fixed("services.range", range, read.range);
+    needs_restart("dns.listen", listen, read.dns.listen);
+    needs_restart("dns.domain", domain, read.dns.domain);
+    needs_restart("dns.ttl", ttl, read.dns.ttl);
+    needs_restart("dns.resolved", resolved, read.dns.resolved);
+    needs_restart("dns.allow", allow, read.dns.allow);
+    needs_restart("discovery.mdns", mdns, read.mdns);
+    needs_restart("services.range", range, read.range);
     const auto& [http, https, metrics, certificates, trusted, connect_timeout, linger,
                  default_certificate, max_header_size, access_log, resend] = router;
-    fixed("router.http", http, read.router.http);
-    fixed("router.https", https, read.router.https);
-    fixed("router.metrics", metrics, read.router.metrics);
-    fixed("router.certificates", certificates, read.router.certificates);
-    fixed("router.trusted", trusted, read.router.trusted);
-    fixed("router.connect_timeout", connect_timeout, read.router.connect_timeout);
-    fixed("router.linger", linger, read.router.linger);
-    fixed("router.default_certificate", default_certificate, read.router.default_certificate);
-    fixed("router.max_header_size", max_header_size, read.router.max_header_size);
-    fixed("router.access_log", access_log, read.router.access_log);
-    fixed("router.resend", resend, read.router.resend);
-    fixed("consul.listen", consul, read.consul);
-    fixed("consul.write", consul_write, read.consul_write);
-    fixed("status_page.listen", status_page, read.status_page);
-    fixed("status_page.title", status_title, read.status_title);
+    needs_restart("router.http", http, read.router.http);
+    needs_restart("router.https", https, read.router.https);
+    needs_restart("router.metrics", metrics, read.router.metrics);
+    needs_restart("router.certificates", certificates, read.router.certificates);
+    needs_restart("router.trusted", trusted, read.router.trusted);
+    needs_restart("router.connect_timeout", connect_timeout, read.router.connect_timeout);
+    needs_restart("router.linger", linger, read.router.linger);
+    needs_restart("router.default_certificate", default_certificate,
+                  read.router.default_certificate);
+    needs_restart("router.max_header_size", max_header_size, read.router.max_header_size);
+    needs_restart("router.access_log", access_log, read.router.access_log);
+    needs_restart("router.resend", resend, read.router.resend);
+    needs_restart("consul.listen", consul, read.consul);
+    needs_restart("consul.write", consul_write, read.consul_write);
+    needs_restart("status_page.listen", status_page, read.status_page);
+    needs_restart("status_page.title", status_title, read.status_title);
   }
 
   void section(SnapshotsConfig& running, const SnapshotsConfig& read) {
     auto& [interval, keep, dir, passphrase_file] = running;
     live("snapshots.interval", interval, read.interval);
     live("snapshots.keep", keep, read.keep);
-    fixed("snapshots.dir", dir, read.dir);
-    fixed("snapshots.passphrase_file", passphrase_file, read.passphrase_file);
+    needs_restart("snapshots.dir", dir, read.dir);
+    needs_restart("snapshots.passphrase_file", passphrase_file, read.passphrase_file);
   }
 
   void choice(const std::string& path, Choice& running, const Choice& read) {
@@ -195,11 +197,11 @@ class Renewal {
     auto& [listen, web_config, procfs, sysfs, rootfs, enable, disable, deadline, compat, arp,
            cpu_info, diskstats, mount_points_exclude, fs_types_exclude, netclass_ignored, netdev,
            netstat_fields, systemd, textfile_directory, vmstat_fields] = running;
-    fixed("metrics.listen", listen, read.listen);
-    fixed("metrics.web_config", web_config, read.web_config);
-    fixed("metrics.procfs", procfs, read.procfs);
-    fixed("metrics.sysfs", sysfs, read.sysfs);
-    fixed("metrics.rootfs", rootfs, read.rootfs);
+    needs_restart("metrics.listen", listen, read.listen);
+    needs_restart("metrics.web_config", web_config, read.web_config);
+    needs_restart("metrics.procfs", procfs, read.procfs);
+    needs_restart("metrics.sysfs", sysfs, read.sysfs);
+    needs_restart("metrics.rootfs", rootfs, read.rootfs);
     live("metrics.enable", enable, read.enable);
     live("metrics.disable", disable, read.disable);
     live("metrics.deadline", deadline, read.deadline);
@@ -214,8 +216,8 @@ class Renewal {
     choice("metrics.netdev.device", netdev, read.netdev);
     live("metrics.netstat.fields", netstat_fields, read.netstat_fields);
     choice("metrics.systemd.unit", systemd, read.systemd);
-    // Workloads see it from their start, or never.
-    fixed("metrics.textfile.directory", textfile_directory, read.textfile_directory);
+    // Needs a restart, because a workload gets access to this directory only when it starts.
+    needs_restart("metrics.textfile.directory", textfile_directory, read.textfile_directory);
     live("metrics.vmstat.fields", vmstat_fields, read.vmstat_fields);
   }
 
@@ -243,15 +245,17 @@ class Renewal {
 
   void section(const PageOptions& running, const PageOptions& read) {
     const auto& [mode, url] = running;
-    fixed("page.mode", mode, read.mode);
-    fixed("page.url", url, read.url);
+    needs_restart("page.mode", mode, read.mode);
+    needs_restart("page.url", url, read.url);
   }
 
-  Renewed out_;
+  ReloadedConfig out_;
 };
 
 }  // namespace
 
-Renewed renew(const Config& running, const Config& read) { return Renewal(running).take(read); }
+ReloadedConfig reload_config(const Config& running, const Config& read) {
+  return Reloader(running).take(read);
+}
 
 }  // namespace muster::agent

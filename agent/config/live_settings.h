@@ -1,8 +1,7 @@
-// Which settings hold for an agent that runs, as soon as its file has them, and which need a
-// restart?
+// Decides which changed settings a running agent applies at once, and which need a restart.
 //
-// Pure. Each setting is one of the two: one that is not classed does not compile. `muster reload`
-// names them by their paths in the file.
+// Pure. Every setting must be classified as one or the other, or the code does not compile. `muster
+// reload` lists the settings by their paths in the file.
 #pragma once
 
 #include <string>
@@ -12,13 +11,14 @@
 
 namespace muster::agent {
 
-struct Renewed {
-  Config config;                      // in force from now on
-  std::vector<std::string> applied;   // what of it is new: "log.level", "alerts.receivers"
-  std::vector<std::string> restarts;  // what the file has otherwise: it holds after a restart
+struct ReloadedConfig {
+  Config config;                      // the configuration to use from now on
+  std::vector<std::string> applied;   // changes in effect: "log.level", "alerts.receivers"
+  std::vector<std::string> restarts;  // changes that need a restart
 };
 
-// `running` with what may change of `read`. Pre: problems() of both is empty; it is of the result.
-[[nodiscard]] Renewed renew(const Config& running, const Config& read);
+// Returns `running`, with those settings of `read` that can change without a restart. Pre: both are
+// valid, that is, problems() is empty. The result is then valid too.
+[[nodiscard]] ReloadedConfig reload_config(const Config& running, const Config& read);
 
 }  // namespace muster::agent

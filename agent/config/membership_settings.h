@@ -1,7 +1,8 @@
-// Which settings has failure detection, and between what?
+// Lists the settings of failure detection, with their allowed ranges.
 //
-// Pure: one row for each, by which agent/config/yaml_config.cpp reads it and
-// agent/config/config.cpp checks it. health/membership/swim_types.h says what they do.
+// Pure. Each setting has one row, which agent/config/yaml_config.cpp uses to read it and
+// agent/config/config.cpp uses to validate it. health/membership/swim_types.h describes the
+// settings.
 #pragma once
 
 #include <array>

@@ -20,18 +20,19 @@ bool has_relative_path(const nlohmann::json& value, bool is_path) {
   if (!value.is_structured()) return false;
   for (auto one = value.begin(); one != value.end(); ++one) {
     const std::string key = value.is_object() ? one.key() : "";
-    // The names below these are the user's.
+    // The user chooses the keys below these, so they say nothing about paths.
     if (key == "rules" || key == "payload" || key == "details" || key == "headers" ||
         key.find("match") != key.npos) {
       continue;
     }
-    const bool below = value.is_array() ? is_path : key.ends_with("_file") || key == "files";
-    if (has_relative_path(*one, below)) return true;
+    const bool child_is_path =
+        value.is_array() ? is_path : key.ends_with("_file") || key == "files";
+    if (has_relative_path(*one, child_is_path)) return true;
   }
   return false;
 }
 
-std::string without_wildcards(const std::string& path) {
+std::string glob_escaped(const std::string& path) {
   std::string out;
   for (const char c : path) {
     if (std::string_view("*?[\\").find(c) != std::string_view::npos) out += '\\';
@@ -40,7 +41,7 @@ std::string without_wildcards(const std::string& path) {
   return out;
 }
 
-// Also DEL is escaped, which YAML does not take as it is.
+// Escapes like JSON, and also escapes DEL, which YAML does not allow unescaped.
 std::string yaml_string(std::string_view text) {
   std::string out;
   append_json_string(out, text);
@@ -49,14 +50,15 @@ std::string yaml_string(std::string_view text) {
   return out;
 }
 
-// Of a file that several patterns match, the last place counts, as its definitions do.
+// A file that matches several patterns is listed at its last position, because later template
+// definitions override earlier ones.
 std::vector<std::string> template_paths(const YamlNode& patterns, const std::string& directory,
                                         std::vector<std::string>& advice) {
   std::vector<std::string> paths;
   for (const YamlNode& item : patterns.items(kYamlKeysMax, "a list")) {
     std::string pattern;
     if (item.is_blank() || !item.read(pattern)) continue;
-    if (!pattern.starts_with('/')) pattern.insert(0, without_wildcards(directory) + "/");
+    if (!pattern.starts_with('/')) pattern.insert(0, glob_escaped(directory) + "/");
     const std::vector<std::string> found = files_matching(pattern);
     if (found.empty()) advice.push_back(item.remark("no file matches " + pattern));
     for (const std::string& one : found) {
@@ -86,7 +88,7 @@ AttachedAlertText with_attachment(std::string text, const std::string& name,
                                   const std::string& path) {
   namespace fs = std::filesystem;
   AttachedAlertText out{std::move(text)};
-  // What is wrong with the text is said by who reads it next.
+  // Syntax errors are reported later, when the configuration is read.
   const auto file = YamlFile::parse(out.text, name, YamlDialect::Extended);
   if (!file || file->documents().size() != 1) return out;
   const YamlNode root = file->document();
@@ -96,8 +98,8 @@ AttachedAlertText with_attachment(std::string text, const std::string& name,
   std::error_code failure;
   const fs::path directory = fs::absolute(path, failure).lexically_normal().parent_path();
   if (failure) out.problems.push_back({Code::Internal, name + ": " + failure.message()});
-  const bool has_only_returns = out.text.find('\n') == std::string::npos;
-  if (has_only_returns) std::ranges::replace(out.text, '\r', '\n');
+  const bool has_no_line_feed = out.text.find('\n') == std::string::npos;
+  if (has_no_line_feed) std::ranges::replace(out.text, '\r', '\n');
   out.text += out.text.ends_with('\n') ? "---\n" : "\n---\n";
   if (needs_directory) out.text += "directory: " + yaml_string(directory.string()) + "\n";
   out.text += "template_files:\n";

@@ -1,8 +1,9 @@
-// Adds to an alerting configuration what the masters cannot find out: the files of `templates`, and
-// the directory that relative paths start from.
+// Attaches to an alerting configuration what the masters cannot read themselves: the files that
+// `templates` lists, and the base directory of relative paths.
 //
-// Driver (files), for the command line. They become a second YAML document behind the text, so the
-// lines of the first stay as they are. A text that needs neither is not changed.
+// Driver (files), for the command line. The attachment is appended as a second YAML document, so
+// the line numbers of the first stay the same. A configuration that needs no attachment is not
+// changed.
 #pragma once
 
 #include <string>
@@ -15,14 +16,14 @@ namespace muster::agent {
 struct AttachedAlertText {
   std::string text;
   std::vector<Error> problems{};      // files that cannot be read
-  std::vector<std::string> advice{};  // patterns that match no file
+  std::vector<std::string> advice{};  // warnings about patterns that match no file
 };
 
-// `name` is what messages call the configuration; `path` is where it lies, or "-".
+// `name` identifies the configuration in messages. `path` is its file, or "-".
 [[nodiscard]] AttachedAlertText with_attachment(std::string text, const std::string& name,
                                                 const std::string& path);
 
-// The files that match, sorted, without directories.
+// Returns the sorted paths of the files that match a glob pattern. Directories are skipped.
 [[nodiscard]] std::vector<std::string> files_matching(const std::string& pattern);
 
 }  // namespace muster::agent

@@ -13,12 +13,13 @@
 namespace muster::agent {
 namespace {
 
-// More patterns than silences can have. The cache is cleared when it is full.
-constexpr std::size_t kKeptMax = 32768;
+// More than the number of patterns that all silences can have. The cache is cleared when it is
+// full.
+constexpr std::size_t kCachedPatternsMax = 32768;
 
 using Compiled = Result<std::shared_ptr<const RE2>>;
 
-struct Kept {
+struct PatternCache {
   std::mutex mutex;
   std::unordered_map<std::string, Compiled> patterns;
 };
@@ -26,11 +27,11 @@ struct Kept {
 }  // namespace
 
 alerting::WholeMatch make_whole_match() {
-  const auto kept = std::make_shared<Kept>();
-  return [kept](std::string_view text, const std::string& pattern) -> Result<bool> {
-    const std::lock_guard lock(kept->mutex);
-    auto& patterns = kept->patterns;
-    if (patterns.size() >= kKeptMax && !patterns.contains(pattern)) patterns.clear();
+  const auto cache = std::make_shared<PatternCache>();
+  return [cache](std::string_view text, const std::string& pattern) -> Result<bool> {
+    const std::lock_guard lock(cache->mutex);
+    auto& patterns = cache->patterns;
+    if (patterns.size() >= kCachedPatternsMax && !patterns.contains(pattern)) patterns.clear();
     const auto [at, fresh] = patterns.try_emplace(pattern, nullptr);
     if (fresh) at->second = compile(pattern);
     if (!at->second) return tl::unexpected(at->second.error());

@@ -1,13 +1,14 @@
-// Does a regular expression of a silence match the whole of a text?
+// Tests whether a regular expression, such as that of a silence, matches a whole string.
 //
-// Driver (RE2, the dialect of Prometheus and Alertmanager, in time proportional to the text).
+// Driver (RE2, which has the syntax of Prometheus and Alertmanager). Matching takes linear time in
+// the length of the string.
 #pragma once
 
 #include "alerting/matchers.h"
 
 namespace muster::agent {
 
-// Keeps what it has compiled; any thread may call what comes out.
+// The returned function caches compiled patterns, and is thread-safe.
 [[nodiscard]] alerting::WholeMatch make_whole_match();
 
 }  // namespace muster::agent

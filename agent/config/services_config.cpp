@@ -33,9 +33,10 @@ void check_ports(const Config& config, std::vector<Problem>& out) {
     const Address& at = one.second;
     if (at.port == 0) continue;
     const auto other = std::find_if(taken.begin(), taken.end(), [&](const auto& before) {
-      const Address& its = before.second;
-      return its.port == at.port &&
-             (its.host == at.host || is_everywhere(its.host) || is_everywhere(at.host));
+      const Address& other_address = before.second;
+      return other_address.port == at.port &&
+             (other_address.host == at.host || is_wildcard_host(other_address.host) ||
+              is_wildcard_host(at.host));
     });
     if (!parse_ip(at.host)) {
       out.push_back(
@@ -52,18 +53,19 @@ void check_dns(const discovery::DnsOptions& dns, std::vector<Problem>& out) {
   if (!valid_name(dns.domain) || dns.domain.find("..") != std::string::npos) {
     out.push_back({"dns.domain", in_quotes(dns.domain) + " is not a domain, such as muster"});
   } else if (dns.domain == "local" || dns.domain.ends_with(".local")) {
-    out.push_back({"dns.domain", "names below local are asked by mDNS: take another"});
+    out.push_back({"dns.domain", ".local is reserved for mDNS: choose another domain"});
   }
   check_between("dns.ttl", dns.ttl, Duration{0}, std::chrono::hours(1), out);
   if (dns.ttl % std::chrono::seconds(1) != Duration{0}) {
     out.push_back({"dns.ttl", duration_text(dns.ttl) + " is not whole seconds"});
   }
   if (!dns.allow.empty() && (dns.listen.port == 0 || is_loopback(dns.listen.host)))
-    out.push_back({"dns.allow", "needs dns.listen beyond loopback, such as 0.0.0.0:8600"});
-  // resolved would send to any other address over muster0.
-  if (dns.resolved && !is_loopback(dns.listen.host) && !is_everywhere(dns.listen.host)) {
-    out.push_back({"dns.resolved",
-                   "needs dns.listen on loopback or everywhere: 127.0.0.1:8600, 0.0.0.0:8600"});
+    out.push_back({"dns.allow", "needs a dns.listen that is not loopback, such as 0.0.0.0:8600"});
+  // systemd-resolved would send queries for any other address through the interface muster0.
+  if (dns.resolved && !is_loopback(dns.listen.host) && !is_wildcard_host(dns.listen.host)) {
+    out.push_back(
+        {"dns.resolved",
+         "needs dns.listen on loopback or on all addresses: 127.0.0.1:8600, 0.0.0.0:8600"});
   }
 }
 
@@ -72,10 +74,12 @@ void check_range(const IpPrefix& range, std::vector<Problem>& out) {
   const std::uint8_t first = range.ip.bytes[0];
   const bool unicast = first != 0 && (range.ip.six ? first < 0xfe : first != 127 && first < 224);
   if (network != range) {
-    out.push_back({"services.range", range.text() + " is no network: write " + network.text()});
+    out.push_back(
+        {"services.range", range.text() + " is not a network address: write " + network.text()});
   } else if (!unicast || range.length < 8 || range.length > 8 * range.ip.size() - 2) {
     out.push_back(
-        {"services.range", range.text() + " cannot hold them: write one such as 10.96.0.0/16"});
+        {"services.range",
+         range.text() + " is not usable for service IPs: write a range such as 10.96.0.0/16"});
   }
 }
 

@@ -1,6 +1,6 @@
-// What about `dns`, `services`, `router` and `consul` of a configuration cannot work?
+// Validates the `dns`, `services`, `router`, `consul` and `status_page` settings of an agent.
 //
-// Pure: a part of problems() in agent/config/config.h.
+// Pure. problems() in agent/config/config.h calls it.
 #pragma once
 
 #include <vector>

@@ -1,8 +1,8 @@
-// Which settings may come from the cluster as well as from a node's own file?
+// Lists the settings that can come from the config set `agents` as well as from a node's own file.
 //
-// Pure: one row for each, by which it is read and shown (agent/config/yaml_layers.cpp). No port and
-// no path is among them, and all hold at once (agent/config/live_settings.h). Who shows has a const
-// config.
+// Pure. Each setting has one row, which agent/config/yaml_layers.cpp uses both to read it and to
+// show it. The config is const when it is shown. No shared setting is a port or a path, and all
+// take effect without a restart (agent/config/live_settings.h).
 #pragma once
 
 #include <array>
@@ -15,10 +15,10 @@ inline constexpr std::array kSharedSections{"log", "logs", "history", "snapshots
 
 template <class Metrics, class Keys>
 void shared_metrics_keys(Metrics& metrics, Keys keys) {
-  const auto choice = [&](const char* section, const std::string& of, auto& out) {
+  const auto choice = [&](const char* section, const std::string& prefix, auto& out) {
     Keys in = keys.section(section);
-    in.pattern(of + "_include", out.include);
-    in.pattern(of + "_exclude", out.exclude);
+    in.pattern(prefix + "_include", out.include);
+    in.pattern(prefix + "_exclude", out.exclude);
   };
   keys.names("enable", metrics.enable);
   keys.names("disable", metrics.disable);

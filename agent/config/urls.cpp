@@ -14,12 +14,13 @@ bool is_http_url(std::string_view url) {
 }
 
 std::string url_problem(std::string_view url) {
-  const std::string_view behind_scheme = url.substr(url.find("//") + 2);
-  std::string_view at = behind_scheme.substr(0, behind_scheme.find_first_of("/?#"));
-  at.remove_prefix(at.rfind('@') + 1);  // npos + 1 is 0
-  const bool zoned = at.starts_with('[') && at.find('%') < at.find(']') && at.find(']') < at.size();
-  const std::string why = zoned ? "" : brackets_problem(at);
-  return why.empty() ? why : in_quotes(at) + " " + why;
+  const std::string_view after_scheme = url.substr(url.find("//") + 2);
+  std::string_view authority = after_scheme.substr(0, after_scheme.find_first_of("/?#"));
+  authority.remove_prefix(authority.rfind('@') + 1);  // npos + 1 is 0
+  const bool zoned = authority.starts_with('[') && authority.find('%') < authority.find(']') &&
+                     authority.find(']') < authority.size();
+  const std::string why = zoned ? "" : brackets_problem(authority);
+  return why.empty() ? why : in_quotes(authority) + " " + why;
 }
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// Can a receiver be called at this URL?
+// Validates the URL of an alert receiver.
 //
 // Pure.
 #pragma once
@@ -8,10 +8,11 @@
 
 namespace muster::agent {
 
-// It begins with http:// or https://, names a host, and is one word of bounded length.
+// Whether `url` starts with http:// or https://, has a host, has no spaces, and is not too long.
 [[nodiscard]] bool is_http_url(std::string_view url);
-// What is wrong with an address of IPv6 in it; empty: nothing. A zone may be there: it is this
-// node's own. It quotes host and port, and nothing else of it. Pre: is_http_url().
+// Describes what is wrong with an IPv6 address in `url`, or returns "". A zone identifier is
+// allowed, and refers to an interface of this node. The message quotes only the host and port. Pre:
+// is_http_url().
 [[nodiscard]] std::string url_problem(std::string_view url);
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// The part of the alerting configuration that says how a server is reached: `http_config`.
+// Reads `http_config` in the alerting configuration: how to connect to a server.
 #include <algorithm>
 #include <array>
 
@@ -55,11 +55,12 @@ void read_proxy(const YamlNode& from, AlertValues& values, alerting::Transport& 
 
 void read_oauth2(const YamlNode& from, AlertValues& values, alerting::OAuth2& out) {
   constexpr std::size_t kScopesMax = 64;
-  need_value(from, "client_id", "write the ID that the authorization server has given to muster");
+  require_value(from, "client_id",
+                "write the ID that the authorization server has given to muster");
   values.given(from, "client_id").read(out.client_id);
   values.secret(from, "client_secret", out.client_secret);
   const YamlNode url = values.given(from, "token_url");
-  url.require("write where tokens are issued");
+  url.require("write the URL that issues tokens");
   if (values.secret_value(url, out.token_url) && !out.token_url.text.empty())
     values.check_url(url, out.token_url.text);
   std::string scopes;
@@ -81,16 +82,16 @@ void read_authentication(const YamlNode& from, AlertValues& values, Integration&
   const YamlNode oauth2 = values.given(from, "oauth2");
   const bool has_username = values.given(basic, "username").read(out.username);
   values.secret(basic, "password", out.password);
-  if (basic.present() && !has_username) values.advise(basic, "has no username");
+  if (basic.present() && !has_username) values.warn(basic, "has no username");
   const YamlNode type = values.given(authorization, "type");
   if (type.read(out.scheme) && !workloads::valid_header(out.scheme, ""))
     type.wrong("expected a word such as Bearer");
   if (!values.secret(authorization, "credentials", out.credentials) && authorization.present())
-    values.advise(authorization, "has no credentials, so none are sent");
+    values.warn(authorization, "has no credentials, so none are sent");
   const bool has_token = values.secret(from, "bearer_token", out.credentials);
   if (oauth2.present()) read_oauth2(oauth2, values, out.oauth2.emplace());
-  const std::array ways{basic.present(), authorization.present(), oauth2.present(), has_token};
-  if (std::ranges::count(ways, true) > 1)
+  const std::array methods{basic.present(), authorization.present(), oauth2.present(), has_token};
+  if (std::ranges::count(methods, true) > 1)
     from.wrong("write only one of basic_auth, authorization, bearer_token and oauth2");
 }
 
@@ -105,7 +106,7 @@ void read_tls_config(const YamlNode& from, AlertValues& values, alerting::Transp
   if (values.given(from, "insecure_skip_verify").read(skip)) out.verify_tls = !skip;
   const YamlNode name = values.given(from, "server_name");
   if (name.read(out.server_name) && !parse_address(out.server_name + ":443")) {
-    values.advise(name, "is no name of a host, so the server's own name is verified");
+    values.warn(name, "is not a valid host name, so the server's own name is verified");
     out.server_name.clear();
   }
   read_tls_version(values.given(from, "min_version"), out.tls_min);

@@ -1,4 +1,4 @@
-// The part of the alerting configuration that is about mail: `email_configs` and `global.smtp_*`.
+// Reads the mail settings of the alerting configuration: `email_configs` and `global.smtp_*`.
 #include <algorithm>
 #include <array>
 
@@ -23,15 +23,15 @@ void read_addresses(const YamlNode& from, const std::string& key, AlertValues& v
   if (all.size() > alerting::kRecipientsMax)
     from.wrong("more than " + std::to_string(alerting::kRecipientsMax));
   const bool has_tags = text.find("{{") != std::string::npos;
-  if (has_tags) values.note_new(from, "a template");
+  if (has_tags) values.note_new_feature(from, "a template");
   for (const std::string& one : all) {
     if (!alerting::mailbox_of(one).empty()) continue;
     if (has_tags) return void(values.text(from, text));
-    values.note_new(from, "the value");
+    values.note_new_feature(from, "the value");
     const std::string address = alerting::trimmed_text(one);
     if (!address.empty() && alerting::mailbox_of(address).empty())
-      values.advise(from,
-                    in_quotes(one) + " is no address such as ops@example.org: its mail fails");
+      values.warn(from, in_quotes(one) +
+                            " is not an address such as ops@example.org, so the mail will fail");
   }
 }
 
@@ -40,18 +40,18 @@ void read_smarthost(const YamlNode& from, AlertValues& values, Integration& out)
   if (!from.read(text)) return;
   const Result<Address> server = parse_address(text);
   out.url.text = server ? server->text() : text;
-  out.flaw = server ? "" : "its smarthost is wrong: " + server.error().text;
+  out.config_error = server ? "" : "its smarthost is wrong: " + server.error().text;
   if (server) return;
-  // Alertmanager takes anything around one colon, such as placeholders.
+  // Alertmanager accepts any text with one colon, such as a placeholder.
   if (std::ranges::count(text, ':') != 1) return from.wrong(server.error().text);
-  values.advise(from, server.error().text + "; no mail can be sent");
+  values.warn(from, server.error().text + "; no mail can be sent");
 }
 
 void check_login(const YamlNode& from, AlertValues& values, Integration& out) {
-  const bool has_proof = out.password.given() || out.key.given();
-  if (out.username.empty() == has_proof) {
-    values.advise(from, std::string("has no ") + (has_proof ? "auth_username" : "auth_password") +
-                            ", so muster does not log in");
+  const bool has_secret = out.password.given() || out.key.given();
+  if (out.username.empty() == has_secret) {
+    values.warn(from, std::string("has no ") + (has_secret ? "auth_username" : "auth_password") +
+                          ", so muster does not log in");
     out.username.clear();
   }
   const auto server = parse_address(out.url.text);
@@ -59,27 +59,29 @@ void check_login(const YamlNode& from, AlertValues& values, Integration& out) {
       out.implicit_tls.value_or(server->port == 465)) {
     return;
   }
-  values.advise(from,
-                "muster sends no password in the clear, so it requires STARTTLS here in spite of "
-                "require_tls: false");
+  values.warn(from,
+              "muster never sends a password unencrypted, so it requires STARTTLS here despite "
+              "require_tls: false");
   out.require_tls = true;
 }
 
 void read_mail_headers(const YamlNode& from, AlertValues& values, Integration& out) {
-  constexpr std::array<std::string_view, 5> kOwn{"date", "message-id", "content-type",
-                                                 "mime-version", "content-transfer-encoding"};
+  constexpr std::array<std::string_view, 5> kGeneratedHeaders{
+      "date", "message-id", "content-type", "mime-version", "content-transfer-encoding"};
   for (const auto& [name, node] : from.entries(kAlertHeadersMax)) {
-    const std::string small = lower_case(name);
-    if (!workloads::valid_header(name, "")) node.wrong("is no name of a header");
-    if (small == "bcc")
-      node.wrong("all would see it, and none of them get the mail: add an item to email_configs");
-    if (small == "to" || small == "from") values.note_new(node, "the header");
+    const std::string lower_name = lower_case(name);
+    if (!workloads::valid_header(name, "")) node.wrong("is not a valid header name");
+    if (lower_name == "bcc")
+      node.wrong(
+          "every recipient would see this header, and its addresses would get no mail: add an item "
+          "to email_configs");
+    if (lower_name == "to" || lower_name == "from") values.note_new_feature(node, "the header");
     std::string text;
     if (!values.text(node, text)) continue;
-    if (std::ranges::find(kOwn, small) == kOwn.end()) {
-      out.details[small == "subject" ? "Subject" : name] = text;
+    if (std::ranges::find(kGeneratedHeaders, lower_name) == kGeneratedHeaders.end()) {
+      out.details[lower_name == "subject" ? "Subject" : name] = text;
     } else {
-      values.advise(node, "is ignored: muster writes this header itself");
+      values.warn(node, "is ignored: muster writes this header itself");
     }
   }
 }
@@ -95,7 +97,7 @@ void read_mail_server(const YamlNode& from, const std::string& prefix, AlertValu
     if (parse_address(hello + ":25")) {
       out.texts["hello"] = hello;
     } else {
-      values.advise(key("hello"), "is no name of a host, so the master's own name is used");
+      values.warn(key("hello"), "is not a valid host name, so the master's own name is used");
     }
   }
   key("auth_username").read(out.username);
@@ -112,10 +114,10 @@ void read_mail_server(const YamlNode& from, const std::string& prefix, AlertValu
 void read_email(const YamlNode& from, AlertValues& values, Integration& out) {
   values.note_new_keys(from, {"auth_identity", "auth_secret", "force_implicit_tls"});
   read_mail_server(from, "", values, out);
-  if (!out.url.given()) need_value(from, "smarthost", "write the mail server as host:port");
-  if (!out.texts.contains("from")) need_value(from, "from", "write the sender's address");
+  if (!out.url.given()) require_value(from, "smarthost", "write the mail server as host:port");
+  if (!out.texts.contains("from")) require_value(from, "from", "write the sender's address");
   check_login(from, values, out);
-  need_value(from, "to", "write who gets it");
+  require_value(from, "to", "write the recipients' addresses");
   read_addresses(values.given(from, "to"), "to", values, out);
   values.texts(from, {"text"}, out.texts);
   values.texts(from, {"html"}, out.texts, AlertValues::Format::Html);

@@ -1,6 +1,7 @@
-// Which parts does the reader of the document for alerts have?
+// Declares the functions that read the sections of an alerting configuration.
 //
-// The inside of agent/config/yaml_alerts.h. Each records what is wrong at the node where it stands.
+// Internal to agent/config/yaml_alerts.h. Each function records an error on the YAML node that
+// causes it.
 #pragma once
 
 #include <string>
@@ -18,8 +19,8 @@ bool read_between(const YamlNode& from, Duration& out, Duration least, Duration 
 [[nodiscard]] alerting::Matchers read_matcher_list(const YamlNode& from,
                                                    const alerting::WholeMatch& whole_match);
 
-// yaml_alert_receivers.cpp: `receivers`, `heartbeat`, `alertmanagers`, and what `global` says of
-// them.
+// yaml_alert_receivers.cpp: `receivers`, `heartbeat`, `alertmanagers`, and the defaults for them in
+// `global`.
 void read_receivers(const YamlNode& root, AlertValues& values, alerting::Document& out);
 
 inline constexpr std::size_t kAlertHeadersMax = 16;
@@ -28,12 +29,13 @@ inline constexpr std::size_t kAlertHeadersMax = 16;
 void read_tls_config(const YamlNode& from, AlertValues& values, alerting::Transport& out);
 void read_http_config(const YamlNode& from, AlertValues& values, alerting::Integration& out);
 
-// yaml_alert_mail.cpp. `prefix`: smtp_ in `global`.
+// yaml_alert_mail.cpp. `prefix` starts each key: "smtp_" in `global`, otherwise "".
 void read_mail_server(const YamlNode& from, const std::string& prefix, AlertValues& values,
                       alerting::Integration& out);
 void read_email(const YamlNode& from, AlertValues& values, alerting::Integration& out);
 
-// yaml_alert_services.cpp: an item of KIND_configs. `out` has the defaults from `global`.
+// yaml_alert_services.cpp: each reads one item of KIND_configs. On entry, `out` has the defaults
+// from `global`.
 void read_webhook(const YamlNode& from, AlertValues& values, alerting::Integration& out);
 void read_slack(const YamlNode& from, AlertValues& values, alerting::Integration& out);
 void read_teams(const YamlNode& from, AlertValues& values, alerting::Integration& out);
@@ -43,12 +45,12 @@ void read_pagerduty(const YamlNode& from, AlertValues& values, alerting::Integra
 void read_opsgenie(const YamlNode& from, AlertValues& values, alerting::Integration& out);
 void read_pushover(const YamlNode& from, AlertValues& values, alerting::Integration& out);
 void read_ntfy(const YamlNode& from, AlertValues& values, alerting::Integration& out);
-// Slack's URL, or the token of an app. `prefix`: slack_ in `global`.
+// Reads Slack's URL or an app token. `prefix` starts each key: "slack_" in `global`, otherwise "".
 void read_slack_access(const YamlNode& from, const std::string& prefix, AlertValues& values,
                        alerting::Integration& out);
 
 // yaml_alert_rules.cpp: `rules`, `builtin_rules`, `certificates`.
-void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
+void read_node_rules(const YamlNode& root, const alerting::DocumentReadOptions& reading,
                      const alerting::WholeMatch& whole_match, alerting::Document& out);
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// The part of the alerting configuration that says where notifications go.
+// Reads the destinations of notifications in the alerting configuration.
 #include <array>
 
 #include "agent/config/yaml_alert_parts.h"
@@ -13,24 +13,24 @@ using alerting::Channel;
 using alerting::Integration;
 
 constexpr std::size_t kReceiversMax = 256;
-constexpr std::size_t kEachMax = 16;  // configs of one kind, Alertmanagers
+constexpr std::size_t kConfigsMax = 16;  // configs of one kind in a receiver; also `alertmanagers`
 constexpr std::size_t kNameBytesMax = 128;
 
-constexpr std::string_view kLacks =
+constexpr std::string_view kUnsupported =
     "muster has no such receiver: write webhook_configs with a payload";
 constexpr std::array kOtherReceivers{
-    ForeignKey{"incidentio_configs", kLacks},
-    ForeignKey{"jira_configs", kLacks},
+    ForeignKey{"incidentio_configs", kUnsupported},
+    ForeignKey{"jira_configs", kUnsupported},
     ForeignKey{"mattermost_configs", "muster has no such receiver: Mattermost takes slack_configs"},
-    ForeignKey{"rocketchat_configs", kLacks},
-    ForeignKey{"sns_configs", kLacks},
-    ForeignKey{"victorops_configs", kLacks},
-    ForeignKey{"webex_configs", kLacks},
-    ForeignKey{"wechat_configs", kLacks},
+    ForeignKey{"rocketchat_configs", kUnsupported},
+    ForeignKey{"sns_configs", kUnsupported},
+    ForeignKey{"victorops_configs", kUnsupported},
+    ForeignKey{"webex_configs", kUnsupported},
+    ForeignKey{"wechat_configs", kUnsupported},
     ForeignKey{"msteams_configs",
                "Microsoft has retired those connectors: write msteamsv2_configs"}};
 
-// Many files have these, copied from an example, and no receiver that uses them.
+// Many files have these keys, copied from an example, although no receiver uses them.
 void skip_defaults_of_other_receivers(const YamlNode& global, AlertValues& values) {
   for (const std::string name :
        {"jira_api_url", "mattermost_webhook_url", "rocketchat_api_url", "rocketchat_token",
@@ -39,7 +39,7 @@ void skip_defaults_of_other_receivers(const YamlNode& global, AlertValues& value
     for (const std::string& key : {name, name + "_file"}) {
       if (!global.has(key)) continue;
       global.key(key).conceal();
-      values.advise(global.key(key), "has no effect: muster has no such receiver");
+      values.warn(global.key(key), "has no effect: muster has no such receiver");
     }
   }
 }
@@ -48,19 +48,19 @@ void refuse_other_receivers(const YamlNode& receiver, AlertValues& values) {
   for (const ForeignKey& other : kOtherReceivers) {
     if (!receiver.has(other.key)) continue;
     const YamlNode list = receiver.key(other.key);
-    values.note_new(list, "the key");
+    values.note_new_feature(list, "the key");
     if (!list.is_blank() && list.json() != "[]") list.wrong(other.instead);
   }
 }
 
 struct Kind {
-  const char* name;  // before _configs
+  const char* name;  // the KIND of the key KIND_configs
   void (*read)(const YamlNode&, AlertValues&, Integration&);
-  Integration usual;
+  Integration defaults;
 };
 
-// With Alertmanager's defaults, and what `global` says.
-std::vector<Kind> kinds_under(const YamlNode& global, AlertValues& values) {
+// Returns the kinds of receiver, each with Alertmanager's defaults overridden by `global`.
+std::vector<Kind> receiver_kinds(const YamlNode& global, AlertValues& values) {
   values.note_new_keys(
       global, {"http_config", "smtp_auth_identity", "smtp_auth_secret", "smtp_tls_config",
                "smtp_force_implicit_tls", "slack_app_token", "slack_app_url", "telegram_bot_token",
@@ -95,8 +95,8 @@ std::vector<Kind> kinds_under(const YamlNode& global, AlertValues& values) {
 class ReceiverReader {
  public:
   ReceiverReader(const YamlNode& global, AlertValues& values)
-      : values_(values), kinds_(kinds_under(global, values)) {
-    read_http_config(global.key("http_config"), values, shared_);
+      : values_(values), kinds_(receiver_kinds(global, values)) {
+    read_http_config(global.key("http_config"), values, global_http_);
   }
 
   void read(const YamlNode& from, alerting::Document& out) {
@@ -104,21 +104,21 @@ class ReceiverReader {
     refuse_other_receivers(from, values_);
     values_.note_new_keys(from, {"discord_configs", "pushover_configs", "opsgenie_configs"});
     const YamlNode name = from.key("name");
-    name.require("routes call it by that");
+    name.require("routes refer to a receiver by its name");
     if (name.read(receiver.name) &&
         (receiver.name.empty() || receiver.name.size() > kNameBytesMax ||
          !one_line_text(receiver.name))) {
       name.wrong("expected a line of 1 to " + std::to_string(kNameBytesMax) + " bytes");
     }
-    if (alerting::receiver_called(out, receiver.name) != nullptr)
+    if (alerting::find_receiver(out, receiver.name) != nullptr)
       name.wrong(in_quotes(receiver.name) + " is listed twice");
     for (const Kind& kind : kinds_) {
-      std::size_t place = 0;
+      std::size_t index = 0;
       for (const YamlNode& item :
-           from.key(std::string(kind.name) + "_configs").items(kEachMax, "a list")) {
-        Integration& to = receiver.integrations.emplace_back(kind.usual);
+           from.key(std::string(kind.name) + "_configs").items(kConfigsMax, "a list")) {
+        Integration& to = receiver.integrations.emplace_back(kind.defaults);
         to.receiver = receiver.name;
-        to.name = receiver.name + "/" + kind.name + "[" + std::to_string(place++) + "]";
+        to.name = receiver.name + "/" + kind.name + "[" + std::to_string(index++) + "]";
         kind.read(item, values_, to);
         values_.add_template_files(to);
         read_common(item, to);
@@ -132,30 +132,30 @@ class ReceiverReader {
     values_.given(from, "send_resolved").read(to.send_resolved);
     const YamlNode timeout = values_.given(from, "timeout");
     if (const std::string written = from.peek("timeout"); written == "0" || written == "0s") {
-      values_.note_new(timeout, "the value");  // Alertmanager's default
+      values_.note_new_feature(timeout, "the value");  // 0 is Alertmanager's default
     } else {
       read_between(timeout, to.timeout, 100ms, 5min);
     }
     if (to.channel == Channel::Email) return;
     const YamlNode own = from.key("http_config");
     read_http_config(own, values_, to);
-    if (own.is_mapping()) return;  // it replaces the global one as a whole
-    to.username = shared_.username;
-    to.password = shared_.password;
-    to.scheme = shared_.scheme;
-    to.credentials = shared_.credentials;
-    to.http_headers = shared_.http_headers;
-    to.oauth2 = shared_.oauth2;
-    to.transport = shared_.transport;
-    to.follow_redirects = shared_.follow_redirects;
+    if (own.is_mapping()) return;  // it replaces global.http_config completely
+    to.username = global_http_.username;
+    to.password = global_http_.password;
+    to.scheme = global_http_.scheme;
+    to.credentials = global_http_.credentials;
+    to.http_headers = global_http_.http_headers;
+    to.oauth2 = global_http_.oauth2;
+    to.transport = global_http_.transport;
+    to.follow_redirects = global_http_.follow_redirects;
   }
 
   AlertValues& values_;
   std::vector<Kind> kinds_;
-  Integration shared_;  // global.http_config
+  Integration global_http_;  // global.http_config
 };
 
-// A URL, or {url, http_config}.
+// Reads either a plain URL or a mapping {url, http_config}.
 Integration read_target(const YamlNode& from, AlertValues& values, Channel channel,
                         const std::string& name) {
   Integration to{.channel = channel, .receiver = name, .name = name};
@@ -164,7 +164,7 @@ Integration read_target(const YamlNode& from, AlertValues& values, Channel chann
     values.check_url(from, to.url.text);
     return to;
   }
-  need_secret(from, "url", values.url(from, "url", to.url));
+  require_secret(from, "url", values.url(from, "url", to.url));
   read_http_config(from.key("http_config"), values, to);
   return to;
 }
@@ -180,7 +180,7 @@ void read_receivers(const YamlNode& root, AlertValues& values, alerting::Documen
     if (!heartbeat.is_text())
       read_between(heartbeat.key("interval"), out.heartbeat_interval, 1s, 24h);
   }
-  for (const YamlNode& item : root.key("alertmanagers").items(kEachMax, "a list of URLs")) {
+  for (const YamlNode& item : root.key("alertmanagers").items(kConfigsMax, "a list of URLs")) {
     const std::string name = "alertmanagers[" + std::to_string(out.alertmanagers.size()) + "]";
     out.alertmanagers.push_back(read_target(item, values, Channel::Alertmanager, name));
   }

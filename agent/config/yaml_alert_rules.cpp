@@ -1,4 +1,4 @@
-// The rules of the alerting configuration: those that nodes run, and those on workloads.
+// Reads the rules of the alerting configuration: rules that nodes evaluate, and rules on workloads.
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -15,27 +15,28 @@ namespace muster::agent {
 namespace {
 
 using namespace std::chrono_literals;
+using alerting::Aggregation;
 using alerting::Condition;
 using alerting::Measure;
 using alerting::NodeRule;
-using alerting::Take;
 
 constexpr std::size_t kRulesMax = 1000;
 constexpr std::size_t kConditionsMax = 4;
-constexpr std::size_t kTextsMax = 8;  // labels, and annotations, of one rule
+constexpr std::size_t kTextsMax = 8;  // labels of one rule; also its annotations
 constexpr std::size_t kLabelBytesMax = 256;
 constexpr std::size_t kPathsMax = 64;
 constexpr std::size_t kSelectorBytesMax = 2048;
 constexpr std::array<std::string_view, 4> kCounterSuffixes{"_total", "_count", "_sum", "_bucket"};
-constexpr std::array<std::string_view, 4> kOwnLabels{"alertname", "cluster", "node", "zone"};
-constexpr std::array<std::string_view, 6> kTakes{"last", "mean", "min",
-                                                 "max",  "rate", "trend"};  // as Take
-constexpr std::array<std::string_view, 3> kMissing{"keep", "end", "fire"};  // as Missing
+constexpr std::array<std::string_view, 4> kReservedLabels{"alertname", "cluster", "node", "zone"};
+// In the order of the enum Take
+constexpr std::array<std::string_view, 6> kTakes{"last", "mean", "min", "max", "rate", "trend"};
+// In the order of the enum Missing
+constexpr std::array<std::string_view, 3> kMissing{"keep", "end", "fire"};
 constexpr std::array kForeign{
-    ForeignKey{"expr", "PromQL is not spoken: write a series or a metric, and above or below"}};
+    ForeignKey{"expr", "PromQL is not supported: write a series or a metric, and above or below"}};
 
 template <class Enum, std::size_t kCount>
-void read_word(const YamlNode& from, const std::array<std::string_view, kCount>& words, Enum& out) {
+void read_enum(const YamlNode& from, const std::array<std::string_view, kCount>& words, Enum& out) {
   std::string word;
   if (!from.read(word)) return;
   const auto found = std::find(words.begin(), words.end(), word);
@@ -52,8 +53,9 @@ std::string unit_of(const Measure& measure) {
     unit = "bytes";
   if (measure.metric.ends_with("_seconds")) unit = "s";
   if (measure.metric.ends_with("_ratio")) unit = "ratio";
-  if (measure.take != Take::Rate) return unit;
-  if (measure.metric.ends_with("_seconds_total")) return "";  // seconds per second: 80% of a core
+  if (measure.take != Aggregation::Rate) return unit;
+  // The rate is in seconds per second, such as 80% of a core.
+  if (measure.metric.ends_with("_seconds_total")) return "";
   return unit == "bytes" ? "bytes/s" : unit.empty() ? "1/s" : "";
 }
 
@@ -65,14 +67,14 @@ std::optional<double> number_in(std::string_view text) {
   return good ? std::optional(value) : std::nullopt;
 }
 
-// 0.9, 90%, 10GiB, 14d: in the unit of the values.
+// Reads a threshold such as 0.9, 90%, 10GiB or 14d, and converts it to the unit of the measure.
 std::optional<double> read_threshold(const YamlNode& from, const Measure& measure) {
   std::string written;
   if (!from.read(written)) return std::nullopt;
   const std::string unit = unit_of(measure);
   std::string_view text = written;
   if (const auto plain = number_in(text)) {
-    const bool is_share = unit == "ratio" && measure.take != Take::Trend &&
+    const bool is_share = unit == "ratio" && measure.take != Aggregation::Trend &&
                           !measure.series.empty() && measure.series != "muster_cpu";
     if (is_share && *plain > 1) from.wrong("this is a share from 0 to 1: write " + written + "%");
     return plain;
@@ -97,7 +99,7 @@ std::optional<double> read_threshold(const YamlNode& from, const Measure& measur
   return std::nullopt;
 }
 
-// Takes the matchers off the end of out.series.
+// Moves the matchers in braces from the end of `out.series` to `out.matchers`.
 Status take_series_matchers(const alerting::WholeMatch& whole_match, Measure& out) {
   const std::size_t brace = out.series.find('{');
   if (brace == std::string::npos || !out.series.ends_with('}')) return {};
@@ -124,7 +126,8 @@ Status take_series_matchers(const alerting::WholeMatch& whole_match, Measure& ou
   return {};
 }
 
-// `stored`: an earlier release took any matcher as a part of the device's name.
+// A `stored` configuration may have invalid matchers, because an earlier release accepted any
+// matcher as a part of the device name.
 void read_series(const YamlNode& from, const alerting::WholeMatch& whole_match, bool stored,
                  Measure& out) {
   if (!from.read(out.series)) return;
@@ -132,8 +135,8 @@ void read_series(const YamlNode& from, const alerting::WholeMatch& whole_match, 
     return from.wrong(taken.error().text);
   if (collector::kind_of(out.series) != nullptr) return;
   if (collector::kind_of(out.series + ":*") != nullptr) {
-    return from.wrong("there is one for each device: write " + in_quotes(out.series + ":*") +
-                      ", or one in the place of *");
+    return from.wrong("there is one series for each device: write " + in_quotes(out.series + ":*") +
+                      ", or a device name in place of *");
   }
   from.wrong("no series is called " + in_quotes(out.series) +
              ": `muster history NODE` lists them; for a name on /metrics write metric");
@@ -155,7 +158,8 @@ void read_metric(const YamlNode& from, const alerting::WholeMatch& whole_match, 
   if (!matchers) from.wrong(matchers.error().text);
 }
 
-// The sampler makes a rate of a counter by itself, so `take: rate` is the mean of those rates.
+// The sampler converts a counter to a rate automatically, so `take: rate` is the mean of those
+// rates.
 void read_sampled_metric(const YamlNode& from, const YamlNode& condition,
                          const alerting::WholeMatch& whole_match, Measure& out) {
   muster::Measure& sampled =
@@ -176,7 +180,7 @@ void read_sampled_metric(const YamlNode& from, const YamlNode& condition,
   }
   out.metric = selector->name;
   const auto has_suffix = [&](std::string_view suffix) { return out.metric.ends_with(suffix); };
-  if (out.take == Take::Rate && std::ranges::none_of(kCounterSuffixes, has_suffix))
+  if (out.take == Aggregation::Rate && std::ranges::none_of(kCounterSuffixes, has_suffix))
     from.wrong("take: rate needs a counter, whose name ends in _total, _count, _sum or _bucket");
 }
 
@@ -184,22 +188,22 @@ void read_traffic(const YamlNode& from, Measure& out) {
   muster::Measure& sampled = out.sampled.emplace(muster::Measure{MeasureKind::Traffic});
   if (from.read(sampled.query) && !is_traffic_query(sampled.query))
     from.wrong("expected requests, errors or responseTime, found " + in_quotes(sampled.query));
-  if (out.take == Take::Rate) from.wrong("is a rate or a mean already: write take: mean");
+  if (out.take == Aggregation::Rate) from.wrong("is already a rate or a mean: write take: mean");
   out.metric = sampled.query == kTrafficErrors         ? "errors_ratio"
                : sampled.query == kTrafficResponseTime ? "response_seconds"
                                                        : "requests";
 }
 
-// The unit of a condition of a rule on a workload.
+// Returns the unit of a condition in a workload rule.
 std::string sampled_unit(const Condition& condition) {
   const Measure& of = condition.of;
   if (condition.per) return of.metric.ends_with("_seconds_sum") ? "s" : "ratio";
   if (of.metric.ends_with("_total") || of.metric.ends_with("_count") || of.metric == "requests")
-    return unit_of({.metric = of.metric, .take = Take::Rate});
+    return unit_of({.metric = of.metric, .take = Aggregation::Rate});
   return unit_of({.metric = of.metric});
 }
 
-// Gives each of its measures a name of its own, under which the evaluator finds the value.
+// Gives each measure of the rule a unique name, under which the evaluator looks up its value.
 void complete_workload_rule(NodeRule& rule) {
   rule.unit = sampled_unit(rule.conditions.front());
   rule.labels.set("workload", rule.workload);
@@ -208,7 +212,7 @@ void complete_workload_rule(NodeRule& rule) {
     const muster::Measure& sampled = *measure.sampled;
     measure.metric =
         rule.workload + " " + std::to_string(sampled.port) + sampled.place + " " + sampled.query;
-    if (measure.take == Take::Rate) measure.take = Take::Mean;
+    if (measure.take == Aggregation::Rate) measure.take = Aggregation::Mean;
   };
   for (Condition& condition : rule.conditions) {
     complete(condition.of);
@@ -217,24 +221,26 @@ void complete_workload_rule(NodeRule& rule) {
 }
 
 struct RuleReader {
-  const alerting::Reading& reading;
+  const alerting::DocumentReadOptions& reading;
   const alerting::WholeMatch& whole_match;
   bool is_on_workload;
 
   void window(const YamlNode& from, Measure& out) const {
     const YamlNode over = from.key("over");
     const YamlNode ahead = from.key("ahead");
-    read_word(from.key("take"), kTakes, out.take);
+    read_enum(from.key("take"), kTakes, out.take);
     if (read_between(over, out.over, 1s, 24h * 31) && out.over > reading.over_max) {
       over.wrong(duration_text(out.over) + " is beyond history.keep, " +
                  duration_text(reading.over_max));
     }
     read_between(ahead, out.ahead, 0s, 24h * 366);
-    if (out.take != Take::Last) over.require("write how far back it looks, such as 5m");
-    if (out.take == Take::Last && over.present())
+    if (out.take != Aggregation::Last)
+      over.require("write the length of the time window, such as 5m");
+    if (out.take == Aggregation::Last && over.present())
       over.wrong("needs take: mean, min, max, rate or trend");
-    if (out.take == Take::Trend) ahead.require("write how far ahead the line is read, such as 4h");
-    if (out.take != Take::Trend && ahead.present()) ahead.wrong("needs take: trend");
+    if (out.take == Aggregation::Trend)
+      ahead.require("write how far ahead to extrapolate, such as 4h");
+    if (out.take != Aggregation::Trend && ahead.present()) ahead.wrong("needs take: trend");
   }
 
   void node_measure(const YamlNode& from, Measure& out) const {
@@ -251,7 +257,7 @@ struct RuleReader {
   void workload_measures(const YamlNode& from, Condition& out) const {
     const YamlNode per = from.key("per");
     if (from.key("series").present())
-      from.key("series").wrong("is of a node: beside `workload`, write metric or traffic");
+      from.key("series").wrong("is only for node rules: with `workload`, write metric or traffic");
     if (from.key("metric").present() == from.key("traffic").present())
       from.wrong("expected either metric or traffic");
     window(from, out.of);
@@ -263,12 +269,13 @@ struct RuleReader {
     read_sampled_metric(from.key("metric"), from, whole_match, out.of);
   }
 
-  // A measure in whose unit the thresholds of the condition are written.
+  // Returns a measure that has the unit of the condition's thresholds.
   [[nodiscard]] Measure scale_of(const Condition& condition) const {
     if (!is_on_workload) return condition.of;
-    if (condition.per) return {.metric = "quotient"};  // any unit
+    if (condition.per) return {.metric = "quotient"};  // allows any unit
     const bool is_counter = condition.of.metric.ends_with("_total");
-    return {.metric = condition.of.metric, .take = is_counter ? Take::Rate : Take::Last};
+    return {.metric = condition.of.metric,
+            .take = is_counter ? Aggregation::Rate : Aggregation::Last};
   }
 
   [[nodiscard]] Condition condition(const YamlNode& from) const {
@@ -290,25 +297,28 @@ struct RuleReader {
     for (const auto& [name, node] : from.key("labels").entries(kTextsMax)) {
       std::string value;
       node.read(value);
-      const bool own = std::find(kOwnLabels.begin(), kOwnLabels.end(), name) != kOwnLabels.end() ||
+      const bool own = std::find(kReservedLabels.begin(), kReservedLabels.end(), name) !=
+                           kReservedLabels.end() ||
                        (name == "workload" && !out.workload.empty());
       if (own || !valid_label_name(name))
-        node.wrong(own ? "muster sets this label itself" : "is no name of a label");
+        node.wrong(own ? "muster sets this label itself" : "is not a valid label name");
       if (value.find("{{") != value.npos)
-        node.wrong("a label is no template: with each value it would be another alert");
+        node.wrong("a label cannot be a template: each value would be a different alert");
       if (value.size() > kLabelBytesMax)
         node.wrong("has more than " + std::to_string(kLabelBytesMax) + " bytes");
       if (!value.empty()) out.labels.set(name, value);
     }
     const Measure& first = out.conditions.front().of;
     const auto known = [&](const std::string& name) {
-      if (!first.metric.empty()) return valid_label_name(name);  // its labels are not known here
+      // a metric's labels are unknown here
+      if (!first.metric.empty()) return valid_label_name(name);
       return name == "value" || out.labels.contains(name) ||
              (name == "device" && first.series.find(':') != std::string::npos) ||
-             std::find(kOwnLabels.begin(), kOwnLabels.end(), name) != kOwnLabels.end();
+             std::find(kReservedLabels.begin(), kReservedLabels.end(), name) !=
+                 kReservedLabels.end();
     };
     for (const auto& [name, node] : from.key("annotations").entries(kTextsMax)) {
-      if (!valid_label_name(name)) node.wrong("is no name of an annotation");
+      if (!valid_label_name(name)) node.wrong("is not a valid annotation name");
       std::string text;
       if (!node.read(text)) continue;
       out.annotations.set(name, text);
@@ -331,7 +341,7 @@ struct RuleReader {
   [[nodiscard]] NodeRule rule(const YamlNode& from) const {
     NodeRule out;
     const YamlNode name = from.key("alert");
-    name.require("write what it is called, such as MemoryShort");
+    name.require("write the alert's name, such as MemoryShort");
     if (name.read(out.alert) && !valid_label_name(out.alert))
       name.wrong("expected letters, digits and _");
     if (std::find(alerting::kAlertNames.begin(), alerting::kAlertNames.end(), out.alert) !=
@@ -341,7 +351,7 @@ struct RuleReader {
     if (from.key("workload").read(out.workload) && !valid_name(out.workload))
       from.key("workload").wrong(in_quotes(out.workload) + " is not the name of a workload");
     if (is_on_workload && from.key("nodes").present())
-      from.key("nodes").wrong("has no meaning beside `workload`: the rule sums over all instances");
+      from.key("nodes").wrong("cannot be used with `workload`: the rule sums over all instances");
     out.conditions.push_back(condition(from));
     const YamlNode more = from.key("and");
     if (more.present() && !more.is_list()) out.conditions.push_back(condition(more));
@@ -355,11 +365,12 @@ struct RuleReader {
     if (out.clear &&
         ((first.above && out.clear > first.above) || (first.below && out.clear < first.below))) {
       from.key("clear").wrong(
-          "it would end where it begins: write a value on the good side of the threshold");
+          "the alert would resolve as soon as it fires: write a value on the healthy side of the "
+          "threshold");
     }
     read_between(from.key("for"), out.pending_for, 0s, 24h * 31);
     read_between(from.key("keep_firing_for"), out.keep_firing_for, 0s, 24h * 31);
-    read_word(from.key("missing"), kMissing, out.missing);
+    read_enum(from.key("missing"), kMissing, out.missing);
     out.missing_max = std::max(out.missing_max, 2 * out.pending_for);
     out.nodes = read_matcher_list(from.key("nodes"), whole_match);
     texts(from, out);
@@ -370,16 +381,16 @@ struct RuleReader {
 
 }  // namespace
 
-void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
+void read_node_rules(const YamlNode& root, const alerting::DocumentReadOptions& reading,
                      const alerting::WholeMatch& whole_match, alerting::Document& out) {
   const YamlNode rules = root.key("rules");
   const YamlNode certificates = root.key("certificates");
-  std::string of_nodes;  // as JSON
+  std::string node_rules_json;  // the node rules, as JSON
   for (const YamlNode& item : rules.items(kRulesMax, "a list of rules")) {
     const bool is_on_workload = item.key("workload").present();
     (is_on_workload ? out.workload_rules : out.nodes.rules)
         .push_back(RuleReader{reading, whole_match, is_on_workload}.rule(item));
-    if (!is_on_workload) of_nodes += (of_nodes.empty() ? "" : ", ") + item.json();
+    if (!is_on_workload) node_rules_json += (node_rules_json.empty() ? "" : ", ") + item.json();
   }
   root.key("builtin_rules").read(out.nodes.builtin);
   if (reading.stored && root.key("node_labels").present()) {
@@ -396,7 +407,7 @@ void read_node_rules(const YamlNode& root, const alerting::Reading& reading,
   }
   out.for_nodes = R"({"builtin_rules": )" + std::string(out.nodes.builtin ? "true" : "false") +
                   R"(, "certificates": )" + certificates.json() + R"(, "rules": )" +
-                  (out.workload_rules.empty() ? rules.json() : "[" + of_nodes + "]") + "}";
+                  (out.workload_rules.empty() ? rules.json() : "[" + node_rules_json + "]") + "}";
 }
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// The part of the alerting configuration that has the keys of each service that speaks HTTP.
+// Reads the keys of each kind of receiver that uses HTTP, such as webhooks, Slack and PagerDuty.
 #include <algorithm>
 #include <cstdlib>
 #include <functional>
@@ -29,11 +29,11 @@ void read_payload(const YamlNode& from, AlertValues& values) {
 
 void read_details(const YamlNode& from, AlertValues& values, Integration& out) {
   const auto entries = from.entries(kListItemsMax);
-  if (entries.size() > kAlertHeadersMax) values.note_new(from, "so many details");
+  if (entries.size() > kAlertHeadersMax) values.note_new_feature(from, "so many details");
   for (const auto& [name, node] : entries) values.text(node, out.details[name]);
 }
 
-// A list of mappings of templates. `more` reads what else an item has.
+// Reads a list of mappings whose values are templates. `more` reads the other keys of an item.
 void read_list(const YamlNode& from, const char* key, std::initializer_list<const char*> keys,
                AlertValues& values, Integration& out,
                const std::function<void(const YamlNode&, alerting::Texts&)>& more = {}) {
@@ -47,7 +47,7 @@ void read_list(const YamlNode& from, const char* key, std::initializer_list<cons
 void read_key(const YamlNode& from, const std::string& key, AlertValues& values,
               alerting::Secret& out) {
   if (values.secret(from, key, out)) values.secret_template(from.key(key), out);
-  need_secret(from, key, out.given());
+  require_secret(from, key, out.given());
 }
 
 void read_seconds(const YamlNode& from, const char* key, Duration least, Duration most,
@@ -57,7 +57,7 @@ void read_seconds(const YamlNode& from, const char* key, Duration least, Duratio
   if (!read_between(node, time, 0s, 24h * 366) || time == 0s) return;
   const auto seconds = std::clamp(time, least, most) / 1s;
   if (time < least || time > most)
-    values.advise(node, "is beyond Pushover's limits, so " + std::to_string(seconds) + "s is used");
+    values.warn(node, "is beyond Pushover's limits, so " + std::to_string(seconds) + "s is used");
   out.texts[key] = std::to_string(seconds);
 }
 
@@ -68,12 +68,12 @@ void read_webhook(const YamlNode& from, AlertValues& values, Integration& out) {
       !values.secret_template(from.key("url"), out.url)) {
     values.check_url(from.key("url"), out.url.text);
   }
-  need_secret(from, "url", out.url.given());
+  require_secret(from, "url", out.url.given());
   values.given(from, "max_alerts").read_number<std::size_t>(out.max_alerts, 0, 1'000'000);
   values.secret(from, "secret", out.key);
   if (!out.key.text.empty() && !alerting::signing_key(out.key.text)) {
     from.key("secret").wrong(
-        "expected whsec_ and base64 of 24 to 64 bytes: `openssl rand -base64 32` makes those");
+        "expected whsec_ and base64 of 24 to 64 bytes: `openssl rand -base64 32` generates them");
   }
   for (const auto& [name, node] : from.key("headers").entries(kAlertHeadersMax)) {
     alerting::Secret value;
@@ -86,7 +86,7 @@ void read_webhook(const YamlNode& from, AlertValues& values, Integration& out) {
   const YamlNode payload = from.key("payload");
   if (!payload.present()) return;
   out.payload = payload.json(true);
-  payload.conceal();  // many services take their token there
+  payload.conceal();  // many services expect their token in the payload
   read_payload(payload, values);
 }
 
@@ -99,7 +99,7 @@ void read_slack_access(const YamlNode& from, const std::string& prefix, AlertVal
   if (has_token && !had_token && !has_url) out.url = {"https://slack.com/api/chat.postMessage"};
   const YamlNode app = values.given(from, prefix + "app_url");
   if (!app.present()) return;
-  if (!out.key.given()) return values.advise(app, "has no effect without a token beside it");
+  if (!out.key.given()) return values.warn(app, "has no effect without an app token");
   out.url = {};
   if (values.secret_value(app, out.url) && !out.url.text.empty())
     values.check_url(app, out.url.text);
@@ -110,7 +110,7 @@ void read_slack(const YamlNode& from, AlertValues& values, Integration& out) {
       from, {"app_token", "app_url", "callback_id", "image_url", "thumb_url", "message_text",
              "link_names", "short_fields", "fields", "actions", "mrkdwn_in"});
   read_slack_access(from, "", values, out);
-  need_secret(from, "api_url", out.url.given());
+  require_secret(from, "api_url", out.url.given());
   values.texts(
       from,
       {"channel", "username", "icon_emoji", "icon_url", "title", "title_link", "pretext", "text",
@@ -128,9 +128,9 @@ void read_slack(const YamlNode& from, AlertValues& values, Integration& out) {
   read_list(
       from, "actions", {"type", "text", "url", "name", "value", "style"}, values, out,
       [&](const YamlNode& item, alerting::Texts& action) {
-        need_value(item, "type", "write button");
-        need_value(item, "text", "write the button's label");
-        if (!action.contains("name")) need_value(item, "url", "write it, or name");
+        require_value(item, "type", "write button");
+        require_value(item, "text", "write the button's label");
+        if (!action.contains("name")) require_value(item, "url", "write it, or name");
         alerting::Texts confirm;
         values.texts(item.key("confirm"), {"text", "title", "ok_text", "dismiss_text"}, confirm);
         for (const auto& [key, text] : confirm) action["confirm." + key] = text;
@@ -140,26 +140,26 @@ void read_slack(const YamlNode& from, AlertValues& values, Integration& out) {
 }
 
 void read_teams(const YamlNode& from, AlertValues& values, Integration& out) {
-  need_secret(from, "webhook_url", values.url(from, "webhook_url", out.url));
+  require_secret(from, "webhook_url", values.url(from, "webhook_url", out.url));
   values.texts(from, {"title", "text"}, out.texts);
 }
 
 void read_telegram(const YamlNode& from, AlertValues& values, Integration& out) {
   values.url(from, "api_url", out.url);
   values.secret(from, "bot_token", out.key);
-  need_secret(from, "bot_token", out.key.given());
+  require_secret(from, "bot_token", out.key.given());
   values.note_new_keys(from, {"chat_id_file"});
   if (!values.path(values.given(from, "chat_id_file"), out.recipient.file)) {
-    need_value(from, "chat_id", "write the number of the chat");
+    require_value(from, "chat_id", "write the number of the chat");
   } else if (values.given(from, "chat_id").present()) {
     from.key("chat_id_file").wrong("write either this or chat_id");
   }
-  constexpr std::int64_t kMost = std::numeric_limits<std::int64_t>::max();
-  constexpr std::int64_t kMostOfVersion10 = std::int64_t{1} << 53;
+  constexpr std::int64_t kIdMax = std::numeric_limits<std::int64_t>::max();
+  constexpr std::int64_t kIdMaxInVersion10 = std::int64_t{1} << 53;
   for (const char* key : {"chat_id", "message_thread_id"}) {
     std::int64_t id = 0;
-    if (!values.given(from, key).read_number(id, -kMost, kMost)) continue;
-    if (std::abs(id) > kMostOfVersion10) values.note_new(from.key(key), "the value");
+    if (!values.given(from, key).read_number(id, -kIdMax, kIdMax)) continue;
+    if (std::abs(id) > kIdMaxInVersion10) values.note_new_feature(from.key(key), "the value");
     out.texts[key] = std::to_string(id);
   }
   values.flag(from, "disable_notifications", out.texts);
@@ -174,7 +174,7 @@ void read_telegram(const YamlNode& from, AlertValues& values, Integration& out) 
 }
 
 void read_discord(const YamlNode& from, AlertValues& values, Integration& out) {
-  need_secret(from, "webhook_url", values.url(from, "webhook_url", out.url));
+  require_secret(from, "webhook_url", values.url(from, "webhook_url", out.url));
   values.texts(from, {"title", "message", "content", "username", "avatar_url"}, out.texts);
 }
 
@@ -184,12 +184,12 @@ void read_pagerduty(const YamlNode& from, AlertValues& values, Integration& out)
   if (values.secret(from, "routing_key", out.key)) {
     values.secret_template(from.key("routing_key"), out.key);
   }
-  // As in Alertmanager, this one counts if both are given.
+  // As in Alertmanager, service_key overrides routing_key if both are given.
   if (values.secret(from, "service_key", out.key)) {
     values.secret_template(from.key("service_key"), out.key);
     out.texts["service_key"] = "true";
   }
-  need_secret(from, "routing_key", out.key.given());
+  require_secret(from, "routing_key", out.key.given());
   values.texts(
       from,
       {"description", "severity", "source", "class", "component", "group", "client", "client_url"},
@@ -209,7 +209,7 @@ void read_opsgenie(const YamlNode& from, AlertValues& values, Integration& out) 
   read_details(from.key("details"), values, out);
   read_list(from, "responders", {"type", "id", "name", "username"}, values, out,
             [](const YamlNode& item, alerting::Texts& responder) {
-              need_value(item, "type", "write team, teams, user, escalation or schedule");
+              require_value(item, "type", "write team, teams, user, escalation or schedule");
               if (responder.size() < 2) item.wrong("needs id, name or username");
             });
 }
@@ -231,7 +231,7 @@ void read_pushover(const YamlNode& from, AlertValues& values, Integration& out) 
 }
 
 void read_ntfy(const YamlNode& from, AlertValues& values, Integration& out) {
-  need_secret(from, "url", values.url(from, "url", out.url));
+  require_secret(from, "url", values.url(from, "url", out.url));
   values.texts(from, {"title", "message", "priority", "tags"}, out.texts);
 }
 

@@ -11,8 +11,9 @@
 namespace muster::agent {
 namespace {
 
-// Of a text that is no valid Mustache: in which language its faults are explained.
-bool is_meant_as_go(std::string_view text) {
+// Guesses whether a text that is not valid Mustache was meant as a Go template. This decides which
+// template language the error message refers to.
+bool looks_like_go_template(std::string_view text) {
   bool has_go = false;
   for (std::size_t at = text.find("{{"); at != text.npos; at = text.find("{{", at + 2)) {
     const std::string_view rest = text.substr(at + 2);
@@ -28,23 +29,25 @@ bool is_meant_as_go(std::string_view text) {
 
 }  // namespace
 
-void need_secret(const YamlNode& from, const std::string& key, bool has) {
+void require_secret(const YamlNode& from, const std::string& key, bool has) {
   if (!has) from.key(key).as_absent().require("write it, or " + key + "_file");
 }
 
-void need_value(const YamlNode& from, std::string_view key, std::string_view how) {
+void require_value(const YamlNode& from, std::string_view key, std::string_view how) {
   const YamlNode node = from.key(key);
   (node.is_blank() ? node.as_absent() : node).require(how);
 }
 
 void AlertValues::read_attachment(const YamlNode& templates, const YamlNode& attachment) {
   constexpr std::size_t kFilesMax = 256;
-  if (templates.present()) note_new(templates, "the key");
-  if (attachment.present()) note_new(templates, "attached files or relative paths");
+  if (templates.present()) note_new_feature(templates, "the key");
+  if (attachment.present()) note_new_feature(templates, "attached files or relative paths");
   std::string pattern;
   for (const YamlNode& item : templates.items(kFilesMax, "a list of paths")) {
     if (!item.is_blank() && item.read(pattern) && !attachment.present())
-      item.wrong("the masters read no files: send it with `muster alerts apply`");
+      item.wrong(
+          "the masters do not read template files: send the configuration with `muster alerts "
+          "apply`");
   }
   if (const YamlNode directory = attachment.key("directory");
       directory.read(directory_) && !directory_.starts_with('/'))
@@ -68,26 +71,27 @@ void AlertValues::add_template_files(alerting::Integration& to) const {
   redefined_.apply(to);
 }
 
-void AlertValues::note_new(const YamlNode& at, std::string_view what) {
-  if (document_.novelty.empty()) document_.novelty = std::string(what) + " (" + at.path() + ")";
+void AlertValues::note_new_feature(const YamlNode& at, std::string_view what) {
+  if (document_.first_new_feature.empty())
+    document_.first_new_feature = std::string(what) + " (" + at.path() + ")";
 }
 
 void AlertValues::note_new_keys(const YamlNode& from, std::initializer_list<const char*> keys) {
   for (const std::string key : keys) {
     for (const std::string& spelling : {key, key + "_file"}) {
-      if (from.has(spelling)) note_new(from.key(spelling), "the key");
+      if (from.has(spelling)) note_new_feature(from.key(spelling), "the key");
     }
   }
 }
 
-void AlertValues::advise(const YamlNode& at, std::string_view what) {
-  note_new(at, "the value");
-  if (reading_.advises) document_.advice.push_back(at.remark(what));
+void AlertValues::warn(const YamlNode& at, std::string_view what) {
+  note_new_feature(at, "the value");
+  if (reading_.wants_advice) document_.advice.push_back(at.remark(what));
 }
 
 YamlNode AlertValues::given(const YamlNode& from, std::string_view key) {
   const YamlNode node = from.key(key);
-  if (node.is_blank()) note_new(node, "an empty value");
+  if (node.is_blank()) note_new_feature(node, "an empty value");
   return node.is_blank() ? node.as_absent() : node;
 }
 
@@ -95,7 +99,7 @@ bool AlertValues::path(const YamlNode& from, std::string& out) {
   if (!from.read(out)) return false;
   if (!out.starts_with('/') && !directory_.empty()) {
     out = directory_ + "/" + out;
-    advise(from, "the masters read this file as " + out);
+    warn(from, "the masters read this file as " + out);
   }
   if (!out.starts_with('/') || !one_line_text(out))
     from.wrong("expected an absolute path, on the masters");
@@ -111,12 +115,12 @@ bool AlertValues::secret_value(const YamlNode& from, alerting::Secret& out) {
   }
   from.conceal();
   if (!from.read(out.text)) return from.present();
-  if (out.text.ends_with('\n')) {  // as a block of YAML ends
-    note_new(from, "a value with a line end");
+  if (out.text.ends_with('\n')) {  // a YAML block scalar ends with a newline
+    note_new_feature(from, "a value with a line end");
     out.text = alerting::trimmed_text(out.text);
   }
   if (out.text == YamlNode::kConcealed)
-    from.wrong("this is how a secret is shown: write the secret itself");
+    from.wrong("this is the placeholder for a hidden secret: write the secret itself");
   if (!one_line_text(out.text)) from.wrong("expected one line of text");
   return true;
 }
@@ -134,7 +138,7 @@ bool AlertValues::secret(const YamlNode& from, const std::string& key, alerting:
 
 void AlertValues::check_url(const YamlNode& at, std::string& url) {
   for (std::size_t blank = url.find(' '); blank != url.npos; blank = url.find(' ', blank)) {
-    note_new(at, "a URL with a blank");
+    note_new_feature(at, "a URL with a space");
     url.replace(blank, 1, "%20");
   }
   if (!is_http_url(url)) return at.wrong("expected a URL that begins with http:// or https://");
@@ -148,23 +152,23 @@ bool AlertValues::url(const YamlNode& from, const std::string& key, alerting::Se
 }
 
 Status AlertValues::examine(const std::string& text, Format format) const {
-  if (!reading_.advises) return {};
+  if (!reading_.wants_advice) return {};
   const alerting::gotemplate::Templates files =
       templates_.parsed ? *templates_.parsed : alerting::gotemplate::Templates();
   return files.check("text", text, alerting::gotemplate::environment_at({}), format);
 }
 
 bool AlertValues::text(const YamlNode& from, std::string& out, Format format) {
-  if (from.is_blank() && !from.is_text()) note_new(from, "an empty value");
+  if (from.is_blank() && !from.is_text()) note_new_feature(from, "an empty value");
   if ((from.is_blank() && !from.is_text()) || !from.read(out)) return false;
   const Status mustache = alerting::check_template(out);
   if (mustache) return true;
   const bool has_tags = out.find("{{") != std::string::npos;
-  note_new(from, has_tags ? "a Go template" : "a long text");
-  if (has_tags && !is_meant_as_go(out)) {
+  note_new_feature(from, has_tags ? "a Go template" : "a long text");
+  if (has_tags && !looks_like_go_template(out)) {
     from.wrong(mustache.error().text);
   } else if (const Status good = examine(out, format); !good) {
-    advise(from, "this template fails, and the default is then used: " + good.error().text);
+    warn(from, "this template fails, and the default is then used: " + good.error().text);
   }
   return true;
 }
@@ -182,9 +186,9 @@ void AlertValues::flag(const YamlNode& from, const char* key, alerting::Texts& o
 
 bool AlertValues::secret_template(const YamlNode& at, const alerting::Secret& secret) {
   if (!alerting::is_go_template(secret.text)) return false;
-  note_new(at, "a Go template");
+  note_new_feature(at, "a Go template");
   if (!examine(secret.text, Format::Text))
-    advise(at, "this template fails, and is then used as it is written");
+    warn(at, "this template fails, and is then used as it is written");
   return true;
 }
 

@@ -1,8 +1,8 @@
 // Reads the kinds of values that receivers have: secrets, paths, URLs and templates.
 //
-// The inside of agent/config/yaml_alerts.h. As in Alertmanager, an empty value counts as absent.
-// Whatever a master before kGoTemplatesSince would refuse is noted in Document::novelty. What is
-// wrong with a secret is said without quoting it.
+// Internal to agent/config/yaml_alerts.h. As in Alertmanager, an empty value counts as absent.
+// Document::novelty records a feature that a master older than kGoTemplatesSince would refuse. An
+// error message never quotes a secret.
 #pragma once
 
 #include <initializer_list>
@@ -20,52 +20,55 @@ class AlertValues {
  public:
   using Format = alerting::gotemplate::Format;
 
-  // Both outlive this object.
-  AlertValues(const alerting::Reading& reading, alerting::Document& document)
+  // Both arguments must outlive this object.
+  AlertValues(const alerting::DocumentReadOptions& reading, alerting::Document& document)
       : reading_(reading), document_(document) {}
 
-  // `templates` of the configuration, and what agent/config/posix_alert_attachment.h has added to
-  // it. Before any path or text is read.
+  // Reads the key `templates`, and the attachment that agent/config/posix_alert_attachment.h has
+  // added. Call it before reading any path or template.
   void read_attachment(const YamlNode& templates, const YamlNode& attachment);
-  // After the integration's own texts are read.
+  // Call it after reading the integration's own templates.
   void add_template_files(alerting::Integration& to) const;
 
-  void note_new(const YamlNode& at, std::string_view what);
-  // Those of these keys, and of their KEY_file, that `from` has.
+  void note_new_feature(const YamlNode& at, std::string_view what);
+  // Records the use of a new feature if `from` has one of `keys`, or its KEY_file variant.
   void note_new_keys(const YamlNode& from, std::initializer_list<const char*> keys);
-  // Of what Alertmanager accepts, and is likely a mistake.
-  void advise(const YamlNode& at, std::string_view what);
+  // Warns about a value that Alertmanager accepts, but that is probably a mistake.
+  void warn(const YamlNode& at, std::string_view what);
 
-  [[nodiscard]] YamlNode given(const YamlNode& from, std::string_view key);  // empty: absent
+  // Returns the node of `key`. An empty value is returned as absent.
+  [[nodiscard]] YamlNode given(const YamlNode& from, std::string_view key);
 
-  // Each returns whether there is a value.
+  // These functions return whether a value is present.
   bool path(const YamlNode& from, std::string& out);
   bool secret_value(const YamlNode& from, alerting::Secret& out);  // inline, or {secret: NAME}
-  bool secret(const YamlNode& from, const std::string& key, alerting::Secret& out);  // or KEY_file
+  // Reads the secret from `key` or from KEY_file.
+  bool secret(const YamlNode& from, const std::string& key, alerting::Secret& out);
   bool url(const YamlNode& from, const std::string& key, alerting::Secret& out);
-  bool text(const YamlNode& from, std::string& out, Format format = Format::Text);  // a template
+  // Reads a template.
+  bool text(const YamlNode& from, std::string& out, Format format = Format::Text);
   void texts(const YamlNode& from, std::initializer_list<const char*> keys, alerting::Texts& out,
              Format format = Format::Text);
   // Sets out[key] if the value is true.
   void flag(const YamlNode& from, const char* key, alerting::Texts& out);
 
-  // Of a secret that may be a Go template. False: it is none.
+  // Validates a secret that may be a Go template. Returns false if it is not a Go template.
   bool secret_template(const YamlNode& at, const alerting::Secret& secret);
   void check_url(const YamlNode& at, std::string& url);
 
  private:
   [[nodiscard]] Status examine(const std::string& text, Format format) const;
 
-  const alerting::Reading& reading_;
+  const alerting::DocumentReadOptions& reading_;
   alerting::Document& document_;
   alerting::TemplateFiles templates_;
   alerting::RedefinedDefaults redefined_;
-  std::string directory_;  // of the configuration's file; empty: it is not known
+  std::string directory_;  // directory of the configuration file; empty if unknown
 };
 
-// A problem unless it `has` KEY or KEY_file.
-void need_secret(const YamlNode& from, const std::string& key, bool has);
-// A problem if the key is absent or empty.
-void need_value(const YamlNode& from, std::string_view key, std::string_view how);
+// Reports that KEY or KEY_file is required, unless `has` is true.
+void require_secret(const YamlNode& from, const std::string& key, bool has);
+// Reports an error with the hint `how` if the key is absent or empty.
+void require_value(const YamlNode& from, std::string_view key, std::string_view how);
 
 }  // namespace muster::agent

@@ -18,23 +18,23 @@ using alerting::Document;
 using alerting::Matchers;
 using alerting::Route;
 
-constexpr std::size_t kItemsMax = 256;    // of routes below one, inhibit rules, time intervals
-constexpr std::size_t kRoutesMax = 1024;  // in all
-constexpr std::size_t kWordsMax = 64;     // of labels, matchers, ranges
+constexpr std::size_t kItemsMax = 256;       // child routes, inhibit rules or time intervals
+constexpr std::size_t kRoutesMax = 1024;     // in the whole tree
+constexpr std::size_t kListEntriesMax = 64;  // labels, matchers or ranges in one list
 constexpr std::size_t kEscalationsMax = 8;
 
 constexpr std::array kForeign{
-    ForeignKey{"groups", "PromQL is not spoken: write rules, each with a series or a metric"}};
+    ForeignKey{"groups", "PromQL is not supported: write rules, each with a series or a metric"}};
 
 std::vector<std::string> read_names(const YamlNode& from, bool may_be_all) {
   std::vector<std::string> names;
-  const std::vector<YamlNode> items = from.items(kWordsMax, "a list of names of labels");
+  const std::vector<YamlNode> items = from.items(kListEntriesMax, "a list of names of labels");
   for (const YamlNode& item : items) {
     if (!item.read(names.emplace_back()) || valid_label_name(names.back())) continue;
     if (!may_be_all || names.back() != "...") {
-      item.wrong(in_quotes(names.back()) + " is no name of a label");
+      item.wrong(in_quotes(names.back()) + " is not a valid label name");
     } else if (items.size() > 1) {
-      item.wrong("'...' stands for all labels, and alone");
+      item.wrong("'...' means all labels, and must be the only item");
     }
   }
   return names;
@@ -42,17 +42,18 @@ std::vector<std::string> read_names(const YamlNode& from, bool may_be_all) {
 
 class Reader {
  public:
-  Reader(const alerting::Reading& reading, Document& out)
+  Reader(const alerting::DocumentReadOptions& reading, Document& out)
       : reading_(reading), out_(out), values_(reading, out) {}
 
   void read(const YamlNode& root, const YamlNode& attachment) {
     root.foreign(kForeign);
     values_.read_attachment(root.key("templates"), attachment);
-    read_within(values_.given(root.key("global"), "resolve_timeout"), out_.resolve_timeout, 1s,
-                24h * 30);
+    read_clamped(values_.given(root.key("global"), "resolve_timeout"), out_.resolve_timeout, 1s,
+                 24h * 30);
     read_receivers(root, values_, out_);
     values_.note_new_keys(root, {"mute_time_intervals"});
-    for (const char* key : {"time_intervals", "mute_time_intervals"}) {  // the older name
+    // the second is the older name
+    for (const char* key : {"time_intervals", "mute_time_intervals"}) {
       for (const YamlNode& item :
            root.key(key).items(kItemsMax, "a list of {name, time_intervals}"))
         named_intervals(item);
@@ -64,7 +65,7 @@ class Reader {
     for (const YamlNode& item : root.key("inhibit_rules").items(kItemsMax, "a list of rules")) {
       values_.note_new_keys(item, {"name"});
       if (std::string title; item.has("name"))
-        item.key("name").read(title);  // only for its readers
+        item.key("name").read(title);  // the name is only documentation
       out_.inhibit_rules.push_back({matchers(item, "source_"), matchers(item, "target_"),
                                     read_names(item.key("equal"), false)});
     }
@@ -72,39 +73,41 @@ class Reader {
   }
 
  private:
-  // Files for Alertmanager say "never" with years, and "at once" with 0s.
-  void read_within(const YamlNode& from, Duration& out, Duration least, Duration most) {
+  // Reads a duration, and clamps it to the limits. Alertmanager files write "never" as a number of
+  // years, and "at once" as 0s.
+  void read_clamped(const YamlNode& from, Duration& out, Duration least, Duration most) {
     std::string text;
     if (!from.read(text)) return;
     const std::size_t unit = text.find_first_not_of("0123456789");
     const bool years = unit != 0 && unit != text.npos && text.substr(unit) == "y";
     const Result<Duration> written =
         years ? parse_duration(text.substr(0, unit) + "s") : parse_duration(text);
-    const bool floods = written && *written < least && least < 1s;  // Alertmanager refuses that too
+    // Such a short interval would flood the receiver. Alertmanager also refuses it.
+    const bool floods = written && *written < least && least < 1s;
     if (!written || floods) return void(read_between(from, out, least, most));
     const Duration time = years ? std::min<Duration>(*written, 2s) / 1s * 365 * 24h : *written;
     out = std::clamp(time, least, most);
-    if (years) values_.note_new(from, "the value");
+    if (years) values_.note_new_feature(from, "the value");
     if (out != time)
-      values_.advise(from, "is beyond the limit, so " + duration_text(out) + " is used");
+      values_.warn(from, "is beyond the limit, so " + duration_text(out) + " is used");
   }
 
-  // With the two older ways to write them.
+  // Reads `matchers`, and the older keys `match` and `match_re`.
   Matchers matchers(const YamlNode& from, const std::string& prefix) {
     Matchers all = read_matcher_list(from.key(prefix + "matchers"), whole_match_);
     for (const MatchKind kind : {MatchKind::Equal, MatchKind::Regex}) {
       const bool regex = kind == MatchKind::Regex;
       for (const auto& [label, node] :
-           from.key(prefix + (regex ? "match_re" : "match")).entries(kWordsMax)) {
+           from.key(prefix + (regex ? "match_re" : "match")).entries(kListEntriesMax)) {
         std::string value;
-        if (!valid_label_name(label)) node.wrong("is no name of a label");
+        if (!valid_label_name(label)) node.wrong("is not a valid label name");
         const bool is_null = node.is_blank() && !node.is_text();
-        if (is_null) values_.note_new(node, "an empty value");
+        if (is_null) values_.note_new_feature(node, "an empty value");
         if (!is_null && !node.read(value)) continue;
         const Result<bool> tried = regex ? whole_match_("", value) : true;
         if (!tried) node.wrong(tried.error().text);
-        all.push_back(
-            {label, kind, regex ? "^(?:" + value + ")$" : value});  // so its key has it there
+        // A regex is anchored, as in Alertmanager's route keys.
+        all.push_back({label, kind, regex ? "^(?:" + value + ")$" : value});
       }
     }
     return all;
@@ -113,7 +116,7 @@ class Reader {
   std::optional<std::size_t> receiver(const YamlNode& from) {
     std::string name;
     if (!from.read(name)) return std::nullopt;
-    if (const alerting::Receiver* found = alerting::receiver_called(out_, name)) {
+    if (const alerting::Receiver* found = alerting::find_receiver(out_, name)) {
       return static_cast<std::size_t>(found - out_.receivers.data());
     }
     from.wrong("no receiver is called " + in_quotes(name));
@@ -122,7 +125,7 @@ class Reader {
 
   std::vector<std::string> interval_names(const YamlNode& from) {
     std::vector<std::string> names;
-    for (const YamlNode& item : from.items(kWordsMax, "a list of names of time intervals")) {
+    for (const YamlNode& item : from.items(kListEntriesMax, "a list of names of time intervals")) {
       if (item.read(names.emplace_back()) && !out_.time_intervals.contains(names.back())) {
         item.wrong("no time interval is called " + in_quotes(names.back()));
       }
@@ -134,45 +137,47 @@ class Reader {
     if (from.present()) out.clear();
     for (const YamlNode& item : from.items(kEscalationsMax, "a list of {after, receiver}")) {
       alerting::Escalation& step = out.emplace_back();
-      item.key("after").require("write how long the route's own receiver has, such as 15m");
+      item.key("after").require("write how long to wait before escalating, such as 15m");
       item.key("receiver").require("write the receiver to escalate to");
       read_between(item.key("after"), step.after, 1s, 24h * 30);
       step.receiver = receiver(item.key("receiver")).value_or(0);
     }
   }
 
-  // Pre: `out` has what it inherits, and the key of its parent.
+  // Pre: `out` has the settings that it inherits, and the key of its parent.
   void route(const YamlNode& from, Route& out, bool is_root) {
     if (++routes_ == kRoutesMax + 1)
       from.wrong("there are at most " + std::to_string(kRoutesMax) + " routes");
     out.matchers = matchers(from, "");
     if (!is_root) out.key += "/" + alerting::matchers_text(out.matchers);
-    if (is_root) need_value(from, "receiver", "the top route takes what no other does");
+    if (is_root)
+      require_value(from, "receiver", "the top route gets the alerts that no other route matches");
     if (const auto own = receiver(values_.given(from, "receiver"))) {
       out.receivers = {*own};
-      if (out_.receivers[*own].integrations.empty()) out.escalate.clear();  // nobody is to hear
+      // A receiver without integrations is meant to notify nobody, so it inherits no escalation.
+      if (out_.receivers[*own].integrations.empty()) out.escalate.clear();
     }
-    out.twins = is_root ? 0 : seen_[{out.key, out.receivers}]++;
+    out.duplicate_index = is_root ? 0 : seen_[{out.key, out.receivers}]++;
     if (const YamlNode group_by = from.key("group_by"); group_by.present()) {
       out.group_by = read_names(group_by, true);
       out.groups_by_default = false;
       out.group_by_all = out.group_by == std::vector<std::string>{"..."};
     }
-    read_within(values_.given(from, "group_wait"), out.group_wait, 0s, 24h);
+    read_clamped(values_.given(from, "group_wait"), out.group_wait, 0s, 24h);
     const YamlNode between = values_.given(from, "group_interval");
-    read_within(between, out.group_interval, 100ms, 24h * 30);
+    read_clamped(between, out.group_interval, 100ms, 24h * 30);
     if (between.present()) out.hurries_checks = false;
-    read_within(values_.given(from, "repeat_interval"), out.repeat_interval, 100ms, 24h * 366);
+    read_clamped(values_.given(from, "repeat_interval"), out.repeat_interval, 100ms, 24h * 366);
     escalations(from.key("escalate"), out.escalate);
     values_.given(from, "continue").read(out.continues);
     out.mute_during = interval_names(from.key("mute_time_intervals"));
     out.active_during = interval_names(from.key("active_time_intervals"));
-    const bool chooses = !out.matchers.empty() || out.continues || !out.mute_during.empty() ||
-                         !out.active_during.empty();
-    if (is_root && chooses) {
+    const bool has_conditions = !out.matchers.empty() || out.continues ||
+                                !out.mute_during.empty() || !out.active_during.empty();
+    if (is_root && has_conditions) {
       from.wrong(
           "the top route takes every alert at any time: matchers, continue and time intervals "
-          "belong into its routes");
+          "belong in its child routes");
     }
     Route inherited = out;
     inherited.continues = false;
@@ -183,7 +188,7 @@ class Reader {
 
   static void spans(const YamlNode& from, Result<alerting::Span> (*read)(std::string_view),
                     std::vector<alerting::Span>& out) {
-    for (const YamlNode& item : from.items(kWordsMax, "a list")) {
+    for (const YamlNode& item : from.items(kListEntriesMax, "a list")) {
       std::string text;
       if (item.read(text)) keep(item, read(text), out);
     }
@@ -196,7 +201,7 @@ class Reader {
 
   void interval(const YamlNode& from, alerting::TimeInterval& out) {
     for (const YamlNode& item :
-         from.key("times").items(kWordsMax, "a list of {start_time, end_time}")) {
+         from.key("times").items(kListEntriesMax, "a list of {start_time, end_time}")) {
       std::string start;
       std::string end;
       item.key("start_time").read(start);
@@ -222,21 +227,22 @@ class Reader {
 
   void named_intervals(const YamlNode& from) {
     std::string name;
-    from.key("name").require("routes call it by that");
+    from.key("name").require("routes refer to a time interval by its name");
     from.key("name").read(name);
     const auto [at, fresh] = out_.time_intervals.try_emplace(name);
     if (!fresh) from.key("name").wrong(in_quotes(name) + " is listed twice");
     for (const YamlNode& item :
-         from.key("time_intervals").items(kWordsMax, "a list of intervals")) {
+         from.key("time_intervals").items(kListEntriesMax, "a list of intervals")) {
       interval(item, at->second.emplace_back());
     }
   }
 
-  const alerting::Reading& reading_;
+  const alerting::DocumentReadOptions& reading_;
   Document& out_;
   AlertValues values_;
   alerting::WholeMatch whole_match_ = make_whole_match();
-  std::map<std::pair<std::string, std::vector<std::size_t>>, std::size_t> seen_;  // Route::twins
+  // Counts the routes by key and receiver, for Route::twins.
+  std::map<std::pair<std::string, std::vector<std::size_t>>, std::size_t> seen_;
   std::size_t routes_ = 0;
 };
 
@@ -244,8 +250,8 @@ class Reader {
 
 bool read_between(const YamlNode& from, Duration& out, Duration least, Duration most) {
   Duration value{0};
-  if (from.json() != "0" && !from.read_duration(value))
-    return false;  // Alertmanager takes a bare 0
+  // Alertmanager accepts 0 without a unit.
+  if (from.json() != "0" && !from.read_duration(value)) return false;
   if (value < least || value > most) {
     from.wrong(duration_text(value) + " is not between " + duration_text(least) + " and " +
                duration_text(most));
@@ -257,7 +263,8 @@ bool read_between(const YamlNode& from, Duration& out, Duration least, Duration 
 
 Matchers read_matcher_list(const YamlNode& from, const alerting::WholeMatch& whole_match) {
   Matchers all;
-  for (const YamlNode& item : from.items(kWordsMax, R"(a list such as ['severity="critical"'])")) {
+  for (const YamlNode& item :
+       from.items(kListEntriesMax, R"(a list such as ['severity="critical"'])")) {
     std::string text;
     if (!item.read(text)) continue;
     const Result<Matchers> some = alerting::read_matchers(text, whole_match);
@@ -267,31 +274,33 @@ Matchers read_matcher_list(const YamlNode& from, const alerting::WholeMatch& who
   return all;
 }
 
-Result<std::shared_ptr<const Document>> read_alert_document(std::string_view text,
-                                                            const alerting::Reading& reading) {
-  // What nodes get is written with more quotes and blanks than it may have come with.
-  if (text.size() > kAlertDocumentBytesMax && !reading.stored) {
+Result<std::shared_ptr<const Document>> read_alert_document(
+    std::string_view text, const alerting::DocumentReadOptions& reading) {
+  // The size limit does not apply to a stored text: the text for nodes can have more quotes and
+  // spaces than the original.
+  if (text.size() > kAlertingConfigBytesMax && !reading.stored) {
     return fail(Code::InvalidArgument, reading.file + ": an alerting configuration has at most " +
-                                           std::to_string(kAlertDocumentBytesMax) +
+                                           std::to_string(kAlertingConfigBytesMax) +
                                            " bytes, including its template files");
   }
   auto file = YamlFile::parse(text, reading.file, YamlDialect::Extended);
   if (!file) return tl::unexpected(file.error());
   const std::vector<YamlNode> parts = file->documents();
-  if (parts.empty()) return fail(Code::InvalidArgument, reading.file + ": it says nothing");
+  if (parts.empty())
+    return fail(Code::InvalidArgument, reading.file + ": the configuration is empty");
   const bool is_attached = parts.size() == 2 && parts[1].has("template_files");
   const YamlNode root = is_attached ? parts[0] : file->document();
   const YamlNode attachment = is_attached ? parts[1] : root.as_absent();
-  if (file->is_extended() && !reading.stored && root.json(true).size() > kAlertDocumentBytesMax) {
+  if (file->is_extended() && !reading.stored && root.json(true).size() > kAlertingConfigBytesMax) {
     root.wrong("with its aliases written out it has more than " +
-               std::to_string(kAlertDocumentBytesMax) + " bytes");
+               std::to_string(kAlertingConfigBytesMax) + " bytes");
   }
   auto document = std::make_shared<Document>();
   Reader(reading, *document).read(root, attachment);
   if (const std::vector<Error> errors = file->finish(); !errors.empty())
     return tl::unexpected(joined(errors));
-  if (file->is_extended() && document->novelty.empty())
-    document->novelty = "YAML's aliases, merge keys, yes and no";
+  if (file->is_extended() && document->first_new_feature.empty())
+    document->first_new_feature = "YAML's aliases, merge keys, yes and no";
   document->shown = root.json();
   if (const YamlNode files = attachment.key("template_files");
       files.is_mapping() && root.has("templates"))

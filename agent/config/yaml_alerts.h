@@ -1,8 +1,8 @@
-// How is the document for alerts written?
+// Parses and validates the alerting configuration.
 //
-// Driver (YAML, RE2, time zones, templates); any thread. A key that Alertmanager has means what it
-// means there; what muster lacks is refused with its line and column. docs/ALERTING.md has every
-// key.
+// Driver (YAML, RE2, time zones, templates); any thread. A key that Alertmanager also has means the
+// same here. A feature that muster lacks is refused, with its line and column. docs/ALERTING.md
+// describes the keys.
 #pragma once
 
 #include <memory>
@@ -13,8 +13,9 @@
 
 namespace muster::agent {
 
-// An alerting::ReadDocument. Of Document::for_nodes it reads Document::nodes again.
+// Implements alerting::ReadDocument. It can also parse the text Document::for_nodes, which gives
+// the same Document::nodes again.
 [[nodiscard]] Result<std::shared_ptr<const alerting::Document>> read_alert_document(
-    std::string_view text, const alerting::Reading& reading);
+    std::string_view text, const alerting::DocumentReadOptions& reading);
 
 }  // namespace muster::agent

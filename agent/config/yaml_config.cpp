@@ -25,7 +25,7 @@ void read_name(const YamlNode& from, NodeName& out) {
 }
 
 void read_host(const YamlNode& from, std::string& out) {
-  if (from.read(out)) out = plain_host(out);
+  if (from.read(out)) out = normalized_host(out);
 }
 
 void read_texts(const YamlNode& from, std::size_t max, std::map<std::string, std::string>& out) {

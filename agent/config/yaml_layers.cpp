@@ -16,42 +16,45 @@ namespace {
 constexpr std::size_t kCollectorsMax = 128;
 constexpr std::size_t kLayersMax = 256;
 
-constexpr std::string_view kEqual =
-    "must be equal on all nodes at once, and so cannot go out in steps: write it into muster.yaml";
-constexpr std::string_view kOwn = "belongs to each node: write it into its muster.yaml";
+constexpr std::string_view kSameOnAllNodes =
+    "must be equal on all nodes at once, so it cannot be rolled out in steps: write it in "
+    "muster.yaml";
+constexpr std::string_view kPerNode = "belongs to each node: write it in the node's muster.yaml";
 constexpr std::array kNotShared{
-    ForeignKey{"cluster", kEqual},
-    ForeignKey{"masters", kEqual},
-    ForeignKey{"membership", kEqual},
-    ForeignKey{"consensus", kEqual},
-    ForeignKey{"gossip", kEqual},
-    ForeignKey{"failover", kEqual},
-    ForeignKey{"services", kEqual},
-    ForeignKey{"alerts", "`muster alerts apply` gives all masters that"},
-    ForeignKey{"node", "belongs to each node; `nodes` says for which ones a document is"},
-    ForeignKey{"data_dir", kOwn},
-    ForeignKey{"run_dir", kOwn},
-    ForeignKey{"listen", kOwn},
-    ForeignKey{"join", kOwn},
-    ForeignKey{"role", kOwn},
-    ForeignKey{"identity", kOwn},
-    ForeignKey{"insecure", kOwn},
-    ForeignKey{"resources", kOwn},
-    ForeignKey{"secrets", kOwn},
-    ForeignKey{"dns", kOwn},
-    ForeignKey{"discovery", kOwn},
-    ForeignKey{"router", kOwn},
-    ForeignKey{"consul", kOwn},
-    ForeignKey{"status_page", kOwn},
-    ForeignKey{"podman", kOwn},
-    ForeignKey{"artifacts", kOwn},
-    ForeignKey{"leave_on_terminate", kOwn},
-    ForeignKey{"allow_workloads", kOwn},
-    ForeignKey{"allow_root_workloads", kOwn}};
+    ForeignKey{"cluster", kSameOnAllNodes},
+    ForeignKey{"masters", kSameOnAllNodes},
+    ForeignKey{"membership", kSameOnAllNodes},
+    ForeignKey{"consensus", kSameOnAllNodes},
+    ForeignKey{"gossip", kSameOnAllNodes},
+    ForeignKey{"failover", kSameOnAllNodes},
+    ForeignKey{"services", kSameOnAllNodes},
+    ForeignKey{"alerts", "use `muster alerts apply` to configure alerting on all masters"},
+    ForeignKey{"node",
+               "belongs to each node; use `nodes` to select the nodes that a document applies to"},
+    ForeignKey{"data_dir", kPerNode},
+    ForeignKey{"run_dir", kPerNode},
+    ForeignKey{"listen", kPerNode},
+    ForeignKey{"join", kPerNode},
+    ForeignKey{"role", kPerNode},
+    ForeignKey{"identity", kPerNode},
+    ForeignKey{"insecure", kPerNode},
+    ForeignKey{"resources", kPerNode},
+    ForeignKey{"secrets", kPerNode},
+    ForeignKey{"dns", kPerNode},
+    ForeignKey{"discovery", kPerNode},
+    ForeignKey{"router", kPerNode},
+    ForeignKey{"consul", kPerNode},
+    ForeignKey{"status_page", kPerNode},
+    ForeignKey{"podman", kPerNode},
+    ForeignKey{"artifacts", kPerNode},
+    ForeignKey{"leave_on_terminate", kPerNode},
+    ForeignKey{"allow_workloads", kPerNode},
+    ForeignKey{"allow_root_workloads", kPerNode}};
 constexpr std::array kPortsAndPaths{
-    ForeignKey{"listen", kOwn}, ForeignKey{"web_config", kOwn},     ForeignKey{"procfs", kOwn},
-    ForeignKey{"sysfs", kOwn},  ForeignKey{"rootfs", kOwn},         ForeignKey{"textfile", kOwn},
-    ForeignKey{"dir", kOwn},    ForeignKey{"passphrase_file", kOwn}};
+    ForeignKey{"listen", kPerNode}, ForeignKey{"web_config", kPerNode},
+    ForeignKey{"procfs", kPerNode}, ForeignKey{"sysfs", kPerNode},
+    ForeignKey{"rootfs", kPerNode}, ForeignKey{"textfile", kPerNode},
+    ForeignKey{"dir", kPerNode},    ForeignKey{"passphrase_file", kPerNode}};
 
 struct ReadKeys {
   YamlNode from;
@@ -84,8 +87,8 @@ struct ReadKeys {
     const YamlNode node = at(key);
     std::string written;
     if (!node.read(written)) return;
-    const Status well = check_pattern(written);
-    if (!well) return node.wrong(well.error().text);
+    const Status valid = check_pattern(written);
+    if (!valid) return node.wrong(valid.error().text);
     out = written;
   }
 };
@@ -122,7 +125,7 @@ std::vector<Problem> shared_problems(const Config& config) {
   return found;
 }
 
-// Calls visit(document, its nodes, what it is called) for each that has nothing wrong in it.
+// Calls visit(document, node constraints, display name) for each valid YAML document.
 Status each_document(const std::map<std::string, std::string>& files,
                      const std::function<void(const YamlNode&, std::vector<Constraint>,
                                               const std::string&)>& visit) {
@@ -134,7 +137,7 @@ Status each_document(const std::map<std::string, std::string>& files,
     const std::vector<YamlNode> documents = yaml->documents();
     if ((count += documents.size()) > kLayersMax) {
       return fail(Code::InvalidArgument,
-                  "the set agents has at most " + std::to_string(kLayersMax) + " documents");
+                  "the config set agents has at most " + std::to_string(kLayersMax) + " documents");
     }
     for (std::size_t i = 0; i < documents.size(); ++i) {
       const YamlNode& document = documents[i];
@@ -183,8 +186,8 @@ Result<std::vector<configuration::Layer>> read_layers(
   return layers;
 }
 
-Result<Layered> layered(const Config& own, const AgentsConfig& agents) {
-  Layered out{own, {}};
+Result<LayeredConfig> apply_layers(const Config& own, const AgentsConfig& agents) {
+  LayeredConfig out{own, {}};
   std::map<std::string, std::string> origins;
   const auto take = [&](const YamlNode& document, const std::string& origin) {
     shared_keys(out.config,
@@ -197,7 +200,7 @@ Result<Layered> layered(const Config& own, const AgentsConfig& agents) {
   const Status read = each_document(
       agents.files,
       [&](const YamlNode& document, const std::vector<Constraint>& nodes, const std::string& name) {
-        if (configuration::is_for(nodes, node))
+        if (configuration::applies_to(nodes, node))
           take(document, "agents " + std::to_string(agents.version) + ": " + name);
       });
   if (!read) return tl::unexpected(read.error());

@@ -1,7 +1,7 @@
-// How do the set `agents` and a node's own file become the settings that hold there?
+// Merges the config set `agents` with a node's own file into the node's effective settings.
 //
-// A driver (YAML, RE2); any thread. Later documents win over earlier ones, and the own file over
-// all.
+// Driver (YAML, RE2); any thread. Later YAML documents override earlier ones, and the node's own
+// file overrides all of them.
 #pragma once
 
 #include <map>
@@ -11,24 +11,25 @@
 #include "agent/config/config.h"
 #include "base/error.h"
 #include "base/io/yaml_reader.h"
-#include "base/model/supplies.h"
+#include "base/model/config_items.h"
 #include "base/setting.h"
 #include "configuration/layers.h"
 
 namespace muster::agent {
 
-// The keys of agent/config/shared_keys.h in a node's own file, and Config::written.
+// Reads the keys of agent/config/shared_keys.h from a node's own file, and sets Config::written.
 void read_shared(const YamlNode& root, Config& out);
 
-// A configuration::ReadLayers.
+// Implements configuration::ReadLayers.
 [[nodiscard]] Result<std::vector<configuration::Layer>> read_layers(
     const std::map<std::string, std::string>& files);
 
-struct Layered {
+struct LayeredConfig {
   Config config;
-  std::vector<Setting> settings;  // all that are shared
+  std::vector<Setting> settings;  // every shared setting, with its value and source
 };
-// InvalidArgument: as read_layers(), or what the documents and `own` say does not go together.
-[[nodiscard]] Result<Layered> layered(const Config& own, const AgentsConfig& agents);
+// Applies the documents of `agents` that select this node, and then `own`. InvalidArgument: an
+// error as in read_layers(), or the merged settings conflict.
+[[nodiscard]] Result<LayeredConfig> apply_layers(const Config& own, const AgentsConfig& agents);
 
 }  // namespace muster::agent

@@ -12,7 +12,7 @@ CommonVersion common_version(const ClusterState& state,
   for (const auto& [name, address] : masters) {
     const auto found = state.nodes.find(name);
     const bool known = found != state.nodes.end();
-    const std::uint32_t reads = known ? found->second.info.state_version : kStateVersionUnsaid;
+    const std::uint32_t reads = known ? found->second.info.state_version : kAssumedStateVersion;
     if (reads >= common.version) continue;
     common = {reads, name, known ? found->second.info.version : std::string()};
   }
@@ -34,9 +34,10 @@ Status check_readable(const CommandBody& body, const CommonVersion& common) {
 }
 
 std::uint32_t version_for(const CommandBody& body, std::uint32_t common) {
-  // The first release reads up to 3 and writes each command in the least version that has its kind.
+  // The first release reads up to version 3, and writes each command in the lowest version that has
+  // the command's kind.
   const std::uint32_t least = version_of(body);
-  return common <= kStateVersionUnsaid ? least : std::max(least, common);
+  return common <= kAssumedStateVersion ? least : std::max(least, common);
 }
 
 }  // namespace muster::agent

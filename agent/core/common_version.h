@@ -1,9 +1,9 @@
-// Which commands can every master read?
+// Determines the newest command version that every master can read.
 //
-// Core. A master that finds a command in its log that it is too old for stops, and does not come
-// back before it is upgraded. So nothing is proposed that one of them cannot read: what a client
-// asks for is refused, what the cluster itself would do waits. What has an older form is written in
-// that as long as one of them needs it.
+// Core. A master stops when its log has a command that is too new for it, and cannot start again
+// until it is upgraded. So no command is proposed that any master cannot read: a client's request
+// is refused, and the cluster's own commands wait. A command that has an older form is written in
+// that form while any master needs it.
 #pragma once
 
 #include <cstdint>
@@ -17,22 +17,23 @@
 namespace muster::agent {
 
 struct CommonVersion {
-  std::uint32_t version = kStateVersion;  // of commands that all read; at most this agent's own
-  // The master that reads the least; empty: all read what this one does.
+  std::uint32_t version = kStateVersion;  // all masters read it; at most this agent's version
+  // The master with the lowest version; empty if no master is older than this agent.
   NodeName oldest{};
-  std::string runs{};  // its muster's version; empty: it has not registered yet
+  std::string runs{};  // that master's muster version; empty if it has not registered yet
 };
 
-// `masters`: by name. One that is not on record, or does not say what it reads, is of the first
-// release.
+// A master that is not in the cluster state, or does not report its state version, counts as
+// running the first release.
 [[nodiscard]] CommonVersion common_version(const ClusterState& state,
                                            const std::map<NodeName, Address>& masters);
 
-// Conflict, naming the master that is too old, when one cannot read `body` in any form. For an
-// ApplyManifest it has Error::precondition_failed: the documents can still be proposed one by one.
+// Fails with Conflict, naming the oldest master, if that master cannot read `body` in any form. For
+// an ApplyManifest the error has Error::precondition_failed, because the documents can still be
+// proposed one by one.
 [[nodiscard]] Status check_readable(const CommandBody& body, const CommonVersion& common);
 
-// The Command::version to write it as. Pre: check_readable().
+// Returns the Command::version in which to write `body`. Pre: check_readable() has passed.
 [[nodiscard]] std::uint32_t version_for(const CommandBody& body, std::uint32_t common);
 
 }  // namespace muster::agent

@@ -19,7 +19,7 @@
 #include "base/model/raft_types.h"
 #include "base/model/rpc.h"
 #include "base/variant.h"
-#include "configuration/trial.h"
+#include "configuration/config_probation.h"
 #include "failover/consensus/raft_effects.h"
 #include "health/checks/check_runner.h"
 #include "health/membership/swim_types.h"
@@ -65,8 +65,8 @@ struct RetireMaster {  // this node is no master any more: its log is put aside
 struct RunRules {    // from now on; answered by a RulesEvaluated for each measurement
   std::string text;  // alerting::Document::for_nodes
 };
-struct KeepSupplies {  // for the next agent of this boot; not answered
-  ConfigUpdate news;
+struct StoreConfigItems {  // for the next agent of this boot; not answered
+  ConfigUpdate update;
 };
 struct TakeSamples {  // these alone from now on; answered by a SamplesTaken each kSampleEvery
   SamplesWanted wanted;
@@ -76,7 +76,7 @@ struct WatchLinks {  // these alone from now on; answered by LinkChanged
 };
 struct RunPreflight {  // pulls its image, and starts nothing; answered by one PreflightEnded
   rpc::Preflight check;
-  configuration::ConfigCache stock{};
+  configuration::ConfigCache cache{};
   std::map<std::string, std::string> node{};  // configuration::node_names()
 };
 struct SetDownloads {  // these alone from now on; not answered
@@ -89,7 +89,7 @@ struct EndConnections {  // of this node, to a floating IP that has moved; not a
   Duration moved_ago{};  // at least: a connection that has heard its peer since then is spared
 };
 // From now on, finds out which of these still get traffic from this node. Answered by a
-// DrainsChecked whenever that changes.
+// DrainsInspected whenever that changes.
 struct InspectDrains {
   std::uint64_t round = 0;
   std::vector<Drain> items{};
@@ -106,7 +106,7 @@ struct Subject {  // whom a line of the log is about; each is a field in systemd
   InstanceId instance = 0;  // of the workload
   NodeName node{};
 };
-[[nodiscard]] inline std::string copy_text(const Subject& about) {  // "instance 7 of web"
+[[nodiscard]] inline std::string instance_label(const Subject& about) {  // "instance 7 of web"
   return "instance " + std::to_string(about.instance) +
          (about.workload.empty() ? "" : " of " + about.workload);
 }
@@ -132,10 +132,11 @@ using Effect =
             SignalProcess, WatchProcess, RunProbe, RunHook, EndHook, alerting::Deliver, WriteDone,
             ReadDone, AnswerRead, EncodeSnapshot, SaveClusterId, SaveMasters, InstallFacts,
             MakeCertificateRequest, StoreCertificate, RetireMaster, Notice, Measured, Halt, Guard,
-            Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, NudgeProcess, KeepSupplies,
-            configuration::KeepTrial, configuration::UseAgentsConfig, TakeSamples, BeginLeaving,
-            WatchLinks, RunPreflight, health::RunCheck, health::RunAction, health::KeepChecks,
-            SetDownloads, EndConnections, ReadOutput, InspectDrains, SetCertificates>;
+            Unguard, HoldAddress, DropAddress, RunRules, WriteFiles, SignalMainProcess,
+            StoreConfigItems, configuration::SaveProbation, configuration::UseAgentsConfig,
+            TakeSamples, BeginLeaving, WatchLinks, RunPreflight, health::RunCheck,
+            health::RunAction, health::SaveChecks, SetDownloads, EndConnections, ReadOutput,
+            InspectDrains, SetCertificates>;
 
 }  // namespace muster::agent
 

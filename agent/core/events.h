@@ -1,7 +1,7 @@
-// What can happen to an agent? Everything, in one variant.
+// Defines Event, the variant of everything that can happen to an agent.
 //
-// The runtime and the simulator make these and hand them to Node::handle(); what an agent does
-// about them is in agent/core/effects.h.
+// The runtime and the simulator create events and pass them to Node::handle(). The agent's
+// reactions are the effects in agent/core/effects.h.
 #pragma once
 
 #include <cstdint>
@@ -23,12 +23,12 @@
 #include "base/model/rpc.h"
 #include "base/time.h"
 #include "base/variant.h"
-#include "configuration/copy_files.h"
+#include "configuration/composed_files.h"
 #include "discovery/announcements.h"
 #include "failover/leases/workload_lease.h"
 #include "health/checks/check_runner.h"
+#include "health/probes/pressure.h"
 #include "health/probes/probe.h"
-#include "health/probes/strain.h"
 
 namespace muster::agent {
 
@@ -39,9 +39,9 @@ struct PacketArrived {
 struct SyncArrived {  // answered by AnswerSync with the same exchange
   std::uint64_t exchange = 0;
   gossip::Sync sync;
-  Address from{};  // at a port of the moment
+  Address from{};  // with an ephemeral port
 };
-struct SyncEnded {  // of a StartSync; no sync: it failed
+struct SyncEnded {  // result of a StartSync; `sync` is empty if it failed
   std::uint64_t id = 0;
   std::optional<gossip::Sync> sync;
 };
@@ -49,31 +49,33 @@ struct StreamPingArrived {  // may be answered by AnswerStreamPing with the same
   std::uint64_t exchange = 0;
   gossip::Packet packet;
 };
-struct StreamPingConnected {  // of a StartStreamPing: the other host has accepted the connection
+struct StreamPingConnected {  // the host has accepted the connection of a StartStreamPing
   std::uint32_t sequence = 0;
 };
-struct StreamPingEnded {  // of a StartStreamPing; no answer: refused
+struct StreamPingEnded {  // result of a StartStreamPing; no `answer` if refused
   std::uint32_t sequence = 0;
   std::optional<gossip::Packet> answer;
 };
-struct GossipUnreachable {  // an ICMP error: nobody listens for gossip there
+struct GossipUnreachable {  // an ICMP error: no process listens for gossip at this address
   Address at;
 };
-struct Strained {  // about once a second; see health::strain_floor()
-  health::Strain strain;
+struct Strained {  // the pressure on this machine, about once a second; see health::strain_floor()
+  health::Pressure strain;
 };
-struct StreamReached {  // the host is there, and the handshake begins; plain streams open at once
+// The host has accepted the connection, and the TLS handshake begins. Plain streams open at once.
+struct StreamReached {
   StreamId stream = 0;
 };
 struct StreamOpened {
   StreamId stream = 0;
-  std::optional<PeerIdentity> peer{};  // proved in the handshake; nothing in a plain cluster
+  std::optional<PeerIdentity> peer{};  // verified in the handshake; empty in a plain cluster
 };
 struct StreamAccepted {
   StreamId stream = 0;
-  std::optional<PeerIdentity> peer{};  // likewise
+  std::optional<PeerIdentity> peer{};  // verified in the handshake; empty in a plain cluster
 };
-struct NobodyListens {  // where the stream was to go: the process is gone; StreamClosed follows
+// The connection was refused, so the peer's process is gone. StreamClosed follows.
+struct NobodyListens {
   StreamId stream = 0;
 };
 struct StreamClosed {
@@ -84,17 +86,19 @@ struct FrameArrived {
   StreamId stream = 0;
   rpc::Frame frame;
 };
-struct StreamProgress {  // a large frame is moving, in either direction; a few times a second
+// Sent a few times a second while a large frame is in transit, in either direction.
+struct StreamProgress {
   StreamId stream = 0;
-  bool sending = false;  // frames wait at this end
+  bool sending = false;  // frames are queued at this end
 };
-struct InputDelayed {  // the streams of agents without leases are read so late; 0: no longer
+// How late the streams of agents without leases are being read; 0 when the delay is over.
+struct InputDelayed {
   Duration delay{0};
 };
-struct LongTurn {  // of the control thread, which has just ended
+struct LongTurn {  // the control loop has just finished a long turn
   Duration took{0};
 };
-struct LogDurable {  // every write of the consensus log up to this ticket
+struct LogDurable {  // all writes to the consensus log up to this ticket are on disk
   std::uint64_t ticket = 0;
 };
 struct LogHealth {
@@ -103,16 +107,16 @@ struct LogHealth {
 };
 struct SnapshotEncoded {
   raft::Index index = 0;
-  raft::Blob data;  // null: it could not be loaded again, so the log must stay whole
+  raft::Blob data;  // null if it could not be decoded again; the log must then not be truncated
 };
-struct FactsStored {  // of an InstallFacts
+struct FactsStored {  // result of an InstallFacts
   std::uint64_t revision = 0;
   std::uint64_t keys_revision = 0;
   std::string authorities_sha256;
   Status stored;
-  bool outdated = false;  // another authority signs now than signed the own certificate
-  // Why the authorities are not among what was stored: the own clock does not bear a new one. Then
-  // authorities_sha256 is of those that stay in use.
+  bool outdated = false;  // the signing CA is not the one that signed this node's certificate
+  // Why the CAs were not stored: a new CA is not valid by this node's clock. authorities_sha256
+  // then describes the CAs that stay in use.
   std::string refused{};
 };
 struct CertificateRequestMade {
@@ -125,19 +129,19 @@ struct InstanceSaved {
   InstanceId instance = 0;
   Status saved;
 };
-// How far a copy is, where its driver does more than start a process: systemd says when a unit can
-// serve, and may start it anew by itself.
+// The state of an instance whose driver does more than start a process. For example, systemd
+// reports when a unit can serve, and may restart the unit automatically.
 enum class Progress {
-  Starting,    // nothing is asked of it yet
-  Up,          // it can serve, unless its readiness probe says otherwise
-  Restarting,  // it has ended, and its driver will start it again
-  Ending,      // nobody here has asked for that
+  Starting,    // not probed yet
+  Up,          // can serve, unless the readiness probe fails
+  Restarting,  // has exited, and the driver will start it again
+  Ending,      // is stopping, although this agent did not request that
 };
 struct ProcessStarted {
   InstanceId instance = 0;
   std::uint64_t attempt = 0;
-  std::int64_t pid = 0;  // its main process; 0: it has none, or none yet
-  // Never 0, also without a main process: then it is the copy's own.
+  std::int64_t pid = 0;  // the main process; 0 if there is none, or none yet
+  // Never 0. Without a main process, this is the start time of the instance itself.
   std::uint64_t start_time = 0;
   Progress progress = Progress::Up;
 };
@@ -146,30 +150,30 @@ struct ProcessNotStarted {
   std::uint64_t attempt = 0;
   Error error;
 };
-// What has become of a copy that was started or is watched, by its driver's account. Repeats do
-// nothing. Not from drivers that start a process and see it end.
+// A driver's report of a change in an instance that was started or is watched. Repeated reports
+// have no effect. Drivers that only start a process and wait for its exit do not send this.
 struct ProcessChanged {
   InstanceId instance = 0;
   std::int64_t pid = 0;          // as in ProcessStarted
-  std::uint64_t start_time = 0;  // likewise
+  std::uint64_t start_time = 0;  // as in ProcessStarted
   Progress progress = Progress::Up;
-  std::uint32_t restarts = 0;  // by the driver, since it last said something
-  std::string why{};  // for people: why it is not up, or what is to be known of one that is
+  std::uint32_t restarts = 0;  // restarts by the driver since its last report
+  std::string why{};           // for people: why the instance is not up, or a remark if it is up
 };
-struct ProcessExited {  // nothing of the copy runs
+struct ProcessExited {  // no process of the instance is left
   InstanceId instance = 0;
-  std::int64_t pid = 0;  // that was last said of it
+  std::int64_t pid = 0;  // the last pid that was reported for the instance
   bool failed = false;
-  std::string how;  // "exit 3", "signal 9"; empty: cannot be known
+  std::string how;  // "exit 3", "signal 9"; empty if unknown
   enum class Next {
-    Policy,   // what the workload's restart policy says
-    Nothing,  // it has done what it is there for, whatever the policy says
-    GiveUp,   // whoever restarts it here has given up
+    Policy,   // follow the workload's restart policy
+    Nothing,  // the instance has finished its work; the policy does not apply
+    GiveUp,   // the service manager that restarts the instance has given up
   };
   Next next = Next::Policy;
 };
-// Of a SignalProcess with Signal::Kill, unless ProcessExited comes first: SIGKILL has reached all
-// that is left, so none of it runs further code.
+// Answers a SignalProcess with Signal::Kill, unless ProcessExited comes first. SIGKILL has reached
+// all remaining processes, so none of them executes any more code.
 struct ProcessKilled {
   InstanceId instance = 0;
   std::int64_t pid = 0;
@@ -180,22 +184,22 @@ struct ProbeEnded {
   std::uint64_t id = 0;
   health::CheckResult result = health::CheckResult::NotMade;
   std::string text;             // for people
-  WallTime certificate_ends{};  // of what the server showed; 0: nothing
+  WallTime certificate_ends{};  // expiry of the server's certificate; 0 if there was none
   std::string body{};           // as health::ProbeResult::body
 };
-struct OutputRead {  // of a ReadOutput
+struct OutputRead {  // result of a ReadOutput
   InstanceId instance = 0;
-  std::string text{};  // whole lines; empty: there are none, or they cannot be read
+  std::string text{};  // whole lines; empty if there are none or they cannot be read
 };
-struct HookEnded {  // of a RunHook
+struct HookEnded {  // result of a RunHook
   InstanceId instance = 0;
   std::uint64_t id = 0;
   bool passed = false;
-  std::string text;  // for people: how it ended, or why it did not run
+  std::string text;  // for people: how the hook ended, or why it did not run
 };
 using failover::AddressChanged;
 using failover::PauseFailed;
-struct FencersChanged {  // NodeInfo::fencers
+struct FencersChanged {  // the new value of NodeInfo::fencers
   std::vector<std::string> fencers;
 };
 struct DeliveryEnded {
@@ -203,23 +207,26 @@ struct DeliveryEnded {
   alerting::DeliveryOutcome outcome;
 };
 struct RulesEvaluated {
-  std::vector<AlertRecord> firing;  // all, at most kAlertsOfNodeMax
+  std::vector<AlertRecord> firing;  // all firing alerts, at most kAlertsOfNodeMax
   rpc::IdleRules idle{};
 };
 struct WriteRequested {  // answered by one WriteDone
   std::uint64_t request = 0;
   CommandBody body;
-  std::string request_id;         // of the client; the same on a retry
-  Actor by{};                     // who asks, as this node made sure
-  std::string authorization{};    // a secret, what the client showed: agents are not believed
+  std::string request_id;  // chosen by the client; the same on a retry
+  Actor by{};              // the caller, as authenticated by this node
+  // The client's credential, a secret. It is forwarded because the coordinator does not trust
+  // agents to identify the caller.
+  std::string authorization{};
   std::uint64_t asked = 0;        // Command::asked
-  std::size_t request_bytes = 0;  // as the client has sent it
+  std::size_t request_bytes = 0;  // size of the request as the client sent it
 };
 struct ReadRequested {  // answered by one AnswerRead or one ReadDone
   std::uint64_t request = 0;
   std::string path;
   std::string query;
-  std::string authorization{};  // a secret: of a client whom this node may not vouch for
+  // The client's credential, a secret, for when this node is not trusted to identify the caller.
+  std::string authorization{};
 };
 struct MastersChangeRequested {  // answered by one WriteDone
   std::uint64_t request = 0;
@@ -227,10 +234,10 @@ struct MastersChangeRequested {  // answered by one WriteDone
   NodeName master;
   std::string authorization{};
 };
-struct JoinRequested {  // answered by one WriteDone, whose text is JSON for the node that joins
+struct JoinRequested {  // answered by one WriteDone, whose text is JSON for the joining node
   std::uint64_t request = 0;
-  std::string body;  // as it came; with a secret
-  std::string from;  // the numeric address that it came from
+  std::string body;  // as received; contains a secret
+  std::string from;  // the sender's numeric address
 };
 struct RotationRequested {  // answered by one WriteDone
   std::uint64_t request = 0;
@@ -239,68 +246,74 @@ struct RotationRequested {  // answered by one WriteDone
 };
 struct CertifyRequested {  // answered by one WriteDone, whose text is JSON for the user
   std::uint64_t request = 0;
-  rpc::CertifyUser ask{};  // without an id
+  rpc::CertifyUser ask{};  // without an ID
 };
-struct WallRead {  // first of all events, and from time to time
+struct WallRead {  // a reading of the wall clock: the first event, and repeated from time to time
   WallTime wall{};
 };
-struct SettingsChanged {                                      // what may change while an agent runs
+// The settings that may change while an agent runs. Each comment names the struct that has the
+// setting.
+struct SettingsChanged {
   Duration return_within{};                                   // NodeOptions
-  std::uint32_t busy_percent = 80;                            // likewise
+  std::uint32_t busy_percent = 80;                            // NodeOptions
   bool takes_workloads = true;                                // NodeInfo
   Duration forget_after{};                                    // CoordinatorOptions
   alerting::DeliveryOptions alerts{};                         // MasterOptions
   Brakes brakes{};                                            // CoordinatorOptions
-  std::optional<Duration> history_keep{};                     // NodeInfo; nothing: as it is
+  std::optional<Duration> history_keep{};                     // NodeInfo; unchanged if empty
   std::uint32_t decision_log_size = kDefaultDecisionLogSize;  // CoordinatorOptions
   bool takes_root_workloads = true;                           // NodeInfo
 };
-struct DriverChanged {  // NodeInfo::drivers
+struct DriverChanged {  // an entry of NodeInfo::drivers was added or removed
   std::string driver;
   bool there = false;
 };
-struct MastersAnnounced {  // on the link, while this agent has no coordinator
+// Masters announced themselves on the local link while this agent had no coordinator.
+struct MastersAnnounced {
   std::vector<discovery::Announcement> found;
 };
-struct PartChanged {    // a component of this agent works, or does not; repeats do nothing
-  std::string part;     // its name in alerting/problems/components.cpp
-  std::string trouble;  // for people; empty: it works
+// A component of this agent works or has a fault. Repeated reports have no effect.
+struct ComponentChanged {
+  std::string component;  // the component's name in alerting/problems/components.cpp
+  std::string trouble;    // for people; empty if the component works
 };
-struct FilesWritten {  // of a WriteFiles
+struct FilesWritten {  // result of a WriteFiles
   InstanceId instance = 0;
-  configuration::Written written;
+  configuration::WriteResult written;
 };
-struct AgentsConfigUsed {  // of a UseAgentsConfig
+struct AgentsConfigUsed {  // result of a UseAgentsConfig
   AgentsConfig config;
   Status used;
 };
 struct SamplesTaken {
   Readings readings;
 };
-struct RequestsCounted {  // by the load balancer of this node
+struct RequestsCounted {  // counters from this node's load balancer
   TrafficReport report;
 };
-struct DrainsInspected {  // of a CheckDrains
+struct DrainsInspected {  // result of an InspectDrains
   std::uint64_t round = 0;
-  std::set<std::uint64_t> open{};  // the ids of those that still get traffic
+  std::set<std::uint64_t> open{};  // IDs of the drains whose instances still get traffic
 };
-struct StateDirectoryChecked {  // whenever the answer changes
-  std::string trouble;          // for people; empty: it can be written, and has room
+struct StateDirectoryChecked {  // sent whenever the result changes
+  std::string trouble;          // for people; empty if the directory is writable and has free space
 };
-struct Downloaded {  // an image or artifacts were asked for
+struct Downloaded {  // the state of an image or of artifacts that were requested
   std::string key;   // download_key()
   bool is_here = false;
 };
-struct LinkChanged {  // of an interface in WatchLinks; the first only if it has trouble
+// The state of an interface in WatchLinks has changed. The initial state is reported only if it is
+// not Up.
+struct LinkChanged {
   std::string interface;
   enum class State { Up, Down, Missing } state = State::Up;
 };
-struct PreflightEnded {  // of a RunPreflight
+struct PreflightEnded {  // result of a RunPreflight
   rpc::PreflightResult result;
 };
-struct LeaveRequested {};    // answered by Halt{0} when everything has ended
-struct RestartRequested {};  // answered by Halt{0}; workloads run on
-struct Tick {};              // deadline() has come
+struct LeaveRequested {};    // answered by Halt{0} when everything has stopped
+struct RestartRequested {};  // answered by Halt{0}; workloads keep running
+struct Tick {};              // deadline() has been reached
 
 using Event =
     Variant<PacketArrived, SyncArrived, SyncEnded, StreamPingArrived, StreamPingConnected,
@@ -311,11 +324,11 @@ using Event =
             DeliveryEnded, WriteRequested, ReadRequested, MastersChangeRequested, JoinRequested,
             RotationRequested, CertifyRequested, WallRead, SettingsChanged, DriverChanged,
             LeaveRequested, RestartRequested, Tick, AddressChanged, FencersChanged, RulesEvaluated,
-            MastersAnnounced, PartChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
+            MastersAnnounced, ComponentChanged, FilesWritten, AgentsConfigUsed, SamplesTaken,
             PauseFailed, StateDirectoryChecked, LinkChanged, PreflightEnded, health::CheckEnded,
             health::ActionEnded, health::TtlUpdated, Downloaded, ProcessKilled, StreamProgress,
             InputDelayed, LongTurn, OutputRead, RequestsCounted, DrainsInspected>;
-// What drivers call with each event, on the control thread.
+// The callback to which drivers pass each event, on the control thread.
 using Happened = std::function<void(const Event&)>;
 
 }  // namespace muster::agent

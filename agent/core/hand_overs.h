@@ -1,7 +1,8 @@
-// Who leads after a hand-over that this node asked another one for?
+// Tracks the leadership transfers that this node has forwarded to a coordinator, and answers the
+// client with the new leader.
 //
-// A core; owned by Node. The coordinator that is asked says so if it can. Whoever asked may lose it
-// before: it is out of office then, and whoever leads next is the answer.
+// A core; owned by Node. The old coordinator replies if it can. This node may lose its stream
+// first, because that master is no longer the coordinator. The next leader is then the answer.
 #pragma once
 
 #include <cstdint>
@@ -17,13 +18,14 @@ namespace muster::agent {
 
 class HandOvers {
  public:
-  // The question `id` went to coordinator `from` for `request`; `to`: empty if anybody may lead.
+  // Call when message `id` was sent to coordinator `from` for the client's `request`. `to` is empty
+  // if any master may take over.
   void sent(std::uint64_t id, std::uint64_t request, NodeName from, NodeName to,
             Instant give_up_at);
   [[nodiscard]] bool waits_for(std::uint64_t id) const { return asked_.contains(id); }
   // Pre: waits_for(reply.id).
   [[nodiscard]] Effect answer(const rpc::WriteReply& reply);
-  // This node is registered with coordinator `leader`.
+  // Call when this node has registered with coordinator `leader`.
   [[nodiscard]] std::vector<Effect> led_by(const NodeName& leader);
   [[nodiscard]] std::vector<Effect> tick(Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -38,7 +40,7 @@ class HandOvers {
   std::map<std::uint64_t, Asked> asked_;
 };
 
-// What the client hears when `leader` leads; `wanted`: as `to` above.
+// The reply to the client once `leader` leads. `wanted` is the requested master; empty means any.
 [[nodiscard]] Result<Outcome> handed_over(const NodeName& leader, const NodeName& wanted);
 
 }  // namespace muster::agent

@@ -1,4 +1,5 @@
-// What an instance asks of the runtime, and what all instances of an agent share.
+// The effects that an instance requests from the runtime, and the context that all instances of an
+// agent share.
 //
 // Plain values.
 #pragma once
@@ -15,12 +16,12 @@
 #include "base/rng.h"
 #include "base/time.h"
 #include "base/variant.h"
-#include "configuration/copy_files.h"
+#include "configuration/composed_files.h"
 #include "discovery/service_list.h"
 #include "failover/leases/failsafe.h"
 #include "failover/leases/workload_lease.h"
+#include "health/probes/pressure.h"
 #include "health/probes/probe.h"
-#include "health/probes/strain.h"
 #include "workloads/stored_instance.h"
 
 namespace muster::agent {
@@ -28,7 +29,7 @@ namespace muster::agent {
 using failover::DropAddress;
 using failover::Guard;
 using failover::HoldAddress;
-using failover::TellPeer;
+using failover::SendLeaseMessage;
 using failover::Unguard;
 using failover::WantLease;
 
@@ -43,45 +44,49 @@ struct StartProcess {  // answered by ProcessStarted or ProcessNotStarted with t
   std::uint64_t attempt = 0;
   WorkloadSpec spec;
   std::map<std::string, std::string> env;  // spec.env and MUSTER_*
-  // Of a leased copy: later its program must not begin, and ProcessNotStarted has Code::Timeout.
+  // For an instance with a lease: the program must not start after this time. ProcessNotStarted
+  // then has Code::Timeout.
   Instant not_after = kNever;
 };
-enum class Signal { Terminate, Kill, Release };  // Release: a unit runs on, and counts as ended
-// The spec comes with every order: it says which driver is meant, and what that has to know.
-// Without a pid, to one that is being started: its start may be broken off, and is answered as
-// ever.
-struct SignalProcess {  // all that the copy runs; ProcessExited follows when it has worked
+// With Release, a systemd unit keeps running, but the instance counts as ended.
+enum class Signal { Terminate, Kill, Release };
+// Signals all processes of the instance. ProcessExited follows when they have exited. Without a
+// pid, the instance is still being started: the start may be cancelled, and is answered as usual.
+// Like every such effect, this carries the spec, which selects and configures the driver.
+struct SignalProcess {
   InstanceId instance = 0;
   std::int64_t pid = 0;
   std::uint64_t start_time = 0;
   Signal signal = Signal::Terminate;
   WorkloadSpec spec;
 };
-struct WatchProcess {  // adopted: ProcessExited must follow when it ends
+struct WatchProcess {  // for an adopted process; ProcessExited must follow when it exits
   InstanceId instance = 0;
   std::int64_t pid = 0;
   std::uint64_t start_time = 0;
   WorkloadSpec spec;
 };
-struct RunProbe {  // answered by ProbeEnded; an answer after give_up_at does no harm
+struct RunProbe {  // answered by ProbeEnded; an answer after the timeout does no harm
   InstanceId instance = 0;
   health::ProbeRole role = health::ProbeRole::Liveness;
   std::uint64_t id = 0;
   Duration timeout{};
   ProbeSpec probe;  // host and port filled in
-  // Only for exec, and with secrets or a path: the workload for its user, and its variables.
+  // Set only for exec probes and for probes with secrets or a file path. The spec provides the
+  // user.
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
-  bool on_node = false;     // what the program mounts is mounted on the node
-  bool offline = false;     // it cannot open IP sockets
-  bool unconfined = false;  // a check or a hook: as root it has all the rights of root
+  bool on_node = false;  // the program's mounts take effect on the node
+  bool offline = false;  // the program cannot open IP sockets
+  // For a check or a hook: if it runs as root, it has full root privileges.
+  bool unconfined = false;
 };
-// LateRelease: onRelease after the lease was lost. It cannot open IP sockets.
+// LateRelease is onRelease after the lease was lost. It cannot open IP sockets.
 enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release, LateRelease };
-[[nodiscard]] std::string_view to_text(Hook hook);  // "postStart", "promote", ...: their keys
-// Empty: it has none.
+[[nodiscard]] std::string_view to_text(Hook hook);  // the key: "postStart", "promote", ...
+// Empty if the workload has no such hook.
 [[nodiscard]] const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook);
-struct RunHook {  // a program beside the copy: answered by HookEnded
+struct RunHook {  // runs a program alongside the instance; answered by HookEnded
   InstanceId instance = 0;
   std::uint64_t id = 0;
   Hook hook = Hook::PostStart;
@@ -89,69 +94,70 @@ struct RunHook {  // a program beside the copy: answered by HookEnded
   WorkloadSpec spec;
   std::map<std::string, std::string> env;
 };
-struct EndHook {  // nobody waits for its answer any more: it is killed
+struct EndHook {  // kills a hook whose result is no longer awaited
   InstanceId instance = 0;
   std::uint64_t id = 0;
 };
-struct WriteFiles {  // answered by one FilesWritten; they go with ForgetStored
+struct WriteFiles {  // answered by one FilesWritten; ForgetStored removes the files
   InstanceId instance = 0;
   WorkloadSpec spec;
   Pins pins;
-  configuration::ConfigCache stock;
+  configuration::ConfigCache cache;
   configuration::Variables variables{};
   std::map<std::string, std::string> env{};  // for validateFiles
 };
-struct NudgeProcess {  // a signal to its main process alone; not answered
+struct SignalMainProcess {  // signals only the instance's main process; not answered
   InstanceId instance = 0;
   std::int64_t pid = 0;
   std::uint64_t start_time = 0;
-  std::string signal;  // of workloads::kSignalNames
+  std::string signal;  // one of workloads::kSignalNames
 };
-struct ReadOutput {  // the end of what it has printed; answered by one OutputRead
+struct ReadOutput {  // reads the end of the instance's output; answered by one OutputRead
   InstanceId instance = 0;
-  bool is_last = false;  // it has ended for good
+  bool is_last = false;  // the instance has ended and will not be restarted
 };
-struct FilesTold {  // status.files is another one
+struct FilesStatusChanged {  // status.files has changed
   InstanceStatus status;
   std::string workload;
   FilesStatus before;
-  Code failure = Code::Internal;  // of status.files.kept
-  WallTime caused_at{};           // what has changed them; 0: nobody knows
+  Code failure = Code::Internal;  // the error code for status.files.kept
+  WallTime caused_at{};           // time of the event that changed the files; 0 if unknown
 };
 struct StatusChanged {
   InstanceStatus status;
-  std::string workload{};  // empty: nothing is known of it here
-  bool quiet = false;      // nothing for the log
+  std::string workload{};  // empty if this agent does not know the instance
+  bool quiet = false;      // the change is not logged
 };
 struct ProbeCounted {  // for metrics
   std::string workload;
   health::ProbeRole role = health::ProbeRole::Liveness;
   health::CheckResult result = health::CheckResult::NotMade;
-  Duration took{};  // from the order to the answer
+  Duration took{};  // from RunProbe to ProbeEnded
 };
 using InstanceEffect =
     Variant<SaveInstance, ForgetStored, StartProcess, SignalProcess, WatchProcess, RunProbe,
             RunHook, EndHook, StatusChanged, ProbeCounted, WantLease, Guard, Unguard, HoldAddress,
-            DropAddress, WriteFiles, NudgeProcess, FilesTold, TellPeer, ReadOutput>;
+            DropAddress, WriteFiles, SignalMainProcess, FilesStatusChanged, SendLeaseMessage,
+            ReadOutput>;
 
-// What all instances of an agent share. Referenced, never copied.
+// The data that all instances of an agent share. Always passed by reference.
 struct InstanceContext {
   std::string cluster;
   NodeName node;
-  std::string address;     // of the node: probes go there, services listen there
+  std::string address;     // the node's address, where services listen and probes connect
   const WallAnchor& wall;  // kept up to date by Node
   Rng& rng;
   std::vector<InstanceEffect>& effects;
-  health::Busy busy{};  // this machine
-  configuration::ConfigCache stock{};
+  health::BusyDetector busy{};  // whether this machine is overloaded
+  configuration::ConfigCache cache{};
   discovery::Naming naming{};
-  std::string files_dir{};  // has a directory for each copy with files
-  Instant started{};        // this agent
-  Instant alone_since{};    // it has heard no coordinator; kNever: it is registered
+  std::string files_dir{};  // has a subdirectory for each instance with files
+  Instant started{};        // when this agent started
+  Instant alone_since{};    // since when there is no coordinator; kNever while registered
   // Secrets for downloads that the coordinator has named, and that have not arrived yet.
-  std::set<std::string> secrets_to_come{};
-  Instant registered_at{};       // the last time
-  std::uint64_t last_drain = 0;  // Drain::id
+  std::set<std::string> awaited_secrets{};
+  Instant registered_at{};       // time of the last registration
+  std::uint64_t last_drain = 0;  // the last Drain::id that was used
 };
 
 [[nodiscard]] configuration::Variables variables_of(const InstanceContext& context,

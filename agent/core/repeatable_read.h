@@ -1,4 +1,4 @@
-// May a forwarded read be sent a second time?
+// Decides whether a forwarded read may be sent a second time.
 //
 // A pure function.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace muster::agent {
 
-// `muster exec` and test notifications travel as reads too, but they have an effect.
+// `muster exec` and test notifications are also forwarded as reads, but they have side effects.
 [[nodiscard]] inline bool is_repeatable(const rpc::Read& read) {
   return !is_exec(read.path) && read.path != kTestPath;
 }

@@ -6,7 +6,7 @@
 namespace muster::agent {
 
 std::unique_ptr<AnswerBudget::Claim> AnswerBudget::claim(Answer answer, Instant now) {
-  // No answer is too large for it, and the largest leaves room for others.
+  // Cap the counted size, so that any response fits and the largest leaves room for others.
   answer.bytes = std::min(answer.bytes, kBytesMax / 2);
   const std::size_t limit = kBytesMax + (answer.bytes <= kSmallAnswerMax ? kReservedBytes : 0);
   const std::lock_guard lock(mutex_);

@@ -1,7 +1,8 @@
-// The memory for large answers that wait until their clients read them.
+// Limits the memory of large responses that wait for their clients to read them.
 //
-// Any thread; all HTTP listeners of the process share one. Clients that have stopped reading give
-// way to new ones. If all still read, a new large answer is refused.
+// Any thread. All HTTP listeners of the process share one budget. Clients that have stopped reading
+// are evicted to make room for new clients. If all are still reading, a new large response is
+// refused.
 #pragma once
 
 #include <cstddef>
@@ -17,21 +18,24 @@ namespace muster::agent {
 
 class AnswerBudget {
  public:
-  static constexpr std::size_t kFreeBytes = std::size_t{64} << 10;  // of each answer
+  // responses up to this size are exempt
+  static constexpr std::size_t kFreeBytes = std::size_t{64} << 10;
   static constexpr std::size_t kBytesMax = std::size_t{48} << 20;
-  // Answers up to that size, such as /metrics, may go so far beyond it: downloads keep none out.
+  // Responses up to kSmallAnswerMax, such as /metrics, may exceed the budget by kReservedBytes, so
+  // that downloads cannot lock them out.
   static constexpr std::size_t kSmallAnswerMax = std::size_t{1} << 20;
   static constexpr std::size_t kReservedBytes = std::size_t{8} << 20;
   static constexpr Duration kStalledAfter = std::chrono::seconds(1);
 
   class Claim;
   struct Answer {
-    const void* identity = nullptr;  // the same bytes count once, for however many clients
+    const void* identity = nullptr;  // a response that several clients share counts once
     std::size_t bytes = 0;
-    // Makes the client's thread close the connection. Any thread, and only while the claim exists.
+    // Makes the client's thread close the connection. Called on any thread, and only while the
+    // claim exists.
     std::function<void()> evict;
   };
-  // Null: there is no room. Pre: this outlives the claim.
+  // Returns null if there is no room. Pre: the budget outlives the claim.
   [[nodiscard]] std::unique_ptr<Claim> claim(Answer answer, Instant now);
 
  private:
@@ -43,7 +47,7 @@ class AnswerBudget {
   void release(Reader& reader);  // with the mutex held
 
   std::mutex mutex_;
-  Readers readers_;  // by when they last read
+  Readers readers_;  // ordered by the time of the last read
   Readers evicted_;
   std::map<const void*, std::size_t> reader_counts_;
   std::size_t bytes_ = 0;

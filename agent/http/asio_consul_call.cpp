@@ -7,25 +7,25 @@
 
 #include "agent/api/api.h"
 #include "agent/api/consul.h"
-#include "agent/api/page.h"
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "agent/api/transfer_time.h"
+#include "agent/api/web_ui.h"
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
 
 namespace muster::agent {
 namespace {
 
-constexpr Duration kConsulStepPatience = std::chrono::seconds(6);
-// Consul's clients count on their agent to bridge an election.
+constexpr Duration kConsulStepTimeout = std::chrono::seconds(6);
+// Consul's clients rely on their agent to retry during an election.
 constexpr Duration kConsulRetryFor = std::chrono::seconds(4);
-// Without a coordinator, a read is tried until this long after one was last heard. So the holder of
-// a lock survives a short silence, and learns of a long one before its session ends
+// Without a coordinator, a read is retried until this long after the last contact with one. A lock
+// holder thus survives a short outage, and learns of a long outage before its session ends
 // (failover::kFailedNodeGrace).
 constexpr Duration kConsulSilenceMax = std::chrono::seconds(8);
 constexpr Duration kConsulRetryPause = std::chrono::milliseconds(100);
 constexpr std::size_t kConsulBytesInUseMax = std::size_t{128} << 20;
-constexpr std::size_t kConsulCallBytes = std::size_t{16} << 10;  // besides its body
+constexpr std::size_t kConsulCallBytes = std::size_t{16} << 10;  // per call, without the body
 constexpr std::size_t kConsulAuditBytesMax = 1024;
 
 std::optional<std::string_view> consul_header(const HttpHead& head, std::string_view name) {
@@ -44,8 +44,9 @@ std::string consul_authorization(const HttpHead& head, const Query& query) {
 
 ApiResponse response_of(ReadAnswer got, const ReadRequest& request, const View& own) {
   if (auto* forwarded = std::get_if<ApiResponse>(&got)) return std::move(*forwarded);
-  auto made = answer_read(*std::get<std::shared_ptr<const View>>(got), request.path, request.query);
-  return made ? std::move(*made) : no_coordinator(own);
+  auto response =
+      answer_read(*std::get<std::shared_ptr<const View>>(got), request.path, request.query);
+  return response ? std::move(*response) : no_coordinator(own);
 }
 
 std::string random_call_id(std::random_device& random) {
@@ -104,8 +105,8 @@ std::optional<ApiResponse> AsioConsulCall::refusal_of(const HttpHead& head) {
                               "this agent's Consul API is read-only: set consul.write: true"});
   }
   if (const Status known = authorize(); !known) return consul_error(known.error());
-  const Sender sender{consul_header(head, "Origin"),
-                      consul_header(head, "Sec-Fetch-Site").value_or(""), ""};
+  const RequestOrigin sender{consul_header(head, "Origin"),
+                             consul_header(head, "Sec-Fetch-Site").value_or(""), ""};
   if (writes() && refuse_foreign_page(sender, PageOptions{}))
     return consul_error(Error{Code::PermissionDenied, "web pages may not change anything here"});
   auto decoded = percent_decoded(std::string_view(path_).substr(route_.path.size()));
@@ -169,7 +170,8 @@ void AsioConsulCall::answer(ApiResponse response) {
   if (connection != nullptr) connection->deliver(response);
 }
 
-// Every change by a known caller, done or not, and a bounded number of refusals of unknown ones.
+// Audits every change by an authenticated caller, successful or not, and a bounded number of
+// refusals of unknown callers.
 void AsioConsulCall::audit(int status) {
   if (!context_->agent.audit || (!writes() && status != 403) || (is_routine && status == 200))
     return;
@@ -177,7 +179,7 @@ void AsioConsulCall::audit(int status) {
     return;
   AuditRecord record{caller.actor,
                      std::string(route_.method),
-                     written_target(path_, raw_query_, route_.query),
+                     redacted_target(path_, raw_query_, route_.query),
                      without_secrets(subject.empty() ? "Consul API" : "Consul API: " + subject),
                      status,
                      writes() ? "consul-" + id : ""};
@@ -188,9 +190,9 @@ void AsioConsulCall::audit(int status) {
 }
 
 template <class Value>
-Done<Value> AsioConsulCall::back_here(Done<Value> then) {
+Done<Value> AsioConsulCall::on_server_thread(Done<Value> then) {
   if (connection_ != nullptr)
-    connection_->wake_after(kConsulStepPatience + transfer_time(body_bytes_));
+    connection_->wake_after(kConsulStepTimeout + transfer_time(body_bytes_));
   return [self = shared_from_this(), then = std::move(then)](Result<Value> value) {
     self->context_->post([self, then, value = std::move(value)]() mutable {
       if (!self->answered_) then(std::move(value));
@@ -209,7 +211,8 @@ void AsioConsulCall::propose(CommandBody command, Done<Outcome> then) {
 }
 
 void AsioConsulCall::try_write(const WriteRequest& request, const Done<Outcome>& then) {
-  context_->agent.write(request, back_here<Outcome>([this, request, then](Result<Outcome> done) {
+  context_->agent.write(request,
+                        on_server_thread<Outcome>([this, request, then](Result<Outcome> done) {
                           if (done || done.error().code != Code::Unavailable || !may_retry())
                             return then(std::move(done));
                           retry([this, request, then] { try_write(request, then); });
@@ -226,7 +229,7 @@ void AsioConsulCall::try_read(const ReadRequest& request,
                               const std::function<void(ApiResponse)>& then) {
   if (connection_ == nullptr && !writes()) return;
   context_->agent.read(
-      request, back_here<ReadAnswer>([this, request, then](Result<ReadAnswer> got) {
+      request, on_server_thread<ReadAnswer>([this, request, then](Result<ReadAnswer> got) {
         ApiResponse response =
             got ? response_of(std::move(*got), request, view()) : problem(got.error());
         const bool unanswered = response.status == 503 || response.status == 504;
@@ -248,18 +251,18 @@ void AsioConsulCall::retry(std::function<void()> step) {
       kConsulRetryPause, [](const View&) { return false; }, std::move(step));
 }
 
-void AsioConsulCall::hold(Duration wait, std::function<bool(const View&)> has_news,
+void AsioConsulCall::hold(Duration wait, std::function<bool(const View&)> should_resume,
                           std::function<void()> then) {
   if (connection_ == nullptr) return writes() ? then() : void();
-  if (has_news(view())) return then();
-  has_news_ = std::move(has_news);
+  if (should_resume(view())) return then();
+  should_resume_ = std::move(should_resume);
   after_hold_ = std::move(then);
   connection_->wake_after(wait);
 }
 
 void AsioConsulCall::end_hold() {
   const auto self = shared_from_this();
-  has_news_ = nullptr;
+  should_resume_ = nullptr;
   const auto then = std::exchange(after_hold_, nullptr);
   // The token may have been deleted meanwhile.
   if (const Status known = authorize(); !known) return answer(consul_error(known.error()));
@@ -267,24 +270,24 @@ void AsioConsulCall::end_hold() {
 }
 
 void AsioConsulCall::on_view() {
-  if (has_news_ && has_news_(view())) end_hold();
+  if (should_resume_ && should_resume_(view())) end_hold();
 }
 
 void AsioConsulCall::on_deadline() {
   if (after_hold_) return end_hold();
   const auto& is_transferring = context_->agent.is_transferring;
   if (is_transferring && is_transferring() && waited_for_transfers_ < kSlowAnswerMax) {
-    waited_for_transfers_ += kConsulStepPatience;
-    return connection_->wake_after(kConsulStepPatience);
+    waited_for_transfers_ += kConsulStepTimeout;
+    return connection_->wake_after(kConsulStepTimeout);
   }
   answer(consul_refusal(500, std::string("the coordinator did not answer in time") +
                                  (proposals_ > 0 ? ": it may or may not have been done" : "")));
 }
 
-// The callbacks of a hold own this call.
+// Also drops the callbacks of hold(), because they own this call.
 void AsioConsulCall::detach() {
   connection_ = nullptr;
-  has_news_ = nullptr;
+  should_resume_ = nullptr;
   after_hold_ = nullptr;
 }
 

@@ -1,7 +1,7 @@
-// One request of Consul's API, from its admission to its line in the audit log.
+// One request to the Consul API, from its admission to its entry in the audit log.
 //
 // A driver (Asio), on the thread of ConsulServer. A call outlives its connection, so that a change
-// is audited even if the client has gone.
+// is audited even if the client has disconnected.
 #pragma once
 
 #include <atomic>
@@ -22,7 +22,8 @@
 
 namespace muster::agent {
 
-// What the calls of one server share. Only post() and `bytes_in_use` are for other threads.
+// The state that all calls of one server share. Other threads may use only post() and
+// `bytes_in_use`.
 class ConsulContext {
  public:
   ConsulContext(HttpPorts ports, bool may_write, asio::io_context& io)
@@ -34,11 +35,12 @@ class ConsulContext {
   const HttpPorts agent;
   const bool write;  // consul.write
   std::shared_ptr<const View> view;
-  // From that view, by request target, while some client is still being sent them.
+  // Responses built from `view`, by request target. Each lives while it is being sent to some
+  // client.
   std::map<std::string, std::weak_ptr<const std::string>> answers;
   identity::Attempts attempts;
   std::random_device random;
-  std::atomic<std::size_t> bytes_in_use{0};  // reserved by the calls that exist
+  std::atomic<std::size_t> bytes_in_use{0};  // reserved by all existing calls
 
  private:
   std::mutex mutex_;
@@ -51,20 +53,20 @@ class AsioConsulCall final : public ConsulCall,
   class Connection {
    public:
     virtual void deliver(const ApiResponse& response) = 0;
-    virtual void wake_after(Duration wait) = 0;  // with on_deadline()
+    virtual void wake_after(Duration wait) = 0;  // calls on_deadline() after `wait`
 
    protected:
     ~Connection() = default;
   };
 
-  // `connection` calls detach() before it ends. `address`: of the client.
+  // `connection` must call detach() before it is destroyed. `address` is the client's address.
   AsioConsulCall(std::shared_ptr<ConsulContext> context, const ConsulRoute& route,
                  Connection& connection, const HttpHead& head, std::string address);
   ~AsioConsulCall() override;
 
-  // Before the body is read. False: the request has been refused.
+  // Called before the body is read. On false, an error response has already been sent.
   [[nodiscard]] bool admit(const HttpHead& head);
-  [[nodiscard]] bool add_to_body(std::string_view bytes);  // false: likewise
+  [[nodiscard]] bool add_to_body(std::string_view bytes);  // false as for admit()
   void start() { route_.handle(shared_from_this()); }
   [[nodiscard]] bool writes() const { return route_.writes(); }
   void on_view();
@@ -83,7 +85,7 @@ class AsioConsulCall final : public ConsulCall,
   }
   void read(std::string path, std::string raw_query,
             std::function<void(ApiResponse)> then) override;
-  void hold(Duration wait, std::function<bool(const View&)> has_news,
+  void hold(Duration wait, std::function<bool(const View&)> should_resume,
             std::function<void()> then) override;
 
  private:
@@ -96,23 +98,24 @@ class AsioConsulCall final : public ConsulCall,
   void retry(std::function<void()> step);
   void end_hold();
   void audit(int status);
-  // A callback for any thread, which passes its value to `then` on the server's.
+  // Wraps `then` in a callback that may be called on any thread, and that runs `then` on the
+  // server's thread.
   template <class Value>
-  Done<Value> back_here(Done<Value> then);
+  Done<Value> on_server_thread(Done<Value> then);
 
   std::shared_ptr<ConsulContext> context_;
   const ConsulRoute& route_;
-  Connection* connection_;  // null: the client has gone, or has its answer
+  Connection* connection_;  // null once the client has disconnected or got its response
   std::string path_;
   std::string raw_query_;
   std::string authorization_;  // a secret
   std::size_t reserved_bytes_;
-  std::size_t body_bytes_ = 0;  // as read: a command may take the body
+  std::size_t body_bytes_ = 0;  // saved, because a command may move the body away
   Duration waited_for_transfers_{0};
   unsigned proposals_ = 0;
   bool answered_ = false;
-  std::optional<Instant> retry_until_;  // of the present step, once it has found no coordinator
-  std::function<bool(const View&)> has_news_;  // these two: while it is held
+  std::optional<Instant> retry_until_;  // set when the current step finds no coordinator
+  std::function<bool(const View&)> should_resume_;  // this and after_hold_ are set during hold()
   std::function<void()> after_hold_;
 };
 

@@ -8,7 +8,7 @@
 #include <asio/post.hpp>
 
 #include "agent/api/consul.h"
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "agent/http/asio_consul_call.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/http_head.h"
@@ -21,8 +21,9 @@ namespace {
 constexpr std::chrono::milliseconds kConsulIdleMax = std::chrono::minutes(2);
 constexpr Duration kConsulBodyTimeout = std::chrono::seconds(30);
 
-// A page in a browser can make its own name mean this address, and then read the answers.
-bool asks_by_a_name(const HttpHead& head) {
+// Guards against DNS rebinding: a web page can point its own host name at this address, and then
+// read the responses.
+bool has_foreign_host_name(const HttpHead& head) {
   for (const auto& [name, value] : head.fields) {
     if (!same_word(name, "host")) continue;
     std::string_view host = value.substr(0, value.find(':'));
@@ -66,8 +67,9 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
     if (call_) call_->on_view();
   }
 
-  // Returns the answer, if it has sent one.
-  std::shared_ptr<const std::string> on_news() {
+  // Answers the blocked read if its result has changed. Returns the response, or null if none was
+  // sent.
+  std::shared_ptr<const std::string> on_services_changed() {
     return held_ && !must_wait(*held_, *view_) ? answer_held() : nullptr;
   }
 
@@ -84,7 +86,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
   }
 
   void on_request(const HttpHead& head) override {
-    if (asks_by_a_name(head)) return refuse(421, "ask by address, or as localhost");
+    if (has_foreign_host_name(head)) return refuse(421, "connect by IP address, or as localhost");
     last_ = !head.keep_alive || head.old;
     only_reads_ = head.method == "GET";
     body_ = HttpBodyReader(head);
@@ -137,7 +139,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
     if (!watching_) watch();
   }
 
-  // Reads while a read waits, to notice a client that goes away.
+  // Keeps reading the socket while a read is blocked, to notice when the client disconnects.
   void watch() {
     watching_ = false;
     if (!held_ && (!call_ || call_->writes() || !body_.done())) return;
@@ -180,8 +182,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
     send(std::move(bytes));
   }
 
-  // Not from here: a client that pipelines its requests would make the stack as deep as they are
-  // many.
+  // Posts the next step instead of calling it, or the stack would grow with each pipelined request.
   void on_flushed() override {
     asio::post(server_.io(), [self = shared_as<Client>()] {
       if (self->client_->is_shut) return;
@@ -191,7 +192,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
 
   std::shared_ptr<ConsulContext> context_;
   const std::shared_ptr<const View>& view_;
-  std::shared_ptr<AsioConsulCall> call_;  // until it is answered
+  std::shared_ptr<AsioConsulCall> call_;  // set until the call is answered
   HttpBodyReader body_;
   bool closes_after_call_ = false;
   std::string target_;
@@ -223,7 +224,7 @@ Result<std::unique_ptr<ConsulServer>> ConsulServer::open(const Address& at, bool
   return consul;
 }
 
-// What join() may throw means a broken system: the end of the process is right then.
+// An exception from join() means a broken system, so terminating the process is correct.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 ConsulServer::~ConsulServer() {
   context_->close();
@@ -242,19 +243,20 @@ void ConsulServer::published(std::shared_ptr<const View> view) {
   });
 }
 
-// After some megabytes, the sockets get a turn: only then is it known who reads, and is the memory
-// of the others freed.
+// Yields to the sockets after a few megabytes. Only then is it known which clients are reading, and
+// only then is the memory of the other clients freed.
 void ConsulServer::answer_waiting(std::vector<std::shared_ptr<Client>> clients) {
-  std::set<std::shared_ptr<const std::string>> made;  // kept for the next client that waits
+  std::set<std::shared_ptr<const std::string>> responses;  // kept alive for reuse by later clients
   for (std::size_t bytes = 0; !clients.empty() && bytes <= AnswerBudget::kBytesMax / 8;
        clients.pop_back()) {
-    const auto answer = clients.back()->on_news();
-    if (answer != nullptr && made.insert(answer).second) bytes += answer->size();
+    const auto answer = clients.back()->on_services_changed();
+    if (answer != nullptr && responses.insert(answer).second) bytes += answer->size();
   }
   if (clients.empty()) return;
-  asio::post(server_->io(), [this, rest = std::move(clients), made = std::move(made)]() mutable {
-    answer_waiting(std::move(rest));
-  });
+  asio::post(server_->io(),
+             [this, rest = std::move(clients), responses = std::move(responses)]() mutable {
+               answer_waiting(std::move(rest));
+             });
 }
 
 }  // namespace muster::agent

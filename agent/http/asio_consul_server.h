@@ -1,7 +1,7 @@
-// The listener for Consul's clients, of which thousands may wait in blocking queries.
+// The listener for the Consul API, where thousands of clients may wait in blocking queries.
 //
-// A driver (Asio) with a thread of its own: a request that waits costs a socket, not a thread.
-// Plain HTTP, on loopback. agent/api/consul_routes.h says what is answered.
+// A driver (Asio) with its own thread, so a waiting request costs a socket and no thread. Plain
+// HTTP, on loopback. agent/api/consul_routes.h defines the routes.
 #pragma once
 
 #include <cstddef>
@@ -20,9 +20,9 @@ class ConsulContext;
 
 class ConsulServer {
  public:
-  static constexpr std::size_t kClientsMax = 4096;  // one more is answered 429
+  static constexpr std::size_t kClientsMax = 4096;  // further clients get 429
 
-  // Unavailable: the port is taken. `write`: consul.write. Pre: `at` is numeric.
+  // Fails with Unavailable if the port is in use. `write` is consul.write. Pre: `at` is numeric.
   [[nodiscard]] static Result<std::unique_ptr<ConsulServer>> open(const Address& at, bool write,
                                                                   HttpPorts agent);
   ~ConsulServer();  // NOLINT(bugprone-exception-escape): see the definition

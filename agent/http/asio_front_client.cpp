@@ -44,9 +44,9 @@ bool FrontClient::certified() const {
 }
 
 void FrontClient::on_deadline() {
-  const BehindFront& server = house_.options.server;
+  const ProxyBackend& server = house_.options.server;
   if (compose_ && server.is_transferring && server.is_transferring())
-    return set_timeout(server.shortcut_patience);
+    return set_timeout(server.shortcut_timeout);
   if (compose_) return compose();
   if (last_ || !out_.empty()) return end();
   if (waits_for_turn_) return refuse(503, "too many requests wait here: try again");
@@ -102,7 +102,7 @@ void FrontClient::on_request(const HttpHead& head) {
 }
 
 bool FrontClient::take_shortcut() {
-  const BehindFront& server = house_.options.server;
+  const ProxyBackend& server = house_.options.server;
   if (!server.shortcut) return false;
   compose_ = server.shortcut(
       up_,
@@ -120,7 +120,7 @@ bool FrontClient::take_shortcut() {
   }
   up_.clear();
   sent_ = true;
-  set_timeout(server.shortcut_patience);
+  set_timeout(server.shortcut_timeout);
   return true;
 }
 

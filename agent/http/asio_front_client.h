@@ -14,7 +14,7 @@
 
 #include "agent/http/asio_http_connection.h"
 #include "agent/http/asio_upstream.h"
-#include "agent/http/behind_front.h"
+#include "agent/http/proxy_backend.h"
 #include "agent/net/asio_connection.h"
 #include "agent/net/http_head.h"
 #include "base/time.h"
@@ -81,7 +81,7 @@ class FrontClient : public HttpConnection {
   House& house_;
   std::vector<std::pair<std::string, std::string>> claims_;
   ConnectionPtr upstream_;
-  BehindFront::Compose compose_;  // instead of that
+  ProxyBackend::Compose compose_;  // instead of that
   std::uint64_t shortcuts_ = 0;
 
   std::string up_;          // to the server, not gone yet

@@ -18,8 +18,8 @@ namespace {
 constexpr std::size_t kHeldReadsMax = 4096;
 constexpr auto kLookEvery = std::chrono::milliseconds(250);
 
-constexpr std::size_t kOpenMax = 16'384;                  // answers that wait for one thread
-constexpr auto kAgentPatience = std::chrono::seconds(5);  // nobody waits for a later answer
+constexpr std::size_t kOpenMax = 16'384;                 // answers that wait for one thread
+constexpr auto kAgentTimeout = std::chrono::seconds(5);  // nobody waits for a later answer
 
 rpc::ReadReply too_busy(std::uint64_t id) {
   return {id, 503, packed(problem(503, "busy", "the coordinator answers too many reads"))};
@@ -56,7 +56,7 @@ void AsioHeldReads::reply(StreamId stream, const rpc::Read& read,
   Lane& lane = of_alerts ? alerts_ : usual_;
   if (lane.open >= kOpenMax) return send_(stream, too_busy(read.id));
   ++lane.open;
-  const auto until = std::chrono::steady_clock::now() + kAgentPatience;
+  const auto until = std::chrono::steady_clock::now() + kAgentTimeout;
   asio::post(lane.thread, [this, &lane, stream, read, view = std::move(view), until] {
     rpc::ReadReply answer =
         std::chrono::steady_clock::now() < until ? reply_to(read, *view) : too_busy(read.id);

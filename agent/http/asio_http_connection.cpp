@@ -57,7 +57,7 @@ bool HttpConnection::read_more(Step then) {
   } else if (lingering_ || !is_amid_request()) {
     end();
   } else {
-    refuse(400, "the request ended before it was whole: nothing was done");
+    refuse(400, "the request is incomplete: nothing was done");
   }
   return false;
 }
@@ -107,7 +107,8 @@ bool HttpConnection::claim_answer(const void* identity, std::size_t bytes) {
   static AnswerBudget budget;
   release_answer();
   if (bytes <= AnswerBudget::kFreeBytes) return true;
-  // Or the kernel would hold megabytes of it, and hide for long that the client reads.
+  // Otherwise the kernel would buffer megabytes, and hide for a long time that the client is
+  // reading.
   keep_little_unsent(client_->socket.native_handle());
   const auto evict = [&io = server_.io(), weak = weak_from_this()] {
     asio::post(io, [weak] {
@@ -123,8 +124,8 @@ void HttpConnection::send(std::shared_ptr<const std::string> bytes) {
   flush();
 }
 
-// A connection that is closed before everything that came was read is reset, and the client may
-// lose the response with it: so what it still sends is read and thrown away, for a moment.
+// Closing a connection with unread input resets it, and the client may then lose the response. So
+// further input is read and discarded for a short time.
 void HttpConnection::linger() {
   if (!std::exchange(lingering_, true)) {
     set_timeout(kLingerTimeout);

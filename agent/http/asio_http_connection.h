@@ -1,6 +1,7 @@
-// One client of an HTTP listener: reads request heads, writes responses, keeps a deadline, closes.
+// One client connection of an HTTP listener: reads request heads, writes responses, enforces a
+// deadline, and closes.
 //
-// A driver (Asio), on the thread of its AsioHttpServer. A derived class says what a request means.
+// A driver (Asio), on the thread of its AsioHttpServer. A derived class handles the requests.
 #pragma once
 
 #include <cstddef>
@@ -19,7 +20,7 @@ namespace muster::agent {
 
 class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
  public:
-  // Pre: a TLS handshake is done. Without one the connection is plain.
+  // Pre: the TLS handshake, if any, is complete. Without a handshake the connection is plain HTTP.
   HttpConnection(AsioHttpServer& server, ConnectionPtr connection);
   virtual ~HttpConnection() = default;
   HttpConnection(const HttpConnection&) = delete;
@@ -31,27 +32,32 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   [[nodiscard]] Instant deadline() const { return deadline_; }
 
  protected:
-  // `head` points into in_, from which the callee erases it.
+  // `head` points into in_. The callee must erase the head from in_.
   virtual void on_request(const HttpHead& head) = 0;
-  virtual void refuse(int status, const std::string& why) = 0;  // with a response that is the last
+  // Sends an error response, which is the last on this connection.
+  virtual void refuse(int status, const std::string& why) = 0;
   virtual void on_deadline() = 0;
-  virtual void on_flushed() = 0;  // out_ is empty, and was not the last
+  virtual void on_flushed() = 0;  // out_ has been sent, and the connection stays open
   virtual void on_end() {}
   [[nodiscard]] virtual bool is_amid_request() const { return !in_.empty(); }
 
-  static constexpr std::size_t kLingerBytesMax = std::size_t{1} << 20;  // for a port without bodies
+  // The value of linger_bytes_left_ for a listener that expects no large bodies.
+  static constexpr std::size_t kLingerBytesMax = std::size_t{1} << 20;
   static constexpr const char* kNoRoomForAnswer =
       "too many large answers wait for their clients: try again in a second";
 
   using Step = void (HttpConnection::*)();
   void read_head();
-  // True: in_ has grown. False: the connection has ended, or `then` follows when more has come.
+  // Returns true if in_ has grown. Returns false if the connection has ended, or if `then` will be
+  // called when more data arrives.
   bool read_more(Step then);
   void resume_on(Connection& connection, Channel::Outcome wanted, Step then);
   void flush();
-  // Without a copy: thousands of clients may get the same response. Pre: out_ is empty.
+  // Sends without copying, because thousands of clients may get the same response. Pre: out_ is
+  // empty.
   void send(std::shared_ptr<const std::string> bytes);
-  // Before an answer is sent, and until release_answer(). False: it is to be refused.
+  // Reserves memory for a response until release_answer(). Call it before sending. On false, the
+  // request must be refused.
   [[nodiscard]] bool claim_answer(const void* identity, std::size_t bytes);
   void release_answer() { claim_.reset(); }
   void linger();
@@ -74,16 +80,16 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
   Reading reading_ = Reading::Strict;
   std::size_t linger_bytes_left_ = std::numeric_limits<std::size_t>::max();
   Instant deadline_ = kNever;
-  Instant deadline_max_ = kNever;  // no timeout goes beyond it
-  std::string in_;                 // received, not taken yet
+  Instant deadline_max_ = kNever;  // no timeout extends past this
+  std::string in_;                 // received and not yet consumed
   std::string out_;                // not sent yet
-  bool writing_ = false;           // it waits until the client takes more
-  bool last_ = false;              // nothing follows out_
+  bool writing_ = false;           // waiting for the socket to become writable
+  bool last_ = false;              // close the connection after out_
 
  private:
   bool lingering_ = false;
   std::unique_ptr<AnswerBudget::Claim> claim_;
-  std::shared_ptr<const std::string> shared_out_;  // stands in for out_ after send()
+  std::shared_ptr<const std::string> shared_out_;  // replaces out_ after send()
   std::size_t shared_sent_ = 0;
 };
 

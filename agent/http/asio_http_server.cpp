@@ -13,17 +13,17 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr auto kSweepGap = std::chrono::milliseconds(100);  // a sweep looks at every connection
+constexpr auto kSweepGap = std::chrono::milliseconds(100);  // a sweep visits every connection
 constexpr auto kAcceptRetry = std::chrono::milliseconds(100);
 
 // Pre: the handshake has failed.
 void answer_plain_http(Connection& connection) {
   if (!connection.channel->began_with_letter()) return;
   const std::string answer =
-      last_answer(problem(400, "refused", "this port speaks HTTPS, and plain HTTP came",
-                          "write https:// in the place of http://"));
-  // Nothing has been sent there yet, so that the kernel takes all of it. What OpenSSL has read is
-  // not needed any more.
+      last_answer(problem(400, "refused", "this port speaks HTTPS, but received plain HTTP",
+                          "use https:// instead of http://"));
+  // Nothing has been sent yet, so the kernel accepts the whole response in one write. The bytes
+  // that OpenSSL has read are no longer needed.
   connection.channel.emplace(connection.socket.native_handle());
   (void)connection.channel->write(answer);
 }
@@ -38,7 +38,7 @@ AsioHttpServer::AsioHttpServer(HttpServerOptions options)
 tl::expected<Address, asio::error_code> AsioHttpServer::listen(const tcp::endpoint& at) {
   tcp::acceptor acceptor(io_);
   if (const asio::error_code error = listen_at(acceptor, at)) return tl::unexpected(error);
-  return plain_address(acceptors_.emplace_back(std::move(acceptor)).local_endpoint());
+  return normalized_address(acceptors_.emplace_back(std::move(acceptor)).local_endpoint());
 }
 
 void AsioHttpServer::start() {
@@ -49,7 +49,7 @@ void AsioHttpServer::start() {
 void AsioHttpServer::stop() {
   io_.stop();
   if (thread_.joinable()) thread_.join();
-  asio::error_code ignored;  // it is closed in any case
+  asio::error_code ignored;  // the socket is closed even on an error
   for (tcp::acceptor& acceptor : acceptors_) acceptor.close(ignored);
 }
 
@@ -68,7 +68,7 @@ void AsioHttpServer::end_connections() {
 void AsioHttpServer::accept(tcp::acceptor& acceptor) {
   acceptor.async_accept([this, &acceptor](const asio::error_code& error, tcp::socket socket) {
     if (!acceptor.is_open()) return;
-    if (error) {  // out of descriptors, most likely
+    if (error) {  // most likely out of file descriptors
       auto retry = std::make_shared<asio::steady_timer>(io_, kAcceptRetry);
       return retry->async_wait(
           [this, &acceptor, retry](const asio::error_code&) { accept(acceptor); });

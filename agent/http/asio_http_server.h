@@ -1,8 +1,8 @@
-// The part that all HTTP listeners share: sockets, a thread, TLS handshakes and deadlines.
+// The base of all HTTP listeners: sockets, a thread, TLS handshakes and deadlines.
 //
-// A driver (Asio). The API's front, the metrics port and the Consul port each own one, and derive
-// their connections from HttpConnection. Its callbacks run on its thread, which sleeps while no
-// deadline is pending.
+// A driver (Asio). The API's proxy, the metrics port and the Consul port each own one server, and
+// derive their connections from HttpConnection. Callbacks run on the server's thread, which sleeps
+// while no deadline is pending.
 #pragma once
 
 #include <cstddef>
@@ -27,14 +27,15 @@ namespace muster::agent {
 class HttpConnection;
 
 struct HttpServerOptions {
-  bool may_use_tls = false;                        // it then has a second thread, for handshakes
-  std::size_t read_bytes = std::size_t{16} << 10;  // at a time
-  Duration client_timeout{};                       // for a client that stops in the middle
+  bool may_use_tls = false;                        // adds a second thread, for handshakes
+  std::size_t read_bytes = std::size_t{16} << 10;  // per read
+  Duration client_timeout{};  // for a client that stalls in a request or response
   std::function<void(const ConnectionPtr&)> on_accepted{};
-  // `reason`: a label of metrics; `why`: for people. May be left out.
+  // `reason` is a metric label, and `why` is a readable message. Optional.
   std::function<void(const std::string& reason, const std::string& why, const Address& from)>
       on_dropped{};
-  // Before deadlines are checked. Returns when it wants the next sweep. May be left out.
+  // Called before deadlines are checked. Returns the time at which it needs the next sweep.
+  // Optional.
   std::function<Instant(Instant now)> on_sweep{};
 };
 
@@ -44,21 +45,23 @@ class AsioHttpServer {
   AsioHttpServer(const AsioHttpServer&) = delete;
   AsioHttpServer& operator=(const AsioHttpServer&) = delete;
 
-  // Before start(), once for each address. Returns the address that was bound.
+  // Call before start(), once for each address. Returns the address that was bound.
   [[nodiscard]] tl::expected<Address, asio::error_code> listen(const asio::ip::tcp::endpoint& at);
   void start();
-  // The owner calls stop() and then end_connections() before anything is gone that they use.
+  // The owner must call stop() and then end_connections() before it destroys anything that the
+  // connections use.
   void stop();   // joins the thread and closes the listeners
-  void drain();  // after stop(): runs what is ready, for a moment
+  void drain();  // after stop(): briefly runs the handlers that are ready
   void end_connections();
 
-  // --- on its thread ---
-  // Calls `done` when the handshake has ended. After a refusal it closes the connection.
+  // --- on the server's thread ---
+  // Calls `done` when the handshake has ended. Closes the connection if the handshake failed.
   void handshake(const ConnectionPtr& connection, identity::Ssl tls, AsioHandshakes::Done done);
   void serve(const std::shared_ptr<HttpConnection>& connection);
   void sweep_by(Instant due);
   [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
-  // A copy, so that they can be ended in a loop. Pre: all are of that class.
+  // Returns a snapshot, so that a loop can end connections. Pre: all connections are of class
+  // Derived.
   template <class Derived>
   [[nodiscard]] std::vector<std::shared_ptr<Derived>> connections() const {
     std::vector<std::shared_ptr<Derived>> all;

@@ -65,7 +65,7 @@ class StatusServer::Client final : public HttpConnection {
                          "Allow: GET, HEAD\r\nConnection: close\r\n", ""));
   }
   void on_deadline() override { end(); }
-  // Not from here: a client that pipelines its requests would make the stack grow.
+  // Posts the next step instead of calling it, or the stack would grow with each pipelined request.
   void on_flushed() override {
     asio::post(server_.io(), [self = shared_as<Client>()] {
       if (!self->client_->is_shut) self->next_request();
@@ -82,7 +82,8 @@ StatusServer::StatusServer(std::string title, HttpPorts agent)
           {.client_timeout = kStatusClientTimeout,
            .on_accepted =
                [this](const ConnectionPtr& connection) {
-                 // The one that has waited longest makes room, so idle clients lock nobody out.
+                 // Evict the client that has waited longest, so that idle clients cannot lock
+                 // others out.
                  if (server_.connection_count() >= kStatusClientsMax)
                    std::ranges::min(server_.connections<Client>(), {}, &Client::deadline)->end();
                  set_options(connection->socket, kStatusClientTimeout);
@@ -92,18 +93,19 @@ StatusServer::StatusServer(std::string title, HttpPorts agent)
 
 Result<std::unique_ptr<StatusServer>> StatusServer::open(const Address& at, std::string title,
                                                          HttpPorts agent) {
-  std::unique_ptr<StatusServer> made(new StatusServer(std::move(title), std::move(agent)));
-  if (const auto bound = made->server_.listen({asio::ip::make_address(at.host), at.port}); !bound) {
+  std::unique_ptr<StatusServer> listener(new StatusServer(std::move(title), std::move(agent)));
+  if (const auto bound = listener->server_.listen({asio::ip::make_address(at.host), at.port});
+      !bound) {
     return fail(Code::Unavailable, "cannot listen on " + at.text() +
                                        " (status_page.listen): " + bound.error().message());
   }
-  made->render();
-  made->tick();
-  made->server_.start();
-  return made;
+  listener->render();
+  listener->tick();
+  listener->server_.start();
+  return listener;
 }
 
-// What join() may throw means a broken system: the end of the process is right then.
+// An exception from join() means a broken system, so terminating the process is correct.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 StatusServer::~StatusServer() {
   server_.stop();
@@ -130,7 +132,7 @@ void StatusServer::tick() {
   }
   if (now >= ask_at_ && agent_.view()->registered) {
     ask_at_ = now + kStatusAskEvery;
-    // Without an answer the page becomes old, and says so.
+    // If the read fails, the page is eventually marked as out of date.
     agent_.read({std::string(kStatusPagePath), "", {}},
                 [inbox = inbox_](Result<ReadAnswer> answer) {
                   auto* response = answer ? std::get_if<ApiResponse>(&*answer) : nullptr;

@@ -1,7 +1,7 @@
 // The listener for the public status page (agent/api/status_page.h).
 //
-// A driver (Asio) with a thread of its own. It asks the coordinator every few seconds, and answers
-// all requests with the same bytes. So no request causes work anywhere else.
+// A driver (Asio) with its own thread. It polls the coordinator every few seconds, and sends the
+// same cached response to all clients. So a request causes no work anywhere else.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@ namespace muster::agent {
 
 class StatusServer {
  public:
-  // Unavailable: the port is taken. Pre: `at` is numeric.
+  // Fails with Unavailable if the port is in use. Pre: `at` is numeric.
   [[nodiscard]] static Result<std::unique_ptr<StatusServer>> open(const Address& at,
                                                                   std::string title,
                                                                   HttpPorts agent);
@@ -37,11 +37,11 @@ class StatusServer {
   const HttpPorts agent_;
   AsioHttpServer server_;
   asio::steady_timer timer_{server_.io()};
-  std::shared_ptr<Inbox> inbox_;  // a read may end after this object has
+  std::shared_ptr<Inbox> inbox_;  // shared, because a read may outlive this object
   std::optional<PublicStatus> status_;
   Instant received_at_{};
   Instant ask_at_{};
-  std::shared_ptr<const std::string> response_;  // with its head
+  std::shared_ptr<const std::string> response_;  // including the HTTP head
 };
 
 }  // namespace muster::agent

@@ -21,7 +21,7 @@ using asio::ip::tcp;
 constexpr std::size_t kScratchBytes = std::size_t{64} << 10;
 constexpr auto kSweep = std::chrono::milliseconds(100);
 // Longer than client_patience: who reads slowly gets an end, not a reset.
-constexpr auto kPeerPatience = std::chrono::seconds(30);
+constexpr auto kPeerTimeout = std::chrono::seconds(30);
 
 // An endpoint, or why there is none.
 Result<tcp::endpoint> endpoint_of(const Address& address) {
@@ -50,7 +50,7 @@ class AsioTlsFront::Impl {
                    on_dropped_({reason, why, from});
                  },
              .on_sweep = [this](Instant now) { return sweep(now); }}),
-        upstream_(server_.io(), options_.server.vacancy, options_.server.connections),
+        upstream_(server_.io(), options_.server.reserve_thread, options_.server.connections),
         house_{options_, server_, upstream_, std::make_shared<FrontClient::Inbox>(server_.io())} {}
 
   Status listen() {
@@ -97,7 +97,7 @@ class AsioTlsFront::Impl {
       on_dropped_({"too_many", "as many clients are served as this agent bears", from});
       return;
     }
-    set_options(connection->socket, kPeerPatience);
+    set_options(connection->socket, kPeerTimeout);
     if (tls_ == nullptr) return serve(connection, from);
     server_.handshake(connection, tls_->begin(identity::TlsEnd::HttpServer),
                       [this, connection, from](const auto& refused) {
@@ -140,16 +140,16 @@ class AsioTlsFront::Impl {
         certified = certified || client->certified();
       }
     }
-    tell_of_abandoned();
+    report_abandoned();
     if (certified) return now;
     return upstream_.in_use() ? now + AsioUpstream::kIdle / 2 : kNever;
   }
 
-  void tell_of_abandoned() {
-    const BehindFront& server = options_.server;
-    if (!server.crowded) return;
+  void report_abandoned() {
+    const ProxyBackend& server = options_.server;
+    if (!server.is_overloaded) return;
     std::set<std::uint16_t> ports;
-    if (server.crowded()) {
+    if (server.is_overloaded()) {
       for (const auto& client : server_.connections<FrontClient>()) {
         if (const auto port = client->note_if_gone()) ports.insert(*port);
       }

@@ -14,7 +14,7 @@
 #include <optional>
 #include <string>
 
-#include "agent/http/behind_front.h"
+#include "agent/http/proxy_backend.h"
 #include "agent/net/asio_rpc.h"
 #include "base/error.h"
 #include "base/ids.h"
@@ -28,7 +28,7 @@ namespace muster::agent {
 struct FrontOptions {
   Address listen;
   std::optional<Address> also{};  // where it listens too, if it can
-  BehindFront server;
+  ProxyBackend server;
   Duration turn_patience = std::chrono::seconds(5);     // with the server, for its turn
   Duration client_patience = std::chrono::seconds(10);  // with who stops in the middle
   Duration body_patience = std::chrono::seconds(20);    // with a request's body as a whole

@@ -9,11 +9,11 @@ namespace muster::agent {
 
 using asio::ip::tcp;
 
-constexpr auto kReaderPatience = std::chrono::seconds(30);  // the server gives up first
+constexpr auto kReaderTimeout = std::chrono::seconds(30);  // the server gives up first
 
-AsioUpstream::AsioUpstream(asio::io_context& io, std::function<Address()> vacancy,
+AsioUpstream::AsioUpstream(asio::io_context& io, std::function<Address()> reserve_thread,
                            std::size_t connections_max)
-    : io_(io), vacancy_(std::move(vacancy)), max_(connections_max) {}
+    : io_(io), reserve_thread_(std::move(reserve_thread)), max_(connections_max) {}
 
 bool AsioUpstream::may_have(const std::string& from) const {
   if (from.empty()) return true;
@@ -51,7 +51,7 @@ void AsioUpstream::open_for(const std::string& from, Got got) {
   auto connection = std::make_shared<Connection>(io_);
   numbers_[connection.get()] = ++opened_;
   if (!from.empty()) slow_[connection.get()] = from;
-  const Address server = vacancy_();
+  const Address server = reserve_thread_();
   const tcp::endpoint to(asio::ip::make_address(server.host), server.port);
   connection->socket.async_connect(
       to, [this, connection, got = std::move(got)](const asio::error_code& error) {
@@ -59,7 +59,7 @@ void AsioUpstream::open_for(const std::string& from, Got got) {
           discard(connection);
           return got(nullptr);
         }
-        set_options(connection->socket, kReaderPatience);
+        set_options(connection->socket, kReaderTimeout);
         connection->channel.emplace(connection->socket.native_handle());
         got(connection);
       });

@@ -24,7 +24,8 @@ class AsioUpstream {
  public:
   static constexpr Duration kIdle = std::chrono::milliseconds(250);  // the server closes after 5 s
 
-  AsioUpstream(asio::io_context& io, std::function<Address()> vacancy, std::size_t connections_max);
+  AsioUpstream(asio::io_context& io, std::function<Address()> reserve_thread,
+               std::size_t connections_max);
 
   // Null: the server cannot be reached.
   using Got = std::function<void(ConnectionPtr)>;
@@ -56,7 +57,7 @@ class AsioUpstream {
   void serve_next();
 
   asio::io_context& io_;
-  std::function<Address()> vacancy_;
+  std::function<Address()> reserve_thread_;
   std::size_t max_;
   std::uint64_t opened_ = 0;
   std::map<const Connection*, std::uint64_t> numbers_;  // of all: idle, in use or being opened

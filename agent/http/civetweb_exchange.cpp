@@ -89,7 +89,7 @@ std::string_view Exchange::header(const char* name) const {
 
 bool Exchange::has_header(const char* name) const { return field(name) != nullptr; }
 
-Sender Exchange::sender(bool tls) const {
+RequestOrigin Exchange::sender(bool tls) const {
   return {has_header("Origin") ? std::optional(header("Origin")) : std::nullopt,
           header("Sec-Fetch-Site"), header("Host"), tls};
 }

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
-#include "agent/api/page.h"
 #include "agent/api/response.h"
+#include "agent/api/web_ui.h"
 #include "agent/net/http_head.h"
 #include "base/model/identity.h"
 
@@ -34,7 +34,7 @@ class Exchange {
   [[nodiscard]] std::string_view query() const { return query_; }
   [[nodiscard]] std::string_view header(const char* name) const;  // empty: it has none
   [[nodiscard]] bool has_header(const char* name) const;
-  [[nodiscard]] Sender sender(bool tls) const;
+  [[nodiscard]] RequestOrigin sender(bool tls) const;
   // Where the client is, numeric, without a port.
   [[nodiscard]] const std::string& address() const { return address_; }
   // From which the connection came: one of the front's. 0: it has none.

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "agent/http/civetweb_crew.h"
+#include "agent/http/civetweb_worker_pool.h"
 #include "agent/http/handlers.h"
 #include "agent/net/posix_clock.h"
 
@@ -15,8 +15,8 @@ namespace {
 
 constexpr auto kStopPatience = std::chrono::milliseconds(500);
 // civetweb begins all the threads that it is told at once. So it is started again for more.
-constexpr std::array<int, 5> kCrews{4, 12, 16, 32, 96};
-static_assert(kCrews[0] + kCrews[1] + kCrews[2] + kCrews[3] + kCrews[4] ==
+constexpr std::array<int, 5> kPoolSizes{4, 12, 16, 32, 96};
+static_assert(kPoolSizes[0] + kPoolSizes[1] + kPoolSizes[2] + kPoolSizes[3] + kPoolSizes[4] ==
               CivetwebServer::kThreads);
 
 }  // namespace
@@ -29,16 +29,16 @@ class CivetwebServer::Server {
   Server(const Server&) = delete;
   Server& operator=(const Server&) = delete;
 
-  Status add_crew() {
-    auto crew =
-        CivetwebCrew::open(kCrews.at(crews_.size()), options_.front,
-                           [this](Exchange& exchange) { return handlers_.serve(exchange); });
-    if (!crew) return tl::unexpected<Error>(crew.error());
-    crews_.push_back(std::move(*crew));
+  Status add_pool() {
+    auto pool =
+        CivetwebWorkerPool::open(kPoolSizes.at(pools_.size()), options_.front,
+                                 [this](Exchange& exchange) { return handlers_.serve(exchange); });
+    if (!pool) return tl::unexpected<Error>(pool.error());
+    pools_.push_back(std::move(*pool));
     return {};
   }
-  BehindFront for_front() {
-    return {[this] { return vacancy(control_now()); },
+  ProxyBackend for_proxy() {
+    return {[this] { return reserve_thread(control_now()); },
             kThreads,
             options_.front,
             [this](const std::string& request, std::function<void()> ready) {
@@ -47,7 +47,7 @@ class CivetwebServer::Server {
             },
             [this] { handlers_.begin_shortcuts(); },
             options_.patience,
-            [this] { return handlers_.crowded(); },
+            [this] { return handlers_.is_overloaded(); },
             [this](std::set<std::uint16_t> ports) { handlers_.abandoned(std::move(ports)); },
             handlers_.is_transferring()};
   }
@@ -58,19 +58,19 @@ class CivetwebServer::Server {
  private:
   // The first crews are asked first, so that the last ones become spare. When no more threads can
   // be had, the connection waits for one that there is.
-  Address vacancy(Instant now) {
+  Address reserve_thread(Instant now) {
     dismiss_spare(now);
-    for (const auto& crew : crews_) {
-      if (crew->has_room(now)) return crew->expect(now);
+    for (const auto& pool : pools_) {
+      if (pool->has_room(now)) return pool->expect(now);
     }
-    const bool more = crews_.size() < kCrews.size() && add_crew();
-    return (more ? crews_.back() : crews_.at(++overflow_ % crews_.size()))->expect(now);
+    const bool more = pools_.size() < kPoolSizes.size() && add_pool();
+    return (more ? pools_.back() : pools_.at(++overflow_ % pools_.size()))->expect(now);
   }
   void dismiss_spare(Instant now) {
-    std::vector<std::unique_ptr<CivetwebCrew>> spare;
-    while (crews_.size() > 1 && crews_.back()->unused_for(now) > options_.spare_for) {
-      spare.push_back(std::move(crews_.back()));
-      crews_.pop_back();
+    std::vector<std::unique_ptr<CivetwebWorkerPool>> spare;
+    while (pools_.size() > 1 && pools_.back()->unused_for(now) > options_.spare_for) {
+      spare.push_back(std::move(pools_.back()));
+      pools_.pop_back();
     }
     if (spare.empty()) return;
     try {
@@ -82,7 +82,7 @@ class CivetwebServer::Server {
 
   Options options_;
   Handlers handlers_;
-  std::vector<std::unique_ptr<CivetwebCrew>> crews_;  // the front's thread, once that runs
+  std::vector<std::unique_ptr<CivetwebWorkerPool>> pools_;  // the front's thread, once that runs
   std::size_t overflow_ = 0;
   std::jthread ending_;  // a crew takes some 20 ms to end
 };
@@ -90,7 +90,7 @@ class CivetwebServer::Server {
 Result<std::unique_ptr<CivetwebServer>> CivetwebServer::open(HttpPorts ports, Options options) {
   CHECK(!options.front.empty());
   auto server = std::make_unique<Server>(std::move(ports), std::move(options));
-  if (const Status started = server->add_crew(); !started) {
+  if (const Status started = server->add_pool(); !started) {
     return tl::unexpected<Error>(started.error());
   }
   return std::unique_ptr<CivetwebServer>(new CivetwebServer(std::move(server)));
@@ -99,7 +99,7 @@ Result<std::unique_ptr<CivetwebServer>> CivetwebServer::open(HttpPorts ports, Op
 CivetwebServer::CivetwebServer(std::unique_ptr<Server> server) : server_(std::move(server)) {}
 CivetwebServer::~CivetwebServer() = default;
 
-BehindFront CivetwebServer::for_front() { return server_->for_front(); }
+ProxyBackend CivetwebServer::for_proxy() { return server_->for_proxy(); }
 void CivetwebServer::stop() { server_->stop(); }
 
 void CivetwebServer::published(const std::shared_ptr<const View>& view) {

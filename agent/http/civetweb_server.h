@@ -3,7 +3,7 @@
 // A driver (civetweb). It has threads of its own and decides nothing: it reads the published View,
 // hands changes to the control thread and waits for the answer with a time limit. It listens on
 // loopback, for the front alone (asio_tls_front.h). agent/api/routes.h has the requests that it
-// takes; agent/api/page.h says which web pages may change something.
+// takes; agent/api/web_ui.h says which web pages may change something.
 #pragma once
 
 #include <chrono>
@@ -13,7 +13,7 @@
 
 #include "agent/api/http_ports.h"
 #include "agent/api/view.h"
-#include "agent/http/behind_front.h"
+#include "agent/http/proxy_backend.h"
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/time.h"
@@ -49,7 +49,7 @@ class CivetwebServer {
   CivetwebServer& operator=(const CivetwebServer&) = delete;
 
   // For one front, which must end before this does.
-  [[nodiscard]] BehindFront for_front();
+  [[nodiscard]] ProxyBackend for_proxy();
   // Ends what waits for an answer with 503, now and from now on.
   void stop();
 

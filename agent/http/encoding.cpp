@@ -8,7 +8,7 @@
 namespace muster::agent {
 
 void Encoding::fit(ApiResponse& response, std::string_view accept_encoding) {
-  constexpr std::size_t kWorthIt = 1024;  // less fits into one packet anyway
+  constexpr std::size_t kCompressBytesMin = 1024;  // a smaller body fits into one packet anyway
   const bool accepted = collector::accepts_gzip(accept_encoding);
   if (response.header("Content-Encoding") == "gzip") {
     if (response.header("Vary").empty()) response.with("Vary", "Accept-Encoding");
@@ -18,13 +18,13 @@ void Encoding::fit(ApiResponse& response, std::string_view accept_encoding) {
                   [](const auto& one) { return one.first == "Content-Encoding"; });
     return;
   }
-  // An ETag stands for the very bytes (RFC 9110, 8.8.3).
+  // Do not compress a response with an ETag, which identifies the exact bytes (RFC 9110, 8.8.3).
   if (!accepted || response.status != 200 || response.content_type != kJsonType ||
-      response.body.size() < kWorthIt || !response.header("ETag").empty())
+      response.body.size() < kCompressBytesMin || !response.header("ETag").empty())
     return;
   std::string packed;
   const std::lock_guard lock(mutex_);
-  if (!gzip_.compress(response.body, packed)) return;  // too large: it goes as it is
+  if (!gzip_.compress(response.body, packed)) return;  // too large: send it uncompressed
   response.body = std::move(packed);
   response.with("Content-Encoding", "gzip").with("Vary", "Accept-Encoding");
 }

@@ -1,6 +1,6 @@
-// In which encoding does an answer travel?
+// Applies the content encoding (gzip or none) that a client accepts to a response.
 //
-// A driver (ISA-L), for the server's threads, several at once.
+// A driver (ISA-L). The server's threads may use it concurrently.
 #pragma once
 
 #include <mutex>
@@ -13,8 +13,9 @@ namespace muster::agent {
 
 class Encoding {
  public:
-  // JSON is compressed for who accepts it; what is stored compressed is unpacked for who does not.
-  // Only for reads: beside a secret, what a client sends would show in the length.
+  // Compresses JSON if the client accepts gzip, and decompresses stored gzip content if it does
+  // not. Use only for reads: if a response has both a secret and client input, its compressed
+  // length can leak the secret.
   void fit(ApiResponse& response, std::string_view accept_encoding);
 
  private:

@@ -9,7 +9,7 @@
 
 #include "agent/api/alertmanager.h"
 #include "agent/api/problems.h"
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
 #include "base/quantity.h"
@@ -250,7 +250,7 @@ struct Handlers::KeyRead {
   ReadRequest asked;
 };
 
-BehindFront::Compose Handlers::shortcut(const std::string& request, std::function<void()> ready) {
+ProxyBackend::Compose Handlers::shortcut(const std::string& request, std::function<void()> ready) {
   if (!request.starts_with("GET /v1/kv/") || waiters_->stopping()) return nullptr;
   const auto read = std::make_shared<KeyRead>();
   read->text = request;
@@ -290,7 +290,7 @@ ApiResponse Handlers::own_read(const OpenRequest& request) {
       const Admission admission(watching_, CivetwebServer::kWatchingMax);
       if (!admission.granted()) return busy("wait for news here");
       (*held)->wait = with_jitter((*held)->wait);
-      if (auto refused = await_news(request, **held)) return std::move(*refused);
+      if (auto refused = await_change(request, **held)) return std::move(*refused);
     }
   }
   std::optional<Making> making;
@@ -312,7 +312,7 @@ ApiResponse Handlers::cluster_read(const OpenRequest& request) {
     const Admission admission(watching_, CivetwebServer::kWatchingMax);
     if (!admission.granted()) return busy("wait for news here");
     held->wait = with_jitter(held->wait);
-    auto answer = master ? await_news(request, *held) : forwarded_wait(request, *held, query);
+    auto answer = master ? await_change(request, *held) : forwarded_wait(request, *held, query);
     if (answer) return std::move(*answer);
   }
   if (master && request.query.has("stale")) return stale_read(request, query);
@@ -323,7 +323,7 @@ ApiResponse Handlers::cluster_read(const OpenRequest& request) {
 
 // Nothing: there is news, or the time is over. Else the answer for somebody who may not have it any
 // more.
-std::optional<ApiResponse> Handlers::await_news(const OpenRequest& request, Blocking& held) {
+std::optional<ApiResponse> Handlers::await_change(const OpenRequest& request, Blocking& held) {
   const auto until = std::chrono::steady_clock::now() + held.wait;
   while (true) {
     const auto now = std::chrono::steady_clock::now();

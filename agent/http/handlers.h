@@ -22,10 +22,10 @@
 #include "agent/api/http_ports.h"
 #include "agent/api/request.h"
 #include "agent/api/routes.h"
-#include "agent/http/behind_front.h"
 #include "agent/http/civetweb_exchange.h"
 #include "agent/http/civetweb_server.h"
 #include "agent/http/encoding.h"
+#include "agent/http/proxy_backend.h"
 #include "agent/http/subscription.h"
 #include "agent/http/waiters.h"
 #include "agent/http/watches.h"
@@ -41,12 +41,12 @@ class Handlers {
   Handlers(HttpPorts ports, const CivetwebServer::Options& options);
 
   int serve(Exchange& exchange);  // answers, and returns the status
-  // BehindFront::shortcut. It takes the read of one key that may be answered and waits for no news:
-  // of these there are the most, and their answers are small. This outlives what it returns.
-  BehindFront::Compose shortcut(const std::string& request, std::function<void()> ready);
+  // ProxyBackend::shortcut. It takes the read of one key that may be answered and waits for no
+  // news: of these there are the most, and their answers are small. This outlives what it returns.
+  ProxyBackend::Compose shortcut(const std::string& request, std::function<void()> ready);
   void begin_shortcuts();
-  // Those of BehindFront.
-  [[nodiscard]] bool crowded() const { return 2 * watching_ >= CivetwebServer::kWatchingMax; }
+  // Those of ProxyBackend.
+  [[nodiscard]] bool is_overloaded() const { return 2 * watching_ >= CivetwebServer::kWatchingMax; }
   void abandoned(std::set<std::uint16_t> ports);
   [[nodiscard]] const std::function<bool()>& is_transferring() const {
     return ports_.is_transferring;
@@ -141,7 +141,7 @@ class Handlers {
   ApiResponse ask(const ReadRequest& read);
   ApiResponse answer_from(std::optional<Result<ReadAnswer>> got, const ReadRequest& read);
 
-  std::optional<ApiResponse> await_news(const OpenRequest& request, Blocking& held);
+  std::optional<ApiResponse> await_change(const OpenRequest& request, Blocking& held);
 
   // --- changes: handlers_changes.cpp ---
   ApiResponse change(OpenRequest& request);

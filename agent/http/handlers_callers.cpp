@@ -5,7 +5,7 @@
 
 #include "agent/api/alertmanager.h"
 #include "agent/api/exec.h"
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "agent/http/handlers.h"
 #include "base/problem.h"
 #include "identity/join_json.h"
@@ -202,7 +202,7 @@ void Handlers::audit(const Exchange& exchange, const AuditTrail& trail, int stat
   const Route* const route = find_route(exchange.method(), exchange.path()).route;
   if (route != nullptr && route->path == kExecIoPath && !refused) return;  // its start is recorded
   record.path =
-      written_target(exchange.path(), exchange.query(), route == nullptr ? "" : route->query);
+      redacted_target(exchange.path(), exchange.query(), route == nullptr ? "" : route->query);
   if (record.path.size() > kAuditPathBytesMax) {
     record.path.resize(kAuditPathBytesMax);
     record.path += "...";

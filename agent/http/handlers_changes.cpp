@@ -3,9 +3,9 @@
 #include <random>
 #include <utility>
 
-#include "agent/api/page.h"
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "agent/api/transfer_time.h"
+#include "agent/api/web_ui.h"
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_api.h"
 #include "agent/http/handlers.h"
@@ -13,7 +13,7 @@
 #include "base/problem.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 
 namespace muster::agent {
 namespace {

@@ -132,7 +132,7 @@ ApiResponse Handlers::live(const OpenRequest& request, LiveTopics topics) {
   who += R"(,"role":")" + std::string(to_text(request.caller.role)) + "\"}";
   Instant written{};
   while (alive && !is_abandoned(request)) {
-    const LiveBoard::News news = subscription_.next(viewer, [&](std::string query, bool here) {
+    const LiveBoard::Update news = subscription_.next(viewer, [&](std::string query, bool here) {
       return ask_live(request, std::move(query), here);
     });
     if (waiters_->stopping()) break;

@@ -5,9 +5,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/page.h"
 #include "agent/api/problems.h"
 #include "agent/api/query.h"
+#include "agent/api/web_ui.h"
 #include "agent/net/posix_clock.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
@@ -17,7 +17,8 @@ namespace {
 
 constexpr Duration kRecent = Subscription::kWait + 2 * Subscription::kPause;
 
-// What this agent's gossip says of the masters. Rows from before a loss of quorum cannot show it.
+// The masters' states according to this agent's gossip. Rows from before a loss of quorum cannot
+// show that loss.
 nlohmann::json masters_seen(const View& view) {
   nlohmann::json all = nlohmann::json::object();
   for (const auto& [name, member] : *view.members) {
@@ -39,21 +40,21 @@ void Subscription::stop() {
   answered_.notify_all();
 }
 
-LiveBoard::News Subscription::next(Viewer& viewer, const Ask& ask) {
+LiveBoard::Update Subscription::next(Viewer& viewer, const Ask& ask) {
   std::unique_lock lock(mutex_);
-  if (viewer.round == 0 && Clock::now() - round_ended_ > (asking_ ? kRecent : kPause))
+  if (viewer.round == 0 && Clock::now() - round_ended_ > (polling_ ? kRecent : kPause))
     viewer.round = round_;
   while (viewer.round == round_ && !stopping_) {
-    if (asking_) {
+    if (polling_) {
       answered_.wait(lock);
     } else {
-      ask_for_all(lock, ask);
+      poll_for_all(lock, ask);
     }
   }
   viewer.round = round_;
-  LiveBoard::News news = board_.since(viewer.cursor, viewer.topics);
+  LiveBoard::Update update = board_.since(viewer.cursor, viewer.topics);
   viewer.cursor = board_.cursor();
-  return news;
+  return update;
 }
 
 std::string Subscription::take(const ApiResponse& answer) {
@@ -66,10 +67,10 @@ std::string Subscription::take(const ApiResponse& answer) {
   return cursor ? "" : cursor.error().text;
 }
 
-void Subscription::ask_for_all(std::unique_lock<std::mutex>& lock, const Ask& ask) {
-  asking_ = true;
-  const auto ends = [this](void* /*unused*/) {  // also when memory runs out
-    asking_ = false;
+void Subscription::poll_for_all(std::unique_lock<std::mutex>& lock, const Ask& ask) {
+  polling_ = true;
+  const auto ends = [this](void* /*unused*/) {  // also runs after an allocation failure
+    polling_ = false;
     answered_.notify_all();
   };
   const std::unique_ptr<void, decltype(ends)> turn(this, ends);
@@ -81,19 +82,20 @@ void Subscription::ask_for_all(std::unique_lock<std::mutex>& lock, const Ask& as
     const std::unique_ptr<std::unique_lock<std::mutex>, decltype(locks)> again(&lock, locks);
     return ask(std::move(query), here);
   };
-  // After nobody looked for a while, whoever comes waits for no news.
+  // After a time without viewers, the first poll returns immediately instead of waiting for a
+  // change.
   const bool followed = !stale_ && Clock::now() - round_ended_ <= kPause;
   answered_.wait_until(lock, round_ended_ + kPause, [this] { return stopping_; });
   const std::string problem = take(unlocked(followed, false));
   const auto view = agent_.view();
   stale_ = !problem.empty();
   if (!stale_) {
-    true_at_ = wall_now();
+    current_at_ = wall_now();
     source_ = view->coordinator;
   } else if (view->master && (view->master->quorum_lost || source_.empty()) &&
-             agent_.since_leader() &&  // else it has applied nothing since its start
+             agent_.since_leader() &&  // otherwise it has applied nothing since its start
              take(unlocked(false, true)).empty()) {
-    true_at_ = view->master->leaderless_since;
+    current_at_ = view->master->leaderless_since;
     source_ = view->self.name;
   }
   using nlohmann::json;
@@ -101,18 +103,19 @@ void Subscription::ask_for_all(std::unique_lock<std::mutex>& lock, const Ask& as
       stale_ && is_isolated(*view)
           ? problems_json(*view, view->master ? alerts_now(*view) : std::vector<ShownAlert>())
           : json();
-  board_.put(LiveTopic::Agent, view->self.name,
-             write_json({{"cluster", view->cluster},
-                         {"version", view->self.version},
-                         {"page", agent_.page.mode},
-                         {"page_digest", page_digest()},
-                         {"source", source_},
-                         {"stale", stale_},
-                         {"as_of_ms",
-                          stale_ && true_at_ ? json(true_at_->time_since_epoch().count()) : json()},
-                         {"masters", stale_ ? masters_seen(*view) : json()},
-                         {"own_problems", own_problems},
-                         {"problem", problem}}));
+  board_.put(
+      LiveTopic::Agent, view->self.name,
+      write_json({{"cluster", view->cluster},
+                  {"version", view->self.version},
+                  {"page", agent_.page.mode},
+                  {"page_digest", page_digest()},
+                  {"source", source_},
+                  {"stale", stale_},
+                  {"as_of_ms",
+                   stale_ && current_at_ ? json(current_at_->time_since_epoch().count()) : json()},
+                  {"masters", stale_ ? masters_seen(*view) : json()},
+                  {"own_problems", own_problems},
+                  {"problem", problem}}));
   ++round_;
   round_ended_ = Clock::now();
 }

@@ -1,8 +1,8 @@
-// How do all viewers of GET /v1/live at one agent share one subscription at the coordinator?
+// Lets all viewers of GET /v1/live on one agent share one subscription to the coordinator.
 //
-// A part of agent/http/civetweb_server.h, for its threads. It has no thread of its own: whichever
-// viewer finds nobody asking asks for all, with its own token, and the others wait. So nothing is
-// asked while nobody looks, and a viewer who reads slowly holds up no other.
+// A part of agent/http/civetweb_server.h, used by the server's threads. It has no thread of its
+// own. If no poll is in progress, a viewer polls for all, with its own token, while the others
+// wait. So there is no polling without viewers, and a slow viewer does not delay the others.
 #pragma once
 
 #include <chrono>
@@ -19,41 +19,42 @@ namespace muster::agent {
 
 class Subscription {
  public:
-  // The coordinator is asked so long after its last answer at the soonest.
+  // The minimum time between a response of the coordinator and the next poll.
   static constexpr Duration kPause = std::chrono::milliseconds(250);
-  // It answers after so long without news: viewers then hear that all is as it was.
+  // The coordinator responds after this time even without changes, which confirms to viewers that
+  // their rows are current.
   static constexpr Duration kWait = std::chrono::seconds(2);
 
-  explicit Subscription(const HttpPorts& agent);  // which outlives it
+  explicit Subscription(const HttpPorts& agent);  // `agent` must outlive this object
 
-  // A read of kLivePath with this query: at the coordinator, or `here`. Blocks.
+  // Reads kLivePath with this query from the coordinator, or from this agent if `here`. Blocks.
   using Ask = std::function<ApiResponse(std::string query, bool here)>;
   struct Viewer {
     LiveTopics topics;
-    std::string cursor;       // of what it has; outside text
-    std::uint64_t round = 0;  // that it has seen; 0: it is new
+    std::string cursor;       // the viewer's position; untrusted input
+    std::uint64_t round = 0;  // the last round that the viewer has seen; 0 for a new viewer
   };
-  // Returns after the next answer or failure of the coordinator, or when the server stops; for a
-  // new viewer at once, if the last one is recent.
-  [[nodiscard]] LiveBoard::News next(Viewer& viewer, const Ask& ask);
+  // Blocks until the next poll succeeds or fails, or until the server stops. Returns immediately
+  // for a new viewer if the last poll is recent.
+  [[nodiscard]] LiveBoard::Update next(Viewer& viewer, const Ask& ask);
   void stop();
 
  private:
   using Clock = std::chrono::steady_clock;
-  void ask_for_all(std::unique_lock<std::mutex>& lock, const Ask& ask);
-  [[nodiscard]] std::string take(const ApiResponse& answer);  // what is wrong; empty: nothing
+  void poll_for_all(std::unique_lock<std::mutex>& lock, const Ask& ask);
+  [[nodiscard]] std::string take(const ApiResponse& answer);  // returns an error text, or ""
 
   const HttpPorts& agent_;
   std::mutex mutex_;
   std::condition_variable answered_;
   LiveBoard board_;
-  std::string cursor_;  // at who was asked
+  std::string cursor_;  // the position on the polled board
   std::uint64_t round_ = 0;
   Clock::time_point round_ended_{};
-  std::optional<WallTime> true_at_;  // when the rows were last known to be true
-  std::string source_;               // whose they are
+  std::optional<WallTime> current_at_;  // when the rows were last known to be current
+  std::string source_;                  // the node that the rows came from
   bool stale_ = true;
-  bool asking_ = false;
+  bool polling_ = false;
   bool stopping_ = false;
 };
 

@@ -5,11 +5,11 @@
 
 namespace muster::agent {
 
-void Watches::Waiter::wake(bool for_news) {
+void Watches::Waiter::wake(bool for_change) {
   {
     const std::lock_guard lock(Awaited::mutex_);
     woken = true;
-    news = news || for_news;
+    news = news || for_change;
   }
   changed_.notify_all();
 }

@@ -30,7 +30,7 @@ class Watches {
  private:
   struct Waiter : Awaited {
     explicit Waiter(const Blocking& what) : read(what) {}
-    void wake(bool for_news);
+    void wake(bool for_change);
     bool await(Duration patience);
     Blocking read;  // under Watches::mutex_
     bool woken = false;

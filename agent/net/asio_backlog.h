@@ -1,8 +1,8 @@
-// Work of the control thread that may wait while something urgent happens.
+// A queue for low-priority work of the control thread, so that urgent events are not delayed.
 //
-// A driver (Asio), on one io_context's thread. The loop runs every handler that is ready before it
-// looks at sockets and timers again, which takes seconds with thousands of agents. What is added
-// here runs in order, for a few milliseconds at a time.
+// A driver (Asio), on one io_context's thread. The event loop runs every ready handler before it
+// polls sockets and timers again, which takes seconds with thousands of agents. Work in this queue
+// runs in order, for a few milliseconds at a time.
 #pragma once
 
 #include <deque>
@@ -17,8 +17,8 @@ namespace muster::agent {
 
 class AsioBacklog {
  public:
-  // `on_delay` hears how long work waits: several times a second while that is noticeable, and
-  // with 0 when it is over. May be empty.
+  // `on_delay` receives the current queueing delay: several times a second while the delay is
+  // noticeable, and 0 when it is over. May be empty.
   AsioBacklog(asio::io_context& io, std::function<void(Duration)> on_delay)
       : io_(io), on_delay_(std::move(on_delay)) {}
   ~AsioBacklog() { *alive_ = false; }

@@ -90,7 +90,7 @@ void Connection::await(Channel::Outcome wanted, std::function<void(const asio::e
 Address Connection::peer() const {
   asio::error_code error;
   const tcp::endpoint at = socket.remote_endpoint(error);
-  return error ? Address{} : plain_address(at);
+  return error ? Address{} : normalized_address(at);
 }
 
 // --- handshakes ---

@@ -28,7 +28,7 @@ std::vector<Status> try_connecting(const std::vector<Address>& addresses, const 
       note(error);
       continue;
     }
-    // Without that address the kernel chooses one.
+    // If `from` cannot be bound, the kernel chooses the source address.
     if (const auto own = asio::ip::make_address(from, error); !error) socket.bind({own, 0}, error);
     socket.async_connect(found.begin()->endpoint(), note);
   }

@@ -1,6 +1,6 @@
-// Tests whether TCP connections can be made.
+// Tests whether TCP connections can be established.
 //
-// A driver (Asio, with a loop of its own). Blocks; any thread.
+// A driver (Asio, with its own event loop). Blocks. Any thread.
 #pragma once
 
 #include <string>
@@ -12,8 +12,9 @@
 
 namespace muster::agent {
 
-// Connects to all at once from the address `from` (empty: any), sends nothing, and closes. One
-// result for each: Timeout, NotFound when it is refused, else Unavailable.
+// Connects to all addresses in parallel from the local address `from` (empty for any), sends
+// nothing, and closes. Returns one result per address. The errors are Timeout, NotFound for a
+// refused connection, and otherwise Unavailable.
 [[nodiscard]] std::vector<Status> try_connecting(const std::vector<Address>& addresses,
                                                  const std::string& from, Duration timeout);
 

@@ -102,7 +102,7 @@ class AsioRpc::Impl {
                               if (failed || all.empty()) {
                                 return end(id, "cannot resolve: " + failed.message());
                               }
-                              connect_to(id, stream, each_kind_of(all));
+                              connect_to(id, stream, first_of_each_family(all));
                             });
   }
 
@@ -168,7 +168,7 @@ class AsioRpc::Impl {
   }
   [[nodiscard]] std::size_t streams() const { return streams_.size(); }
   [[nodiscard]] Traffic traffic() const { return traffic_; }
-  [[nodiscard]] Address address() const { return plain_address(acceptor_->local_endpoint()); }
+  [[nodiscard]] Address address() const { return normalized_address(acceptor_->local_endpoint()); }
 
  private:
   // Asks the stream first: what the loop still has for one may come when all of this has gone.
@@ -183,7 +183,7 @@ class AsioRpc::Impl {
   }
 
   // --- becoming a stream ---
-  void connect_to(StreamId id, const StreamPtr& stream, const EachKind& to) {
+  void connect_to(StreamId id, const StreamPtr& stream, const AddressPerFamily& to) {
     auto wanted = [this, id, stream] { return is_current(id, stream); };
     auto connected = [this, id, stream](const asio::error_code& error) {
       if (error == asio::error::connection_refused && handlers_.on_nobody_listens) {

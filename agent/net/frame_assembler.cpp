@@ -6,8 +6,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kUnfinishedBytesMin = std::size_t{64} << 10;  // less is sent again quickly
-constexpr std::size_t kUnfinishedBytesMax = rpc::kFrameBytesMax;    // of all
+constexpr std::size_t kUnfinishedBytesMin = std::size_t{64} << 10;  // less is cheap to resend
+constexpr std::size_t kUnfinishedBytesMax = rpc::kFrameBytesMax;    // for all frames together
 constexpr Duration kUnfinishedKeptFor = std::chrono::minutes(5);
 
 }  // namespace

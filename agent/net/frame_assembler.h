@@ -1,4 +1,4 @@
-// Puts frames together from their pieces, and keeps unfinished ones for the peer's next stream.
+// Reassembles frames from their pieces, and keeps unfinished frames for the peer's next stream.
 //
 // Cores; owned by FramedStream.
 #pragma once
@@ -15,11 +15,12 @@
 
 namespace muster::agent {
 
-// The beginnings of frames whose streams have ended. Bounded in bytes and in time.
+// The received prefixes of frames whose streams have ended. Bounded in bytes and in time.
 class UnfinishedFrames {
  public:
   void keep(const std::string& peer, std::uint32_t total, std::string bytes, Instant now);
-  // One that has that size and begins like this piece; empty: there is none.
+  // Removes and returns a prefix that matches the peer, the frame size and the first piece. Empty
+  // if none matches.
   [[nodiscard]] std::string take(const std::string& peer, const FramePiece& first);
   void expire(Instant now);
 
@@ -30,17 +31,18 @@ class UnfinishedFrames {
     std::string bytes;
     Instant until{};
   };
-  std::list<Kept> kept_;  // the oldest first
+  std::list<Kept> kept_;  // oldest first
   std::size_t bytes_ = 0;
 };
 
 class FrameAssembler {
  public:
   struct Taken {
-    std::string frame{};  // empty: more must come
+    std::string frame{};  // empty if more pieces are needed
     std::optional<ResumeOffer> offer{};
   };
-  // Nothing: the piece does not follow from those before it. Pre: its total is within the limit.
+  // Returns nullopt if the piece does not continue the previous pieces. Pre: piece.total is within
+  // the frame size limit.
   [[nodiscard]] std::optional<Taken> take(const FramePiece& piece, const std::string& peer,
                                           UnfinishedFrames& unfinished);
   void give_up(const std::string& peer, UnfinishedFrames& unfinished, Instant now);
@@ -48,10 +50,10 @@ class FrameAssembler {
 
  private:
   struct Incoming {
-    std::uint32_t count = 0;  // of frames begun
+    std::uint32_t count = 0;  // frames started on this lane
     std::uint32_t total = 0;
     std::string bytes;
-    std::string offered;  // from an earlier stream
+    std::string offered;  // a prefix from an earlier stream, offered to the sender
   };
   std::array<Incoming, kLanes> lanes_;
 };

@@ -20,7 +20,7 @@ Lane lane_of(const rpc::Frame& frame, std::size_t encoded_bytes) {
                 rpc::WitnessReport>(frame))
     return Lane::Control;
   if (is_one_of<ServiceUpdate, NodeUpdate>(frame)) return Lane::Services;
-  if (is_one_of<ConfigUpdate>(frame)) return Lane::Supplies;
+  if (is_one_of<ConfigUpdate>(frame)) return Lane::Config;
   const bool is_large_request =
       is_one_of<rpc::Write, rpc::ReadReply>(frame) && encoded_bytes > kPieceBytesMax;
   return is_large_request ? Lane::Requests : Lane::State;

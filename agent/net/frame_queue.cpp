@@ -9,7 +9,8 @@ namespace muster::agent {
 namespace {
 
 constexpr std::size_t kFillBytes = 2 * kPieceBytesMax;
-// On a fast link the files of an instance thus arrive before its assignment.
+// Only an older frame is overtaken. So on a fast link, the files of an instance arrive before its
+// assignment.
 constexpr Duration kOvertakenAfter = std::chrono::milliseconds(250);
 
 }  // namespace

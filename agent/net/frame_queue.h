@@ -1,4 +1,4 @@
-// The frames that wait to be sent on a stream, and which bytes of them go next.
+// Queues the outgoing frames of a stream, and decides which bytes are sent next.
 //
 // A core; owned by FramedStream.
 #pragma once
@@ -19,26 +19,26 @@ namespace muster::agent {
 class FrameQueue {
  public:
   enum class Peer {
-    Unknown,      // large frames wait for its first answer
-    TakesWhole,   // frames leave whole and in order, as fast as TCP takes them
-    TakesPieces,  // by lane, within the window
+    Unknown,      // large frames wait for the peer's first response
+    TakesWhole,   // frames are sent whole and in order, as fast as TCP accepts them
+    TakesPieces,  // frames are sent by lane, within the send window
   };
   using Bytes = std::shared_ptr<const std::string>;
 
   void set_peer(Peer peer) { peer_ = peer; }
   [[nodiscard]] Peer peer() const { return peer_; }
-  // No receipt is waited for any more.
+  // From now on, sending does not wait for receipts.
   void close() { closing_ = true; }
 
   void push(Lane lane, Bytes frame, Instant now);
-  // Appends some tens of kilobytes at most, and all control frames.
+  // Appends all control frames, and at most a few tens of kilobytes of other frames.
   void fill(std::string& out, Instant now);
-  void on_offer(const ResumeOffer& offer);  // ignored unless it is for the same bytes
+  void on_offer(const ResumeOffer& offer);  // ignored unless it matches the frame being sent
 
   [[nodiscard]] SendWindow& window() { return window_; }
   [[nodiscard]] const SendWindow& window() const { return window_; }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // that wait
-  [[nodiscard]] std::size_t memory_of(Lane lane) const;       // its frames, whole
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // not yet sent
+  [[nodiscard]] std::size_t memory_of(Lane lane) const;       // the full size of the lane's frames
 
  private:
   struct Waiting {
@@ -48,8 +48,8 @@ class FrameQueue {
   };
   struct LaneQueue {
     std::list<Waiting> frames;
-    std::size_t offset = 0;       // so much of the first one has gone
-    std::uint32_t in_pieces = 0;  // frames that were begun so
+    std::size_t offset = 0;       // bytes of the first frame already sent
+    std::uint32_t in_pieces = 0;  // frames that were started in pieces
     [[nodiscard]] bool is_next_small() const {
       return frames.front().bytes->size() <= kPieceBytesMax;
     }

@@ -7,7 +7,8 @@ namespace {
 
 constexpr std::uint32_t kPiecesProtocol = 2;
 static_assert(rpc::kProtocolMax + 1 == kPiecesProtocol);
-// A first frame is a Hello: small. Whoever has not said it gets no more memory than this.
+// The first frame is a Hello, which is small. A peer gets no more memory than this before its
+// Hello.
 constexpr std::size_t kFirstFrameBytesMax = 4096;
 constexpr Duration kProgressEvery = std::chrono::milliseconds(250);
 
@@ -31,7 +32,7 @@ Status FramedStream::send(const rpc::Frame& frame, Instant now) {
   const std::size_t size = bytes.size();
   if (size > rpc::kFrameBytesMax) {
     return fail(Code::InvalidArgument,
-                "a frame of " + std::to_string(size) + " bytes is not sent to it");
+                "a frame of " + std::to_string(size) + " bytes is too large to send");
   }
   if (queue_.bytes() + size > kQueueBytesMax)
     return fail(Code::Exhausted, "it does not read what is sent to it");
@@ -128,7 +129,7 @@ FramedStream::Step FramedStream::take_frame(std::string_view bytes) {
   return std::optional(std::move(*frame));
 }
 
-// What is over within the first interval is not reported.
+// A transfer that ends within the first interval is not reported.
 bool FramedStream::take_progress(Instant now) {
   const bool moved = std::exchange(moved_, false);
   if (!moved && !is_sending() && memory() == 0) progress_due_ = kNever;

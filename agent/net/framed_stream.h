@@ -1,8 +1,8 @@
-// One end of a stream between two agents: frames become bytes, and bytes become frames.
+// One end of a stream between two agents. Converts frames to bytes, and bytes to frames.
 //
-// A core; the RPC driver and the simulator carry its bytes. It announces protocol 2 in the Hello
-// that passes through it, and a peer that has it too answers with a receipt. Then large frames
-// travel in pieces (frame_queue.h). Otherwise they travel whole, as older agents expect.
+// A core; the RPC driver and the simulator carry its bytes. It announces protocol 2 in the outgoing
+// Hello, and a peer that supports protocol 2 responds with a receipt. Large frames are then sent in
+// pieces (frame_queue.h). Otherwise they are sent whole, as older agents expect.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +21,13 @@
 
 namespace muster::agent {
 
-// What all streams of an agent share.
+// The state that all streams of an agent share.
 struct StreamContext {
   std::function<std::string(const rpc::Frame&)> encode;
   std::function<Result<rpc::Frame>(std::string_view)> decode;
   UnfinishedFrames unfinished{};
-  std::weak_ptr<const std::string> last_large{};  // a thousand agents may get the same bytes
-  std::size_t transfers = 0;                      // streams whose frames wait
+  std::weak_ptr<const std::string> last_large{};  // shared: 1,000 agents may get the same frame
+  std::size_t transfers = 0;                      // streams with unsent frames
 };
 
 class FramedStream {
@@ -42,28 +42,28 @@ class FramedStream {
   // Only the same peer may continue an unfinished frame.
   void set_peer(std::string name) { peer_ = std::move(name); }
 
-  // Fails with InvalidArgument if the peer would refuse it for its size, and with Exhausted if
-  // kQueueBytesMax would be waiting.
+  // Fails with InvalidArgument if the frame is too large for the peer, and with Exhausted if the
+  // queue would exceed kQueueBytesMax.
   [[nodiscard]] Status send(const rpc::Frame& frame, Instant now);
-  // Appends what may be written now, if anything. To be asked after send() and receive(), and
-  // whenever the last bytes have been written.
+  // Appends the bytes that may be written now, if any. Call it after send() and receive(), and
+  // whenever the previous bytes have been written.
   void fill(std::string& out, Instant now);
 
-  // Returns false if the stream has been closed, and nothing more is to be handed in.
+  // Returns false if the stream has been closed, so that no more frames are delivered.
   using OnFrame = std::function<bool(rpc::Frame)>;
   [[nodiscard]] std::optional<BrokenStream> receive(std::string_view bytes, const OnFrame& on_frame,
                                                     const ReadPath& read_path, Instant now);
-  // True a few times a second while a large frame moves in either direction.
+  // Returns true a few times a second while a large frame is being transferred in either direction.
   [[nodiscard]] bool take_progress(Instant now);
 
-  // Nothing more is received. What waits may be written at once.
+  // Ends receiving. Queued frames may then be written without waiting for receipts.
   void close(Instant now);
 
-  [[nodiscard]] bool is_greeted() const { return greeted_; }  // its first frame has come
+  [[nodiscard]] bool is_greeted() const { return greeted_; }  // the peer's first frame has arrived
   [[nodiscard]] bool is_sending() const { return queue_.bytes() != 0; }
   [[nodiscard]] bool expects_receipts() const;
   [[nodiscard]] std::size_t unsent_answers() const { return queue_.memory_of(Lane::Requests); }
-  // For what has come, and is no whole frame yet.
+  // The memory used by partially received frames.
   [[nodiscard]] std::size_t memory() const { return reader_.memory() + assembler_.memory(); }
 
  private:
@@ -78,13 +78,13 @@ class FramedStream {
   FrameQueue queue_;
   RecordReader reader_;
   FrameAssembler assembler_;
-  std::string answers_;  // receipts and offers
+  std::string answers_;  // receipts and offers to send
   std::uint64_t received_ = 0;
-  std::uint64_t confirmed_ = 0;  // to the peer
-  bool announced_ = false;       // protocol 2
+  std::uint64_t confirmed_ = 0;  // the count in the last receipt sent
+  bool announced_ = false;       // protocol 2 was announced to the peer
   bool greeted_ = false;
-  bool transfers_ = false;  // counted in the context
-  bool moved_ = false;      // since take_progress()
+  bool transfers_ = false;  // this stream counts in StreamContext::transfers
+  bool moved_ = false;      // a transfer has progressed since the last take_progress()
   Instant progress_due_ = kNever;
 };
 

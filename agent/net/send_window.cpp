@@ -6,12 +6,14 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kQueueDelayMax = std::chrono::milliseconds(20);
-// So much may wait in a queue however long that is, for all transfers together.
+// All transfers together may queue this many bytes on the path, however long the queue is.
 constexpr std::size_t kQueuedBytesAllowed = std::size_t{32} << 10;
 constexpr std::size_t kWindowBytesMax = std::size_t{8} << 20;
-// A transfer cannot tell a path that has become longer from a queue. So much it takes for the path.
+// A transfer cannot distinguish a longer path from a queue. It attributes at most this much extra
+// delay to the path.
 constexpr Duration kLongerPathMax = std::chrono::milliseconds(50);
-constexpr Duration kWindowKeptFor = std::chrono::seconds(1);  // then the path may be another
+// An idle window is reset after this time, because the path may have changed.
+constexpr Duration kWindowKeptFor = std::chrono::seconds(1);
 
 }  // namespace
 

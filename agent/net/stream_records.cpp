@@ -11,7 +11,8 @@ constexpr std::size_t kNotAFrame = std::size_t{1} << 31;
 constexpr std::size_t kPieceHeadBytes = 10;
 constexpr std::size_t kReceiptBytes = 9;
 constexpr std::size_t kOfferBytes = 18;
-constexpr std::size_t kBufferKeptBytes = std::size_t{64} << 10;  // once a large frame is through
+// capacity kept after a large frame
+constexpr std::size_t kBufferKeptBytes = std::size_t{64} << 10;
 constexpr std::uint8_t kPieceRecord = 1;
 constexpr std::uint8_t kReceiptRecord = 2;
 constexpr std::uint8_t kOfferRecord = 3;
@@ -37,7 +38,7 @@ std::optional<StreamRecord> parse_record(std::string_view body) {
 }
 
 BrokenStream bad_length(std::size_t length) {
-  // How a TLS handshake begins: a record of that kind, of version 3.x.
+  // The first bytes of a TLS connection: a handshake record of version 3.x.
   if (length >> 16 == 0x1603) {
     return {"tls_unexpected",
             "it speaks TLS, and this agent has no identity: `muster join` gives it one"};
@@ -75,7 +76,7 @@ void append_record(std::string& out, const StreamRecord& record) {
              record);
 }
 
-// Whole records, most of the time: then nothing is copied.
+// The bytes are usually whole records, and then nothing is copied.
 void RecordReader::feed(std::string_view bytes) {
   rest_ = buffer_.empty() ? bytes : std::string_view(buffer_.append(bytes));
 }

@@ -1,8 +1,8 @@
-// The records of a stream between two agents, as bytes.
+// The wire format of the records in a stream between two agents.
 //
-// A core. Each begins with its length in four bytes (frame_head.h). Without the highest bit, a
-// whole frame follows: that is all that protocol 1 has. With it, a byte names one of the other
-// kinds, and their numbers follow in big-endian order.
+// A core. Each record starts with a four-byte length (frame_head.h). If the highest bit is clear, a
+// whole frame follows, which is the only kind of record in protocol 1. If the bit is set, one byte
+// gives the kind of record, and its fields follow in big-endian order.
 #pragma once
 
 #include <cstddef>
@@ -21,17 +21,17 @@ struct WholeFrame {
 };
 struct FramePiece {
   Lane lane = Lane::State;
-  std::uint32_t total = 0;  // of the frame
+  std::uint32_t total = 0;  // the size of the whole frame
   std::uint32_t offset = 0;
   std::string_view bytes;
 };
 struct Receipt {
   std::uint64_t received = 0;  // bytes of frames and pieces, since the stream began
 };
-// The receiver has kept the beginning of a frame of that size from an earlier stream.
+// Reports that the receiver still has the first `length` bytes of a frame from an earlier stream.
 struct ResumeOffer {
   Lane lane = Lane::State;
-  std::uint32_t frame = 0;  // counts the frames of this lane that came in pieces, from 1
+  std::uint32_t frame = 0;  // the frame's number among this lane's frames in pieces, from 1
   std::uint32_t length = 0;
   std::uint64_t checksum = 0;  // fnv1a64() of those bytes
 };
@@ -40,15 +40,15 @@ using StreamRecord = std::variant<WholeFrame, FramePiece, Receipt, ResumeOffer>;
 void append_record(std::string& out, const StreamRecord& record);
 
 struct BrokenStream {
-  std::string reason;  // a label of metrics: "malformed", "oversized", "tls_unexpected"
-  std::string why;     // for people
+  std::string reason;  // a metric label: "malformed", "oversized", "tls_unexpected"
+  std::string why;     // a readable message
 };
 
 class RecordReader {
  public:
-  // `bytes` must stay valid until next() has returned nothing.
+  // `bytes` must stay valid until next() has returned nullopt.
   void feed(std::string_view bytes);
-  // Nothing: more must come. A record is valid until the next call.
+  // Returns nullopt if more bytes are needed. A record is valid until the next call.
   [[nodiscard]] tl::expected<std::optional<StreamRecord>, BrokenStream> next(
       std::size_t frame_bytes_max);
   [[nodiscard]] std::size_t memory() const { return buffer_.empty() ? 0 : buffer_.capacity(); }
@@ -56,8 +56,8 @@ class RecordReader {
  private:
   void keep_rest();
 
-  std::string buffer_;     // the beginning of a record
-  std::string_view rest_;  // of what was fed, or of the buffer if that is not empty
+  std::string buffer_;     // an incomplete record
+  std::string_view rest_;  // the unparsed part of the fed bytes, or of buffer_ if that is not empty
 };
 
 }  // namespace muster::agent

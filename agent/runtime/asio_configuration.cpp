@@ -8,7 +8,7 @@
 #include <asio/post.hpp>
 
 #include "agent/runtime/host/spdlog_journal.h"
-#include "configuration/posix_kept_trial.h"
+#include "configuration/posix_probation_store.h"
 #include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
@@ -18,11 +18,11 @@ AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& di
     : io_(io),
       disk_(disk),
       happened_(std::move(happened)),
-      data_dir_(prepared.around.data_dir),
-      files_dir_(prepared.around.files_dir),
+      data_dir_(prepared.context.data_dir),
+      files_dir_(prepared.context.files_dir),
       node_(configuration::node_names(prepared.options.info)),
       validate_(std::move(validate)),
-      files_(prepared.around, files_dir_) {
+      files_(prepared.context, files_dir_) {
   instances_ = files_.directory().instances();
 }
 
@@ -30,9 +30,10 @@ void AsioConfiguration::act(WriteFiles& effect) {
   instances_.insert(effect.instance);
   asio::post(thread_, [this, order = std::move(effect)] {
     const auto files = files_.compose(order, node_);
-    if (order.spec.validate_files.empty() || files_.directory().has_already(order.instance, files))
+    if (order.spec.validate_files.empty() ||
+        files_.directory().is_up_to_date(order.instance, files))
       return write(order, files, false, {});
-    // A part of the files cannot be validated, so none changes.
+    // An incomplete set of files cannot be validated, so no file is changed.
     if (std::ranges::any_of(files, [](const auto& one) { return !one.bytes; }))
       return write(order, files, true, {});
     asio::post(io_, [this, order, files] { validate_and_write(order, files); });
@@ -41,7 +42,7 @@ void AsioConfiguration::act(WriteFiles& effect) {
 
 void AsioConfiguration::validate_and_write(const WriteFiles& order, const Files& files) {
   validate_(order, node_, [this, order, files](const Status& verdict) {
-    if (!instances_.contains(order.instance)) return;  // forgotten meanwhile
+    if (!instances_.contains(order.instance)) return;  // the instance was removed meanwhile
     asio::post(thread_, [this, order, files, verdict] { write(order, files, !verdict, verdict); });
   });
 }
@@ -50,44 +51,44 @@ void AsioConfiguration::write(const WriteFiles& order, const Files& files, bool 
                               const Status& verdict) {
   FilesWritten event{order.instance, files_.write(order.instance, order, files, hold)};
   if (!verdict) {
-    event.written.whole = verdict;
+    event.written.status = verdict;
     event.written.rejected = verdict.error().code == Code::InvalidArgument;
   }
   asio::post(io_, [this, event = std::move(event)] { happened_(event); });
 }
 
-void AsioConfiguration::act(KeepSupplies& effect) {
-  asio::post(thread_, [this, news = std::move(effect.news)] {
-    const Status kept = files_.directory().keep(news);
-    if (!std::exchange(said_unkept_, !kept) && !kept) {
+void AsioConfiguration::act(StoreConfigItems& effect) {
+  asio::post(thread_, [this, update = std::move(effect.update)] {
+    const Status stored = files_.directory().keep(update);
+    if (!std::exchange(store_failed_, !stored) && !stored) {
       say(Level::Warning,
-          "the next agent here will need the masters for files: " + kept.error().text);
+          "cannot cache config sets and secrets for a restart: " + stored.error().text);
     }
-    const bool secret = std::any_of(news.changed.begin(), news.changed.end(), [](const auto& one) {
-      return one.first.starts_with("secret/");
-    });
-    if (kept && secret && !files_.directory().is_in_memory() &&
-        !std::exchange(said_on_disk_, true)) {
+    const bool secret =
+        std::any_of(update.changed.begin(), update.changed.end(),
+                    [](const auto& one) { return one.first.starts_with("secret/"); });
+    if (stored && secret && !files_.directory().is_in_memory() &&
+        !std::exchange(warned_not_tmpfs_, true)) {
       say(Level::Warning,
-          "secrets are written to a disk: " + files_dir_ + " is no tmpfs (run_dir)");
+          "secrets are written to a disk: " + files_dir_ + " is not a tmpfs (run_dir)");
     }
   });
 }
 
-void AsioConfiguration::act(NudgeProcess& effect) {
+void AsioConfiguration::act(SignalMainProcess& effect) {
   const Status sent = workloads::signal_process(effect.pid, effect.start_time,
                                                 workloads::signal_number(effect.signal));
-  // One that has ended starts anew with these files.
+  // A process that has exited reads these files when it restarts.
   if (sent || sent.error().code == Code::NotFound) return;
   const Subject about{.instance = effect.instance};
-  say(Level::Warning, copy_text(about) + " did not get " + effect.signal + ": " + sent.error().text,
-      about);
+  say(Level::Warning,
+      instance_label(about) + " did not get " + effect.signal + ": " + sent.error().text, about);
 }
 
-void AsioConfiguration::act(configuration::KeepTrial& effect) {
-  trying_ = effect.report.verdict == Verdict::Trying;
-  asio::post(disk_, [this, kept = std::move(effect)] {
-    if (const Status saved = configuration::save_trial(data_dir_, kept); !saved)
+void AsioConfiguration::act(configuration::SaveProbation& effect) {
+  on_probation_ = effect.report.verdict == Verdict::Trying;
+  asio::post(disk_, [this, stored = std::move(effect)] {
+    if (const Status saved = configuration::save_probation(data_dir_, stored); !saved)
       say(Level::Warning, saved.error().text);
   });
 }
@@ -102,7 +103,8 @@ void AsioConfiguration::forget(InstanceId instance) {
 
 void AsioConfiguration::stop(bool left) {
   thread_.join();
-  if (const Status done = trying_ ? configuration::forget_trial(data_dir_) : Status(); !done) {
+  if (const Status done = on_probation_ ? configuration::forget_probation(data_dir_) : Status();
+      !done) {
     say(Level::Warning, done.error().text);
   }
   std::error_code error;

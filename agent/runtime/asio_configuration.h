@@ -1,7 +1,7 @@
-// Who writes the files of copies, and keeps what an agent must know of its own configuration?
+// Writes the files of instances, and stores the probation state of the agent's own configuration.
 //
-// A driver (a thread of its own, from the first file on). Called on the control thread, on which
-// its Events come too.
+// A driver (with its own thread, from the first file on). Called on the control thread, which also
+// receives its Events.
 #pragma once
 
 #include <functional>
@@ -23,28 +23,29 @@ namespace muster::agent {
 
 class AsioConfiguration {
  public:
-  // As AsioWorkloads::validate_files().
+  // See AsioWorkloads::validate_files().
   using Validate =
       std::function<void(const WriteFiles&, const std::map<std::string, std::string>& node,
                          std::function<void(const Status&)>)>;
 
-  // `disk`: AsioStorage's. Pre: it and `io` outlive this object.
+  // `disk` is AsioStorage's disk thread. Pre: `disk` and `io` outlive this object.
   AsioConfiguration(asio::io_context& io, asio::thread_pool& disk, const Prepared& prepared,
                     Happened happened, Validate validate);
 
   void act(WriteFiles& effect);
-  void act(KeepSupplies& effect);
-  void act(NudgeProcess& effect);
-  void act(configuration::KeepTrial& effect);
+  void act(StoreConfigItems& effect);
+  void act(SignalMainProcess& effect);
+  void act(configuration::SaveProbation& effect);
   void forget(InstanceId instance);
-  // This agent ends in order; `left`: and no copy runs on. Pre: all on `disk` is done.
+  // Called at an orderly shutdown. `left`: the node has left the cluster, and no instance keeps
+  // running. Pre: all work on `disk` is done.
   void stop(bool left);
 
  private:
-  using Files = std::vector<configuration::Composed>;
+  using Files = std::vector<configuration::ComposedFile>;
   void validate_and_write(const WriteFiles& order, const Files& files);
   void write(const WriteFiles& order, const Files& files, bool hold,
-             const Status& verdict);  // on the thread
+             const Status& verdict);  // runs on thread_
 
   asio::io_context& io_;
   asio::thread_pool& disk_;
@@ -53,13 +54,13 @@ class AsioConfiguration {
   const std::string files_dir_;
   const std::map<std::string, std::string> node_;
   Validate validate_;
-  std::set<InstanceId> instances_;  // that have files
-  bool trying_ = false;
-  // Of the thread:
+  std::set<InstanceId> instances_;  // the instances that have files
+  bool on_probation_ = false;
+  // Used only on thread_:
   PosixInstanceFiles files_;
-  bool said_on_disk_ = false;
-  bool said_unkept_ = false;
-  asio::thread_pool thread_{1};  // ends before what it uses
+  bool warned_not_tmpfs_ = false;
+  bool store_failed_ = false;
+  asio::thread_pool thread_{1};  // destroyed before the members that it uses
 };
 
 }  // namespace muster::agent

@@ -163,10 +163,10 @@ std::vector<std::pair<WallTime, double>> AsioHistory::recorded(const std::string
       history_->read(series, now - std::chrono::ceil<WallTime::duration>(measure.over), now, each);
   if (!grid) return {};
   const collector::Column column = grid->column();
-  const bool least = measure.take == alerting::Take::Min;
-  const std::vector<float>& values = least                                 ? column.low
-                                     : measure.take == alerting::Take::Max ? column.high
-                                                                           : column.mean;
+  const bool least = measure.take == alerting::Aggregation::Min;
+  const std::vector<float>& values = least                                        ? column.low
+                                     : measure.take == alerting::Aggregation::Max ? column.high
+                                                                                  : column.mean;
   std::vector<std::pair<WallTime, double>> points;
   WallTime at = WallTime(WallTime::duration(grid->from_ms())) + each / 2;
   for (const float value : values) {

@@ -9,8 +9,8 @@
 #include "agent/api/access.h"
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
+#include "agent/api/local_reads.h"
 #include "agent/api/operations.h"
-#include "agent/api/own_reads.h"
 #include "agent/api/plans.h"
 #include "agent/api/status_page.h"
 #include "agent/core/credentials.h"
@@ -22,7 +22,7 @@
 #include "identity/joining.h"
 #include "identity/openssl_authority.h"
 #include "identity/openssl_certificate.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 #include "identity/token.h"
 
 namespace muster::agent {
@@ -66,7 +66,7 @@ bool reads_the_record(const rpc::Read& read) {
 
 // Commands on this node ask there, unless they are told otherwise.
 bool leaves_loopback_out(const Address& listen) {
-  return !is_loopback(listen.host) && !is_everywhere(listen.host);
+  return !is_loopback(listen.host) && !is_wildcard_host(listen.host);
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ AsioHttp::AsioHttp(Behind behind)
       plans_(behind_.io, behind_.config),
       live_(behind_.io),
       snapshot_parts_(behind_.io),
-      for_others_(std::in_place, behind_.io, kReadsForOthersMax) {}
+      slow_reads_(std::in_place, behind_.io, kReadsForOthersMax) {}
 
 void AsioHttp::reply(StreamId stream, rpc::ReadReply answer) {
   if (answer.body.size() > kRelayedBytesMax) {
@@ -108,7 +108,7 @@ void AsioHttp::stop() {
   if (server_) server_->stop();
   front_.reset();
   server_.reset();
-  for_others_.reset();
+  slow_reads_.reset();
 }
 
 bool AsioHttp::reload(AsioMetricsDoor::Reloaded done) {
@@ -163,22 +163,22 @@ void AsioHttp::act(AnswerRead& effect) {
     return live_.answer(effect.read.query, view, later);
   }
   if (effect.read.path == kStatusPagePath) {
-    if (!for_others_ || for_others_->full()) return later(no_coordinator(*view));
-    return for_others_->run([view] { return public_status(*view); }, later);
+    if (!slow_reads_ || slow_reads_->full()) return later(no_coordinator(*view));
+    return slow_reads_->run([view] { return public_status(*view); }, later);
   }
   if (effect.read.path == kSnapshotPath)
     return snapshot_parts_.answer(effect.read.query, view, later);
   if (is_exec(effect.read.path))
     return behind_.exec.serve(effect.read.path, effect.read.query, later);
   if (!node_asked(effect.read.path).empty()) {
-    if (!for_others_ || for_others_->full())
+    if (!slow_reads_ || slow_reads_->full())
       return later(problem(503, "busy", view->self.name + " answers too many others"));
-    return for_others_->run(
+    return slow_reads_->run(
         [this, read = effect.read] { return answer_as_node(ports_, read.path, read.query); },
         later);
   }
-  if (effect.stream != 0 && reads_the_record(effect.read) && for_others_ && !for_others_->full()) {
-    return for_others_->run(
+  if (effect.stream != 0 && reads_the_record(effect.read) && slow_reads_ && !slow_reads_->full()) {
+    return slow_reads_->run(
         [view, read = effect.read] {
           return answer_read(*view, read.path, read.query).value_or(no_coordinator(*view));
         },
@@ -190,14 +190,14 @@ void AsioHttp::act(AnswerRead& effect) {
 
 // The newer of two: a master that follows applies a change with the next heartbeat of the leader,
 // and the coordinator tells every agent at once.
-std::shared_ptr<const ClusterState> AsioHttp::who_may_ask() const {
+std::shared_ptr<const ClusterState> AsioHttp::auth_state() const {
   const auto view = behind_.views.read();
   auto told = behind_.identity.known();
   return view->master && view->master->state->index >= told->index ? view->master->state : told;
 }
 
 Result<Caller> AsioHttp::authenticate(const Credentials& shown) {
-  const auto state = who_may_ask();
+  const auto state = auth_state();
   if (state->index == 0) {
     const std::string blocked = behind_.views.read()->blocked;
     return fail(Code::Unavailable,
@@ -251,31 +251,31 @@ void AsioHttp::dropped(const char* what, const std::string& reason, const std::s
   });
 }
 
-void AsioHttp::hand_in(std::function<Event()> request) {
-  const std::lock_guard lock(handed_in_mutex_);
-  handed_in_.push_back(std::move(request));
-  call_for_handed_in();
+void AsioHttp::enqueue(std::function<Event()> request) {
+  const std::lock_guard lock(queue_mutex_);
+  queue_.push_back(std::move(request));
+  schedule_queue();
 }
 
-void AsioHttp::hand_in_together(const std::function<void()>& ask) {
-  std::unique_lock lock(handed_in_mutex_);
+void AsioHttp::enqueue_batch(const std::function<void()>& ask) {
+  std::unique_lock lock(queue_mutex_);
   ++gathering_;
   lock.unlock();
   ask();
   lock.lock();
   --gathering_;
-  call_for_handed_in();
+  schedule_queue();
 }
 
-void AsioHttp::call_for_handed_in() {
-  if (gathering_ > 0 || std::exchange(called_, true)) return;
-  asio::post(behind_.io, [this] { take_handed_in(); });
+void AsioHttp::schedule_queue() {
+  if (gathering_ > 0 || std::exchange(is_scheduled_, true)) return;
+  asio::post(behind_.io, [this] { process_queue(); });
 }
 
-void AsioHttp::take_handed_in() {
-  std::unique_lock lock(handed_in_mutex_);
-  const auto requests = std::exchange(handed_in_, {});
-  called_ = false;
+void AsioHttp::process_queue() {
+  std::unique_lock lock(queue_mutex_);
+  const auto requests = std::exchange(queue_, {});
+  is_scheduled_ = false;
   lock.unlock();
   std::vector<Event> events;
   events.reserve(requests.size());
@@ -285,7 +285,7 @@ void AsioHttp::take_handed_in() {
 
 void AsioHttp::offer_changes(HttpPorts& ports) {
   ports.write = [this](WriteRequest request, Done<Outcome> done) {
-    hand_in([this, request = std::move(request), done = std::move(done)]() mutable -> Event {
+    enqueue([this, request = std::move(request), done = std::move(done)]() mutable -> Event {
       writes_[++last_request_] = std::move(done);
       return WriteRequested{last_request_,
                             std::move(request.body),
@@ -303,7 +303,7 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
                            [done](ApiResponse answer) { done(ReadAnswer(std::move(answer))); });
       });
     }
-    hand_in([this, request = std::move(request), done = std::move(done)]() mutable -> Event {
+    enqueue([this, request = std::move(request), done = std::move(done)]() mutable -> Event {
       reads_[++last_request_] = std::move(done);
       return ReadRequested{last_request_, std::move(request.path), std::move(request.query),
                            std::move(request.caller.authorization)};
@@ -313,12 +313,12 @@ void AsioHttp::offer_changes(HttpPorts& ports) {
     return control_now() - behind_.network.progress_at() < kTransferPauseMax;
   };
   ports.update_ttl = [this](health::TtlUpdated update) {
-    hand_in([update = std::move(update)]() -> Event { return update; });
+    enqueue([update = std::move(update)]() -> Event { return update; });
   };
   ports.keep_ping = [this](WriteRequest request, WallTime arrived) {
     return kept_pings_.keep(std::move(request), arrived);
   };
-  ports.together = [this](const std::function<void()>& ask) { hand_in_together(ask); };
+  ports.together = [this](const std::function<void()>& ask) { enqueue_batch(ask); };
   ports.live_here = [this](std::string query, Done<ApiResponse> done) {
     asio::post(behind_.io, [this, query = std::move(query), done = std::move(done)] {
       live_.answer(query, behind_.views.read(), done);
@@ -412,7 +412,7 @@ HttpPorts AsioHttp::http_ports() {
     return join && joins(*view->master->state, identity::sha256, join->token, wall_now());
   };
   ports.new_secret = [this](const TokenRecord& token) -> Result<NewSecret> {
-    return new_secret(identity::bundle_of(*who_may_ask()), token);
+    return new_secret(identity::bundle_of(*auth_state()), token);
   };
   return ports;
 }
@@ -432,7 +432,7 @@ Status AsioHttp::open_server() {
   FrontOptions front;
   front.listen = listen;
   if (tls && leaves_loopback_out(listen)) front.also = Address{"127.0.0.1", listen.port};
-  front.server = server_->for_front();
+  front.server = server_->for_proxy();
   auto opened = AsioTlsFront::open(front, tls, [this](const AsioRpc::Dropped& what) {
     behind_.instruments.count("muster_http_dropped_total", {{"reason", what.reason}});
   });

@@ -1,7 +1,7 @@
-// How do people, programs and other agents get their answers from this agent over HTTP?
+// Runs this agent's HTTP servers and connects them to the rest of the agent.
 //
-// A driver (the servers of agent/http behind their ports). Lives on the control thread; the servers
-// have threads of their own, which ask through the ports.
+// A driver (implements HttpPorts for the servers in agent/http). Lives on the control thread. The
+// servers have their own threads, which call in through HttpPorts.
 #pragma once
 
 #include <atomic>
@@ -28,7 +28,7 @@
 #include "agent/http/asio_metrics_door.h"
 #include "agent/http/asio_tls_front.h"
 #include "agent/http/civetweb_server.h"
-#include "agent/runtime/asio_aside.h"
+#include "agent/runtime/asio_api_worker.h"
 #include "agent/runtime/asio_identity.h"
 #include "agent/runtime/asio_live.h"
 #include "agent/runtime/asio_logs.h"
@@ -47,11 +47,11 @@ namespace muster::agent {
 
 class AsioHttp {
  public:
-  // What it answers from, and whom it asks. All of it outlives this object.
+  // The data and drivers that serve the requests. All of them outlive this object.
   struct Behind {
     const Config& config;
     asio::io_context& io;
-    asio::thread_pool& disk;  // for output files
+    asio::thread_pool& disk;  // for reading output files
     collector::Instruments& instruments;
     const Published<View>& views;
     AsioIdentity& identity;
@@ -60,22 +60,22 @@ class AsioHttp {
     AsioNotifications& notifications;
     AsioExec& exec;
     const Published<std::vector<Setting>>& settings;
-    std::function<void(std::span<const Event>)> happened;  // in one turn of the loop
+    std::function<void(std::span<const Event>)> happened;  // handles all events in one loop turn
   };
   explicit AsioHttp(Behind behind);
 
   Status open();                                                   // binds every port
-  void stop();                                                     // no request comes in any more
+  void stop();                                                     // stops accepting requests
   [[nodiscard]] const HttpPorts& ports() const { return ports_; }  // after open()
-  // Reads anew what the port for metrics goes by, says what came of it, and then calls `done` on
-  // the control thread. False: it goes by no file.
+  // Reloads metrics.web_config for the metrics listener, logs the result, and then calls `done` on
+  // the control thread. Returns false if there is no such file to reload.
   bool reload(AsioMetricsDoor::Reloaded done);
   void published(const std::shared_ptr<const View>& view);
-  void heard_leader(std::optional<Instant> when) {
+  void set_leader_contact(std::optional<Instant> when) {
     leader_contact_ = when.value_or(Instant::min());
   }
 
-  // The newest view holds what they are about.
+  // Pre: the latest view includes the changes that these effects refer to.
   void act(WriteDone& effect);
   void act(ReadDone& effect);
   void act(AnswerRead& effect);
@@ -88,19 +88,20 @@ class AsioHttp {
   void reply(StreamId stream, rpc::ReadReply answer);
   void offer_changes(HttpPorts& ports);
   void happened(const Event& event) { behind_.happened({&event, 1}); }
-  // On the threads of HTTP. One turn of the control thread takes all that wait, so that they share
-  // its messages and a round of the quorum.
-  void hand_in(std::function<Event()> request);
-  // The control thread goes first: woken by one request, it would leave no time for the next.
-  void hand_in_together(const std::function<void()>& ask);
-  void call_for_handed_in();  // under handed_in_mutex_
-  void take_handed_in();
+  // Called on the HTTP threads. The control thread takes all queued requests in one turn, so that
+  // they share its messages and one quorum round.
+  void enqueue(std::function<Event()> request);
+  // Holds back the requests that `ask` queues until it returns. The control thread has a higher
+  // priority: if the first request woke it, the caller could not queue the next one in time.
+  void enqueue_batch(const std::function<void()>& ask);
+  void schedule_queue();  // Pre: `queue_mutex_` is locked
+  void process_queue();
   void start_task(TaskRequest request, Done<ApiResponse> done);
-  [[nodiscard]] std::shared_ptr<const ClusterState> who_may_ask() const;
-  Result<Caller> authenticate(const Credentials& shown);  // on the threads of HTTP
-  void audit(AuditRecord record);                         // likewise
+  [[nodiscard]] std::shared_ptr<const ClusterState> auth_state() const;
+  Result<Caller> authenticate(const Credentials& shown);  // called on the HTTP threads
+  void audit(AuditRecord record);                         // called on the HTTP threads
   void dropped(const char* what, const std::string& reason, const std::string& meaning,
-               const Address& from);  // likewise; counted, and said as DropNotices has it
+               const Address& from);  // HTTP threads; counts, and logs through DropNotices
 
   Behind behind_;
   std::shared_ptr<AsioLogs> logs_ =
@@ -111,7 +112,7 @@ class AsioHttp {
   std::unique_ptr<PosixAudit> audit_;
   std::unique_ptr<CivetwebServer> server_;
   std::unique_ptr<AsioTlsFront> front_;
-  std::unique_ptr<AsioMetricsDoor> door_;  // null: metrics.listen is not set
+  std::unique_ptr<AsioMetricsDoor> door_;  // null if metrics.listen is not set
   AsioHeldReads held_reads_;
   AsioPlans plans_;
   AsioLive live_;
@@ -120,15 +121,15 @@ class AsioHttp {
   AsioKeptPings kept_pings_{behind_.io, [this](WriteRequest request, Done<Outcome> done) {
                               ports_.write(std::move(request), std::move(done));
                             }};
-  std::optional<AsioAside> for_others_;  // reads that take long; nothing: it has stopped
+  std::optional<AsioApiWorker> slow_reads_;  // runs slow reads; empty after stop()
   std::map<std::uint64_t, Done<Outcome>> writes_;
   std::map<std::uint64_t, Done<ReadAnswer>> reads_;
-  std::mutex handed_in_mutex_;  // of the next three
-  std::vector<std::function<Event()>> handed_in_;
+  std::mutex queue_mutex_;  // guards the next three members
+  std::vector<std::function<Event()>> queue_;
   int gathering_ = 0;
-  bool called_ = false;
+  bool is_scheduled_ = false;
   std::uint64_t last_request_ = 0;
-  std::atomic<Instant> leader_contact_{Instant::min()};  // as Node's; min(): nothing
+  std::atomic<Instant> leader_contact_{Instant::min()};  // mirrors Node's; min() means none
 };
 
 }  // namespace muster::agent

@@ -10,7 +10,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/posix_master_certificate.h"
 #include "base/quantity.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 
 namespace muster::agent {
 

@@ -1,7 +1,7 @@
-// How does this node keep what it proves itself with, and what it knows others by, up to date?
+// Keeps this node's certificate, its gossip keys and its data for authenticating others up to date.
 //
-// A driver (files, on the thread for them). Called on the control thread, on which its Events come
-// too; known() may be asked by any thread.
+// A driver (files, on the disk thread). Called on the control thread, which also receives its
+// Events. Any thread may call known().
 #pragma once
 
 #include <memory>
@@ -22,8 +22,9 @@ namespace muster::agent {
 
 class AsioIdentity {
  public:
-  // `own` is null in a plain cluster, `sealer` when gossip is plain. Pre: `config`, `io` and `disk`
-  // outlive this object, whose work on `disk` has ended before.
+  // `own` is null in a plain cluster, and `sealer` is null if gossip is not encrypted. Pre:
+  // `config`, `io` and `disk` outlive this object, and its work on `disk` finishes before it is
+  // destroyed.
   AsioIdentity(const Config& config, asio::io_context& io, asio::thread_pool& disk,
                std::unique_ptr<OwnIdentity> own, std::shared_ptr<health::OpensslSealer> sealer,
                Happened happened);
@@ -31,17 +32,18 @@ class AsioIdentity {
   void act(InstallFacts& effect);
   void act(MakeCertificateRequest& effect);
   void act(StoreCertificate& effect);
-  // To be called every few seconds. If this node's certificate is out of date, a master signs
-  // itself a new one from `state`, and any other node says how it is readmitted. Null: no master.
+  // Call this every few seconds. If this node's certificate is out of date, a master signs a new
+  // certificate for itself from `state`, and any other node logs how to readmit it. `state` is null
+  // unless this node is a master.
   void look_after(std::shared_ptr<const ClusterState> state);
-  // Reads the keyring anew and says what came of it: which keys it has, or why they stay as they
-  // were. Pre: there is one.
+  // Reloads the keyring, and logs and returns the result: which keys are loaded, or why the keys
+  // are unchanged. Pre: a keyring is configured.
   Result<std::string> reload();
 
-  // Null: streams and HTTP are plain.
+  // Null if streams and HTTP do not use TLS.
   [[nodiscard]] const std::shared_ptr<identity::OpensslTls>& tls() const { return tls_; }
   [[nodiscard]] const std::shared_ptr<health::OpensslSealer>& sealer() const { return sealer_; }
-  // What an agent that is no master knows of the replicated state: the tokens. Never null.
+  // The part of the replicated state that every agent receives: the tokens. Never null.
   [[nodiscard]] std::shared_ptr<const ClusterState> known() const { return known_.read(); }
 
  private:
@@ -49,10 +51,10 @@ class AsioIdentity {
   asio::io_context& io_;
   asio::thread_pool& disk_;
   Happened happened_;
-  std::unique_ptr<OwnIdentity> own_;  // on the disk thread
+  std::unique_ptr<OwnIdentity> own_;  // used on the disk thread
   std::shared_ptr<health::OpensslSealer> sealer_;
   std::shared_ptr<identity::OpensslTls> tls_;
-  std::string said_;  // about an expired certificate; on the disk thread
+  std::string said_;  // the last message about an expired certificate; disk thread
   Published<ClusterState> known_{std::make_shared<const ClusterState>()};
 };
 

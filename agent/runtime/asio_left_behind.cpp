@@ -16,7 +16,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kKillPatience = std::chrono::seconds(10);  // after the last SIGKILL
+constexpr Duration kKillTimeout = std::chrono::seconds(10);  // after the last SIGKILL
 
 class LeftBehind {
  public:
@@ -25,7 +25,7 @@ class LeftBehind {
         supervisor_(config.cluster, config.node.name, config.listen.address, wall_, rng_,
                     prepared.recovered.instances, control_now()),
         workloads_(
-            io_, prepared.around, [this](const Event& event) { happened(event); }, ServeNames()),
+            io_, prepared.context, [this](const Event& event) { happened(event); }, ServeNames()),
         deadline_(
             io_, [this] { return supervisor_.deadline(); },
             [this](Duration /*late*/) {
@@ -33,9 +33,9 @@ class LeftBehind {
               carry_out();
             }) {}
 
-  void end() {
-    const Duration longest = supervisor_.stop_all(control_now()) - control_now() + kKillPatience;
-    tell_systemd(more_time(longest + kKillPatience));
+  void stop_all() {
+    const Duration longest = supervisor_.stop_all(control_now()) - control_now() + kKillTimeout;
+    notify_systemd(extend_timeout_line(longest + kKillTimeout));
     carry_out();
     io_.run_for(longest);
   }
@@ -64,7 +64,7 @@ class LeftBehind {
     const Notice notice = notice_of(changed);
     say(notice.level, notice.text, notice.about);
   }
-  // The rest is for an agent that goes on.
+  // Effects that AsioWorkloads does not handle matter only to an agent that keeps running.
   template <class T>
   void act(T& effect) {
     if constexpr (requires { workloads_.act(effect); }) workloads_.act(effect);
@@ -84,7 +84,7 @@ Status end_left_behind(const Config& config) {
   auto prepared = prepare_workloads(config);
   if (!prepared) return tl::unexpected<Error>(prepared.error());
   const std::shared_ptr<void> lock = prepared->lock;
-  LeftBehind(config, std::move(*prepared)).end();
+  LeftBehind(config, std::move(*prepared)).stop_all();
   return {};
 }
 

@@ -1,6 +1,6 @@
-// What becomes of workloads whose agent is told to leave before it can take part in anything?
+// Stops the workloads of an agent that is asked to leave before it has finished starting.
 //
-// A driver (Asio, files). Blocks; instead of a Runtime, without a port.
+// A driver (Asio, files). Blocks. Runs instead of a Runtime, and opens no port.
 #pragma once
 
 #include "agent/config/config.h"
@@ -8,9 +8,10 @@
 
 namespace muster::agent {
 
-// Ends what an agent before this one left running: SIGTERM, the grace of each, SIGKILL. Nobody
-// renews a lease here, so a copy that has one has what is left of that at most. Returns when all is
-// over, or what is left hangs in the kernel. Fails as prepare_workloads() does.
+// Stops the instances that an earlier agent left running: SIGTERM, each instance's grace period,
+// then SIGKILL. No lease is renewed here, so a leased instance gets at most the rest of its lease.
+// Returns when all have exited, or when the rest hang in the kernel. Fails as prepare_workloads()
+// does.
 [[nodiscard]] Status end_left_behind(const Config& config);
 
 }  // namespace muster::agent

@@ -12,14 +12,14 @@ namespace muster::agent {
 namespace {
 
 constexpr std::size_t kFollowersMax = 8192;
-// More would not fit into the queue of a stream, which would then be cut.
-constexpr std::size_t kToldBytesMax = std::size_t{24} << 20;
+// A larger response would overflow the send queue of a stream, which would then be closed.
+constexpr std::size_t kUpdateBytesMax = std::size_t{24} << 20;
 constexpr auto kRowsKept = std::chrono::minutes(1);
 
 }  // namespace
 
 void AsioLive::answer(const std::string& query, std::shared_ptr<const View> view,
-                      AsioAside::Done done) {
+                      AsioApiWorker::Done done) {
   const auto parsed = Query::parse(query);
   const auto wait =
       parsed.and_then([](const Query& it) { return it.duration("wait", {}, kHeldMax); });
@@ -38,7 +38,7 @@ void AsioLive::published(const std::shared_ptr<const View>& view) {
 }
 
 void AsioLive::begin_round() {
-  if (aside_.full() || waiting_.empty()) return;
+  if (worker_.full() || waiting_.empty()) return;
   if (view_) last_ = std::exchange(view_, nullptr);
   if (!rows_) {
     rows_ = std::make_shared<LiveRows>(last_->self.boot + "." +
@@ -46,16 +46,16 @@ void AsioLive::begin_round() {
   }
   const auto followers = std::make_shared<Followers>(std::exchange(waiting_, {}));
   in_round_ = followers->size();
-  aside_.run(
+  worker_.run(
       [followers, rows = rows_, view = last_] {
         if (!view->master) return no_coordinator(*view);
         rows->follow(*view);
         for (Follower& one : *followers) {
-          const LiveBoard::News news = rows->board().since(one.cursor, LiveTopics().set());
-          if (news.rows.size() > kToldBytesMax) {
+          const LiveBoard::Update update = rows->board().since(one.cursor, LiveTopics().set());
+          if (update.rows.size() > kUpdateBytesMax) {
             one.answer = problem(507, "too large", "the state has more than 24 MiB to show");
-          } else if (!news.rows.empty() || Clock::now() >= one.until) {
-            one.answer = ApiResponse{.body = rows->board().told(news)};
+          } else if (!update.rows.empty() || Clock::now() >= one.until) {
+            one.answer = ApiResponse{.body = rows->board().encode_update(update)};
           }
         }
         return ApiResponse{};
@@ -65,7 +65,7 @@ void AsioLive::begin_round() {
 
 void AsioLive::end_round(Followers& followers, const ApiResponse& outcome) {
   in_round_ = 0;
-  if (outcome.status != 200) rows_.reset();  // they may be half made
+  if (outcome.status != 200) rows_.reset();  // the rows may be incomplete
   for (Follower& one : followers) {
     if (outcome.status != 200) one.answer = outcome;
     if (one.answer) {

@@ -1,8 +1,8 @@
-// How does a master answer the agents that follow it for GET /v1/live?
+// Answers the long polls that other agents send to a master for GET /v1/live.
 //
-// A driver (asio). Lives on the control thread; rows are made aside, only while somebody waits, and
-// forgotten a minute after the last one. A read is held until there is news for it or its wait is
-// over.
+// A driver (Asio). Lives on the control thread. Rows are built on a worker thread, only while a
+// request waits, and are discarded a minute after the last request. A request is held until there
+// is an update for it or its wait time is over.
 #pragma once
 
 #include <chrono>
@@ -16,17 +16,17 @@
 
 #include "agent/api/live_rows.h"
 #include "agent/api/view.h"
-#include "agent/runtime/asio_aside.h"
+#include "agent/runtime/asio_api_worker.h"
 
 namespace muster::agent {
 
 class AsioLive {
  public:
-  explicit AsioLive(asio::io_context& io) : timer_(io), aside_(io, 1) {}
+  explicit AsioLive(asio::io_context& io) : timer_(io), worker_(io, 1) {}
 
-  // `query`: as agent/api/live_board.h has it; outside data. `view` is the newest. `done` comes on
-  // the control thread; at shutdown perhaps never.
-  void answer(const std::string& query, std::shared_ptr<const View> view, AsioAside::Done done);
+  // `query` is untrusted input; see agent/api/live_board.h. `view` is the latest view. `done` is
+  // called on the control thread, but perhaps not at shutdown.
+  void answer(const std::string& query, std::shared_ptr<const View> view, AsioApiWorker::Done done);
   void published(const std::shared_ptr<const View>& view);
   [[nodiscard]] std::size_t followers() const { return waiting_.size() + in_round_; }
 
@@ -35,7 +35,7 @@ class AsioLive {
   struct Follower {
     std::string cursor;
     Clock::time_point until;
-    AsioAside::Done done;
+    AsioApiWorker::Done done;
     std::optional<ApiResponse> answer{};
   };
   using Followers = std::vector<Follower>;
@@ -43,12 +43,12 @@ class AsioLive {
   void end_round(Followers& followers, const ApiResponse& outcome);
 
   asio::steady_timer timer_;
-  std::shared_ptr<const View> view_;  // to be looked at; null: there is nothing new
-  std::shared_ptr<const View> last_;  // that was; null while nobody follows
+  std::shared_ptr<const View> view_;  // not processed yet; null if there is nothing new
+  std::shared_ptr<const View> last_;  // the last processed view; null without followers
   Followers waiting_;
   std::size_t in_round_ = 0;
-  std::shared_ptr<LiveRows> rows_;  // during a round, aside_'s
-  AsioAside aside_;
+  std::shared_ptr<LiveRows> rows_;  // belongs to the worker thread during a round
+  AsioApiWorker worker_;
 };
 
 }  // namespace muster::agent

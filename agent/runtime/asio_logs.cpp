@@ -16,7 +16,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr auto kNoteEvery = std::chrono::seconds(5);  // how exact `since` is
+constexpr auto kRecordInterval = std::chrono::seconds(5);  // the precision of `since`
 constexpr std::size_t kBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kLastLines = 20;
 constexpr std::size_t kLastBytesMax = std::size_t{16} << 10;
@@ -24,23 +24,23 @@ constexpr std::size_t kLastBytesMax = std::size_t{16} << 10;
 }  // namespace
 
 void AsioLogs::start() {
-  timer_.expires_after(kNoteEvery);
+  timer_.expires_after(kRecordInterval);
   timer_.async_wait([weak = weak_from_this()](const asio::error_code& error) {
     const auto self = weak.lock();
     if (error || !self) return;
-    asio::post(self->disk_, [self] { self->note(); });
+    asio::post(self->disk_, [self] { self->record_positions(); });
     self->start();
   });
 }
 
-void AsioLogs::note() {
+void AsioLogs::record_positions() {
   const auto view = view_();
   for (const auto& [id, instance] : view->instances) {
     if (!instance.log_path.empty()) marks_.note(id, instance.log_path, control_now());
   }
   marks_.keep_only([&](InstanceId id) {
-    std::error_code unseen;  // then `since` shows more than was asked for
-    return view->instances.contains(id) || std::filesystem::exists(path_of(id), unseen);
+    std::error_code ignored;  // after an error, `since` returns more than was requested
+    return view->instances.contains(id) || std::filesystem::exists(path_of(id), ignored);
   });
 }
 
@@ -64,7 +64,7 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
   auto piece = workloads::read_log(path, wanted, kBytesMax);
   if (!piece) {
     if (piece.error().code != Code::NotFound) return tl::unexpected<Error>(piece.error());
-    if (view_()->instances.contains(instance)) return LogText{};  // it has printed nothing yet
+    if (view_()->instances.contains(instance)) return LogText{};  // no output yet
     return fail(Code::NotFound, "instance " + std::to_string(instance) +
                                     " does not run on this node, and left no output here");
   }
@@ -75,11 +75,11 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
 void AsioLogs::read_last_lines(InstanceId instance, std::function<void(std::string)> done) {
   try {
     if (!reader_) reader_.emplace(1);
-  } catch (const std::system_error&) {  // the node is out of pids, which its condition says
+  } catch (const std::system_error&) {  // out of pids, which the node's condition reports
     return asio::post(timer_.get_executor(), [done = std::move(done)] { done(""); });
   }
   asio::post(*reader_, [this, instance, control = timer_.get_executor(), done = std::move(done)] {
-    // Output that cannot be read is only left out: `muster logs` says why.
+    // Unreadable output is omitted without an error: `muster logs` shows the reason.
     std::string text = read(instance, {kLastLines, {}, {}}).value_or(LogText{}).text;
     if (text.size() > kLastBytesMax) {
       const std::size_t line_end = text.find('\n', text.size() - kLastBytesMax);
@@ -89,8 +89,8 @@ void AsioLogs::read_last_lines(InstanceId instance, std::function<void(std::stri
   });
 }
 
-std::vector<KeptLog> AsioLogs::kept() const {
-  std::vector<KeptLog> all;
+std::vector<StoredLog> AsioLogs::kept() const {
+  std::vector<StoredLog> all;
   for (auto& one : workloads::kept_outputs(directory_)) {
     all.push_back({one.instance, std::move(one.workload), one.bytes, one.written, one.ended});
   }

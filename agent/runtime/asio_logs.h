@@ -1,7 +1,7 @@
-// Who reads what workloads print for the HTTP API, and notes where it stood when?
+// Reads the output of instances for the HTTP API, and regularly records its position for `since`.
 //
-// A driver (Asio, files). Made on the control thread, which it leaves free: it looks at files on
-// `disk`. read() blocks; any thread.
+// A driver (Asio, files). Created on the control thread, which it never blocks: positions are
+// recorded on `disk`. Any thread may call read(), which blocks.
 #pragma once
 
 #include <functional>
@@ -24,27 +24,27 @@ namespace muster::agent {
 class AsioLogs : public std::enable_shared_from_this<AsioLogs> {
  public:
   using ViewOf = std::function<std::shared_ptr<const View>()>;
-  // `directory`: where the output of instance N is N.log.
+  // `directory` holds the output of instance N as N.log.
   AsioLogs(asio::io_context& io, asio::thread_pool& disk, std::string directory, ViewOf view)
       : timer_(io), disk_(disk), directory_(std::move(directory)), view_(std::move(view)) {}
 
-  void start();  // once; ends with this object
-  // NotFound: no copy with this number runs here, and none left anything to be read.
+  void start();  // call once; runs until this object is destroyed
+  // Fails with NotFound if the instance does not run here and has left no output.
   [[nodiscard]] Result<LogText> read(InstanceId instance, const LogQuery& query);
-  [[nodiscard]] std::vector<KeptLog> kept() const;
-  // Reads the last lines on a thread of its own. `done` comes on the control thread.
+  [[nodiscard]] std::vector<StoredLog> kept() const;
+  // Reads the last lines on a separate thread. `done` is called on the control thread.
   void read_last_lines(InstanceId instance, std::function<void(std::string)> done);
 
  private:
   [[nodiscard]] std::string path_of(InstanceId instance) const;
-  void note();
+  void record_positions();
 
   asio::steady_timer timer_;
   asio::thread_pool& disk_;
   std::string directory_;
   ViewOf view_;
   workloads::LogMarks marks_;
-  std::optional<asio::thread_pool> reader_;  // made when first needed; last, so it ends first
+  std::optional<asio::thread_pool> reader_;  // created on first use; last, so that it stops first
 };
 
 }  // namespace muster::agent

@@ -17,17 +17,17 @@
 namespace muster::agent {
 namespace {
 
-std::shared_ptr<const std::vector<collector::Copy>> copies_of(const View& view) {
-  auto copies = std::make_shared<std::vector<collector::Copy>>();
-  copies->reserve(view.instances.size());
+std::shared_ptr<const std::vector<collector::Copy>> instances_of(const View& view) {
+  auto instances = std::make_shared<std::vector<collector::Copy>>();
+  instances->reserve(view.instances.size());
   for (const auto& [id, instance] : view.instances) {
-    copies->push_back({instance.workload, id, instance.status.pid, instance.start_time,
-                       instance.status.restarts});
+    instances->push_back({instance.workload, id, instance.status.pid, instance.start_time,
+                          instance.status.restarts});
   }
-  return copies;
+  return instances;
 }
 
-// With those of `more` that there are.
+// The names of the collectors in `all` that feed the history or are listed in `more`.
 std::vector<std::string> collectors_of_history(const std::vector<collector::Collector>& all,
                                                const std::set<std::string>& more) {
   std::vector<std::string> names;
@@ -86,7 +86,7 @@ std::shared_ptr<const void> AsioMetrics::exchange(const MetricsConfig& metrics,
 }
 
 collector::CollectorOptions AsioMetrics::completed(collector::CollectorOptions options) const {
-  options.copies = [copies = copies_] { return *copies->read(); };
+  options.copies = [instances = instances_] { return *instances->read(); };
   collector::SystemdOptions systemd;
   systemd.units = options.systemd_units;
   systemd.compat_1_5 = options.compat_1_5;
@@ -112,8 +112,9 @@ void AsioMetrics::act(RunRules& effect) {
 }
 
 void AsioMetrics::published(const View& view) {
-  copies_->publish(copies_of(view));
-  // A master that starts again goes on with what its history says of the leader.
+  instances_->publish(instances_of(view));
+  // After a restart, a master takes the leader's status from its history, so record a change
+  // promptly.
   std::optional<std::pair<WallTime, bool>> leaderless;
   if (view.master && view.master->leaderless_since) {
     leaderless.emplace(*view.master->leaderless_since, view.master->quorum_lost);
@@ -132,9 +133,10 @@ Families AsioMetrics::measured() {
   return families;
 }
 
-// What fails is said once, whoever asked: here its series have a gap.
+// A collector's failure is logged once, whether a scrape or the history hit it. Its series get a
+// gap.
 Families AsioMetrics::recorded(WallTime at) {
-  constexpr Duration kPatience = std::chrono::seconds(5);
+  constexpr Duration kCollectTimeout = std::chrono::seconds(5);
   Families families = history_families(*views_.read(), at);
   const auto add = [&](const Families& more) {
     families.insert(families.end(), more.begin(), more.end());
@@ -147,8 +149,8 @@ Families AsioMetrics::recorded(WallTime at) {
   const std::vector<std::string>& some =
       rules_.reads_builtin() ? collecting->of_builtin : collecting->of_history;
   if (all || !some.empty()) {
-    if (const auto gathered =
-            collecting->gathering->gather(all ? std::vector<std::string>() : some, kPatience)) {
+    if (const auto gathered = collecting->gathering->gather(all ? std::vector<std::string>() : some,
+                                                            kCollectTimeout)) {
       scrapes_.note(*gathered);
       add(gathered->report->families);
     }

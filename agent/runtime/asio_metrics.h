@@ -1,6 +1,7 @@
-// What does this agent measure, for scrapes, for its history and for its rules?
+// Collects this agent's metrics for scrapes, for its history and for its alert rules.
 //
-// A driver (Asio around the collectors). Started and stopped by the control thread; asked by any.
+// A driver (Asio around the collectors). The control thread starts and stops it. Any thread may
+// query it.
 #pragma once
 
 #include <functional>
@@ -31,65 +32,67 @@ namespace muster::agent {
 
 class AsioMetrics {
  public:
-  // `history`: nothing when none is kept. Pre: all that is referred to outlives this object.
+  // `history` is empty if no history is stored. Pre: all referenced objects outlive this object.
   AsioMetrics(const Config& config, asio::io_context& io, collector::Instruments& instruments,
               const Published<View>& views, const AsioNetwork& network,
               collector::CollectorOptions collectors,
               std::optional<collector::SqliteHistory> history, Happened happened);
 
   void start();
-  void stop();  // writes what is not written yet; nobody may ask any more
+  void stop();  // flushes unwritten data; no query is allowed afterwards
   void act(RunRules& effect);
   void published(const View& view);
-  // Other collectors, with other options, from now on; who is collecting ends as it began. What
-  // they replace goes with the last who holds it, which may take a moment.
+  // Replaces the collectors and their options. A collection in progress finishes with the old
+  // collectors. Returns the old collectors; releasing the last reference to them may block briefly.
   [[nodiscard]] std::shared_ptr<const void> exchange(const MetricsConfig& metrics,
                                                      collector::CollectorOptions options);
 
   [[nodiscard]] Result<std::string> answer(const collector::ScrapeRequest& request) {
     return scrapes_.answer(request);
   }
-  void set(const collector::HistoryOptions& options);  // from now on
+  void set(const collector::HistoryOptions& options);  // applies from now on
   [[nodiscard]] AsioHistory& history() { return history_; }
   [[nodiscard]] const collector::PosixHostFs& host() const { return *host_fs_; }
 
  private:
   struct Collecting {
     std::shared_ptr<collector::PosixGathering> gathering;  // never null
-    std::vector<std::string> of_history;                   // by name: those that it is made of
-    std::vector<std::string> of_builtin;  // those, and what the built-in rules read beside
+    std::vector<std::string> of_history;  // names of the collectors that feed the history
+    std::vector<std::string> of_builtin;  // the same, plus those that the built-in rules need
   };
   [[nodiscard]] std::shared_ptr<const Collecting> collecting(
       const MetricsConfig& metrics, collector::CollectorOptions options) const;
-  // With what only a running agent knows. What is in it outlives this object.
+  // Adds the options that only a running agent knows. What they refer to outlives this object.
   [[nodiscard]] collector::CollectorOptions completed(collector::CollectorOptions options) const;
-  [[nodiscard]] Families measured();             // of muster itself, at a scrape
-  [[nodiscard]] Families recorded(WallTime at);  // on the thread of the history
+  [[nodiscard]] Families measured();             // muster's own metrics, for a scrape
+  [[nodiscard]] Families recorded(WallTime at);  // called on the history thread
   void evaluate(WallTime at, const collector::Measured& series,
-                const Families& families);  // likewise
+                const Families& families);  // called on the history thread
 
   asio::io_context& io_;
   Happened happened_;
   const Published<View>& views_;
   const AsioNetwork& network_;
   collector::Instruments& instruments_;
-  // Shared with the threads of collectors that hang.
+  // Shared with collector threads, which may hang.
   const std::shared_ptr<const collector::PosixHostFs> host_fs_;
-  const std::shared_ptr<Published<std::vector<collector::Copy>>> copies_ =  // likewise
+  const std::shared_ptr<Published<std::vector<collector::Copy>>> instances_ =  // also shared
       std::make_shared<Published<std::vector<collector::Copy>>>(
           std::make_shared<const std::vector<collector::Copy>>());
   const std::shared_ptr<const collector::PosixWatchedHost> watched_host_ =
       std::make_shared<const collector::PosixWatchedHost>(host_fs_);
   Published<Collecting> collecting_;
-  Measures measures_{instruments_};  // when a scrape demands it
-  // This machine, whatever machine is shown: for scrapes and, on another thread, the history.
+  Measures measures_{instruments_};  // updated when a scrape needs it
+  // Always this machine, even if the collectors show another one. Used by scrapes and by the
+  // history thread.
   std::shared_ptr<const collector::PosixHostFs> own_fs_ =
       std::make_shared<const collector::PosixHostFs>();
   collector::OwnProcess own_process_{own_fs_};
   collector::OwnProcess recorded_process_{own_fs_};
   Scrapes scrapes_;
-  std::optional<std::pair<WallTime, bool>> leaderless_;  // of the last view, and whether for long
-  collector::SdbusFailedUnits failed_units_;             // of the history's thread
+  // from the last view: since when there is no leader, and whether the quorum counts as lost
+  std::optional<std::pair<WallTime, bool>> leaderless_;
+  collector::SdbusFailedUnits failed_units_;  // used on the history thread
   PosixRules rules_;
   AsioHistory history_;
 };

@@ -51,7 +51,7 @@ Status AsioNetwork::open_gossip(const ListenConfig& listen,
        },
        [this](const Address& to) { happened_(GossipUnreachable{to}); },
        [this](health::GossipDrop reason, const Address& from) { dropped(reason, from); },
-       [this](const Address& to, const std::string& why) { out_of_reach(to, why); },
+       [this](const Address& to, const std::string& why) { on_send_failed(to, why); },
        [this](std::uint32_t sequence) { happened_(StreamPingConnected{sequence}); }},
       std::move(sealer));
   if (!gossip) return tl::unexpected(gossip.error());
@@ -129,9 +129,9 @@ void AsioNetwork::dropped(health::GossipDrop reason, const Address& from) {
   if (line) say(Level::Warning, *line);
 }
 
-void AsioNetwork::out_of_reach(const Address& to, const std::string& why) {
-  if (control_now() < reach_unsaid_until_) return;
-  reach_unsaid_until_ = control_now() + DropNotices::kPause;
+void AsioNetwork::on_send_failed(const Address& to, const std::string& why) {
+  if (control_now() < next_send_warning_at_) return;
+  next_send_warning_at_ = control_now() + DropNotices::kPause;
   say(Level::Warning, "gossip cannot be sent to " + to.text() + ": " + why);
 }
 
@@ -141,7 +141,7 @@ void AsioNetwork::say_dropped(std::string_view port, const std::string& reason,
   if (line) say(Level::Warning, *line);
 }
 
-void AsioNetwork::say_due() {
+void AsioNetwork::log_pending_drops() {
   for (const std::string& line : drop_notices_.due(control_now())) say(Level::Warning, line);
 }
 

@@ -1,7 +1,7 @@
-// How do gossip and streams get to other agents, and theirs to this one?
+// Carries gossip and RPC streams between this agent and the others.
 //
-// A driver (Asio around health/membership/asio_gossip and agent/net/asio_rpc), for the control
-// thread, on which its Events come too. A scrape may ask for traffic() from any thread.
+// A driver (Asio around health/membership/asio_gossip and agent/net/asio_rpc). Called on the
+// control thread, which also receives its Events. A scrape may call traffic() from any thread.
 #pragma once
 
 #include <atomic>
@@ -32,8 +32,8 @@ class AsioNetwork {
   // Pre: `io` and `instruments` outlive this object.
   AsioNetwork(asio::io_context& io, collector::Instruments& instruments, Happened happened);
 
-  // Binds both ports. Without a sealer gossip is plain, without TLS streams are. Pre, for all that
-  // follows: it has succeeded.
+  // Binds both ports. Gossip is unencrypted without `sealer`, and streams are unencrypted without
+  // `tls`. All functions below require that this call has succeeded.
   Status open(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer,
               std::shared_ptr<identity::OpensslTls> tls);
 
@@ -45,31 +45,31 @@ class AsioNetwork {
   void act(OpenStream& effect);
   void act(SendFrame& effect);
   void act(CloseStream& effect);
-  void flush();  // frames of one turn leave together
+  void flush();  // sends the frames of one loop turn together
 
-  // Something from outside was dropped at a port: said, though not each time.
+  // Logs that input was dropped at a port. Repeated messages are rate-limited.
   void say_dropped(std::string_view port, const std::string& reason, const std::string& meaning,
                    const Address& from);
-  void say_due();  // what was kept back; to be called every few seconds
+  void log_pending_drops();  // logs the messages that were held back; call every few seconds
 
   struct Traffic {
     std::size_t streams = 0;
     std::uint64_t received = 0;  // bytes over streams, since the start
     std::uint64_t sent = 0;
   };
-  void note_traffic();                    // for traffic(), from now on
+  void note_traffic();                    // updates the values that traffic() returns
   [[nodiscard]] Traffic traffic() const;  // any thread
   [[nodiscard]] bool has_room_for_answer(StreamId stream, std::size_t bytes) const {
     return rpc_->has_room_for_answer(stream, bytes);
   }
-  // When a large frame was last seen to move. Any thread.
+  // When the transfer of a large frame last made progress. Any thread.
   [[nodiscard]] Instant progress_at() const { return progress_at_; }
 
  private:
   Status open_gossip(const ListenConfig& listen, std::shared_ptr<health::OpensslSealer> sealer);
   Status open_rpc(const ListenConfig& listen, std::shared_ptr<identity::OpensslTls> tls);
   void dropped(health::GossipDrop reason, const Address& from);
-  void out_of_reach(const Address& to, const std::string& why);
+  void on_send_failed(const Address& to, const std::string& why);
 
   asio::io_context& io_;
   collector::Instruments& instruments_;
@@ -77,7 +77,7 @@ class AsioNetwork {
   PacketCounters sent_{instruments_, "sent"};
   PacketCounters received_{instruments_, "received"};
   DropNotices drop_notices_;
-  Instant reach_unsaid_until_{};
+  Instant next_send_warning_at_{};
   std::unique_ptr<health::AsioGossip> gossip_;
   std::unique_ptr<AsioRpc> rpc_;
   std::atomic<Instant> progress_at_{Instant{}};

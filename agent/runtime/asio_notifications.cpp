@@ -16,9 +16,10 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kTestTime = std::chrono::seconds(4);  // an agent waits 5 s for the coordinator
+constexpr Duration kTestTimeout =
+    std::chrono::seconds(4);  // an agent waits 5 s for the coordinator
 
-alerting::Notification made_up(const View& view, const std::string& receiver) {
+alerting::Notification test_notification(const View& view, const std::string& receiver) {
   alerting::Notification notification;
   notification.receiver = receiver;
   notification.at = wall_now();
@@ -74,21 +75,21 @@ void AsioNotifications::act(alerting::Deliver& effect) {
 void AsioNotifications::test(const View& view, const std::string& receiver,
                              std::function<void(ApiResponse)> done) {
   if (!view.master) return done(no_coordinator(view));
-  const alerting::Receiver* found = alerting::receiver_called(*view.master->document, receiver);
+  const alerting::Receiver* found = alerting::find_receiver(*view.master->document, receiver);
   if (found == nullptr)
     return done(problem(Error{Code::NotFound, "no receiver is called " + in_quotes(receiver)}));
-  const std::size_t ways = found->integrations.size();
-  if (ways == 0)
+  const std::size_t count = found->integrations.size();
+  if (count == 0)
     return done(problem(
         Error{Code::Conflict, "receiver " + receiver + " has no integration to send with"}));
   const auto outcomes = std::make_shared<TestOutcomes>();
   for (const alerting::Integration& one : found->integrations) {
     const auto to = std::make_shared<alerting::Integration>(one);
-    to->timeout = std::min(to->timeout, kTestTime);
-    deliver({0, to, made_up(view, receiver)},
+    to->timeout = std::min(to->timeout, kTestTimeout);
+    deliver({0, to, test_notification(view, receiver)},
             [=, from = view.self.name](alerting::DeliveryOutcome outcome) {
               outcomes->emplace(to->name, std::move(outcome));
-              if (outcomes->size() == ways) done(test_response(from, *outcomes));
+              if (outcomes->size() == count) done(test_response(from, *outcomes));
             });
   }
 }

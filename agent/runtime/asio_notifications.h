@@ -1,6 +1,6 @@
-// Who sends what the cores want told, and says what came of it?
+// Sends the notifications that the cores request, and reports each outcome.
 //
-// A driver (alerting/receivers/curl_notifier.h). Of the control thread.
+// A driver (alerting/receivers/curl_notifier.h). Lives on the control thread.
 #pragma once
 
 #include <functional>
@@ -18,12 +18,12 @@ namespace muster::agent {
 
 class AsioNotifications {
  public:
-  // Pre: what is referred to outlives this object.
+  // Pre: the referenced objects outlive this object.
   AsioNotifications(asio::io_context& io, collector::Instruments& instruments, Happened happened)
       : io_(io), instruments_(instruments), happened_(std::move(happened)) {}
 
   void act(alerting::Deliver& effect);
-  // Sends a made-up alert by each way of this receiver, once; `done` gets what each has answered.
+  // Sends one test alert through each integration of the receiver. `done` gets all their outcomes.
   void test(const View& view, const std::string& receiver, std::function<void(ApiResponse)> done);
 
  private:

@@ -12,10 +12,10 @@
 namespace muster::agent {
 namespace {
 
-constexpr auto kPlanTime = std::chrono::seconds(3);  // an agent waits 5 s for the coordinator
+constexpr auto kPlanTimeout = std::chrono::seconds(3);  // an agent waits 5 s for the coordinator
 
-Result<failover::Supposition> supposition_in(std::string_view query) {
-  failover::Supposition supposed;
+Result<failover::WhatIfScenario> supposition_in(std::string_view query) {
+  failover::WhatIfScenario supposed;
   if (query.starts_with(kPlanOfPrune)) {
     const std::string_view parameter = query.substr(0, query.find('&'));
     auto prune = Query::parse(parameter).and_then(prune_label_in);
@@ -23,7 +23,7 @@ Result<failover::Supposition> supposition_in(std::string_view query) {
     supposed.prune = std::move(*prune);
     query.remove_prefix(std::min(query.size(), parameter.size() + 1));
   }
-  if (!query.starts_with(kPlanOfFile)) return Query::parse(query).and_then(supposition_of);
+  if (!query.starts_with(kPlanOfFile)) return Query::parse(query).and_then(parse_plan_query);
   auto manifest = parse_writes(query.substr(kPlanOfFile.size()));
   if (!manifest) return tl::unexpected<Error>(manifest.error());
   for (PutWorkload& put : manifest->workloads) supposed.apply.push_back(std::move(put.spec));
@@ -31,12 +31,13 @@ Result<failover::Supposition> supposition_in(std::string_view query) {
 }
 
 ApiResponse busy_with_plans() {
-  return problem(503, "busy", "the coordinator works at other plans", "try again in a second")
+  return problem(503, "busy", "the coordinator is busy with other plans", "try again in a second")
       .with("Retry-After", "1");
 }
 
-ApiResponse work_out(std::string_view query, const View& view, const failover::Premises& premises) {
-  if (premises.enough()) return busy_with_plans();  // its time went while it waited
+ApiResponse compute_plan(std::string_view query, const View& view,
+                         const failover::ForecastOptions& premises) {
+  if (premises.should_abort()) return busy_with_plans();  // the request timed out in the queue
   const auto supposed = supposition_in(query);
   return supposed ? forecast_response(view, *supposed, premises) : problem(supposed.error());
 }
@@ -46,21 +47,21 @@ ApiResponse work_out(std::string_view query, const View& view, const failover::P
 void AsioPlans::answer(std::string query, std::shared_ptr<const View> view,
                        std::function<void(ApiResponse)> done) {
   if (!view->master) return done(no_coordinator(*view));
-  // A forecast runs the planner, which has aborted this master.
+  // A forecast runs the planner, which is suspended because it has crashed this master.
   if (const std::string& why = view->master->planner_suspended; !why.empty())
     return done(problem(Error{Code::Conflict, why}));
-  if (aside_.full()) return done(busy_with_plans());
+  if (worker_.full()) return done(busy_with_plans());
   const health::SwimOptions& swim = config_.membership.swim;
-  failover::Premises premises;
-  // By gossip in a small cluster, and by witnesses in a larger one.
+  failover::ForecastOptions premises;
+  // Failures are detected by gossip in a small cluster, and by witnesses in a larger one.
   premises.detection = swim.probe_interval * (1 + swim.suspicion_mult);
   premises.election = config_.consensus.election_timeout;
-  premises.enough = [this, until = std::chrono::steady_clock::now() + kPlanTime] {
-    return ending_ || std::chrono::steady_clock::now() >= until;
+  premises.should_abort = [this, until = std::chrono::steady_clock::now() + kPlanTimeout] {
+    return stopping_ || std::chrono::steady_clock::now() >= until;
   };
-  aside_.run([query = std::move(query), view = std::move(view),
-              premises = std::move(premises)] { return work_out(query, *view, premises); },
-             std::move(done));
+  worker_.run([query = std::move(query), view = std::move(view),
+               premises = std::move(premises)] { return compute_plan(query, *view, premises); },
+              std::move(done));
 }
 
 }  // namespace muster::agent

@@ -1,7 +1,7 @@
-// Where is "what if" worked out? On a thread of the coordinator that does nothing else.
+// Computes "what if" plans on a dedicated thread of the coordinator.
 //
-// A driver (asio). Lives on the control thread. One question is worked at at a time, a few wait,
-// and each ends before whoever asks has lost patience.
+// A driver (Asio). Lives on the control thread. One request runs at a time, and a few more may
+// wait. Each is answered before the requesting agent times out.
 #pragma once
 
 #include <atomic>
@@ -14,20 +14,20 @@
 #include "agent/api/response.h"
 #include "agent/api/view.h"
 #include "agent/config/config.h"
-#include "agent/runtime/asio_aside.h"
+#include "agent/runtime/asio_api_worker.h"
 
 namespace muster::agent {
 
 class AsioPlans {
  public:
-  // Both outlive this object.
-  AsioPlans(asio::io_context& io, const Config& config) : config_(config), aside_(io, kOpenMax) {}
-  ~AsioPlans() { ending_ = true; }
+  // `io` and `config` outlive this object.
+  AsioPlans(asio::io_context& io, const Config& config) : config_(config), worker_(io, kOpenMax) {}
+  ~AsioPlans() { stopping_ = true; }
   AsioPlans(const AsioPlans&) = delete;
   AsioPlans& operator=(const AsioPlans&) = delete;
 
-  // `query`: as agent/api/plans.h has it; outside data. `done` comes on the control thread, perhaps
-  // at once; at shutdown perhaps never.
+  // `query` is untrusted input; see agent/api/plans.h. `done` is called on the control thread,
+  // perhaps within this call, and perhaps not at shutdown.
   void answer(std::string query, std::shared_ptr<const View> view,
               std::function<void(ApiResponse)> done);
 
@@ -35,8 +35,8 @@ class AsioPlans {
   static constexpr int kOpenMax = 4;
 
   const Config& config_;
-  std::atomic<bool> ending_{false};
-  AsioAside aside_;  // ends before what it uses
+  std::atomic<bool> stopping_{false};
+  AsioApiWorker worker_;  // destroyed before the members that it uses
 };
 
 }  // namespace muster::agent

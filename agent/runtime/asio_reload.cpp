@@ -1,8 +1,8 @@
-// The part of Runtime that takes the configuration anew while it runs.
+// The part of Runtime that reloads the configuration of a running agent.
 //
-// SIGHUP asks for it. Three files are read, each of which is taken whole or not at all: the agent's
-// own, the keyring and metrics.web_config. One reload is under way at a time; who asks meanwhile
-// gets another one after it, for a file may have changed since it was read.
+// SIGHUP triggers a reload. It reads three files, and applies each completely or not at all: the
+// agent's configuration, the keyring and metrics.web_config. One reload runs at a time. A request
+// during a reload causes another reload, because a file may have changed since it was read.
 #include <algorithm>
 #include <sstream>
 #include <utility>
@@ -18,7 +18,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr int kProblemsMax = 20;  // that are said
+constexpr int kProblemsMax = 20;  // the most that are logged
 
 std::string listed(const std::vector<std::string>& paths) {
   std::string text;
@@ -26,18 +26,18 @@ std::string listed(const std::vector<std::string>& paths) {
   return text;
 }
 
-void leave(const std::string& data_dir, const ReloadWords& words) {
-  const Status saved = save_reload_words(data_dir, words);
+void save_results(const std::string& data_dir, const ReloadResults& results) {
+  const Status saved = save_reload_results(data_dir, results);
   if (!saved) say(Level::Warning, "`muster reload` gets no answer: " + saved.error().text);
 }
 
 }  // namespace
 
-// From now on a SIGHUP is heard. It is known before anybody is told that this agent is ready.
+// Records that this agent handles SIGHUP. This happens before the agent reports that it is ready.
 void Runtime::offer_reload() {
   if (!source_.read) return;
-  words_ = own_reload_words();
-  leave(config_.data_dir, words_);
+  reload_results_ = own_reload_results();
+  save_results(config_.data_dir, reload_results_);
 }
 
 void Runtime::reload() {
@@ -51,9 +51,9 @@ void Runtime::reload() {
 }
 
 void Runtime::take(const Result<Config>& read) {
-  const Result<Renewed> taken =
+  const Result<ReloadedConfig> taken =
       read.and_then([&](const Config& own) { return apply(own, agents_); });
-  if (taken) say_renewed(*taken);
+  if (taken) log_renewed(*taken);
   if (!taken) {
     refuse(source_.file + " is not taken, what it said before holds:");
     std::istringstream problems(taken.error().text);
@@ -70,31 +70,31 @@ void Runtime::take(const Result<Config>& read) {
   }
   const bool waits = http_.reload([this](const Result<std::string>& web) {
     heard(web);
-    if (web) reload_->word.changed = true;  // it also ends the connections of scrapers
+    if (web) reload_->word.changed = true;  // a reload also closes the scrapers' connections
     finish_reload();
   });
   if (!waits) finish_reload();
 }
 
-// By way of the disk's thread: that this version is being tried is written down first.
+// Goes through the disk thread, so that the probation of this version is stored before it is used.
 void Runtime::act(configuration::UseAgentsConfig& effect) {
   const auto use = [this, agents = std::move(effect.config)] {
-    const Result<Renewed> taken = apply(own_, agents);
+    const Result<ReloadedConfig> taken = apply(own_, agents);
     if (taken && !taken->applied.empty()) {
       const std::string what =
           agents.version == 0 ? "no version" : "version " + std::to_string(agents.version);
       say(Level::Info, what + " of agents is used: in force now: " + listed(taken->applied));
     }
     noticed_ = true;
-    happened(AgentsConfigUsed{agents, taken.map([](const Renewed& /*renewed*/) {})});
+    happened(AgentsConfigUsed{agents, taken.map([](const ReloadedConfig& /*renewed*/) {})});
   };
   asio::post(storage_.disk(), [this, use] { asio::post(io_, use); });
 }
 
-Result<Renewed> Runtime::apply(const Config& own, const AgentsConfig& agents) {
-  Result<Layered> all = layered(own, agents);
+Result<ReloadedConfig> Runtime::apply(const Config& own, const AgentsConfig& agents) {
+  Result<LayeredConfig> all = apply_layers(own, agents);
   if (!all) return tl::unexpected<Error>(all.error());
-  const Renewed renewed = renew(in_force_, all->config);
+  const ReloadedConfig renewed = reload_config(in_force_, all->config);
   const auto& [config, applied, restarts] = renewed;
   auto collectors = collector_options(config.metrics);
   if (!collectors) return tl::unexpected<Error>(collectors.error());
@@ -115,14 +115,14 @@ Result<Renewed> Runtime::apply(const Config& own, const AgentsConfig& agents) {
     return path.starts_with("metrics.");
   });
   if (measures) {
-    // What was there before may have threads that take a moment to end.
+    // The old collectors may have threads that take a moment to stop.
     asio::post(storage_.disk(),
                [before = metrics_.exchange(config.metrics, std::move(*collectors))] {});
   }
   return renewed;
 }
 
-void Runtime::say_renewed(const Renewed& renewed) {
+void Runtime::log_renewed(const ReloadedConfig& renewed) {
   const auto& [config, applied, restarts] = renewed;
   std::vector<std::string>& done = reload_->word.done;
   reload_->word.changed = !applied.empty();
@@ -139,7 +139,7 @@ void Runtime::refuse(std::string line) {
   reload_->word.refused.push_back(std::move(line));
 }
 
-// What has been said already.
+// Records the result for one file. The result has already been logged.
 void Runtime::heard(const Result<std::string>& of_file) {
   if (of_file) {
     reload_->word.done.push_back(*of_file);
@@ -151,17 +151,18 @@ void Runtime::heard(const Result<std::string>& of_file) {
 void Runtime::finish_reload() {
   const Reload over = std::move(*reload_);
   reload_.reset();
-  words_.newest_last.push_back(over.word);
-  if (words_.newest_last.size() > ReloadWords::kMax) {
-    words_.newest_last.erase(words_.newest_last.begin());
+  reload_results_.newest_last.push_back(over.word);
+  if (reload_results_.newest_last.size() > ReloadResults::kMax) {
+    reload_results_.newest_last.erase(reload_results_.newest_last.begin());
   }
-  leave_words();
+  store_reload_results();
   if (over.again) reload();
 }
 
-void Runtime::leave_words() {
-  asio::post(storage_.disk(),
-             [data_dir = config_.data_dir, words = words_] { leave(data_dir, words); });
+void Runtime::store_reload_results() {
+  asio::post(storage_.disk(), [data_dir = config_.data_dir, results = reload_results_] {
+    save_results(data_dir, results);
+  });
 }
 
 }  // namespace muster::agent

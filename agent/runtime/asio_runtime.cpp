@@ -24,7 +24,7 @@
 #include "alerting/receivers/mustache_templates.h"
 #include "base/io/absl_zones.h"
 #include "base/wire/protobuf_codec.h"
-#include "configuration/posix_kept_trial.h"
+#include "configuration/posix_probation_store.h"
 
 namespace muster::agent {
 namespace {
@@ -55,7 +55,7 @@ void run_or_abort(asio::io_context& io) {
 
 }  // namespace
 
-Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
+Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
                  std::shared_ptr<health::OpensslSealer> sealer, ConfigSource source)
     : config_(first.config),
       source_(std::move(source)),
@@ -63,14 +63,14 @@ Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
       agents_(prepared.recovered.trial.good),
       in_force_(config_),
       settings_(std::make_shared<const std::vector<Setting>>(first.settings)),
-      gate_(prepared.around.gate),
+      gate_(prepared.context.gate),
       signals_(io_, SIGTERM, SIGINT, SIGHUP),
       deadline_(
           io_, [this] { return node_.deadline(); }, [this](Duration late) { tick(late); }),
       publish_timer_(io_),
       chores_(io_),
       notify_(io_),
-      storage_(config_, prepared.around.files_dir, io_, std::move(prepared.instances),
+      storage_(config_, prepared.context.files_dir, io_, std::move(prepared.instances),
                std::move(prepared.log), [this](const Event& event) { happened(event); }),
       identity_(config_, io_, storage_.disk(), std::move(prepared.own), std::move(sealer),
                 [this](const Event& event) { happened(event); }),
@@ -78,22 +78,22 @@ Runtime::Runtime(Config own, const Layered& first, Prepared prepared,
       metrics_(config_, io_, instruments_, views_, network_, std::move(prepared.collectors),
                std::move(prepared.history), [this](const Event& event) { happened(event); }),
       strain_(io_, metrics_.host(), since_boot,
-              [this](const health::Strain& strain) { happened(Strained{strain}); }),
+              [this](const health::Pressure& strain) { happened(Strained{strain}); }),
       services_(config_, io_, instruments_, views_,
-                {prepared.around.agent_id, prepared.around.launcher},
+                {prepared.context.agent_id, prepared.context.launcher},
                 [this](const Event& event) { happened(event); }),
       configuration_(
           io_, storage_.disk(), prepared, [this](const Event& event) { happened(event); },
           [this](const WriteFiles& order, const auto& node, AsioFileValidator::Done done) {
             workloads_.validate_files(order, node, std::move(done));
           }),
-      checks_(io_, prepared.around, [this](const Event& event) { happened(event); }),
+      checks_(io_, prepared.context, [this](const Event& event) { happened(event); }),
       workloads_(
-          io_, prepared.around, [this](const Event& event) { happened(event); },
+          io_, prepared.context, [this](const Event& event) { happened(event); },
           [this](const IpAddress& gateway, const IpPrefix& subnet, bool is_needed) {
             return services_.serve_containers(gateway, subnet, is_needed);
           }),
-      exec_(io_, prepared.around, workloads_,
+      exec_(io_, prepared.context, workloads_,
             [this](InstanceId instance) {
               const auto& all = node_.supervisor().instances();
               const auto found = all.find(instance);
@@ -166,7 +166,7 @@ void Runtime::carry_out(Instant decided_at) {
     visit([this](auto& what) { act(what); }, effect);
   }
   network_.flush();
-  http_.heard_leader(node_.leader_contact());
+  http_.set_leader_contact(node_.leader_contact());
   deadline_.arm(decided_at);
   publish_later();
 }
@@ -249,7 +249,7 @@ void Runtime::await_signal() {
 
 void Runtime::chores() {
   happened(WallRead{wall_now()});
-  network_.say_due();
+  network_.log_pending_drops();
   const auto view = views_.read();
   storage_.look_after(view);
   identity_.look_after(view->master ? view->master->state : nullptr);
@@ -263,8 +263,8 @@ void Runtime::chores() {
 void Runtime::start_self_check() {
   const auto check = std::make_shared<PosixSelfInspection>(config_, source_.file, source_.read);
   self_check_.emplace("muster-check", views_, [this, check](const View& view) {
-    for (PartChanged& one : check->run(view, snapshot_interval_)) {
-      const auto known = view.components.find(one.part);
+    for (ComponentChanged& one : check->run(view, snapshot_interval_)) {
+      const auto known = view.components.find(one.component);
       if (known != view.components.end() && known->second.trouble == one.trouble) continue;
       asio::post(io_, [this, event = std::move(one)] { happened(event); });
     }
@@ -324,16 +324,16 @@ void Runtime::act(Halt& effect) {
 namespace {
 
 // With the last good version of the set `agents`; what cannot be used of `kept` is taken away.
-Result<Layered> first_settings(const Config& own, configuration::KeepTrial& kept) {
-  const auto loaded = configuration::load_trial(own.data_dir);
+Result<LayeredConfig> first_settings(const Config& own, configuration::SaveProbation& kept) {
+  const auto loaded = configuration::load_probation(own.data_dir);
   if (!loaded) say(Level::Warning, loaded.error().text);
-  kept = loaded.value_or(configuration::KeepTrial{});
-  Result<Layered> first = layered(own, kept.good);
+  kept = loaded.value_or(configuration::SaveProbation{});
+  Result<LayeredConfig> first = apply_layers(own, kept.good);
   if (first) return first;
   say(Level::Error, "version " + std::to_string(kept.good.version) +
                         " of agents is not used: " + first.error().text);
   kept = {};
-  return layered(own, {});
+  return apply_layers(own, {});
 }
 
 void record_aborts(const Config& config, MasterOptions& master) {
@@ -344,8 +344,8 @@ void record_aborts(const Config& config, MasterOptions& master) {
 }
 
 int start_and_run(const Config& own, ConfigSource source) {
-  configuration::KeepTrial kept;
-  const Result<Layered> first = first_settings(own, kept);
+  configuration::SaveProbation kept;
+  const Result<LayeredConfig> first = first_settings(own, kept);
   if (!first) {
     say(Level::Error, first.error().text);
     return exit_code(first.error());
@@ -397,7 +397,7 @@ int end_early(const Config& config, int signal) {
   say(Level::Info, "stopping before it has started: ending the workloads that run here");
   const Status ended = end_left_behind(config);
   if (ended) {
-    tell_systemd(std::string("STATUS=") + kLeftStatus);
+    notify_systemd(std::string("STATUS=") + kLeftStatus);
     return 0;
   }
   say(Level::Error, "workloads may run on: " + ended.error().text);
@@ -416,7 +416,8 @@ int run_agent(const Config& config, ConfigSource source) {
   std::signal(SIGCHLD, SIG_DFL);
   const JournalThread journal;
   int exit = start_and_run(config, std::move(source));
-  if (const int told = held_end(); exit != 0 && told != 0) exit = end_early(config, told);
+  if (const int told = pending_stop_signal(); exit != 0 && told != 0)
+    exit = end_early(config, told);
   if (!JournalThread::flush(kLastWordsWithin)) std::_Exit(exit);  // the next agent is waited for
   return exit;
 }

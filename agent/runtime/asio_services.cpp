@@ -22,15 +22,16 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kRouterLookEvery = std::chrono::milliseconds(250);
-constexpr Duration kAddressesLookEvery = std::chrono::seconds(1);
-constexpr Duration kDaemonLookEvery = std::chrono::seconds(2);
-constexpr Duration kSeekAfter = std::chrono::seconds(3);  // an election is over by then
+constexpr Duration kRouterPollInterval = std::chrono::milliseconds(250);
+constexpr Duration kServiceIpPollInterval = std::chrono::seconds(1);
+constexpr Duration kDaemonPollInterval = std::chrono::seconds(2);
+constexpr Duration kBrowseAfter = std::chrono::seconds(3);  // an election is over by then
 constexpr Duration kBrowseFor = std::chrono::seconds(1);
-// The list is written whole: the pause after that grows with it, so that the cost does not.
+// The whole list is written each time. The pause after a write grows with the list, so that the
+// average cost does not.
 constexpr Duration kStorePause = std::chrono::milliseconds(100);
-constexpr Duration kStorePauseEach = std::chrono::microseconds(500);  // endpoint
-constexpr Duration kStoreAgain = std::chrono::seconds(10);
+constexpr Duration kStorePauseEach = std::chrono::microseconds(500);  // per endpoint
+constexpr Duration kStoreRetryDelay = std::chrono::seconds(10);
 
 }  // namespace
 
@@ -45,12 +46,12 @@ AsioServices::AsioServices(const Config& config, asio::io_context& io,
       happened_(std::move(happened)) {}
 
 ReportPart AsioServices::reporter() {
-  return [this, said = std::map<std::string, std::string>()](const char* part,
-                                                             const Status& works) mutable {
+  return [this, reported = std::map<std::string, std::string>()](const char* part,
+                                                                 const Status& works) mutable {
     const std::string trouble = works ? "" : works.error().text;
-    const auto [before, fresh] = said.try_emplace(part);
+    const auto [before, fresh] = reported.try_emplace(part);
     if (std::exchange(before->second, trouble) == trouble && !fresh) return;
-    asio::post(io_, [this, event = PartChanged{part, trouble}] { happened_(event); });
+    asio::post(io_, [this, event = ComponentChanged{part, trouble}] { happened_(event); });
   };
 }
 
@@ -59,9 +60,9 @@ Status AsioServices::open(const HttpPorts& agent) {
   if (Status ready = prepare_traffic(config_, host_); !ready) return ready;
   if (Status opened = open_dns(); !opened) return opened;
   if (services.consul.port != 0) {
-    auto door = ConsulServer::open(services.consul, services.consul_write, agent);
-    if (!door) return tl::unexpected(door.error());
-    consul_ = std::move(*door);
+    auto consul = ConsulServer::open(services.consul, services.consul_write, agent);
+    if (!consul) return tl::unexpected(consul.error());
+    consul_ = std::move(*consul);
     reporter()("consul", {});
   }
   if (services.status_page.port != 0) {
@@ -86,7 +87,7 @@ std::shared_ptr<PosixDnsAnswers> AsioServices::dns_answers() const {
       std::random_device{}(), config_.services.dns.allow);
 }
 
-// The gateway's address is the node's own, and not that of a container.
+// Queries from the gateway's address come from the node itself, so they are not forwarded.
 discovery::PosixDnsServer::Ports AsioServices::dns_ports(bool for_containers_only) {
   const auto answers = dns_answers();
   const auto is_on_bridge = [this](const IpAddress& from) {
@@ -111,7 +112,7 @@ Status AsioServices::serve_containers(const IpAddress& gateway, const IpPrefix& 
   const Address at{gateway.text(), 53};
   const Address& listen = config_.services.dns.listen;
   containers_.publish(std::make_shared<const Bridge>(Bridge{gateway, subnet}));
-  if (listen == at || (listen.port == at.port && is_everywhere(listen.host))) return {};
+  if (listen == at || (listen.port == at.port && is_wildcard_host(listen.host))) return {};
   Status works =
       discovery::PosixDnsServer::open(at, dns_ports(true), true).map([this](auto server) {
         container_dns_ = std::move(server);
@@ -130,8 +131,8 @@ Status AsioServices::open_dns() {
   return {};
 }
 
-// A round is answered when every way has looked at it.
-DrainWatch AsioServices::watch_drains(bool Drain::*way) {
+// A round is answered when every traffic path (load balancer, service IPs) has reported on it.
+DrainWatch AsioServices::watch_drains(bool Drain::*path) {
   const auto on_checked = [this, own = drains_checked_.size()](DrainsInspected checked) {
     DrainsInspected all{checked.round};
     drains_checked_[own] = std::move(checked);
@@ -142,7 +143,7 @@ DrainWatch AsioServices::watch_drains(bool Drain::*way) {
     happened_(all);
   };
   drains_checked_.emplace_back();
-  return {drains_, way, [this, on_checked](DrainsInspected checked) {
+  return {drains_, path, [this, on_checked](DrainsInspected checked) {
             asio::post(io_, [on_checked, checked = std::move(checked)] { on_checked(checked); });
           }};
 }
@@ -176,25 +177,25 @@ void AsioServices::follow_traffic() {
       "muster-traffic",
       std::make_shared<PosixDirectTraffic>(config_, host_, instruments_, reporter(), report_traffic,
                                            watch_drains(&Drain::via_router), certificates_),
-      config_.services.router.on() ? kRouterLookEvery : Duration(std::chrono::hours(1)));
+      config_.services.router.on() ? kRouterPollInterval : Duration(std::chrono::hours(1)));
   if (!config_.services.range) return;
   follow("muster-nat",
-         std::make_shared<PosixVirtualTraffic>(config_, instruments_, reporter(),
-                                               watch_drains(&Drain::via_service_ip)),
-         kAddressesLookEvery);
+         std::make_shared<PosixServiceIpTraffic>(config_, instruments_, reporter(),
+                                                 watch_drains(&Drain::via_service_ip)),
+         kServiceIpPollInterval);
 }
 
-// Not before the first list: resolved would remember the SERVFAIL.
+// Waits for the first list of services, because systemd-resolved would cache a SERVFAIL.
 void AsioServices::follow_resolved() {
   const auto work = [resolved = std::make_shared<discovery::SdbusResolved>(),
                      report = reporter()](const View& view) {
-    if (!view.services.known()) return PosixFollower::Next{{}, kDaemonLookEvery};
-    report("dns.resolved", discovery::keep_link(true).and_then(
-                               [&](int link) { return resolved->keep(link, view.naming); }));
-    return PosixFollower::Next{kDaemonLookEvery, kDaemonLookEvery};
+    if (!view.services.known()) return PosixFollower::Next{{}, kDaemonPollInterval};
+    report("dns.resolved", discovery::ensure_link(true).and_then(
+                               [&](int link) { return resolved->configure(link, view.naming); }));
+    return PosixFollower::Next{kDaemonPollInterval, kDaemonPollInterval};
   };
   followers_.push_back(std::make_unique<PosixFollower>("muster-resolved", views_, work));
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the follower's thread owns its copy
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the follower's thread owns the lambda
 
 void AsioServices::follow_avahi() {
   const auto work = [this, avahi = std::make_shared<discovery::SdbusAvahi>(), report = reporter(),
@@ -205,16 +206,16 @@ void AsioServices::follow_avahi() {
             ? avahi->announce({view.cluster, view.cluster_id, self.name, self.http, self.rpc})
             : avahi->withdraw();
     if (view.registered) registered = control_now();
-    if (works && control_now() - registered >= kSeekAfter) {
+    if (works && control_now() - registered >= kBrowseAfter) {
       works = discovery::browse_announcements(kBrowseFor).map([this](auto found) {
         asio::post(io_, [this, event = MastersAnnounced{std::move(found)}] { happened_(event); });
       });
     }
     report("discovery.mdns", works);
-    return PosixFollower::Next{kDaemonLookEvery, kDaemonLookEvery};
+    return PosixFollower::Next{kDaemonPollInterval, kDaemonPollInterval};
   };
   followers_.push_back(std::make_unique<PosixFollower>("muster-mdns", views_, work));
-}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the follower's thread owns its copy
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the follower's thread owns the lambda
 
 PosixFollower::Next AsioServices::store(const View& view) {
   const Services& services = view.services.services;
@@ -222,10 +223,10 @@ PosixFollower::Next AsioServices::store(const View& view) {
     return {{}, std::chrono::hours(1)};
   }
   const Status saved = discovery::save_services(config_.data_dir, view.services);
-  if (!std::exchange(unstored_, !saved) && !saved) {
-    say(Level::Warning, "the services are not remembered: " + saved.error().text);
+  if (!std::exchange(store_failed_, !saved) && !saved) {
+    say(Level::Warning, "cannot store the list of services: " + saved.error().text);
   }
-  if (!saved) return {kStoreAgain, kStoreAgain};
+  if (!saved) return {kStoreRetryDelay, kStoreRetryDelay};
   stored_ = view.services.index;
   Duration pause = kStorePause;
   for (const auto& [name, service] : services) {

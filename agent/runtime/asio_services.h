@@ -1,7 +1,8 @@
-// How does this agent's list of services reach clients, and its disk?
+// Serves this agent's list of services to clients, and stores the list on disk.
 //
-// A driver (those of discovery/, each on a thread that reads the published View). Lives on the
-// control thread, which never waits for any of them. What muster.yaml does not name has no thread.
+// A driver (runs the drivers of discovery/, each on a thread that reads the published View). Lives
+// on the control thread, which never waits for those threads. A feature that muster.yaml does not
+// enable has no thread.
 #pragma once
 
 #include <cstdint>
@@ -27,18 +28,19 @@ namespace muster::agent {
 
 class AsioServices {
  public:
-  // What is referred to outlives this object.
+  // The referenced objects outlive this object.
   AsioServices(const Config& config, asio::io_context& io, collector::Instruments& instruments,
                const Published<View>& views, TrafficHost host, Happened happened);
 
-  // Binds its ports and begins. Pre: a view is published. `agent`: for the Consul API.
+  // Binds the ports and starts the threads. `agent` serves the Consul API. Pre: a view is
+  // published.
   Status open(const HttpPorts& agent);
   void published(const std::shared_ptr<const View>& view);
   [[nodiscard]] std::uint64_t index() const { return seen_.first; }  // of the published list
-  // Traffic flows on, unless this node has `left`.
+  // Traffic keeps flowing after the stop, unless this node has `left` the cluster.
   void stop(bool left);
-  // Answers the DNS queries of containers, on port 53 of their gateway. A failure is a fault of
-  // this node only if it `is_needed` by a container with `uses`.
+  // Answers the DNS queries of containers, on port 53 of their gateway. A failure counts as a fault
+  // of this node only if `is_needed`, which means that a container has `uses`.
   Status serve_containers(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed);
   void act(InspectDrains& effect);
   void act(SetCertificates& effect);
@@ -47,13 +49,13 @@ class AsioServices {
   Status open_dns();
   [[nodiscard]] std::shared_ptr<PosixDnsAnswers> dns_answers() const;
   void follow_traffic();
-  [[nodiscard]] DrainWatch watch_drains(bool Drain::*way);
+  [[nodiscard]] DrainWatch watch_drains(bool Drain::*path);
   [[nodiscard]] discovery::PosixDnsServer::Ports dns_ports(bool for_containers_only);
   void wake_followers();
   void follow_resolved();
   void follow_avahi();
   [[nodiscard]] PosixFollower::Next store(const View& view);
-  [[nodiscard]] ReportPart reporter();  // for one thread
+  [[nodiscard]] ReportPart reporter();  // each reporter is for one thread only
 
   const Config& config_;
   asio::io_context& io_;
@@ -61,14 +63,15 @@ class AsioServices {
   const Published<View>& views_;
   TrafficHost host_;
   Happened happened_;
-  std::pair<std::uint64_t, std::uint64_t> seen_;  // the list's index; changes of members
-  std::uint64_t stored_ = 0;                      // ServiceList::index; of the follower that stores
-  bool unstored_ = false;                         // likewise: that has failed, and was said
+  // the list's index, and the count of member changes
+  std::pair<std::uint64_t, std::uint64_t> seen_;
+  std::uint64_t stored_ = 0;   // the last stored ServiceList::index; storing thread only
+  bool store_failed_ = false;  // the last store failed and was logged; storing thread only
   struct Bridge {
     IpAddress gateway;
     IpPrefix subnet;
   };
-  Published<Bridge> containers_{nullptr};  // null: there are none
+  Published<Bridge> containers_{nullptr};  // null if there are no containers
   Published<InspectDrains> drains_{std::make_shared<const InspectDrains>()};
   std::vector<DrainsInspected> drains_checked_;  // the last report of each DrainWatch
   Published<RouteCertificates> certificates_{nullptr};

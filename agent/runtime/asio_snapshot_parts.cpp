@@ -16,7 +16,7 @@ constexpr Duration kUnreadFor = std::chrono::seconds(20);
 }  // namespace
 
 void AsioSnapshotParts::answer(const std::string& query, const std::shared_ptr<const View>& view,
-                               const AsioAside::Done& done) {
+                               const AsioApiWorker::Done& done) {
   if (const std::size_t slash = query.find('/'); slash != query.npos) {
     std::size_t offset = 0;
     std::from_chars(query.data() + slash + 1, query.data() + query.size(), offset);

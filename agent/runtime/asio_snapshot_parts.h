@@ -1,7 +1,7 @@
-// Gives a snapshot to other agents, part by part (agent/api/operations.h).
+// Serves a snapshot to other agents in parts (agent/api/operations.h).
 //
-// A driver (a thread that encodes). Lives on the control thread of the coordinator. It keeps the
-// snapshots that are being read, and no others.
+// A driver (with an encoder thread). Lives on the control thread of the coordinator. It holds a
+// snapshot only while the snapshot is being read.
 #pragma once
 
 #include <map>
@@ -9,7 +9,7 @@
 #include <string>
 
 #include "agent/api/view.h"
-#include "agent/runtime/asio_aside.h"
+#include "agent/runtime/asio_api_worker.h"
 
 namespace muster::agent {
 
@@ -18,8 +18,8 @@ class AsioSnapshotParts {
   explicit AsioSnapshotParts(asio::io_context& io) : encoder_(io, kAtOnceMax) {}
 
   void answer(const std::string& query, const std::shared_ptr<const View>& view,
-              const AsioAside::Done& done);
-  void expire(Instant now);  // what nobody reads any more
+              const AsioApiWorker::Done& done);
+  void expire(Instant now);  // drops snapshots that are no longer being read
 
  private:
   static constexpr int kAtOnceMax = 4;
@@ -31,7 +31,7 @@ class AsioSnapshotParts {
   [[nodiscard]] ApiResponse part_of(const std::string& index, std::size_t offset);
 
   std::map<std::string, Kept> kept_;  // by index
-  AsioAside encoder_;
+  AsioApiWorker encoder_;
 };
 
 }  // namespace muster::agent

@@ -12,7 +12,7 @@
 #include "failover/consensus/found_anew.h"
 #include "failover/consensus/openssl_seal.h"
 #include "failover/consensus/posix_snapshots.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 
 namespace muster::agent {
 namespace {

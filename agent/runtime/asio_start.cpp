@@ -106,35 +106,36 @@ Status load_identity(const Config& config, Prepared& prepared) {
   return {};
 }
 
-Surroundings surround(const Config& config, const std::string& cluster_id) {
-  if (const Status published = publish_authorities(config); !published) {
+WorkloadContext load_context(const Config& config, const std::string& cluster_id) {
+  if (const Status published = publish_ca_certificates(config); !published) {
     say(Level::Warning, published.error().text);
   }
-  Surroundings around = surroundings(config);
-  around.cluster_id = cluster_id;
-  return around;
+  WorkloadContext context = workload_context(config);
+  context.cluster_id = cluster_id;
+  return context;
 }
 
 // What the node tells of its limits; the journal gets what else its workloads lack.
-std::vector<std::string> ask_launcher(Surroundings& around, const Config& config) {
+std::vector<std::string> ask_launcher(WorkloadContext& context, const Config& config) {
   // Connected now, because its socket accepts nobody once a shutdown has begun, and hooks run then.
-  if (around.root_launcher != around.launcher) {
-    if (const auto reached = around.root_launcher->shortcomings(); !reached)
+  if (context.root_launcher != context.launcher) {
+    if (const auto reached = context.root_launcher->shortcomings(); !reached)
       say(Level::Warning, reached.error().text);
   }
-  const Result<workloads::Shortcomings> lacks = around.launcher->shortcomings();
-  around.files_closed = !lacks || !lacks->unsecluded;
+  const Result<workloads::Shortcomings> lacks = context.launcher->shortcomings();
+  context.files_closed = !lacks || !lacks->isolation_error;
   if (!lacks) {  // each start asks again, and tells what it cannot keep
     say(Level::Warning, lacks.error().text);
     return workloads::limits_text({});
   }
-  if (lacks->unsecluded && config.allow_workloads) {
+  if (lacks->isolation_error && config.allow_workloads) {
     say(Level::Warning,
-        "this agent may not hide its files from workloads (" + lacks->unsecluded->text + "): " +
+        "this agent may not hide its files from workloads (" + lacks->isolation_error->text +
+            "): " +
             (config.allow_root_workloads ? "those of its own user can read them"
                                          : "with allow_root_workloads: false none is started"));
   }
-  return workloads::limits_text(lacks->unkept);
+  return workloads::limits_text(lacks->unenforced);
 }
 
 // What a master goes on with. A history that cannot be read says so when it is to be written.
@@ -173,9 +174,10 @@ Status await_one(const std::string& key, const std::string& ip) {
                                               "), only " + own_text(own, is_ipv6(ip));
   const std::string waits = missing + ": waiting for it";
   say(Level::Warning, waits);
-  tell_systemd("STATUS=" + waits + "\n" + more_time(kAddressPatience + kStartPatience));
+  notify_systemd("STATUS=" + waits + "\n" + extend_timeout_line(kAddressPatience + kStartPatience));
   if (await_address(ip, kAddressPatience)) return {};
-  if (held_end() != 0) return fail(Code::Unavailable, missing + ": asked to stop before it came");
+  if (pending_stop_signal() != 0)
+    return fail(Code::Unavailable, missing + ": asked to stop before it came");
   return fail(Code::Unavailable,
               missing + ", after 90 seconds: set " + key + ", or look at the network");
 }
@@ -197,8 +199,8 @@ Result<Prepared> lock_data(const Config& config) {
 
 // Takes away those of copies that nobody knows any more.
 void find_files(Prepared& prepared) {
-  const std::string& directory = prepared.options.files_dir = prepared.around.files_dir;
-  configuration::PosixFiles files(directory, prepared.around.files_closed);
+  const std::string& directory = prepared.options.files_dir = prepared.context.files_dir;
+  configuration::PosixFiles files(directory, prepared.context.files_closed);
   if (!files.open()) return;  // said by the first copy that needs it
   std::set<InstanceId> unknown = files.instances();
   for (RecoveredInstance& one : prepared.recovered.instances) {
@@ -209,7 +211,7 @@ void find_files(Prepared& prepared) {
   for (const InstanceId instance : unknown) {
     if (const Status gone = files.remove(instance); !gone) say(Level::Warning, gone.error().text);
   }
-  prepared.recovered.supplies = files.kept();
+  prepared.recovered.config_items = files.kept();
 }
 
 Status load_vault(const Config& config, Prepared& prepared) {
@@ -244,13 +246,13 @@ Status find_workloads(const Config& config, Prepared& prepared) {
   auto cluster = prepared.instances->cluster();
   if (!cluster) return tl::unexpected(cluster.error());
   prepared.recovered.cluster_id = std::move(*cluster);
-  prepared.around = surround(config, prepared.recovered.cluster_id);
-  prepared.options.info.volumes = prepared.around.volumes;
-  prepared.options.info.limits = ask_launcher(prepared.around, config);
-  const auto fencing = prepared.around.fencing = open_fencing(prepared.around);
+  prepared.context = load_context(config, prepared.recovered.cluster_id);
+  prepared.options.info.volumes = prepared.context.volumes;
+  prepared.options.info.limits = ask_launcher(prepared.context, config);
+  const auto fencing = prepared.context.fencing = open_fencing(prepared.context);
   prepared.options.info.fencers = fencing->names(!fencing->unit.empty());
-  prepared.recovered.instances = recover(std::move(*stored), prepared.around);
-  end_left_probes(prepared.around);
+  prepared.recovered.instances = recover(std::move(*stored), prepared.context);
+  kill_leftover_probes(prepared.context);
   return {};
 }
 
@@ -306,7 +308,7 @@ Result<Prepared> prepare(const Config& config) {
   auto services = discovery::load_services(config.data_dir);
   if (!services) say(Level::Warning, services.error().text);
   if (services) prepared.recovered.services = std::move(*services);
-  auto checks = health::load_checks(check_files(prepared.around));
+  auto checks = health::load_checks(check_files(prepared.context));
   if (!checks) say(Level::Warning, checks.error().text);
   if (checks) prepared.recovered.checks = std::move(*checks);
 
@@ -332,7 +334,7 @@ Result<Prepared> prepare(const Config& config) {
   renew_from_log(config, *consensus, prepared);
   prepared.recovered.consensus = std::move(*consensus);
   if (prepared.history) prepared.recovered.leaderless = leaderless_of(*prepared.history);
-  prepared.recovered.last_ran = last_sign_of_life(config.data_dir);
+  prepared.recovered.last_ran = last_alive_time(config.data_dir);
   return made;
 }
 

@@ -9,7 +9,7 @@
 #include "agent/config/config.h"
 #include "agent/core/node/node.h"
 #include "agent/runtime/posix_own_identity.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "base/error.h"
 #include "collector/history/sqlite_history.h"
 #include "collector/posix_host_fs.h"
@@ -28,7 +28,7 @@ struct Prepared {
   std::optional<collector::SqliteHistory> history;  // nothing: none is kept
   std::unique_ptr<OwnIdentity> own;                 // null: a plain cluster
   collector::CollectorOptions collectors;
-  Surroundings around;         // of workloads
+  WorkloadContext context;     // of workloads
   std::shared_ptr<void> lock;  // of the data directory, while it is held
 };
 

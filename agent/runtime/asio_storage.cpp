@@ -10,13 +10,13 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_masters.h"
 #include "agent/runtime/host/spdlog_journal.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_files.h"
 #include "failover/consensus/sqlite_log_store.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 #include "workloads/logs/posix_logs.h"
-#include "workloads/process/posix_start_check.h"
+#include "workloads/process/posix_start_validation.h"
 
 namespace muster::agent {
 
@@ -34,7 +34,7 @@ AsioStorage::AsioStorage(const Config& config, std::string files_dir, asio::io_c
                  [this](const Result<std::string>& path) {
                    after_encoding();
                    asio::post(io_, [this, trouble = path ? "" : path.error().text] {
-                     happened_(PartChanged{"snapshots", trouble});
+                     happened_(ComponentChanged{"snapshots", trouble});
                    });
                    if (path) return say(Level::Info, "snapshot kept: " + *path);
                    say(Level::Warning, "no snapshot was kept: " + path.error().text);
@@ -61,8 +61,8 @@ void AsioStorage::join() {
 
 void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) {
   snapshots_.set(snapshots.interval, snapshots.keep);
-  if (snapshots.interval == Duration::zero())  // no further attempt would end a failure
-    asio::post(io_, [this] { happened_(PartChanged{"snapshots", ""}); });
+  if (snapshots.interval == Duration::zero())  // no later snapshot would clear a failure
+    asio::post(io_, [this] { happened_(ComponentChanged{"snapshots", ""}); });
   logs_ = logs;
 }
 
@@ -70,13 +70,14 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
   may_trim_ = view->master == nullptr || !is_large_with_alerts(*view->master->state);
   const Instant now = control_now();
   snapshots_.look(*view, now);
-  if (looks_since_ != kNever) {
-    if (now - looks_since_ >= kDiskHangsAfter) on_checked("its state directory does not answer");
+  if (test_started_at_ != kNever) {
+    if (now - test_started_at_ >= kDiskHangsAfter)
+      on_checked("its state directory does not answer");
     return;
   }
-  looks_since_ = now;
+  test_started_at_ = now;
   if (may_trim_) asio::post(disk_, [this] { regular_trim_.run_if_due(); });
-  // Of processes that write into it themselves; else it never gets there.
+  // Only the files of processes that write to them directly can exceed the limit.
   asio::post(disk_, [view, logs = logs_] {
     for (const auto& [id, instance] : view->instances) {
       if (instance.log_path.empty()) continue;
@@ -88,10 +89,10 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
     }
   });
   asio::post(disk_, [this, had_trouble = !trouble_.empty()] {
-    const Status published = publish_authorities(config_);
+    const Status published = publish_ca_certificates(config_);
     if (!published) say(Level::Warning, published.error().text);
     asio::post(io_, [this, trouble = workloads::directory_trouble(config_.data_dir, had_trouble)] {
-      looks_since_ = kNever;
+      test_started_at_ = kNever;
       on_checked(trouble);
     });
   });
@@ -103,19 +104,19 @@ void AsioStorage::on_checked(const std::string& trouble) {
 }
 
 void AsioStorage::act(failover::SaveVote& effect) {
-  if (log_ == nullptr) return;  // retired
+  if (log_ == nullptr) return;  // no longer a master
   log_->submit(
       {effect.ticket, failover::SqliteLog::SaveVote{effect.term, effect.voted_for, effect.self}});
 }
 
 void AsioStorage::act(failover::AppendLog& effect) {
-  if (log_ == nullptr) return;  // retired
+  if (log_ == nullptr) return;  // no longer a master
   log_->submit(
       {effect.ticket, failover::SqliteLog::AppendEntries{effect.first, std::move(effect.entries)}});
 }
 
 void AsioStorage::act(failover::PutSnapshot& effect) {
-  if (log_ == nullptr) return;  // retired
+  if (log_ == nullptr) return;  // no longer a master
   log_->submit({effect.ticket,
                 failover::SqliteLog::PutSnapshot{effect.meta, effect.data, effect.keep_from}});
 }
@@ -125,7 +126,7 @@ void AsioStorage::act(EncodeSnapshot& effect) {
     Result<std::string> bytes = failover::encode_loadable_state(protobuf_codec(), *state);
     if (!bytes) say(Level::Error, "the consensus log is not compacted: " + bytes.error().text);
     raft::Blob data = bytes ? std::make_shared<const std::string>(std::move(*bytes)) : nullptr;
-    state.reset();  // what it alone still holds goes here, and not on the control thread
+    state.reset();  // if this is the last reference, free the state off the control thread
     asio::post(io_, [this, index, data = std::move(data)] {
       happened_(SnapshotEncoded{index, data});
     });
@@ -133,23 +134,23 @@ void AsioStorage::act(EncodeSnapshot& effect) {
   });
 }
 
-// Each snapshot is checked by decoding it, which needs as much memory as the state itself.
+// Each snapshot is verified by decoding it, which needs as much memory as the state itself.
 void AsioStorage::after_encoding() {
   if (may_trim_) encoder_trim_.run_if_due();
 }
 
 void AsioStorage::act(RetireMaster& effect) {
   say(Level::Warning, effect.why);
-  log_.reset();  // waits for what was submitted
-  if (const Status aside = failover::retire_log(config_.data_dir + "/consensus.db"); !aside) {
-    say(Level::Error, aside.error().text);
+  log_.reset();  // waits for the submitted writes
+  if (const Status retired = failover::retire_log(config_.data_dir + "/consensus.db"); !retired) {
+    say(Level::Error, retired.error().text);
   }
 }
 
 void AsioStorage::act(SaveInstance& effect) {
   asio::post(disk_, [this, stored = std::move(effect.stored)] {
-    if (const rpc::Assignment& copy = stored.assignment; copy.files_seen != 0)
-      configuration::PosixFiles::note_seen(files_dir_, copy.instance, copy.files_seen);
+    if (const rpc::Assignment& assignment = stored.assignment; assignment.files_seen != 0)
+      configuration::PosixFiles::note_seen(files_dir_, assignment.instance, assignment.files_seen);
     const Status saved = instances_->save(stored);
     asio::post(io_, [this, id = stored.assignment.instance, saved] {
       happened_(InstanceSaved{id, saved});
@@ -177,7 +178,7 @@ void AsioStorage::act(SaveClusterId& effect) {
 void AsioStorage::act(SaveMasters& effect) {
   asio::post(disk_, [path = config_.data_dir + "/masters", masters = std::move(effect.masters)] {
     const Status saved = save_masters(path, masters);
-    if (!saved) say(Level::Warning, "the masters are not remembered: " + saved.error().text);
+    if (!saved) say(Level::Warning, "cannot store the list of masters: " + saved.error().text);
   });
 }
 

@@ -1,7 +1,7 @@
-// How is kept what this agent must still know after a restart?
+// Stores the state that this agent needs after a restart.
 //
-// A driver (Asio's thread pools around SQLite and files). Called on the control thread, on which
-// its Events come too; what blocks runs on threads of its own.
+// A driver (Asio's thread pools around SQLite and files). Called on the control thread, which also
+// receives its Events. Blocking work runs on separate threads.
 #pragma once
 
 #include <atomic>
@@ -28,15 +28,15 @@ class AsioStorage {
               std::unique_ptr<workloads::SqliteInstances> instances,
               std::unique_ptr<failover::SqliteLog> log, Happened happened);
 
-  void start();  // what was asked for before is done from now on
-  void join();   // what was asked for is done; nothing may be asked for afterwards
-  // How much is kept of snapshots and of output, from now on.
+  void start();  // starts processing requests, including those made earlier
+  void join();   // waits for all requests; no request is allowed afterwards
+  // Changes the retention of snapshots and of instance output.
   void set(const SnapshotsConfig& snapshots, const LogsConfig& logs);
-  // Snapshots that are due, output files that are too large, free memory. To be called every few
-  // seconds.
+  // Takes snapshots that are due, rotates output files that are too large, and returns free memory
+  // to the system. Call this every few seconds.
   void look_after(const std::shared_ptr<const View>& view);
 
-  // The thread for small files: whatever is done there is done in order.
+  // The thread for small files. It runs its tasks in order.
   [[nodiscard]] asio::thread_pool& disk() { return disk_; }
 
   void act(failover::SaveVote& effect);
@@ -50,25 +50,25 @@ class AsioStorage {
   void act(SaveMasters& effect);
 
  private:
-  void after_encoding();  // on encoder_
+  void after_encoding();  // called on encoder_
   void on_checked(const std::string& trouble);
 
   const Config& config_;
-  const std::string files_dir_;  // Surroundings::files_dir
+  const std::string files_dir_;  // WorkloadContext::files_dir
   asio::io_context& io_;
   Happened happened_;
   LogsConfig logs_;
-  std::string trouble_;           // of the state directory, as last told
-  Instant looks_since_ = kNever;  // disk_ has not answered a look at it
-  // A trim locks the heap. With a large state the control thread would wait for 0.1 s.
+  std::string trouble_;               // the last reported problem of the state directory
+  Instant test_started_at_ = kNever;  // start of the directory test that is pending on disk_
+  // A heap trim locks the heap. With a large state, the control thread would wait for 0.1 s.
   std::atomic<bool> may_trim_ = false;
   PosixHeapTrim regular_trim_;  // on disk_
   PosixHeapTrim encoder_trim_;  // on encoder_
   asio::thread_pool disk_{1};
   asio::thread_pool encoder_{1};
-  AsioSnapshots snapshots_;  // after what it runs on
+  AsioSnapshots snapshots_;  // declared after encoder_, on which it runs
   std::unique_ptr<workloads::SqliteInstances> instances_;
-  std::unique_ptr<failover::SqliteLog> log_;  // null: no master, or none any more
+  std::unique_ptr<failover::SqliteLog> log_;  // null unless this node is currently a master
 };
 
 }  // namespace muster::agent

@@ -17,7 +17,7 @@ constexpr double kWaitingMin = 0.1;
 
 AsioStrain::AsioStrain(asio::io_context& context, const collector::PosixHostFs& files,
                        std::function<Duration()> clock,
-                       std::function<void(const health::Strain&)> report)
+                       std::function<void(const health::Pressure&)> report)
     : timer_(context), files_(files), clock_(std::move(clock)), report_(std::move(report)) {}
 
 void AsioStrain::start() { feel(); }

@@ -2,7 +2,7 @@
 //
 // Driver (Asio, and /proc/pressure through the host's files). Runs on the thread of the given
 // io_context; once a second it reports the worst lateness that it was told of since, and the shares
-// of that second in which some task waited. health::Busy makes sense of it.
+// of that second in which some task waited. health::BusyDetector makes sense of it.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 #include "base/time.h"
 #include "collector/posix_host_fs.h"
-#include "health/probes/strain.h"
+#include "health/probes/pressure.h"
 
 namespace muster::agent {
 
@@ -21,7 +21,7 @@ class AsioStrain {
  public:
   // `clock`: time since boot. Pre: `files` outlives this object.
   AsioStrain(asio::io_context& context, const collector::PosixHostFs& files,
-             std::function<Duration()> clock, std::function<void(const health::Strain&)> report);
+             std::function<Duration()> clock, std::function<void(const health::Pressure&)> report);
 
   void start();               // reports at once for the first time
   void on_lag(Duration lag);  // the control loop ran what was due so much too late
@@ -43,7 +43,7 @@ class AsioStrain {
   asio::steady_timer timer_;
   const collector::PosixHostFs& files_;
   std::function<Duration()> clock_;
-  std::function<void(const health::Strain&)> report_;
+  std::function<void(const health::Pressure&)> report_;
   Duration worst_lag_{};
   Duration felt_at_{};  // since boot; 0: not yet
   Ticks ticks_;         // a second ago; 0: not read then

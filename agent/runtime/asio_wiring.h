@@ -32,7 +32,7 @@
 #include "agent/runtime/asio_storage.h"
 #include "agent/runtime/asio_strain.h"
 #include "agent/runtime/host/asio_notify.h"
-#include "agent/runtime/host/posix_reload_words.h"
+#include "agent/runtime/host/posix_reload_results.h"
 #include "agent/runtime/posix_samples.h"
 #include "agent/runtime/workloads/asio_checks.h"
 #include "agent/runtime/workloads/asio_exec.h"
@@ -44,7 +44,7 @@ namespace muster::agent {
 class Runtime {
  public:
   // `first`: what `own` and the last good version of the set `agents` come to.
-  Runtime(Config own, const Layered& first, Prepared prepared,
+  Runtime(Config own, const LayeredConfig& first, Prepared prepared,
           std::shared_ptr<health::OpensslSealer> sealer, ConfigSource source);
   Runtime(const Runtime&) = delete;
   Runtime& operator=(const Runtime&) = delete;
@@ -67,20 +67,20 @@ class Runtime {
 
   // asio_reload.cpp
   struct Reload {  // one that is under way
-    ReloadWord word;
+    ReloadResult word;
     bool again = false;  // somebody has asked since it began
   };
   void offer_reload();
   void reload();
   void take(const Result<Config>& read);
   // Fails before anything is changed.
-  Result<Renewed> apply(const Config& own, const AgentsConfig& agents);
-  void say_renewed(const Renewed& renewed);
+  Result<ReloadedConfig> apply(const Config& own, const AgentsConfig& agents);
+  void log_renewed(const ReloadedConfig& renewed);
   void act(configuration::UseAgentsConfig& effect);
   void refuse(std::string line);
   void heard(const Result<std::string>& of_file);
   void finish_reload();
-  void leave_words();
+  void store_reload_results();
 
   // What concerns the loop itself, or several groups.
   void act(SaveClusterId& effect);
@@ -126,7 +126,7 @@ class Runtime {
   Published<std::vector<Setting>> settings_;
   const std::shared_ptr<Gate> gate_;
   std::optional<Reload> reload_;
-  ReloadWords words_;  // of the last reloads
+  ReloadResults reload_results_;  // of the last reloads
   asio::io_context io_{1};
   asio::signal_set signals_;
   AsioDeadline deadline_;

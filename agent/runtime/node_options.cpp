@@ -38,7 +38,8 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
   if (config.services.range) info.service_ips = discovery::usable_addresses(*config.services.range);
   info.router_metrics = config.services.router.metrics;
   info.has_router = config.services.router.on();
-  if (is_everywhere(info.router_metrics.host)) info.router_metrics.host = config.advertised_host();
+  if (is_wildcard_host(info.router_metrics.host))
+    info.router_metrics.host = config.advertised_host();
   return info;
 }
 

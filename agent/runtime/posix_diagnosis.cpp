@@ -21,8 +21,9 @@ namespace {
 
 using nlohmann::json;
 
-constexpr Duration kConnectTimeout = std::chrono::milliseconds(1500);  // a lost SYN is sent again
-// In a large cluster each node tests the masters and the nodes that follow it by name.
+// long enough to resend a lost SYN
+constexpr Duration kConnectTimeout = std::chrono::milliseconds(1500);
+// In a large cluster, each node tests the masters and the next nodes in name order.
 constexpr std::size_t kPeersTestedMax = 16;
 constexpr std::size_t kEndpointsOfNodeMax = 8;
 constexpr std::size_t kReceiversTestedMax = 16;
@@ -36,7 +37,7 @@ struct PortTest {
 
 std::vector<PortTest> port_tests(const View& view) {
   std::vector<PortTest> tests;
-  std::map<NodeName, std::size_t> endpoints{{view.self.name, 0}};  // of the nodes that are tested
+  std::map<NodeName, std::size_t> endpoints{{view.self.name, 0}};  // a count per tested node
   const MemberViews& members = *view.members;
   auto next = members.upper_bound(view.self.name);
   for (std::size_t i = 0; i < members.size(); ++i, ++next) {
@@ -86,21 +87,22 @@ json connections_json(const Config& config, const View& view) {
   return list;
 }
 
-// Empty: it accepts connections.
+// Empty if the integration's server accepts connections.
 std::string why_unreachable(const alerting::Integration& to) {
   const alerting::Transport& transport = to.transport;
-  if (!to.flaw.empty()) return to.flaw;
-  if (transport.proxy.given() || transport.proxy_from_environment) return {};  // not asked directly
+  if (!to.config_error.empty()) return to.config_error;
+  // not contacted directly
+  if (transport.proxy.given() || transport.proxy_from_environment) return {};
   const std::string url = to.url.text.find("{{") == std::string::npos ? to.url.text : "";
-  HttpRequest knock;
-  knock.url = url.find("://") == url.npos ? "http://" + url : url;  // a mail server has none
-  knock.connect_only = true;
-  knock.verify_tls = false;
-  knock.timeout = kConnectTimeout;
-  return url.empty() ? "" : run(std::move(knock)).error;
+  HttpRequest request;
+  request.url = url.find("://") == url.npos ? "http://" + url : url;  // a mail server has no scheme
+  request.connect_only = true;
+  request.verify_tls = false;
+  request.timeout = kConnectTimeout;
+  return url.empty() ? "" : run(std::move(request)).error;
 }
 
-// The integrations that some route leads to.
+// Adds the integrations that `route` and its child routes use.
 void add_routed(const alerting::Document& document, const alerting::Route& route,
                 std::map<std::string, const alerting::Integration*>& found) {
   std::vector<std::size_t> receivers = route.receivers;
@@ -158,19 +160,19 @@ ApiResponse diagnose(const Config& config, const std::vector<Setting>& settings,
   for (const auto& [name, one] : view.components)
     parts.push_back({{"name", name}, {"failure", one.trouble}});
   const auto life = std::chrono::floor<std::chrono::milliseconds>(config.identity.certificate_life);
-  json body{{"node", view.self.name},
-            {"now_ms", wall_now().time_since_epoch().count()},
-            {"started_ms", started.time_since_epoch().count()},
-            {"clock_offset_ms", -view.clock_offset.value_or(WallTime::duration{0}).count()},
-            {"certificate_ends_ms",
-             view.certificate_ends.value_or(WallTime{}).time_since_epoch().count()},
-            {"certificate_life_ms", life.count()},
-            {"ca_ends_ms",
-             view.master ? authority_ends(*view.master->state).time_since_epoch().count() : 0},
-            {"disks", json::array({disk_json(config.data_dir), disk_json("/")})},
-            {"parts", std::move(parts)},
-            {"snapshots", view.master ? snapshots_json(config, settings) : json()},
-            {"connections", connections_json(config, view)}};
+  json body{
+      {"node", view.self.name},
+      {"now_ms", wall_now().time_since_epoch().count()},
+      {"started_ms", started.time_since_epoch().count()},
+      {"clock_offset_ms", -view.clock_offset.value_or(WallTime::duration{0}).count()},
+      {"certificate_ends_ms",
+       view.certificate_ends.value_or(WallTime{}).time_since_epoch().count()},
+      {"certificate_life_ms", life.count()},
+      {"ca_ends_ms", view.master ? ca_expiry(*view.master->state).time_since_epoch().count() : 0},
+      {"disks", json::array({disk_json(config.data_dir), disk_json("/")})},
+      {"parts", std::move(parts)},
+      {"snapshots", view.master ? snapshots_json(config, settings) : json()},
+      {"connections", connections_json(config, view)}};
   body["receivers"] = receivers.get();
   return ok_json(body);
 }

@@ -1,8 +1,8 @@
 // Collects what `muster doctor` needs to know from one node.
 //
-// A driver (sockets, files). Blocks for two seconds at most, unless the disk hangs; any thread. It
-// reports facts, and agent/cli/doctor_findings.h judges them. It connects only to members, to ready
-// instances and, on masters, to alert receivers.
+// A driver (sockets, files). Any thread. Blocks for at most two seconds, unless the disk hangs. It
+// reports facts, and agent/cli/doctor_findings.h evaluates them. It connects only to members, to
+// ready instances and, on masters, to alert receivers.
 #pragma once
 
 #include <vector>
@@ -14,7 +14,7 @@
 
 namespace muster::agent {
 
-// `settings`: those in force. `started`: this agent.
+// `settings` are the current settings. `started` is when this agent started.
 [[nodiscard]] ApiResponse diagnose(const Config& config, const std::vector<Setting>& settings,
                                    const View& view, WallTime started);
 

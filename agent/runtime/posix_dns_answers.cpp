@@ -47,7 +47,7 @@ bool PosixDnsAnswers::admits(const IpAddress& from) {
   if (std::ranges::any_of(allowed_, [&](const IpPrefix& one) { return network_has(one, from); }))
     return true;
   refresh();
-  // A program of this machine may have bound another of its addresses.
+  // A local program may send from another address of this machine.
   if (is_loopback(options_.naming.dns.host) || hosts_->addresses.contains(from) ||
       from == parse_ip(options_.naming.dns.host)) {
     return true;

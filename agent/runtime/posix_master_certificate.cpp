@@ -6,13 +6,13 @@
 #include "base/quantity.h"
 #include "identity/joining.h"
 #include "identity/openssl_authority.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 
 namespace muster::agent {
 namespace {
 
-// During a rotation, the CA of the present certificate is the one that all other masters trust.
-Result<AuthorityRecord> authority_for(const ClusterState& state, const CertificateRecord& own) {
+// During a CA rotation, all other masters trust the CA of the current certificate.
+Result<AuthorityRecord> signing_ca_for(const ClusterState& state, const CertificateRecord& own) {
   const auto former = state.authorities.find(own.authority);
   return former != state.authorities.end() ? former->second : identity::signing(state);
 }
@@ -25,31 +25,31 @@ Result<std::optional<OwnCertificate>> renew_as_master(const Config& config,
   const NodeName& self = config.node.name;
   const OwnCertificate present = own.certificate();
   if (!is_out_of_date(present, now)) return std::nullopt;
-  // If the cluster has accepted it, then this clock is behind. If not, it was signed here while the
-  // clock was ahead.
+  // The certificate is not valid yet. If the cluster has accepted it, this node's clock is behind.
+  // Otherwise it was signed here while the clock was ahead.
   if (now < present.begins &&
       identity::recorded_expiry(state, self, present.serial) >= present.ends)
     return std::nullopt;
   const auto record = state.certificates.find(self);
   if (record == state.certificates.end() || record->second.role != NodeRole::Master)
     return fail(Code::NotFound, "its copy of the cluster's state does not have it as a master");
-  const Result<AuthorityRecord> authority = authority_for(state, record->second);
-  if (!authority) return tl::unexpected(authority.error());
+  const Result<AuthorityRecord> ca = signing_ca_for(state, record->second);
+  if (!ca) return tl::unexpected(ca.error());
   const Result<Blob> key = open_vault(config).and_then(
-      [&](const configuration::Vault& vault) { return vault.key_of(*authority); });
+      [&](const configuration::Vault& vault) { return vault.key_of(*ca); });
   if (!key) return tl::unexpected(key.error());
   const auto request = identity::make_request();
   if (!request) return tl::unexpected(request.error());
   std::vector<std::string> hosts = identity::own_hosts(self, NodeRole::Master);
   add_host(hosts, config.advertised_host());
   hosts.insert(hosts.end(), record->second.dns_names.begin(), record->second.dns_names.end());
-  const identity::SignOrder order{{authority->certificate, **key},
+  const identity::SignOrder order{{ca->certificate, **key},
                                   request->request,
                                   {config.cluster, self, NodeRole::Master},
                                   std::move(hosts),
                                   now,
                                   config.identity.certificate_life};
-  // The node may have been revoked while it was off.
+  // The node may have been revoked while it was down.
   const auto stored = identity::sign_again(order, present.serial).and_then([&](const auto& made) {
     return own.store(made.certificate, request->key, now);
   });

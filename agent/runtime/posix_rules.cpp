@@ -12,7 +12,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/node/openssl_expiry.h"
-#include "alerting/node/remembered.h"
+#include "alerting/node/rules_file.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "base/io/posix_file.h"
 #include "collector/glob.h"
@@ -22,7 +22,8 @@ namespace {
 
 constexpr Duration kCertificatesEvery = std::chrono::minutes(1);
 constexpr std::size_t kCertificatesMax = 1000;
-// A crash costs what is pending so much of its time at most; and else the windows so much.
+// A crash loses at most the first interval of a pending alert's time. If no alert is pending, it
+// loses at most the second interval of the rules' windows.
 constexpr Duration kSaveBusyEvery = std::chrono::minutes(1);
 constexpr Duration kSaveIdleEvery = std::chrono::minutes(10);
 
@@ -64,11 +65,11 @@ void PosixRules::load() {
   }
   auto file = alerting::read_rules_file(text);
   if (!file) return say(Level::Warning, path_ + ": " + file.error().text + "; rules begin again");
-  evaluator_.emplace(options_, std::move(file->remembered));
-  if (!take(file->rules)) evaluator_.reset();
+  evaluator_.emplace(options_, std::move(file->state));
+  if (!use_rules(file->rules)) evaluator_.reset();
 }
 
-bool PosixRules::take(const std::string& text) {
+bool PosixRules::use_rules(const std::string& text) {
   text_ = text;
   const auto document = read_alert_document(text, {.file = "the rules", .stored = true});
   if (!document) {
@@ -90,7 +91,7 @@ void PosixRules::configure() {
 void PosixRules::prepare() {
   const Duration interval = interval_;
   if (std::exchange(options_.interval, interval) != interval && evaluator_) {
-    evaluator_.emplace(options_, alerting::Remembered(evaluator_->remembered()));
+    evaluator_.emplace(options_, alerting::EvaluatorState(evaluator_->state()));
     configure();
   }
   if (!std::exchange(loaded_, true)) load();
@@ -98,7 +99,7 @@ void PosixRules::prepare() {
   if (wanted_.empty() || wanted_ == text_) return;
   const std::string wanted = wanted_;
   lock.unlock();
-  take(wanted);
+  use_rules(wanted);
 }
 
 bool PosixRules::reads_metrics() const {
@@ -112,21 +113,22 @@ void PosixRules::add_certificates(WallTime at, Families& families) {
   if (control_now() >= certificates_due_) {
     certificates_due_ = control_now() + std::min(kCertificatesEvery, 6 * options_.interval);
     certificates_.clear();
-    bool beyond = false;
+    bool over_limit = false;
     for (const std::string& pattern : nodes_.certificates) {
       const auto paths = collector::glob_paths(files_, pattern, kCertificatesMax + 1);
-      beyond = beyond || paths.size() > kCertificatesMax;
+      over_limit = over_limit || paths.size() > kCertificatesMax;
       for (const std::string& path : paths) {
         if (certificates_.contains(path)) continue;
-        // A pattern finds keys too, and not every node has every file: `missing: fire` says so.
+        // Skip what is not a certificate: a pattern also matches keys, and not every node has every
+        // file. A rule with `missing: fire` reports a missing file.
         const Result<std::string> text = files_.read(path);
         const auto ends = text ? alerting::first_expiry(*text) : std::nullopt;
         if (!ends) continue;
-        beyond = beyond || certificates_.size() == kCertificatesMax;
+        over_limit = over_limit || certificates_.size() == kCertificatesMax;
         if (certificates_.size() < kCertificatesMax) certificates_[path] = *ends;
       }
     }
-    if (!std::exchange(too_many_files_, beyond) && beyond) {
+    if (!std::exchange(too_many_files_, over_limit) && over_limit) {
       say(Level::Warning, "not all of `certificates` are watched: a node reads " +
                               std::to_string(kCertificatesMax) + " files at most");
     }
@@ -145,16 +147,16 @@ std::optional<PosixRules::Evaluated> PosixRules::evaluate(WallTime at,
                                                           const Families& families) {
   if (!evaluator_) return std::nullopt;
   if (evaluator_->evaluate(at, series, families)) save_due_ = {};
-  std::size_t beyond = 0;
-  Evaluated found{evaluator_->firing(&beyond), evaluator_->due()};
+  std::size_t over_limit = 0;
+  Evaluated found{evaluator_->firing(&over_limit), evaluator_->due()};
   if (!nodes_.rules.empty()) found.idle.rules = fnv1a64(text_);
   for (std::uint32_t i = 0; i < evaluator_->idle().size(); ++i) {
     if (const alerting::IdleReason& why = evaluator_->idle()[i]; !why.text.empty())
       found.idle.items.push_back({i, why.text, static_cast<std::uint32_t>(why.stage)});
   }
-  if (!std::exchange(too_many_, beyond > 0) && beyond > 0) {
+  if (!std::exchange(too_many_alerts_, over_limit > 0) && over_limit > 0) {
     say(Level::Warning,
-        std::to_string(beyond) + " alerts of this node's rules are left out: a node has " +
+        std::to_string(over_limit) + " alerts of this node's rules are left out: a node has " +
             std::to_string(kAlertsOfNodeMax) + " at most, and half as many by one rule");
   }
   return found;
@@ -162,13 +164,13 @@ std::optional<PosixRules::Evaluated> PosixRules::evaluate(WallTime at,
 
 void PosixRules::save(bool now) {
   if (!evaluator_ || (!now && control_now() < save_due_)) return;
-  const alerting::Remembered& remembered = evaluator_->remembered();
-  const bool busy = std::any_of(remembered.progress.begin(), remembered.progress.end(),
+  const alerting::EvaluatorState& state = evaluator_->state();
+  const bool busy = std::any_of(state.progress.begin(), state.progress.end(),
                                 [](const auto& rule) { return !rule.second.empty(); });
   save_due_ = control_now() + (busy ? kSaveBusyEvery : kSaveIdleEvery);
-  const bool saved = replace_file(path_, alerting::write_rules_file(text_, remembered));
+  const bool saved = replace_file(path_, alerting::write_rules_file(text_, state));
   const int reason = errno;
-  if (std::exchange(unsaved_, !saved) || saved) return;
+  if (std::exchange(save_failed_, !saved) || saved) return;
   say(Level::Warning, "cannot write " + path_ + ": " + std::generic_category().message(reason) +
                           "; rules run on, and begin again after a restart");
 }

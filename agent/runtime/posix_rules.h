@@ -1,8 +1,8 @@
-// Who runs this node's rules?
+// Evaluates the alert rules on this node's metrics, and stores their state.
 //
-// A driver (DATA_DIR/rules.state, certificates' files, YAML and templates around
-// alerting/node/evaluator.h). set() is the control thread's; all else runs on the thread of the
-// history, with each measurement.
+// A driver (DATA_DIR/rules.state, certificate files, YAML and templates around
+// alerting/node/evaluator.h). The control thread calls set() and set_interval(). Everything else
+// runs on the history thread, with each measurement.
 #pragma once
 
 #include <atomic>
@@ -21,7 +21,7 @@
 
 namespace muster::agent {
 
-// For this node, or for a preview of its rules: everything but `recorded`.
+// The options for this node, or for a preview of its rules. Sets everything except `recorded`.
 [[nodiscard]] alerting::EvaluatorOptions evaluator_options(
     const std::string& cluster, const NodeName& node, const std::string& zone,
     const std::map<std::string, std::string>& labels);
@@ -33,14 +33,14 @@ class PosixRules {
   // Does not touch the disk. `files` outlives this object.
   PosixRules(const Config& config, const collector::HostFs& files, Recorded recorded);
 
-  bool set(const std::string& text);  // RunRules; false: they are the ones that it has
-  void set_interval(Duration interval) { interval_ = interval; }  // the control thread's, too
+  bool set(const std::string& text);  // handles RunRules; false if the rules are unchanged
+  void set_interval(Duration interval) { interval_ = interval; }  // on the control thread
 
-  // Takes what set() was given, or at first what the file has. Before the other calls of a
+  // Applies the rules from set(), or initially those from the state file. Call this first in each
   // measurement.
   void prepare();
   [[nodiscard]] bool reads_builtin() const { return evaluator_ && nodes_.builtin; }
-  [[nodiscard]] bool reads_metrics() const;  // a rule of the document names one
+  [[nodiscard]] bool reads_metrics() const;  // whether a user-defined rule names a metric
   void add_certificates(WallTime at, Families& families);
 
   struct Evaluated {
@@ -48,15 +48,15 @@ class PosixRules {
     std::optional<Duration> due;  // alerting::Evaluator::due()
     rpc::IdleRules idle{};
   };
-  // Nothing: no coordinator has said yet which rules there are.
+  // Returns nothing until a coordinator has sent the rules.
   [[nodiscard]] std::optional<Evaluated> evaluate(WallTime at, const collector::Measured& series,
                                                   const Families& families);
-  // When something has changed, from time to time, or `now`.
+  // Saves the state if it has changed, if the periodic save is due, or if `now` is set.
   void save(bool now);
 
  private:
   void load();
-  bool take(const std::string& text);  // false: it cannot be read
+  bool use_rules(const std::string& text);  // false if the text cannot be parsed
   void configure();
 
   std::string path_;
@@ -64,16 +64,16 @@ class PosixRules {
   alerting::EvaluatorOptions options_;
   std::atomic<Duration> interval_;
   std::mutex mutex_;
-  std::string wanted_;  // under the mutex; empty: nobody has said
+  std::string wanted_;  // guarded by mutex_; empty until set() is called
   bool loaded_ = false;
-  std::string text_;  // that is run
+  std::string text_;  // the rules in use
   alerting::NodeRules nodes_;
   std::optional<alerting::Evaluator> evaluator_;
-  std::map<std::string, WallTime> certificates_;  // their ends, by path
+  std::map<std::string, WallTime> certificates_;  // expiry times, by path
   Instant certificates_due_{};
   Instant save_due_{};
-  bool unsaved_ = false;   // and that was said
-  bool too_many_ = false;  // alerts; likewise
+  bool save_failed_ = false;      // the last save failed and was logged
+  bool too_many_alerts_ = false;  // there are too many alerts, and that was logged
   bool too_many_files_ = false;
 };
 

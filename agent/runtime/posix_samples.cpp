@@ -22,11 +22,11 @@ namespace {
 
 using collector::Sampled;
 
-constexpr Duration kAnswerWithin = std::chrono::seconds(3);
+constexpr Duration kFetchTimeout = std::chrono::seconds(3);
 constexpr std::size_t kAnswerBytesMax = std::size_t{8} << 20;
-constexpr std::size_t kAskedAtOnce = 32;
+constexpr std::size_t kFetchesAtOnce = 32;
 
-std::string url_of(const SampleAsk& ask) {
+std::string url_of(const SampleRequest& ask) {
   const muster::Measure& measure = ask.measure;
   if (measure.kind == MeasureKind::Metric)
     return "http://" + Address{ask.host, measure.port}.text() + measure.place;
@@ -39,14 +39,14 @@ Result<Sampled> sampled_of(const muster::Measure& measure, const HttpOutcome& an
   if (!answer.reached) return fail(Code::Unavailable, answer.error);
   if (answer.truncated) return fail(Code::Exhausted, "the answer has more than 8 MiB");
   const bool own = measure.kind == MeasureKind::Metric;
-  // With these two Prometheus says what is wrong with a query.
+  // Prometheus explains an invalid query in a response with status 400 or 422.
   if (answer.status != 200 && (own || (answer.status != 400 && answer.status != 422)))
     return fail(Code::Unavailable, measure.place + " answers " + std::to_string(answer.status));
   return own ? collector::metric_in(answer.body, measure.query, whole_match)
              : collector::number_in(answer.body);
 }
 
-Result<Sampled> use_of(const SampleAsk& ask, const Families& families) {
+Result<Sampled> use_of(const SampleRequest& ask, const Families& families) {
   const bool cpu = ask.measure.kind == MeasureKind::Cpu;
   const std::pair<std::string, std::string> label("copy", std::to_string(ask.instance));
   for (const Family& family : families) {
@@ -62,25 +62,26 @@ Result<Sampled> use_of(const SampleAsk& ask, const Families& families) {
 
 }  // namespace
 
-// What the thread keeps from one round to the next.
+// The state that the thread keeps between rounds.
 class PosixSamples::Round {
  public:
-  Readings take(const std::vector<SampleAsk>& asks, bool all, const View& view) {
+  Readings take(const std::vector<SampleRequest>& asks, bool all, const View& view) {
     sampler_.keep_only(asks);
-    std::vector<collector::Copy> copies;
-    std::vector<const SampleAsk*> used;
-    std::map<std::string, std::vector<const SampleAsk*>> by_url;
-    for (const SampleAsk& ask : asks) {
-      const auto copy = view.instances.find(ask.instance);
-      if (copy == view.instances.end() || copy->second.status.pid == 0) continue;
+    std::vector<collector::Copy> instances;
+    std::vector<const SampleRequest*> used;
+    std::map<std::string, std::vector<const SampleRequest*>> by_url;
+    for (const SampleRequest& ask : asks) {
+      const auto found = view.instances.find(ask.instance);
+      if (found == view.instances.end() || found->second.status.pid == 0) continue;
       const bool of_process = ask.measure.kind <= MeasureKind::Memory;
-      if (of_process && (copies.empty() || copies.back().id != ask.instance))
-        copies.push_back({copy->second.workload, ask.instance, copy->second.status.pid,
-                          copy->second.start_time});
+      if (of_process && (instances.empty() || instances.back().id != ask.instance))
+        instances.push_back({found->second.workload, ask.instance, found->second.status.pid,
+                             found->second.start_time});
       if (all || !sampler_.knows(ask)) (of_process ? used : by_url[url_of(ask)]).push_back(&ask);
     }
-    const Result<Families> families = used.empty() ? Families() : workloads_.collect(fs_, copies);
-    for (const SampleAsk* ask : used) {
+    const Result<Families> families =
+        used.empty() ? Families() : workloads_.collect(fs_, instances);
+    for (const SampleRequest* ask : used) {
       Result<Sampled> use =
           families.and_then([&](const Families& some) { return use_of(*ask, some); });
       if (use && ask->measure.kind == MeasureKind::Memory)  // the working set, as in Kubernetes
@@ -92,17 +93,17 @@ class PosixSamples::Round {
   }
 
  private:
-  // Some of them, which it takes away.
-  void fetch(std::map<std::string, std::vector<const SampleAsk*>>& by_url) {
+  // Fetches up to kFetchesAtOnce URLs, and removes them from `by_url`.
+  void fetch(std::map<std::string, std::vector<const SampleRequest*>>& by_url) {
     using Answer = std::pair<HttpOutcome, Instant>;
-    std::vector<std::pair<std::future<Answer>, std::vector<const SampleAsk*>>> open;
-    while (!by_url.empty() && open.size() < kAskedAtOnce) {
+    std::vector<std::pair<std::future<Answer>, std::vector<const SampleRequest*>>> open;
+    while (!by_url.empty() && open.size() < kFetchesAtOnce) {
       auto next = by_url.extract(by_url.begin());
       const auto promise = std::make_shared<std::promise<Answer>>();
       open.emplace_back(promise->get_future(), std::move(next.mapped()));
       HttpRequest request;
       request.url = std::move(next.key());
-      request.timeout = kAnswerWithin;
+      request.timeout = kFetchTimeout;
       request.body_bytes_max = kAnswerBytesMax;
       request.follow_same_host_redirects = true;
       transfers_.start(std::move(request), [promise](HttpOutcome outcome) {
@@ -111,7 +112,7 @@ class PosixSamples::Round {
     }
     for (auto& [future, asks] : open) {
       const auto [answer, at] = future.get();
-      for (const SampleAsk* ask : asks)
+      for (const SampleRequest* ask : asks)
         sampler_.on_sample(*ask, sampled_of(ask->measure, answer, whole_match_), at);
     }
   }
@@ -126,7 +127,7 @@ class PosixSamples::Round {
 PosixSamples::~PosixSamples() {
   {
     const std::lock_guard lock(mutex_);
-    ending_ = true;
+    stopping_ = true;
   }
   woken_.notify_one();
   if (thread_.joinable()) thread_.join();
@@ -150,13 +151,13 @@ void PosixSamples::run() {
   using Clock = std::chrono::steady_clock;
   pthread_setname_np(pthread_self(), "samples");
   Round round;
-  std::vector<SampleAsk> asks;
+  std::vector<SampleRequest> asks;
   Clock::time_point due{};
   std::unique_lock lock(mutex_);
-  for (const auto woken = [this] { return ending_ || asked_; };; lock.lock()) {
+  for (const auto woken = [this] { return stopping_ || asked_; };; lock.lock()) {
     asks.empty() ? woken_.wait(lock, woken)
                  : static_cast<void>(woken_.wait_until(lock, due, woken));
-    if (ending_) return;
+    if (stopping_) return;
     const bool all = asks.empty() || Clock::now() >= due;
     if (asked_) asks = *std::exchange(asked_, std::nullopt);
     lock.unlock();

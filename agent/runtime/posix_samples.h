@@ -1,7 +1,7 @@
-// Who measures the copies that the coordinator asks for?
+// Measures instances at the coordinator's request.
 //
-// A driver (a thread, from the first ask on; /proc, control groups, libcurl). Owned by the control
-// thread. What is new is sampled at once, everything each kSampleEvery.
+// A driver (/proc, control groups, libcurl, and a thread that starts with the first request). Owned
+// by the control thread. A new request is sampled at once, and all requests every kSampleEvery.
 #pragma once
 
 #include <condition_variable>
@@ -20,7 +20,7 @@ namespace muster::agent {
 
 class PosixSamples {
  public:
-  using Taken = std::function<void(Readings)>;  // on its own thread
+  using Taken = std::function<void(Readings)>;  // called on the sampling thread
 
   // Pre: `views` outlives this object.
   PosixSamples(const Published<View>& views, Taken taken)
@@ -39,8 +39,8 @@ class PosixSamples {
   Taken taken_;
   std::mutex mutex_;
   std::condition_variable woken_;
-  std::optional<std::vector<SampleAsk>> asked_;  // since the thread last looked
-  bool ending_ = false;
+  std::optional<std::vector<SampleRequest>> asked_;  // set until the thread picks it up
+  bool stopping_ = false;
   std::thread thread_;
 };
 

@@ -22,14 +22,14 @@
 namespace muster::agent {
 namespace {
 
-constexpr auto kNatLookEvery = std::chrono::seconds(1);
+constexpr auto kNatSyncInterval = std::chrono::seconds(1);
 constexpr const char* kEndingFlows = "ending connections to service IPs";
 
-// Each is there for as long as what it is named for may be.
+// Each directory exists for as long as the load balancer or the link may exist.
 std::string router_directory(const Config& config) { return config.data_dir + "/router"; }
 std::string link_directory(const Config& config) { return config.data_dir + "/link"; }
 
-// What the link was made for; empty: none is needed.
+// Describes the settings that the link is created for. Empty if no link is needed.
 std::string link_purpose(const Config& config) {
   const ServicesConfig& services = config.services;
   const std::string range =
@@ -64,11 +64,12 @@ Status remove_addresses(const Config& config) {
   return done ? remove_directory(directory) : done;
 }
 
-// Where others reach this node, if that is one of its addresses.
+// The address at which other nodes reach this node, if it is a local address.
 Result<IpAddress> source_for(const Config& config) {
   for (const std::string& host : {config.advertised_host(), config.listen.address}) {
     const auto ip = parse_ip(host);
-    if (ip && ip->six == config.services.range->ip.six && !is_everywhere(host) && has_address(host))
+    if (ip && ip->six == config.services.range->ip.six && !is_wildcard_host(host) &&
+        has_address(host))
       return *ip;
   }
   return fail(
@@ -88,7 +89,8 @@ discovery::Containers containers_of(const View& view, bool six) {
       if (own == view.instances.end() || !is_container(*own)) continue;
       const auto outer = parse_ip(endpoint.address.host);
       const auto inner = discovery::address_of_container(own->second.status.pid, six);
-      if (!outer || !inner || has_address(inner->text())) continue;  // in the node's own network
+      // the container uses the host's network
+      if (!outer || !inner || has_address(inner->text())) continue;
       for (const auto& [published, port] : own->second.container_ports)
         containers[{*outer, published}] = {*inner, port};
     }
@@ -111,19 +113,19 @@ Status prepare_traffic(const Config& config, const TrafficHost& host) {
     if (Status free = discovery::check_range_is_free(*services.range); !free) return free;
   }
   const std::string purpose = link_purpose(config);
-  const std::string noted = link_directory(config) + "/purpose";
+  const std::string purpose_file = link_directory(config) + "/purpose";
   std::string before;
-  const bool same = read_file(noted, purpose.size() + 1, before) && before == purpose;
+  const bool same = read_file(purpose_file, purpose.size() + 1, before) && before == purpose;
   for (const Status& gone : {same ? Status() : remove_addresses(config),
                              services.router.on() ? Status() : remove_router(config, host)}) {
     if (!gone)
-      say(Level::Warning, "what an earlier configuration has set up stays: " + gone.error().text);
+      say(Level::Warning, "cannot clean up after an earlier configuration: " + gone.error().text);
   }
-  // What fails here is said by the part that needs it.
+  // A failure here is reported later, by the component that needs the directory.
   if (services.router.on()) ::mkdir(router_directory(config).c_str(), 0700);
   if (purpose.empty() || same) return {};
   ::mkdir(link_directory(config).c_str(), 0700);
-  if (!replace_file(noted, purpose)) say(Level::Warning, "cannot write " + noted);
+  if (!replace_file(purpose_file, purpose)) say(Level::Warning, "cannot write " + purpose_file);
   return {};
 }
 
@@ -131,7 +133,7 @@ Status remove_traffic(const Config& config, const TrafficHost& host,
                       const discovery::ServiceList& list) {
   constexpr Duration kRestOfStop = std::chrono::seconds(30);
   if (config.services.router.on()) {
-    tell_systemd(more_time(discovery::longest_stop_grace(list) + kRestOfStop));
+    notify_systemd(extend_timeout_line(discovery::longest_stop_grace(list) + kRestOfStop));
     discovery::PosixHaproxy haproxy(router_directory(config), host.agent_id, host.launcher);
     discovery::stop_after_requests(haproxy, config.services.router, list);
   }
@@ -158,9 +160,9 @@ PosixDirectTraffic::PosixDirectTraffic(const Config& config, const TrafficHost& 
 
 void PosixDirectTraffic::follow(const View& view) {
   const discovery::ServiceList& list = view.services;
-  const discovery::Ending ending = endings_.follow(list);
+  const discovery::StalePeers ending = endings_.follow(list);
   if (list.known() && router_) follow_routes(list);
-  drains_.look([&](const std::vector<Drain>& drains) {
+  drains_.poll([&](const std::vector<Drain>& drains) {
     return router_ ? router_->open_drains(drains, list) : std::set<std::uint64_t>();
   });
   if (router_) instruments_.set("muster_router_up", {}, router_->up() ? 1 : 0);
@@ -182,7 +184,7 @@ void PosixDirectTraffic::count_requests(const discovery::ServiceList& list) {
 void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
   router_->set_certificates(certificates_.read());
   report_("router", router_->follow(list));
-  count_requests(list);  // afterwards: a change of the list must not wait for it
+  count_requests(list);  // last, so that it does not delay a change of the list
   const std::uint64_t reloads = router_->take_reloads();
   if (reloads != 0)
     instruments_.count("muster_router_reloads_total", {}, static_cast<double>(reloads));
@@ -194,8 +196,9 @@ void PosixDirectTraffic::follow_routes(const discovery::ServiceList& list) {
   report("router.expiry", router_->expiring_certificates());
 }
 
-PosixVirtualTraffic::PosixVirtualTraffic(const Config& config, collector::Instruments& instruments,
-                                         ReportPart report, DrainWatch drains)
+PosixServiceIpTraffic::PosixServiceIpTraffic(const Config& config,
+                                             collector::Instruments& instruments, ReportPart report,
+                                             DrainWatch drains)
     : config_(config),
       instruments_(instruments),
       report_(std::move(report)),
@@ -204,11 +207,11 @@ PosixVirtualTraffic::PosixVirtualTraffic(const Config& config, collector::Instru
       nat_(naming_of(config), link_directory(config)),
       endings_(config.node.name, naming_of(config)) {}
 
-void PosixVirtualTraffic::follow(const View& view) {
-  discovery::Ending ending = endings_.follow(view.services);
+void PosixServiceIpTraffic::follow(const View& view) {
+  discovery::StalePeers ending = endings_.follow(view.services);
   if (view.services.known()) follow_addresses(view, ending);
   follow_suspects(view);
-  drains_.look(
+  drains_.poll(
       [&](const std::vector<Drain>& drains) { return open_drains(drains, view.services); });
   if (ending.empty()) return;
   const Status ended = discovery::forget_flows(range_, ending).and_then([&](const auto& flows) {
@@ -217,27 +220,30 @@ void PosixVirtualTraffic::follow(const View& view) {
   if (!ended || !ending.dead.empty()) report_(kEndingFlows, ended);
 }
 
-void PosixVirtualTraffic::follow_addresses(const View& view, discovery::Ending& ending) {
+void PosixServiceIpTraffic::follow_addresses(const View& view, discovery::StalePeers& ending) {
   const auto now = std::chrono::steady_clock::now();
-  if (std::exchange(nat_index_, view.services.index) == view.services.index && now < nat_again_)
+  if (std::exchange(nat_index_, view.services.index) == view.services.index && now < next_nat_sync_)
     return;
-  nat_again_ = now + kNatLookEvery;
+  next_nat_sync_ = now + kNatSyncInterval;
   const discovery::Containers before =
       std::exchange(containers_, containers_of(view, range_.ip.six));
   for (const auto& [published, inner] : before) {
     if (ending.unlisted.contains(published)) ending.unlisted.insert(inner);
     if (ending.dead.contains(published)) ending.dead.insert(inner);
   }
-  const Result<bool> anew = nat_.follow(view.services, containers_);
-  ending.unled = anew.value_or(false);
-  const auto route = [&](const IpAddress& source) { return discovery::keep_route(range_, source); };
+  const Result<bool> rebuilt = nat_.follow(view.services, containers_);
+  ending.rules_were_missing = rebuilt.value_or(false);
+  const auto route = [&](const IpAddress& source) {
+    return discovery::ensure_route(range_, source);
+  };
   report_("services.range",
-          anew ? source_for(config_).and_then(route) : tl::unexpected(anew.error()));
+          rebuilt ? source_for(config_).and_then(route) : tl::unexpected(rebuilt.error()));
 }
 
-// If the kernel cannot be asked, that is reported, and no stop in the cluster waits for it.
-std::set<std::uint64_t> PosixVirtualTraffic::open_drains(const std::vector<Drain>& drains,
-                                                         const discovery::ServiceList& list) {
+// If the kernel query fails, the failure is reported, and the drain does not delay any stop in the
+// cluster.
+std::set<std::uint64_t> PosixServiceIpTraffic::open_drains(const std::vector<Drain>& drains,
+                                                           const discovery::ServiceList& list) {
   std::set<std::uint64_t> open;
   std::multimap<discovery::Peer, std::uint64_t> by_peer;
   for (const Drain& drain : drains) {
@@ -257,8 +263,9 @@ std::set<std::uint64_t> PosixVirtualTraffic::open_drains(const std::vector<Drain
   return open;
 }
 
-// At once for a new one, and again for as long as it lasts: a suspect still gets new connections.
-void PosixVirtualTraffic::follow_suspects(const View& view) {
+// Diverts flows away from suspected nodes: at once for a new suspect, and then repeatedly, because
+// a suspect still gets new connections.
+void PosixServiceIpTraffic::follow_suspects(const View& view) {
   if (std::exchange(member_changes_, view.member_changes) != view.member_changes) {
     const std::set<NodeName> before = std::exchange(suspects_, {});
     for (const auto& [name, member] : *view.members) {
@@ -268,7 +275,7 @@ void PosixVirtualTraffic::follow_suspects(const View& view) {
   }
   const auto now = std::chrono::steady_clock::now();
   if (suspects_.empty() || now < divert_at_) return;
-  divert_at_ = now + kNatLookEvery;
+  divert_at_ = now + kNatSyncInterval;
   const discovery::Detours detours =
       discovery::detours_around(suspects_, view.services, view.naming, containers_);
   if (detours.empty()) return;

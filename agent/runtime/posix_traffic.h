@@ -1,8 +1,9 @@
-// In which order do the kernel and HAProxy hear of a change of services?
+// Applies changes of services to the kernel and to HAProxy, in the right order.
 //
-// A driver (those of discovery/traffic). Each class has a thread of its own, which it blocks: a
-// reload of HAProxy takes seconds, and so do many rules. First nothing new goes to a failed node,
-// then open connections to it end: so whoever connects again finds another.
+// A driver (uses the drivers of discovery/traffic). Each class runs on its own thread and blocks
+// it, because reloading HAProxy or installing many rules takes seconds. New traffic to a failed
+// node is stopped before its open connections are closed, so that a client that reconnects reaches
+// another node.
 #pragma once
 
 #include <chrono>
@@ -17,13 +18,14 @@
 #include "agent/runtime/host/posix_drain_watch.h"
 #include "agent/runtime/host/prometheus_request_metrics.h"
 #include "collector/exposition/prometheus_exposition.h"
-#include "discovery/traffic/endings.h"
 #include "discovery/traffic/posix_nat.h"
 #include "discovery/traffic/posix_router.h"
+#include "discovery/traffic/stale_peers.h"
 
 namespace muster::agent {
 
-// How a part is, by its key in muster.yaml; repeats do no harm. Any thread.
+// Reports the status of a component, named by its key in muster.yaml. Repeated reports are
+// harmless. Any thread.
 using ReportPart = std::function<void(const char* part, const Status& works)>;
 
 using ReportTraffic = std::function<void(TrafficReport)>;  // any thread
@@ -33,12 +35,12 @@ struct TrafficHost {
   std::shared_ptr<workloads::Launcher> launcher;
 };
 
-// Both adopt what the agent before has left. `config` and `instruments` outlive them. Pre:
-// prepare_traffic(). follow() is called with every change, and often where there is a range or a
-// router to look after. Until there is a list, all stays as it is.
+// Both classes below adopt what the previous agent set up. `config` and `instruments` outlive them.
+// Pre: prepare_traffic(). follow() is called on every change, and also frequently if services.range
+// or the HTTP load balancer is enabled. Nothing is changed until the list of services is known.
 
-// What goes to an endpoint's own address: the connections of programs, and the router if there is
-// one.
+// Handles traffic to an endpoint's own address: the connections of programs, and the HTTP load
+// balancer if it is enabled.
 class PosixDirectTraffic {
  public:
   PosixDirectTraffic(const Config& config, const TrafficHost& host,
@@ -56,22 +58,22 @@ class PosixDirectTraffic {
   ReportPart report_;
   ReportTraffic report_traffic_;
   DrainWatch drains_;
-  const Published<RouteCertificates>& certificates_;  // null: not known yet
+  const Published<RouteCertificates>& certificates_;  // holds null until they are known
   bool had_outliers_ = false;                         // in the last report
   RequestMetrics metrics_{instruments_};
   std::optional<discovery::PosixRouter> router_;
-  discovery::Endings endings_;
+  discovery::StalePeerTracker endings_;
 };
 
-// What goes to a virtual address. Pre: services.range.
-class PosixVirtualTraffic {
+// Handles traffic to service IPs. Pre: services.range is set.
+class PosixServiceIpTraffic {
  public:
-  PosixVirtualTraffic(const Config& config, collector::Instruments& instruments, ReportPart report,
-                      DrainWatch drains);
+  PosixServiceIpTraffic(const Config& config, collector::Instruments& instruments,
+                        ReportPart report, DrainWatch drains);
   void follow(const View& view);
 
  private:
-  void follow_addresses(const View& view, discovery::Ending& ending);
+  void follow_addresses(const View& view, discovery::StalePeers& ending);
   void follow_suspects(const View& view);
   [[nodiscard]] std::set<std::uint64_t> open_drains(const std::vector<Drain>& drains,
                                                     const discovery::ServiceList& list);
@@ -82,19 +84,20 @@ class PosixVirtualTraffic {
   DrainWatch drains_;
   IpPrefix range_;
   discovery::PosixNat nat_;
-  std::uint64_t nat_index_ = 0;       // of the list that it has
-  discovery::Containers containers_;  // likewise
-  std::chrono::steady_clock::time_point nat_again_{};
-  std::uint64_t member_changes_ = 0;  // when suspects_ were taken
+  std::uint64_t nat_index_ = 0;       // of the list that nat_ has applied
+  discovery::Containers containers_;  // as last applied by nat_
+  std::chrono::steady_clock::time_point next_nat_sync_{};
+  std::uint64_t member_changes_ = 0;  // its value when suspects_ was computed
   std::set<NodeName> suspects_;
   std::chrono::steady_clock::time_point divert_at_{};
-  discovery::Endings endings_;
+  discovery::StalePeerTracker endings_;
 };
 
-// Takes away what an agent with another configuration has left, and makes directories. Fails with
-// InvalidArgument where services.range is in use on this node.
+// Removes what an agent with a different configuration has set up, and creates directories. Fails
+// with InvalidArgument if services.range is already in use on this node.
 [[nodiscard]] Status prepare_traffic(const Config& config, const TrafficHost& host);
-// Of a node that leaves: its router, virtual addresses and link. It waits for open requests.
+// Removes the HTTP load balancer, the service IPs and muster's network interface from a node that
+// leaves. Waits for open requests.
 [[nodiscard]] Status remove_traffic(const Config& config, const TrafficHost& host,
                                     const discovery::ServiceList& list);
 

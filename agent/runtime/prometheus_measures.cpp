@@ -61,9 +61,9 @@ void measure_rules(collector::Instruments& to, const ClusterState& state) {
   Series counts;
   for (const auto& [name, record] : state.workloads) {
     if (record.roll.stage != Stage::None)
-      rolls.push_back(
-          {{{"workload", name}},
-           double(record.roll.pause == Pause::NoData ? RollState::Failed : state_of(record.roll))});
+      rolls.push_back({{{"workload", name}},
+                       double(record.roll.pause == Pause::NoData ? RolloutState::Failed
+                                                                 : state_of(record.roll))});
     if (record.spec.scale) counts.push_back({{{"workload", name}}, double(record.replicas())});
   }
   Series successes;
@@ -113,7 +113,7 @@ void measure_fitness(collector::Instruments& to, const MasterView& master, WallT
     const Uptime uptime = uptime_of(history_of(state, record, now), now);
     if (uptime.day) uptimes.push_back({{{"workload", name}, {"window", "24h"}}, *uptime.day});
     if (uptime.month) uptimes.push_back({{{"workload", name}, {"window", "30d"}}, *uptime.month});
-    if (record.roll.like != 0 && !record.roll.why.empty())
+    if (record.roll.rollback_to != 0 && !record.roll.why.empty())
       reverted.push_back({labels, unix_seconds(record.applied_at)});
   }
   to.replace("muster_node_condition", conditions);

@@ -10,7 +10,7 @@ Result<ZoneRules> load_zone_rules(const std::string& name) {
   absl::TimeZone zone;
   if (name == "Local") {
     zone = absl::LocalTimeZone();
-  } else if (const auto known = load_zone(name); !known) {  // which also refuses paths
+  } else if (const auto known = load_zone(name); !known) {  // load_zone() also refuses file paths
     return tl::unexpected(known.error());
   } else {
     absl::LoadTimeZone(name, &zone);

@@ -1,4 +1,4 @@
-// The offsets and abbreviations of a time zone, for templates.
+// Loads the offsets and abbreviations of a time zone, for templates.
 //
 // Driver (Abseil's time zones); any thread.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace muster::alerting::gotemplate {
 
-// Of a name of the IANA database, or of "Local". NotFound: this machine has none such.
+// `name` is a name in the IANA database, or "Local". NotFound: this machine does not have the zone.
 [[nodiscard]] Result<ZoneRules> load_zone_rules(const std::string& name);
 
 }  // namespace muster::alerting::gotemplate

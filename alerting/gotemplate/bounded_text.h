@@ -1,6 +1,6 @@
-// A text that grows within the limits of a rendering.
+// A string builder that enforces the size and step limits of a rendering.
 //
-// Pure. After the first failure nothing is added; a writer asks ok() to stop early.
+// Pure. Nothing is added after the first failure. A caller can test ok() to stop early.
 #pragma once
 
 #include <string>

@@ -37,7 +37,7 @@ ZoneState zone_at(const Location* location, std::int64_t unix_seconds) {
   return location != nullptr ? location->rules(unix_seconds) : ZoneState{0, "UTC"};
 }
 
-// `number` / `unit`, without zeros at the end of the fraction. `unit` is a power of ten.
+// Formats `number` / `unit` without trailing zeros in the fraction. `unit` is a power of ten.
 std::string decimal_text(std::uint64_t number, std::uint64_t unit) {
   std::string fraction = std::to_string(unit + number % unit).substr(1);
   fraction.erase(fraction.find_last_not_of('0') + 1);

@@ -18,10 +18,10 @@ struct Location {
   std::string name;
   ZoneRules rules;
 };
-// `abbreviation` is also its name, and may be empty.
+// `abbreviation` is also the name of the location, and may be empty.
 [[nodiscard]] Location fixed_location(int offset_seconds, const std::string& abbreviation);
 
-// Within 20,000 years of 1970.
+// A point in time, within 20,000 years of 1970.
 struct Time {
   std::int64_t seconds = kZeroTimeSeconds;  // Unix time
   std::int64_t nanoseconds = 0;             // 0 to 999,999,999
@@ -29,7 +29,7 @@ struct Time {
 };
 [[nodiscard]] Time time_of(WallTime wall);
 
-// What a clock and a calendar at the time's location show.
+// The local date and time of a Time at its location.
 struct CivilTime {
   int year = 0;
   int month = 1;
@@ -50,10 +50,10 @@ struct CivilTime {
 [[nodiscard]] std::optional<Time> added(const Time& time, std::int64_t duration);
 [[nodiscard]] std::optional<Time> added_date(const Time& time, std::int64_t years,
                                              std::int64_t months, std::int64_t days);
-// To a multiple of `unit` since the zero time: the nearest one, or else the one before.
+// Rounds to a multiple of `unit` since the zero time: to the nearest if `nearest`, otherwise down.
 [[nodiscard]] std::optional<Time> rounded(const Time& time, std::int64_t unit, bool nearest);
 
-// To the nearest multiple of `unit`; halves go away from zero. Saturates.
+// Rounds to the nearest multiple of `unit`, with halves away from zero. Saturates.
 [[nodiscard]] std::int64_t rounded_duration(std::int64_t duration, std::int64_t unit);
 [[nodiscard]] std::string duration_text(std::int64_t duration);  // 1h2m3.5s
 

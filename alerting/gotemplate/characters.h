@@ -1,4 +1,4 @@
-// Classes of ASCII characters, scanning of texts, and UTF-8.
+// Helpers to classify ASCII characters, scan strings, and decode and encode UTF-8.
 //
 // Pure functions.
 #pragma once
@@ -19,15 +19,15 @@ constexpr bool is_hex_digit(char c) {
 constexpr bool is_one_of(char c, std::string_view set) {
   return set.find(c) != std::string_view::npos;
 }
-// A zero byte beyond the end.
+// Returns a zero byte if `at` is past the end.
 constexpr char char_at(std::string_view text, std::size_t at) {
   return at < text.size() ? text[at] : '\0';
 }
 
-// Takes `prefix` off `text`, if `text` starts with it.
+// Removes `prefix` from `text` if `text` starts with it, and returns whether it did.
 bool take_prefix(std::string_view& text, std::string_view prefix);
 
-// Takes the leading characters that `fits` accepts off `text`, and returns them.
+// Removes the leading characters that `fits` accepts from `text`, and returns them.
 template <class Predicate>
 std::string_view take_while(std::string_view& text, const Predicate& fits) {
   std::size_t count = 0;
@@ -37,9 +37,10 @@ std::string_view take_while(std::string_view& text, const Predicate& fits) {
   return taken;
 }
 
-[[nodiscard]] bool starts_with_any_case(std::string_view text, std::string_view prefix);  // ASCII
+// Ignores the case of ASCII letters.
+[[nodiscard]] bool starts_with_any_case(std::string_view text, std::string_view prefix);
 
-// At least `digits` digits, in lower case unless `upper`.
+// Formats `number` with at least `digits` digits, in lower case unless `upper`.
 [[nodiscard]] std::string digits_of(std::uint64_t number, int base, std::size_t digits = 1,
                                     bool upper = false);
 
@@ -47,12 +48,12 @@ inline constexpr char32_t kReplacementRune = 0xfffd;
 
 struct Rune {
   char32_t point;          // kReplacementRune for a byte that is not UTF-8
-  std::string_view bytes;  // as it stood in the text
+  std::string_view bytes;  // the original bytes in the text
   [[nodiscard]] bool is_valid() const { return point != kReplacementRune || bytes.size() > 1; }
 };
-Rune take_rune(std::string_view& text);  // Pre: not empty
+Rune take_rune(std::string_view& text);  // removes one character; Pre: not empty
 [[nodiscard]] std::size_t count_runes(std::string_view text);
-[[nodiscard]] bool is_code_point(std::int64_t number);  // and no surrogate
+[[nodiscard]] bool is_code_point(std::int64_t number);  // false for a surrogate
 void append_rune(std::string& out, char32_t point);     // Pre: is_code_point(point)
 
 }  // namespace muster::alerting::gotemplate

@@ -23,7 +23,7 @@ struct ArgumentTypes {
   [[nodiscard]] std::size_t size() const { return written.size() + (piped ? 1 : 0); }
 };
 
-// Of `index` and `slice`, it follows from the arguments.
+// The result type of `index` and `slice` depends on their arguments.
 Type result_type(const Function& function, std::span<const Type> arguments) {
   if (function.name == "slice") return arguments[0];
   if (function.name != "index") return function.result;
@@ -32,7 +32,7 @@ Type result_type(const Function& function, std::span<const Type> arguments) {
   return type;
 }
 
-// After the first fault every type is Any and nothing more is checked.
+// After the first error, every type is Any and nothing more is checked.
 class Checker {
  public:
   Checker(const Definitions& definitions, Format format, Workspace& work)
@@ -46,17 +46,17 @@ class Checker {
   }
 
  private:
-  // Records a failure. Returns whether the check goes on.
+  // Records the error in `result`, if any. Returns whether checking continues.
   template <class T>
   bool accept(const Result<T>& result, std::size_t at) {
     if (!result && !fault_) fault_ = source_->located(at, result.error());
     return !fault_;
   }
-  bool pay(std::size_t at, std::size_t steps) {
+  bool spend_steps(std::size_t at, std::size_t steps) {
     return accept(depth_ > kDepthMax ? too_deep() : work_.spend(steps), at);
   }
 
-  // A variable that is assigned to may get a value of another type.
+  // A variable that is reassigned may change its type, so its type is Any.
   [[nodiscard]] Type variable_type(std::string_view name, Type declared) const {
     return source_->reassigned.contains(name) ? Type::Any : declared;
   }
@@ -78,7 +78,7 @@ class Checker {
     const std::size_t outer = variables_.size();
     ++depth_;
     for (const Statement& statement : block) {
-      if (!pay(statement.at, 1 + statement.text.size() / kBytesPerStep)) break;
+      if (!spend_steps(statement.at, 1 + statement.text.size() / kBytesPerStep)) break;
       check_statement(statement, dot);
     }
     --depth_;
@@ -95,14 +95,15 @@ class Checker {
         accept(html_.escape("", Type::String, LastFunction::Other), statement.at);
     } else if (statement.form == Statement::Form::Template) {
       const auto called = definitions_.find(statement.text);
-      if (accept(called, statement.at) && pay(statement.at, kStepsPerDefinition))
+      if (accept(called, statement.at) && spend_steps(statement.at, kStepsPerDefinition))
         check_definition(**called, type_of(statement.pipeline, dot));
     } else if (!statement.branches.empty()) {
       check_branches(statement, dot);
     }
   }
 
-  // The HTML is followed on from the end of the first branch. Rendering follows the real one.
+  // Checking continues with the HTML context at the end of the first branch. The renderer uses the
+  // context of the branch that is actually taken.
   void check_branches(const Statement& statement, Type dot) {
     const std::size_t outer = variables_.size();
     const HtmlContext before = html_;
@@ -156,7 +157,7 @@ class Checker {
   }
 
   Type type_of(const Operand& operand, const ArgumentTypes& arguments, Type dot) {
-    if (!pay(operand.at, 1 + operand.fields.size())) return Type::Any;
+    if (!spend_steps(operand.at, 1 + operand.fields.size())) return Type::Any;
     const ArgumentTypes own = operand.fields.empty() ? arguments : ArgumentTypes{};
     if (own.size() > 0 && operand.function == nullptr)
       accept(Status(takes_no_arguments()), operand.at);
@@ -185,7 +186,7 @@ class Checker {
     return type;
   }
 
-  // `types` has the receiver of a method.
+  // For a method, `types` already contains the type of the receiver.
   Type type_of_call(const Function& function, std::vector<Type> types,
                     const ArgumentTypes& arguments, std::size_t at, Type dot) {
     if (!accept(function.check_count(types.size() + arguments.size()), at)) return Type::Any;
@@ -202,7 +203,7 @@ class Checker {
     return result_type(function, types);
   }
 
-  // A pattern or the name of a time zone, if it is written out.
+  // Validates a regular expression or a time zone name, if it is a string literal.
   void check_constant(const Function& function, const Operand& first) {
     if (first.constant.type() != Type::String) return;
     const std::string_view text = first.constant.text();
@@ -215,7 +216,7 @@ class Checker {
   const bool is_html_;
   Workspace& work_;
   HtmlContext html_;
-  // The context after each template, by the type of its data and the context before it.
+  // Caches the HTML context after each template, by the type of its data and the context before it.
   std::map<std::tuple<const Definition*, Type, HtmlContext>, HtmlContext> seen_;
   const Source* source_ = nullptr;
   Variables<Type> variables_{Type::Nil};

@@ -1,4 +1,5 @@
-// Finds faults of a parsed template without data, by following the types through every branch.
+// Finds errors in a parsed template without running it, by following the types through every
+// branch.
 //
 // Pure function. Where a type depends on the data, anything is accepted.
 #pragma once
@@ -10,7 +11,7 @@
 
 namespace muster::alerting::gotemplate {
 
-// The first fault, with its position.
+// Returns the first error, with its position.
 [[nodiscard]] Status check_types(const Definition& main, const Definitions& definitions,
                                  Format format, Workspace& work);
 

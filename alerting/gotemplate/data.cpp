@@ -1,4 +1,4 @@
-// Makes the Data of alerting/gotemplate/templates.h.
+// Builds the Data of alerting/gotemplate/templates.h from a notification or from JSON.
 #include <deque>
 #include <utility>
 
@@ -14,7 +14,7 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// Owns what the values of one Data point to.
+// Owns the memory that the values of one Data point to.
 class DataStorage {
  public:
   Value root;
@@ -33,7 +33,7 @@ class DataStorage {
     return items(std::move(pairs), Type::Labels);
   }
 
-  // null is the zero value of `type`. `path` is for errors.
+  // JSON null gives the zero value of `type`. `path` is used in error messages.
   Result<Value> read(const nlohmann::json& json, Type type, const std::string& path) {
     const bool is_text = type == Type::String || type == Type::Time;
     if (!json.is_null() && !(is_text                ? json.is_string()

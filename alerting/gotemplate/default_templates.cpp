@@ -9,13 +9,13 @@ namespace muster::alerting::gotemplate {
 namespace {
 
 struct DefaultTemplate {
-  std::string_view names;  // separated by blanks; all have this body
+  std::string_view names;  // separated by spaces; all have this body
   std::string_view body;
 };
 
 // Users redefine __subject, __alertmanagerURL, the lists and the titles to change every template
-// that is built on them. So those are called by name, and never copied. Templates whose names
-// start with muster. are only parts of the others.
+// that is built on them. These templates must therefore be called by name, and never inlined.
+// Templates whose names start with "muster." are only helpers for the others.
 constexpr auto kDefaultTemplates = std::to_array<DefaultTemplate>({
     {"__alertmanager", "Alertmanager"},
     {"__alertmanagerURL", R"({{ $.ExternalURL }}/#/alerts?receiver={{ urlquery .Receiver }})"},

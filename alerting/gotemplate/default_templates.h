@@ -1,6 +1,7 @@
-// The templates that Alertmanager users call without defining them, such as slack.default.title.
+// The default templates, such as slack.default.title, which Alertmanager users call without
+// defining them.
 //
-// Pure. The plain-text ones give the same output as Alertmanager's. The HTML mail has its own
+// Pure. The plain-text templates give the same output as Alertmanager's. The HTML mail has its own
 // design.
 #pragma once
 

@@ -1,6 +1,6 @@
-// What a template needs from outside: the time, regular expressions and time zones.
+// The external dependencies of a template: the current time, regular expressions and time zones.
 //
-// Plain values; alerting/gotemplate/re2_environment.h has the real ones.
+// Plain values. alerting/gotemplate/re2_environment.h provides the real implementations.
 #pragma once
 
 #include <cstddef>
@@ -16,16 +16,17 @@
 namespace muster::alerting::gotemplate {
 
 struct Regex {
-  // The first match in `text` that starts at `from` or later: the whole, then each group. They
-  // point into `text`; a group that took no part has no data. Empty: no match.
+  // Returns the first match in `text` that starts at `from` or later: the whole match, then each
+  // group. The views point into `text`, and a group that did not participate has null data. The
+  // result is empty if nothing matches.
   std::function<std::vector<std::string_view>(std::string_view text, std::size_t from)> find;
-  std::vector<std::string> group_names;  // by number, with 0 for the whole; empty if unnamed
-  std::size_t size = 0;                  // instructions: the worst cost of one byte of a text
+  std::vector<std::string> group_names;  // by group number (0 is the whole match); empty if unnamed
+  std::size_t size = 0;  // number of instructions: the worst-case cost for each input byte
 };
 
 struct ZoneState {
   int offset_seconds = 0;    // ahead of UTC
-  std::string abbreviation;  // CEST
+  std::string abbreviation;  // such as CEST
   bool daylight_saving = false;
 };
 using ZoneRules = std::function<ZoneState(std::int64_t unix_seconds)>;
@@ -33,7 +34,8 @@ using ZoneRules = std::function<ZoneState(std::int64_t unix_seconds)>;
 struct Environment {
   WallTime now{};
   std::function<Result<Regex>(const std::string& pattern)> regex;
-  std::function<Result<ZoneRules>(const std::string& name)> zone;  // "Local": this machine's
+  // The name "Local" means this machine's time zone.
+  std::function<Result<ZoneRules>(const std::string& name)> zone;
 };
 
 }  // namespace muster::alerting::gotemplate

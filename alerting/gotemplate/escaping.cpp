@@ -15,7 +15,7 @@ std::string hex_of_byte(char c, std::size_t digits, bool upper) {
 
 bool is_unreserved(char c) { return is_alphanumeric(c) || is_one_of(c, "-._~"); }
 
-// Writes each of `special` as a character reference.
+// Replaces each character that is in `special` with a character reference.
 std::string with_references(std::string_view text, std::string_view special,
                             std::string_view zero_byte) {
   std::string out;
@@ -67,7 +67,7 @@ std::string escape_query(std::string_view text) {
 
 std::string escape_markup(std::string_view text, bool keeps_entities, bool unquoted) {
   if (unquoted && text.empty())
-    return std::string(kUnsafeValue);  // the next attribute would become the value
+    return std::string(kUnsafeValue);  // otherwise the next attribute would become the value
   const std::string_view special = unquoted ? "&<>\"'+=` \t\n\v\f\r" : "&<>\"'+";
   return with_references(text, special.substr(keeps_entities ? 1 : 0),
                          unquoted ? "&#xfffd;" : "\ufffd");

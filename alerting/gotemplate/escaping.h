@@ -1,4 +1,4 @@
-// Makes a text harmless in HTML, URLs, JavaScript and CSS, with the same output as Go.
+// Escapes strings for HTML, URLs, JavaScript and CSS, with the same output as Go.
 //
 // Pure functions.
 #pragma once
@@ -8,7 +8,7 @@
 
 namespace muster::alerting::gotemplate {
 
-// What Go's html/template writes in place of an unsafe value.
+// The text that Go's html/template writes in place of an unsafe value.
 inline constexpr std::string_view kUnsafeValue = "ZgotmplZ";
 
 // The template functions html, js and urlquery.
@@ -16,9 +16,10 @@ inline constexpr std::string_view kUnsafeValue = "ZgotmplZ";
 [[nodiscard]] std::string escape_javascript(std::string_view text);
 [[nodiscard]] std::string escape_query(std::string_view text);
 
-// For text, and for the value of an attribute. `keeps_entities`: & stays, because it is HTML.
+// Escapes for HTML text or an attribute value. With `keeps_entities`, & is not escaped, because the
+// input is already HTML.
 [[nodiscard]] std::string escape_markup(std::string_view text, bool keeps_entities, bool unquoted);
-// `whole`: it is a URL whose structure stays, and not a value in a query.
+// With `whole`, `text` is a URL whose structure is preserved. Otherwise it is a value in a query.
 [[nodiscard]] std::string escape_url(std::string_view text, bool whole);
 [[nodiscard]] std::string escape_css_string(std::string_view text);
 

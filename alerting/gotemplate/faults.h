@@ -1,4 +1,4 @@
-// The faults of a template that both checking and rendering report.
+// The template errors that both the checker and the renderer report.
 //
 // Pure functions. Each error is InvalidArgument, and has no position yet.
 #pragma once
@@ -28,7 +28,8 @@ namespace muster::alerting::gotemplate {
   return invalid("nil can only be an argument");
 }
 
-// "cannot range over" and string give "cannot range over a value of type string".
+// For example, "cannot range over" and Type::String give "cannot range over a value of type
+// string".
 [[nodiscard]] inline tl::unexpected<Error> wrong_type(std::string_view attempt, Type type) {
   return invalid(std::string(attempt) + " a value of type " + std::string(name_of(type)));
 }

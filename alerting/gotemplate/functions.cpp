@@ -38,16 +38,16 @@ Result<Value> Call::keep(Result<std::string> text) const {
 
 Status Function::check_count(std::size_t count) const {
   const std::size_t least = fixed_parameters(*this);
-  if (count == least || (count > least && further != Type::Nil)) return {};
+  if (count == least || (count > least && variadic != Type::Nil)) return {};
   const std::size_t receiver = is_method() ? 1 : 0;
-  return invalid(std::string(name) + " takes " + (further != Type::Nil ? "at least " : "") +
+  return invalid(std::string(name) + " takes " + (variadic != Type::Nil ? "at least " : "") +
                  std::to_string(least - receiver) +
                  (least - receiver == 1 ? " argument" : " arguments") + ", not " +
                  std::to_string(count - receiver));
 }
 
 Result<Type> Function::passed_type(std::size_t index, Type given, const Operand* written) const {
-  const Type wanted = index < fixed_parameters(*this) ? parameters.at(index) : further;
+  const Type wanted = index < fixed_parameters(*this) ? parameters.at(index) : variadic;
   if (wanted == Type::Any) return given;
   const bool converts =
       (written != nullptr && written->whole && kind_of(wanted) == Kind::Integer) ||

@@ -16,7 +16,7 @@
 
 namespace muster::alerting::gotemplate {
 
-// The arguments have the number and the types that the Function asks for.
+// One call of a Function. The number and types of the arguments are already validated.
 struct Call {
   std::span<const Value> arguments;
   Workspace& work;
@@ -29,38 +29,44 @@ struct Function {
   // A method's name starts with a capital, and its first parameter is the receiver.
   std::string_view name;
   Type result;
-  std::array<Type, 4> parameters;  // up to the first Nil
+  std::array<Type, 4> parameters;  // the first Nil ends the list
   Result<Value> (*run)(const Call&);
-  Type further = Type::Nil;  // of any number of further parameters; Nil: there are none
+  Type variadic = Type::Nil;  // type of the variadic parameters; Nil if there are none
 
   [[nodiscard]] bool is_method() const { return name[0] <= 'Z'; }
-  // InvalidArgument unless it takes `count` arguments, including the receiver.
+  // InvalidArgument unless the function accepts `count` arguments, including the receiver.
   [[nodiscard]] Status check_count(std::size_t count) const;
-  // The type that an argument of type `given` has as parameter `index`. `written` is the argument
-  // as it stands in the source, or null. InvalidArgument: it cannot be passed.
+  // Returns the type to which an argument of type `given` is converted for parameter `index`.
+  // `written` is the argument's operand in the source, or null. InvalidArgument: the argument has
+  // the wrong type.
   [[nodiscard]] Result<Type> passed_type(std::size_t index, Type given,
                                          const Operand* written) const;
-  // Runs it, and spends the steps for reading its texts. An error starts with its name.
+  // Runs the function, and charges steps for reading its string arguments. An error message starts
+  // with the function's name.
   [[nodiscard]] Result<Value> call(std::span<const Value> arguments, Workspace& work) const;
 };
 
-[[nodiscard]] const Function* find_function(std::string_view name);  // null: there is none
+[[nodiscard]] const Function* find_function(std::string_view name);  // null if unknown
 
-// What `.name` means for a value: a method, or else a field or the key of a map.
+// The meaning of `.name` for a value: a method if there is one, otherwise a field or a map key.
 struct Member {
   const Function* method = nullptr;
-  std::size_t field = 0;  // of a struct
-  Type type = Type::Any;  // of the result
+  std::size_t field = 0;  // index of the field, in a struct
+  Type type = Type::Any;  // type of the result
 };
 // InvalidArgument: values of this type have no such member.
 [[nodiscard]] Result<Member> find_member(Type type, std::string_view name);
 
-// InvalidArgument unless `range` can go through a value of this type with so many variables.
+// InvalidArgument unless `range` can iterate over a value of this type with this number of
+// variables.
 [[nodiscard]] Status check_range(Type type, std::size_t variables);
 
-[[nodiscard]] std::span<const Function> builtin_functions();     // those of Go's text/template
-[[nodiscard]] std::span<const Function> text_functions();        // Alertmanager's
-[[nodiscard]] std::span<const Function> collection_functions();  // with the methods of its data
-[[nodiscard]] std::span<const Function> time_functions();        // with the methods of times
+// The functions of Go's text/template.
+[[nodiscard]] std::span<const Function> builtin_functions();
+[[nodiscard]] std::span<const Function> text_functions();  // Alertmanager's string functions.
+// Alertmanager's list and map functions, and the methods of its data.
+[[nodiscard]] std::span<const Function> collection_functions();
+// Alertmanager's time functions, and the methods of times and durations.
+[[nodiscard]] std::span<const Function> time_functions();
 
 }  // namespace muster::alerting::gotemplate

@@ -61,7 +61,7 @@ Result<Value> length(const Call& call) {
   return wrong_type("cannot take the length of", call[0].type());
 }
 
-// `index` if it is an integer from 0 to below `end`.
+// Returns `index` as a position. Fails unless it is an integer with 0 <= index < `end`.
 Result<std::size_t> position_below(const Value& index, std::size_t end) {
   if (index.kind() != Kind::Integer) return wrong_type("cannot use as an index", index.type());
   const auto position = static_cast<std::size_t>(index.integer());
@@ -111,7 +111,8 @@ Result<Value> escaped_arguments(const Call& call, std::string (*escape)(std::str
   return call.keep(print_for_output(call.arguments, call.work).map(escape));
 }
 
-// The renderer stops evaluating the arguments of `and` and `or` at the one that decides.
+// Implements `and` and `or`. The renderer stops evaluating their arguments at the first one that
+// decides the result.
 Result<Value> last_argument(const Call& call) { return call.arguments.back(); }
 
 // clang-format off

@@ -53,14 +53,14 @@ Result<Value> alerts_with_status(const Call& call, std::string_view status) {
   const auto fits = [&](const Value& alert) { return alert.items()[0].text() == status; };
   const auto begin = std::find_if(alerts.begin(), alerts.end(), fits);
   const auto end = std::find_if_not(begin, alerts.end(), fits);
-  // In a notification those of one status stand together, so they need no copy.
+  // In a notification, alerts with the same status are adjacent, so they do not have to be copied.
   if (std::none_of(end, alerts.end(), fits)) return Value::of_items({begin, end}, Type::AlertList);
   std::vector<Value> chosen;
   std::copy_if(begin, alerts.end(), std::back_inserter(chosen), fits);
   return call.work.keep(std::move(chosen), Type::AlertList);
 }
 
-// Of Pairs as they are; of labels sorted by name, but with alertname first.
+// Returns the items of Pairs unchanged. Labels are returned sorted by name, with alertname first.
 std::vector<Value> pairs_of(const Value& whole) {
   if (whole.type() == Type::Pairs) return {whole.items().begin(), whole.items().end()};
   std::vector<Value> pairs;

@@ -1,4 +1,4 @@
-// Alertmanager's functions on texts.
+// Alertmanager's string functions.
 #include <algorithm>
 
 #include "alerting/gotemplate/bounded_text.h"
@@ -22,7 +22,7 @@ std::size_t search_steps(const Regex& regex, std::size_t bytes) {
   return bytes * regex.size * (1 + regex.group_names.size() / kGroupsPerUnit) / kRegexWorkPerStep;
 }
 
-// The pattern, paid for one pass over `text`.
+// Returns the compiled pattern, and charges the steps for one pass over `text`.
 Result<const Regex*> regex_for(const Call& call, std::string_view text) {
   auto regex = call.work.regex(call[0].text());
   if (!regex) return regex;

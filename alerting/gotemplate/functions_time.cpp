@@ -32,7 +32,7 @@ Result<Value> formatted(const Value& time, const Value& layout, const Call& call
   return call.keep(format_time(time.time(), layout.text()));
 }
 
-// A text that is no time gives the zero time, or an error if `Must`.
+// If the text is not a valid time, returns the zero time, or an error if `Must`.
 template <bool Must>
 Result<Value> to_date(const Call& call) {
   if (auto paid = call.work.spend(call[0].size()); !paid) return tl::unexpected(paid.error());
@@ -49,7 +49,7 @@ Result<Value> civil_part(const Call& call) {
   return Value::of_integer(civil_of(call[0].time()).*Part, As);
 }
 
-// Wraps around as in Go, for example for the nanoseconds of the zero time.
+// Overflow wraps around as in Go, for example for the nanoseconds of the zero time.
 template <std::int64_t PerSecond>
 Result<Value> unix_time(const Call& call) {
   const Time time = call[0].time();
@@ -69,7 +69,7 @@ Result<Value> rounded_time(const Call& call) {
   return time_result(rounded(call[0].time(), call[1].integer(), Nearest));
 }
 
-// The whole units and the rest are converted apart, so that the last digits are Go's.
+// Converts the whole units and the remainder separately, so that the last digits match Go's.
 double in_units(std::int64_t duration, std::int64_t unit) {
   const std::int64_t whole = duration / unit;
   return static_cast<double>(whole) +
@@ -102,7 +102,7 @@ std::string four_digits(double number) {
   return format_float(number, {.verb = 'g', .precision = 4}).value_or("");
 }
 
-// 1d 2h 3m 4s, 1.234s or 12.34ms
+// Formats `count` seconds like "1d 2h 3m 4s", "1.234s" or "12.34ms".
 Result<std::string> readable_duration(double count) {
   if (!std::isfinite(count)) return four_digits(count);
   if (std::abs(count) >= 0x1p63) return invalid("the duration is out of range");
@@ -124,7 +124,7 @@ Result<std::string> readable_duration(double count) {
 
 Result<Value> humanize_duration(const Call& call) {
   const Value& value = call[0];
-  std::optional<double> count;  // of seconds
+  std::optional<double> count;  // in seconds
   if (value.type() == Type::Duration) {
     count = in_units(value.integer(), kNanosecondsPerSecond);
   } else if (value.type() == Type::Int || value.type() == Type::Int64) {

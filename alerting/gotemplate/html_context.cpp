@@ -12,11 +12,12 @@ namespace muster::alerting::gotemplate {
 namespace {
 
 constexpr std::array<std::string_view, 4> kRawTextElements{"script", "style", "textarea", "title"};
-// Beside those with src, uri or url in their name.
+// Attributes that hold a URL, in addition to those with src, uri or url in their name.
 constexpr std::string_view kUrlAttributes =
     " action archive background cite classid codebase data formaction href icon longdesc manifest"
     " poster profile usemap xmlns ";
-// They change how a page is read or where it sends data, so no value may be their name.
+// These attributes change how a page is interpreted or where it sends data, so a template value may
+// not produce their names.
 constexpr std::string_view kSensitiveAttributes =
     " async challenge charset content crossorigin defer enctype form formenctype formmethod"
     " formnovalidate keytype language method novalidate pattern rel sandbox srcdoc type value ";
@@ -31,14 +32,15 @@ std::string_view take_until(std::string_view& text, std::string_view stops) {
   return take_while(text, [&](char c) { return !is_one_of(c, stops); });
 }
 
-// Takes all up to and including `end`. Returns false, and takes everything, if there is none.
+// Removes everything up to and including `end`. If `end` does not occur, removes all of `text` and
+// returns false.
 bool skip_past(std::string_view& text, std::string_view end) {
   const std::size_t at = text.find(end);
   text.remove_prefix(std::min(at, text.size()));
   return take_prefix(text, end);
 }
 
-// The length of the name of a tag at the start of `text`.
+// Returns the length of the tag name at the start of `text`.
 std::size_t tag_name_length(std::string_view text) {
   if (!is_letter(char_at(text, 0))) return 0;
   std::size_t at = 1;
@@ -54,7 +56,7 @@ void append_stray_bracket(std::string_view& text, std::string& out) {
   text.remove_prefix(1);
 }
 
-// Resolves the character references that can change the place in a URL or in CSS.
+// Resolves the character references that can change the context within a URL or CSS.
 std::string with_references_resolved(std::string_view text) {
   std::string out;
   while (!text.empty()) {
@@ -77,7 +79,7 @@ std::string with_references_resolved(std::string_view text) {
   return out;
 }
 
-// `code` stands before a (.
+// `code` is the CSS that precedes an opening parenthesis.
 bool ends_with_url_keyword(std::string_view code) {
   while (!code.empty() && is_html_space(code.back())) code.remove_suffix(1);
   if (code.size() < 3 || !starts_with_any_case(code.substr(code.size() - 3), "url")) return false;
@@ -203,7 +205,7 @@ Status HtmlContext::read_value(std::string_view& text) {
   } else if (language_ == Language::Url) {
     read_url(with_references_resolved(value));
   } else if (language_ == Language::Css) {
-    std::string unused;  // the comments in an attribute stay
+    std::string unused;  // comments inside an attribute are not removed
     read_css(with_references_resolved(value), unused);
   }
   return {};

@@ -1,7 +1,8 @@
-// Follows the literal text of an HTML template, to know how the next value must be escaped.
+// Tracks the HTML context in the literal text of a template, to decide how to escape the next
+// value.
 //
-// Pure. The output is that of Go's html/template. Values in scripts, in event handlers and in
-// srcset are refused, because mail has no use for them.
+// Pure. The output matches Go's html/template. Values in scripts, event handlers and srcset are
+// refused, because mail does not need them.
 #pragma once
 
 #include <compare>
@@ -14,18 +15,18 @@
 
 namespace muster::alerting::gotemplate {
 
-// The function at the end of an action's pipeline, which is left to the HtmlContext. It takes the
-// place of the context's own escaping of the same kind.
+// The escaping function at the end of an action's pipeline, if any. HtmlContext applies this
+// function itself, instead of its own escaping of the same kind.
 enum class LastFunction : std::uint8_t { Other, Html, UrlQuery };
 
 class HtmlContext {
  public:
-  // Appends literal `text` to `out`, without its comments and with a stray < escaped.
+  // Appends literal `text` to `out`. Removes comments, and escapes a < that starts no tag.
   // InvalidArgument: a malformed tag.
   [[nodiscard]] Status add_text(std::string_view text, std::string& out);
 
-  // What to write for a value of `type` that prints as `text`. InvalidArgument: no value may stand
-  // here.
+  // Escapes `text`, the printed form of a value of `type`, for the current context.
+  // InvalidArgument: no value is allowed here.
   [[nodiscard]] Result<std::string> escape(std::string_view text, Type type, LastFunction last);
 
   // InvalidArgument: a tag, a comment or an element such as <style> is still open.
@@ -44,7 +45,8 @@ class HtmlContext {
     BeforeValue,
     Value
   };
-  // Of an attribute's value, or of the content of <style>, <script>, <title> or <textarea>.
+  // The language of an attribute value, or of the content of <style>, <script>, <title> or
+  // <textarea>.
   enum class Language : std::uint8_t { Plain, Url, Css, Unsupported };
   enum class CssPlace : std::uint8_t { Code, String, Url, BlockComment, LineComment };
   enum class UrlPart : std::uint8_t { Start, Path, Query };
@@ -65,9 +67,9 @@ class HtmlContext {
                                           LastFunction last) const;
 
   Place place_ = Place::Text;
-  std::string_view element_;  // the raw-text element whose tag or content this is
+  std::string_view element_;  // the current raw-text element, in its start tag or its content
   Language language_ = Language::Plain;
-  char quote_ = 0;  // of the attribute's value; 0: none
+  char quote_ = 0;  // the quote around the attribute value; 0 if none
   CssPlace css_ = CssPlace::Code;
   char css_quote_ = 0;
   UrlPart url_ = UrlPart::Start;

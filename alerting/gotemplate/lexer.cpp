@@ -17,7 +17,7 @@ bool opens_with_trim(std::string_view text) {
   return text.starts_with("{{-") && is_action_space(char_at(text, 3));
 }
 
-// The next character is a letter, a digit or _. Takes it off `text` if so.
+// Removes the next character from `text` if it is a letter, a digit or _. Returns whether it did.
 bool take_word_rune(std::string_view& text) {
   std::string_view rest = text;
   if (rest.empty() || !is_word_rune(take_rune(rest).point)) return false;
@@ -126,7 +126,7 @@ Result<Token::Form> Lexer::take_quoted() {
   return fail(Code::InvalidArgument, std::string("the closing ") + quote + " is missing");
 }
 
-// Takes whatever may belong to a number; parse_number() judges it.
+// Consumes all characters that could belong to a number. parse_number() validates them later.
 void Lexer::take_number() {
   rest_.remove_prefix(1);
   take_while(rest_, [](char c) { return is_alphanumeric(c) || is_one_of(c, "_.+-"); });

@@ -1,4 +1,4 @@
-// Splits the source of a template into texts, and the tokens of the actions between them.
+// Splits the source of a template into literal text and the tokens of its actions.
 //
 // Pure. Applies the trim markers and drops comments.
 #pragma once
@@ -14,7 +14,7 @@ namespace muster::alerting::gotemplate {
 
 struct Token {
   enum class Form {
-    End,   // of the source
+    End,   // end of the source
     Text,  // not empty
     Open,  // {{
     Close,
@@ -39,7 +39,7 @@ struct Token {
   }
 };
 
-// A copy continues on its own, which is how the parser looks ahead.
+// The parser looks ahead by copying the Lexer, which does not advance the original.
 class Lexer {
  public:
   explicit Lexer(const Source& source) : source_(&source), rest_(source.text) {}

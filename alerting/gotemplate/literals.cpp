@@ -9,7 +9,7 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// Takes the sign off `text`. Returns whether it was a minus.
+// Removes a leading sign from `text`. Returns whether it was a minus.
 bool take_minus(std::string_view& text) {
   return !take_prefix(text, "+") && take_prefix(text, "-");
 }
@@ -40,7 +40,7 @@ std::optional<Value> parse_integer(std::string_view text) {
   return Value::of_integer(static_cast<std::int64_t>(negative ? 0 - *size : *size));
 }
 
-// Underscores may stand only between digits, and after the prefix of a base.
+// Underscores are allowed only between digits, and after a base prefix.
 std::optional<std::string> without_underscores(std::string_view text) {
   const auto fits = has_hex_prefix(text) ? is_hex_digit : is_digit;
   std::string plain;
@@ -61,7 +61,7 @@ std::optional<double> parse_float_literal(std::string_view text) {
   return is_digit(first) || first == '.' ? parse_float(text) : std::nullopt;
 }
 
-// `text` is without its final i.
+// `text` does not include the final i.
 std::optional<Value> parse_complex(std::string_view text) {
   std::size_t split = text.find_last_of("+-");
   if (split != std::string_view::npos && split > 0 && is_one_of(text[split - 1], "eEpP"))
@@ -78,7 +78,7 @@ struct Unescaped {
   bool is_byte;  // \xff is one byte, and \u00ff two
 };
 
-// Takes one character or escape off `text`. Pre: not empty.
+// Removes one character or escape sequence from `text`. Pre: `text` is not empty.
 std::optional<Unescaped> take_unescaped(std::string_view& text, char quote) {
   if (!take_prefix(text, "\\")) return Unescaped{take_rune(text).point, false};
   const char letter = char_at(text, 0);

@@ -1,6 +1,6 @@
-// Go's literals of numbers, characters and strings.
+// Parses Go's number, character and string literals.
 //
-// Pure functions. Each returns nothing for a text that is no such literal.
+// Pure functions. Each returns nothing if the text is not a valid literal of its kind.
 #pragma once
 
 #include <optional>
@@ -11,7 +11,8 @@
 
 namespace muster::alerting::gotemplate {
 
-// An Int, a Float or a Complex, by how it is written. Nothing also if it does not fit 64 bits.
+// Returns an Int, a Float or a Complex, depending on the notation. Returns nothing if the number
+// does not fit in 64 bits.
 [[nodiscard]] std::optional<Value> parse_number(std::string_view text);
 [[nodiscard]] std::optional<double> parse_float(std::string_view text);  // also Inf and NaN
 

@@ -22,7 +22,7 @@ std::optional<std::int64_t> whole_number(const Value& constant) {
   return static_cast<std::int64_t>(real);
 }
 
-// Recursive descent. After the first fault every token is End, so each loop stops.
+// A recursive descent parser. After the first error every token is End, so that all loops stop.
 class Parser {
  public:
   explicit Parser(std::shared_ptr<Source> source) : source_(std::move(source)), lexer_(*source_) {}
@@ -38,7 +38,7 @@ class Parser {
   }
 
  private:
-  // What is visible in the template that is being read.
+  // The variables and loops that are in scope in the template being parsed.
   struct Scope {
     std::vector<std::string_view> declared{};
     std::multiset<std::string_view> variables{"$"};
@@ -54,7 +54,7 @@ class Parser {
     refuse(token_.at, "expected " + std::string(what) + ", found " + in_quotes(token_.text));
   }
 
-  // Returns the token that was the current one.
+  // Moves to the next token, and returns the previous one.
   Token advance() {
     const Token passed = std::exchange(token_, {});
     if (fault_) return passed;
@@ -78,7 +78,7 @@ class Parser {
       refuse(token_.at, "the text nests more than " + std::to_string(kNestingMax) + " levels deep");
   }
 
-  // Up to the end of the source, or to the word `else` or `end`, which stays the current token.
+  // Parses up to the end of the source, or up to `else` or `end`, which remains the current token.
   Block statements() {
     Block block;
     while (token_.form != Token::Form::End) {
@@ -176,37 +176,38 @@ class Parser {
   void definition(const Token& keyword, std::string_view name) {
     Scope outer = std::exchange(scope_, {});
     enter();
-    auto made = std::make_shared<const Definition>(Definition{source_, statements()});
+    auto parsed = std::make_shared<const Definition>(Definition{source_, statements()});
     end_of(keyword);
     scope_ = std::move(outer);
-    if (made->is_blank() && filled_.contains(name)) return;
-    if (!made->is_blank() && !filled_.insert(name).second)
+    if (parsed->is_blank() && non_blank_.contains(name)) return;
+    if (!parsed->is_blank() && !non_blank_.insert(name).second)
       refuse(keyword.at, "the template " + in_quotes(name) + " is defined twice");
-    defined_.by_name[std::string(name)] = std::move(made);
+    defined_.by_name[std::string(name)] = std::move(parsed);
   }
 
-  // Takes `$a :=`, `$a =` or `$a, $b :=`, if the pipeline starts so.
-  void declaration(Pipeline& made, std::size_t variables_max) {
+  // Consumes `$a :=`, `$a =` or `$a, $b :=`, if the pipeline starts with one of them.
+  void declaration(Pipeline& parsed, std::size_t variables_max) {
     if (token_.form != Token::Form::Variable) return;
     const auto after = Lexer(lexer_).next();
     if (!after || !(after->is_sign(":=") || after->is_sign("=") || after->is_sign(","))) return;
-    made.variables.push_back(advance().text);
+    parsed.variables.push_back(advance().text);
     if (token_.is_sign(",") && variables_max > 1) {
       advance();
       if (token_.form != Token::Form::Variable) expected("a variable");
-      made.variables.push_back(advance().text);
+      parsed.variables.push_back(advance().text);
     }
-    made.assigns = token_.is_sign("=");
-    if (!made.assigns && !token_.is_sign(":=")) expected(":=");
+    parsed.assigns = token_.is_sign("=");
+    if (!parsed.assigns && !token_.is_sign(":=")) expected(":=");
     advance();
-    for (const std::string_view name : made.variables) {
-      if (made.assigns) source_->reassigned.insert(name);
-      if (made.assigns && scope_.variables.contains(name)) continue;
+    for (const std::string_view name : parsed.variables) {
+      if (parsed.assigns) source_->reassigned.insert(name);
+      if (parsed.assigns && scope_.variables.contains(name)) continue;
       scope_.declared.push_back(name);
       scope_.variables.insert(name);
     }
     if (scope_.declared.size() > kVariablesMax)
-      refuse(made.at, "the template has more than " + std::to_string(kVariablesMax) + " variables");
+      refuse(parsed.at,
+             "the template has more than " + std::to_string(kVariablesMax) + " variables");
   }
 
   [[nodiscard]] bool at_pipeline_end() const {
@@ -215,59 +216,59 @@ class Parser {
   }
 
   Pipeline pipeline(std::size_t variables_max = 1) {
-    Pipeline made{.at = token_.at};
-    declaration(made, variables_max);
+    Pipeline parsed{.at = token_.at};
+    declaration(parsed, variables_max);
     do {
       Command command{operand()};
       const Operand& head = command.front();
       const bool is_plain = head.form == Operand::Form::Constant ||
                             (head.form == Operand::Form::Dot && head.fields.empty());
-      if (is_plain && !made.commands.empty())
+      if (is_plain && !parsed.commands.empty())
         refuse(head.at, "a function or a method must follow |");
       while (!at_pipeline_end() && !token_.is_sign("|")) {
         if (!token_.after_space) expected("a space");
         command.push_back(operand());
       }
-      made.commands.push_back(std::move(command));
+      parsed.commands.push_back(std::move(command));
       if (token_.is_sign("|")) advance();
     } while (!at_pipeline_end());
-    return made;
+    return parsed;
   }
 
   Operand operand() {
-    Operand made{.at = token_.at};
+    Operand parsed{.at = token_.at};
     if (token_.form == Token::Form::Field) {
-      made.form = Operand::Form::Dot;
-      made.fields.push_back(advance().text.substr(1));
+      parsed.form = Operand::Form::Dot;
+      parsed.fields.push_back(advance().text.substr(1));
     } else if (token_.form == Token::Form::Dot) {
-      made.form = Operand::Form::Dot;
+      parsed.form = Operand::Form::Dot;
       advance();
-      return made;
+      return parsed;
     } else if (token_.form == Token::Form::Variable) {
-      made.form = Operand::Form::Variable;
-      made.variable = advance().text;
-      if (!scope_.variables.contains(made.variable))
-        refuse(made.at, undefined_variable(made.variable).value().text);
+      parsed.form = Operand::Form::Variable;
+      parsed.variable = advance().text;
+      if (!scope_.variables.contains(parsed.variable))
+        refuse(parsed.at, undefined_variable(parsed.variable).value().text);
     } else if (token_.is_sign("(")) {
-      made.form = Operand::Form::Parentheses;
-      made.inner = parentheses();
+      parsed.form = Operand::Form::Parentheses;
+      parsed.inner = parentheses();
     } else if (token_.form == Token::Form::Number || token_.form == Token::Form::Quoted ||
                token_.is_word("true") || token_.is_word("false") || token_.is_word("nil")) {
-      made.constant = constant(advance());
-      made.whole = whole_number(made.constant);
-      return made;
+      parsed.constant = constant(advance());
+      parsed.whole = whole_number(parsed.constant);
+      return parsed;
     } else if (token_.form == Token::Form::Word) {
-      made.form = Operand::Form::Function;
-      made.function = find_function(token_.text);
-      if (made.function == nullptr)
-        refuse(made.at, "the function " + in_quotes(token_.text) + " is not defined");
+      parsed.form = Operand::Form::Function;
+      parsed.function = find_function(token_.text);
+      if (parsed.function == nullptr)
+        refuse(parsed.at, "the function " + in_quotes(token_.text) + " is not defined");
       advance();
     } else {
       expected("a value");
     }
     while (token_.form == Token::Form::Field && !token_.after_space)
-      made.fields.push_back(advance().text.substr(1));
-    return made;
+      parsed.fields.push_back(advance().text.substr(1));
+    return parsed;
   }
 
   std::shared_ptr<const Pipeline> parentheses() {
@@ -305,7 +306,7 @@ class Parser {
   std::size_t depth_ = 0;
   Scope scope_;
   Definitions defined_;
-  std::set<std::string_view> filled_;  // the names in defined_ that are not blank
+  std::set<std::string_view> non_blank_;  // the names in defined_ that are not blank
   std::optional<Error> fault_;
 };
 

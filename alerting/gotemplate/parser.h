@@ -1,4 +1,4 @@
-// Reads the source of a template.
+// Parses the source of a template into a syntax tree.
 //
 // Pure function. Time and memory are linear in the size of the source.
 #pragma once
@@ -12,16 +12,16 @@
 
 namespace muster::alerting::gotemplate {
 
-inline constexpr std::size_t kTokensMax = 200'000;  // of one source
-inline constexpr std::size_t kNestingMax = 100;     // of actions and parentheses in one source
-inline constexpr std::size_t kVariablesMax = 1000;  // that are visible at one place
+inline constexpr std::size_t kTokensMax = 200'000;  // in one source
+inline constexpr std::size_t kNestingMax = 100;  // depth of actions and parentheses in one source
+inline constexpr std::size_t kVariablesMax = 1000;  // in scope at the same time
 
 struct ParsedSource {
-  std::shared_ptr<const Definition> main;  // what stands outside of every `define`
+  std::shared_ptr<const Definition> main;  // everything outside of `define` blocks
   Definitions defined;
 };
 
-// InvalidArgument: the first fault, or the limit that the source exceeds.
+// InvalidArgument: the first syntax error, or the limit that the source exceeds.
 [[nodiscard]] Result<ParsedSource> parse(std::string_view name, std::string_view text);
 
 }  // namespace muster::alerting::gotemplate

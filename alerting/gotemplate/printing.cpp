@@ -13,11 +13,11 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-constexpr std::int64_t kWidthMax = 1'000'000;  // Go's limit, also of a precision
+constexpr std::int64_t kWidthMax = 1'000'000;  // Go's limit for a width or a precision
 constexpr std::size_t kStepsPerTime = 16;
 
-// What the String method of its Go type returns, if that has one.
-std::optional<std::string> own_text(const Value& value) {
+// Returns the result of the Go type's String method, or nothing if the type has no such method.
+std::optional<std::string> string_method_text(const Value& value) {
   switch (value.type()) {
     case Type::Time: return format_time(value.time(), kDefaultLayout);
     case Type::Duration: return duration_text(value.integer());
@@ -36,9 +36,9 @@ std::optional<std::string> complex_text(const Value& value, Directive directive)
   return "(" + *real + *imaginary + "i)";
 }
 
-// Nothing: the verb does not apply.
+// Returns nothing if the verb does not apply to the value.
 std::optional<std::string> scalar_text(const Value& value, const Directive& directive) {
-  if (const auto own = own_text(value);
+  if (const auto own = string_method_text(value);
       own && (!directive.go_syntax || value.kind() == Kind::Other)) {
     if (auto text = format_string(*own, directive)) return text;
   }
@@ -130,7 +130,7 @@ void write_plain(BoundedText& out, const Value& value) {
   ValueWriter(out, plain).write(value);
 }
 
-// Goes through the format of one printf.
+// Interprets the format string of one printf call.
 class FormatReader {
  public:
   FormatReader(std::string_view format, std::span<const Value> values, BoundedText& out)
@@ -201,7 +201,7 @@ class FormatReader {
     }
   }
 
-  // [2] chooses the next value.
+  // Reads an explicit argument index such as [2], which selects the next value.
   void read_index() {
     after_index_ = false;
     if (!take_prefix(rest_, "[")) return;
@@ -252,7 +252,7 @@ class FormatReader {
   BoundedText& out_;
   std::size_t next_ = 0;
   bool reordered_ = false;
-  bool unclosed_ = false;  // the rest has no ]
+  bool unclosed_ = false;  // the rest of the format has no ]
   bool after_index_ = false;
   bool bad_index_ = false;
 };

@@ -1,7 +1,7 @@
-// Values as text, the way Go's package fmt writes them.
+// Formats values as Go's package fmt does.
 //
-// Pure functions. They spend the steps of `work`, and fail only for a limit. As in Go, a verb that
-// does not fit its value leaves a note in the text: %!d(string=a).
+// Pure functions. They charge their steps to `work`, and fail only when a limit is exceeded. As in
+// Go, a verb that does not match its value leaves a note in the output: %!d(string=a).
 #pragma once
 
 #include <span>
@@ -19,10 +19,10 @@ namespace muster::alerting::gotemplate {
 [[nodiscard]] Result<std::string> print_formatted(std::string_view format,
                                                   std::span<const Value> values, Workspace& work);
 
-// As print(), but nil is "<no value>": what an action writes.
+// Formats the output of an action: like print(), but nil is "<no value>".
 [[nodiscard]] Result<std::string> print_for_output(std::span<const Value> values, Workspace& work);
 
-// As Go's json.Marshal. InvalidArgument: a complex number.
+// Like Go's json.Marshal. InvalidArgument: the value contains a complex number.
 [[nodiscard]] Result<std::string> print_json(const Value& value, Workspace& work);
 
 }  // namespace muster::alerting::gotemplate

@@ -10,7 +10,8 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// Unlike append_json_string(), Go also escapes what is special in HTML and JavaScript.
+// Unlike append_json_string(), Go also escapes the characters that are special in HTML and
+// JavaScript.
 std::string json_string(std::string_view text) {
   constexpr std::string_view kShort = "\"\\\b\f\n\r\t";
   std::string out = "\"";
@@ -29,7 +30,7 @@ std::string json_string(std::string_view text) {
   return out + '"';
 }
 
-// The shortest digits, with an exponent only below 1e-6 and from 1e21 on.
+// Uses the shortest digits, with an exponent only below 1e-6 and from 1e21 on.
 std::string json_number(double number) {
   std::string text = format_float(number, {}).value_or("");
   const std::size_t mark = text.find('e');

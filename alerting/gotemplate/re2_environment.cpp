@@ -10,7 +10,7 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// Less than base/io/re2_pattern.h allows, because a rendering keeps dozens of patterns.
+// Lower than the limit in base/io/re2_pattern.h, because one rendering caches dozens of patterns.
 constexpr std::int64_t kRegexMemoryMax = 1 << 20;
 
 std::vector<std::string_view> find_groups(const RE2& pattern, std::string_view text,

@@ -1,4 +1,5 @@
-// The Environment of templates, with RE2's regular expressions and the machine's time zones.
+// Creates the Environment for templates, with RE2's regular expressions and the machine's time
+// zones.
 //
 // Driver; any thread. The first use of a time zone reads its file.
 #pragma once

@@ -13,7 +13,7 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// What a function or a method gets beside its receiver.
+// The arguments of a function or a method, without the receiver.
 struct Arguments {
   std::span<const Operand> written{};
   std::optional<Value> piped{};
@@ -21,7 +21,7 @@ struct Arguments {
   [[nodiscard]] std::size_t size() const { return written.size() + (piped ? 1 : 0); }
 };
 
-// After the first fault every value is nil and nothing more runs.
+// After the first error, every value is nil and nothing more runs.
 class Renderer {
  public:
   Renderer(const Definitions& definitions, Format format, Workspace& work)
@@ -32,31 +32,31 @@ class Renderer {
   Result<std::string> run(const Definition& main, const Value& data) {
     run_definition(main, data);
     source_ = main.source.get();
-    if (html_) holds(html_->finish(), source_->text.size());
+    if (html_) accept(html_->finish(), source_->text.size());
     if (fault_) return tl::unexpected(*fault_);
     return std::move(out_);
   }
 
  private:
-  enum class Flow { Next, Break, Continue };
+  enum class ControlFlow { Next, Break, Continue };
 
-  // Records a failure. Returns whether rendering goes on.
+  // Records the error in `result`, if any. Returns whether rendering continues.
   template <class T>
-  bool holds(const Result<T>& result, std::size_t at) {
+  bool accept(const Result<T>& result, std::size_t at) {
     if (!result && !fault_) fault_ = source_->located(at, result.error());
     return !fault_;
   }
   Value refuse(tl::unexpected<Error> failure, std::size_t at) {
-    holds(Status(std::move(failure)), at);
+    accept(Status(std::move(failure)), at);
     return {};
   }
   Value value_or_nil(const Result<Value>& result, std::size_t at) {
-    return holds(result, at) ? *result : Value();
+    return accept(result, at) ? *result : Value();
   }
-  // Pays for one step, and for the name or text that it reads.
+  // Charges one step, plus the steps for reading `text`.
   bool step(std::size_t at, std::string_view text = {}) {
     if (depth_ > kDepthMax) refuse(too_deep(), at);
-    return holds(work_.spend(1 + text.size() / kBytesPerStep), at);
+    return accept(work_.spend(1 + text.size() / kBytesPerStep), at);
   }
 
   void run_definition(const Definition& definition, const Value& dot) {
@@ -67,43 +67,44 @@ class Renderer {
     source_ = caller;
   }
 
-  Flow run_block(const Block& block, const Value& dot) {
-    Flow flow = Flow::Next;
+  ControlFlow run_block(const Block& block, const Value& dot) {
+    ControlFlow flow = ControlFlow::Next;
     ++depth_;
     for (const Statement& statement : block) {
-      if (flow != Flow::Next || !step(statement.at, statement.text)) break;
+      if (flow != ControlFlow::Next || !step(statement.at, statement.text)) break;
       flow = run_statement(statement, dot);
     }
     --depth_;
     return flow;
   }
 
-  Flow run_statement(const Statement& statement, const Value& dot) {
+  ControlFlow run_statement(const Statement& statement, const Value& dot) {
     switch (statement.form) {
       case Statement::Form::Text: write_text(statement); break;
       case Statement::Form::Action: write_action(statement.pipeline, dot); break;
       case Statement::Form::Template: {
         const auto called = definitions_.find(statement.text);
-        if (holds(called, statement.at))
+        if (accept(called, statement.at))
           run_definition(**called, evaluate(statement.pipeline, dot));
         break;
       }
-      case Statement::Form::Break: return Flow::Break;
-      case Statement::Form::Continue: return Flow::Continue;
+      case Statement::Form::Break: return ControlFlow::Break;
+      case Statement::Form::Continue: return ControlFlow::Continue;
       case Statement::Form::If:
       case Statement::Form::With:
       case Statement::Form::Range: {
         const std::size_t outer = variables_.size();
-        const Flow flow = statement.form == Statement::Form::Range ? run_range(statement, dot)
-                                                                   : run_branches(statement, dot);
+        const ControlFlow flow = statement.form == Statement::Form::Range
+                                     ? run_range(statement, dot)
+                                     : run_branches(statement, dot);
         variables_.cut_to(outer);
         return flow;
       }
     }
-    return Flow::Next;
+    return ControlFlow::Next;
   }
 
-  Flow run_branches(const Statement& statement, const Value& dot) {
+  ControlFlow run_branches(const Statement& statement, const Value& dot) {
     for (const Branch& branch : statement.branches) {
       const Value value = evaluate(branch.condition, dot);
       if (value.is_true())
@@ -112,33 +113,35 @@ class Renderer {
     return run_block(statement.otherwise, dot);
   }
 
-  Flow run_range(const Statement& statement, const Value& dot) {
+  ControlFlow run_range(const Statement& statement, const Value& dot) {
     const auto& [pipeline, body] = statement.branches.front();
     const Value whole = evaluate(pipeline, dot);
     const auto& names = pipeline.variables;
-    if (!holds(check_range(whole.type(), names.size()), pipeline.at)) return Flow::Next;
+    if (!accept(check_range(whole.type(), names.size()), pipeline.at)) return ControlFlow::Next;
     const bool counts = whole.kind() == Kind::Integer;
     if (!whole.is_true() || (counts && whole.integer() < 0)) {
-      const Flow flow = run_block(statement.otherwise, dot);
-      return flow == Flow::Break ? Flow::Next : flow;  // as in Go, it ends only this range
+      const ControlFlow flow = run_block(statement.otherwise, dot);
+      return flow == ControlFlow::Break ? ControlFlow::Next
+                                        : flow;  // as in Go, break ends only this range
     }
-    const std::size_t turns = counts ? static_cast<std::size_t>(whole.integer()) : whole.size();
+    const std::size_t iterations =
+        counts ? static_cast<std::size_t>(whole.integer()) : whole.size();
     const bool is_map = whole.kind() == Kind::Map;
     const std::size_t outer = variables_.size();
-    for (std::size_t i = 0; i < turns && step(statement.at); ++i) {
+    for (std::size_t i = 0; i < iterations && step(statement.at); ++i) {
       const Value key = is_map ? whole.items()[2 * i] : Value::of_size(i);
       const Value element = counts ? key : whole.items()[is_map ? 2 * i + 1 : i];
       if (names.size() > 1) assign(names.front(), key, pipeline.at);
       if (!names.empty()) assign(names.back(), element, pipeline.at);
-      if (run_block(body, element) == Flow::Break) break;
+      if (run_block(body, element) == ControlFlow::Break) break;
       variables_.cut_to(outer);
     }
-    return Flow::Next;
+    return ControlFlow::Next;
   }
 
   void write_text(const Statement& statement) {
     if (html_) {
-      holds(html_->add_text(statement.text, out_), statement.at);
+      accept(html_->add_text(statement.text, out_), statement.at);
     } else {
       out_ += statement.text;
     }
@@ -152,7 +155,7 @@ class Renderer {
     if (!pipeline.variables.empty() || fault_) return;
     auto text = html_ && value.type() == Type::Nil ? "" : print_for_output({&value, 1}, work_);
     if (text && html_) text = html_->escape(*text, value.type(), last);
-    if (holds(text, pipeline.at)) out_ += *text;
+    if (accept(text, pipeline.at)) out_ += *text;
     if (out_.size() > kOutputBytesMax) refuse(too_large(), pipeline.at);
   }
 
@@ -165,7 +168,7 @@ class Renderer {
 
   void assign(std::string_view name, const Value& value, std::size_t at) {
     const auto variable = variables_.find(name, work_);
-    if (holds(variable, at)) **variable = value;
+    if (accept(variable, at)) **variable = value;
   }
 
   Value evaluate(const Pipeline& pipeline, const Value& dot) {
@@ -189,7 +192,7 @@ class Renderer {
     return value;
   }
 
-  // The arguments go to the last field, or without fields to the operand itself.
+  // The arguments are passed to the last field, or to the operand itself if it has no fields.
   Value evaluate(const Operand& operand, const Arguments& arguments, const Value& dot) {
     if (!step(operand.at)) return {};
     const Arguments own = operand.fields.empty() ? arguments : Arguments{};
@@ -203,7 +206,7 @@ class Renderer {
       case Operand::Form::Function: value = call(*operand.function, {}, own, operand, dot); break;
       case Operand::Form::Variable:
         if (const auto variable = variables_.find(operand.variable, work_);
-            holds(variable, operand.at))
+            accept(variable, operand.at))
           value = **variable;
         break;
     }
@@ -218,23 +221,23 @@ class Renderer {
   Value read_member(const Value& whole, std::string_view name, const Arguments& arguments,
                     const Operand& operand, const Value& dot) {
     const auto member = find_member(whole.type(), name);
-    if (!holds(member, operand.at)) return {};
+    if (!accept(member, operand.at)) return {};
     if (member->method != nullptr) return call(*member->method, {whole}, arguments, operand, dot);
     if (arguments.size() > 0) return refuse(takes_no_arguments(), operand.at);
     return whole.kind() == Kind::Map ? whole.at_key(name) : whole.items()[member->field];
   }
 
-  // `values` has the receiver of a method.
+  // For a method, `values` already contains the receiver.
   Value call(const Function& function, std::vector<Value> values, const Arguments& arguments,
              const Operand& operand, const Value& dot) {
-    if (!holds(function.check_count(values.size() + arguments.size()), operand.at)) return {};
+    if (!accept(function.check_count(values.size() + arguments.size()), operand.at)) return {};
     const bool is_logical = function.name == "and" || function.name == "or";
     for (std::size_t i = 0; i < arguments.size(); ++i) {
       const Operand* const written = i < arguments.written.size() ? &arguments.written[i] : nullptr;
       Value value =
           written != nullptr ? evaluate(*written, {}, dot) : arguments.piped.value_or(Value());
       const auto type = function.passed_type(values.size(), value.type(), written);
-      if (!holds(type, written != nullptr ? written->at : operand.at)) return {};
+      if (!accept(type, written != nullptr ? written->at : operand.at)) return {};
       if (*type != value.type())
         value = written != nullptr && written->whole ? Value::of_integer(*written->whole, *type)
                                                      : Value::of_items({}, *type);
@@ -248,8 +251,9 @@ class Renderer {
   const Definitions& definitions_;
   Workspace& work_;
   std::optional<HtmlContext> html_;
-  const Operand* left_to_html_ = nullptr;  // the call of html or urlquery that html_ carries out
-  const Source* source_ = nullptr;         // of the template that runs
+  // The call of html or urlquery whose escaping html_ performs.
+  const Operand* left_to_html_ = nullptr;
+  const Source* source_ = nullptr;  // source of the running template
   Variables<Value> variables_{Value()};
   std::size_t depth_ = 0;
   std::string out_;

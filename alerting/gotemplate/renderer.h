@@ -12,7 +12,7 @@
 
 namespace muster::alerting::gotemplate {
 
-// The error has the position of the fault.
+// An error message includes the position in the source.
 [[nodiscard]] Result<std::string> render_template(const Definition& main,
                                                   const Definitions& definitions, const Value& data,
                                                   Format format, Workspace& work);

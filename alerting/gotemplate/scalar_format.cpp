@@ -18,7 +18,7 @@ std::string sign_text(bool negative, const Directive& directive) {
   return negative ? "-" : directive.plus ? "+" : directive.space ? " " : "";
 }
 
-std::string padded_with_blanks(std::string text, Directive directive) {
+std::string padded_with_spaces(std::string text, Directive directive) {
   directive.zero = false;
   return padded(std::move(text), directive);
 }
@@ -68,7 +68,7 @@ std::string hex_bytes(std::string_view bytes, const Directive& directive) {
   return out;
 }
 
-// %c, %q and %U
+// Implements %c, %q and %U.
 std::string character_text(std::int64_t number, const Directive& directive) {
   const char32_t point = is_code_point(number) ? static_cast<char32_t>(number) : kReplacementRune;
   std::string text;
@@ -78,10 +78,10 @@ std::string character_text(std::int64_t number, const Directive& directive) {
   const std::size_t digits = std::max<std::size_t>(4, directive.precision.value_or(0));
   std::string code = "U+" + digits_of(static_cast<std::uint64_t>(number), 16, digits, true);
   if (directive.sharp && is_code_point(number) && is_printable(point)) code += " '" + text + "'";
-  return padded_with_blanks(code, directive);
+  return padded_with_spaces(code, directive);
 }
 
-// Without `precision`, as many digits as tell the number from its neighbours.
+// Without `precision`, uses the fewest digits that identify the number uniquely.
 std::string float_digits(double size, std::chars_format format,
                          std::optional<std::size_t> precision) {
   constexpr std::size_t kDigitsMax = 400;  // before the point, or of the shortest form
@@ -94,7 +94,7 @@ std::string float_digits(double size, std::chars_format format,
   return text;
 }
 
-// For the flag #: the number has a point, and at least `digits` significant digits.
+// Implements the flag #: ensures a decimal point, and at least `digits` significant digits.
 void fill_digits(std::string& text, std::size_t digits, char exponent_letter) {
   const std::size_t end = std::min(text.find(exponent_letter), text.size());
   const std::string_view mantissa = std::string_view(text).substr(0, end);
@@ -105,7 +105,7 @@ void fill_digits(std::string& text, std::size_t digits, char exponent_letter) {
   text.insert(end, point + std::string(digits - std::min(digits, present), '0'));
 }
 
-// %b
+// Implements %b.
 std::string binary_float_text(double size) {
   int exponent = 0;
   std::frexp(size, &exponent);
@@ -150,7 +150,7 @@ std::string padded(std::string text, const Directive& directive) {
 std::optional<std::string> format_integer(std::int64_t number, const Directive& directive) {
   if (has_verb(directive, "cqU")) return character_text(number, directive);
   if (!has_verb(directive, "vdboOxX")) return std::nullopt;
-  if (number == 0 && directive.precision == 0U) return padded_with_blanks("", directive);
+  if (number == 0 && directive.precision == 0U) return padded_with_spaces("", directive);
   const int base = has_verb(directive, "vd")   ? 10
                    : has_verb(directive, "xX") ? 16
                    : directive.verb == 'b'     ? 2
@@ -166,14 +166,14 @@ std::optional<std::string> format_integer(std::int64_t number, const Directive& 
   if (directive.sharp && has_verb(directive, "bxX"))
     text += {'0', static_cast<char>(directive.verb)};
   if (directive.sharp && base == 8 && digits[0] != '0') text += '0';
-  return padded_with_blanks(text + digits, directive);
+  return padded_with_spaces(text + digits, directive);
 }
 
 std::optional<std::string> format_float(double number, const Directive& directive) {
   if (!has_verb(directive, "vbeEfFgGxX")) return std::nullopt;
-  if (std::isnan(number)) return padded_with_blanks(sign_text(false, directive) + "NaN", directive);
+  if (std::isnan(number)) return padded_with_spaces(sign_text(false, directive) + "NaN", directive);
   const std::string sign = sign_text(std::signbit(number), directive);
-  if (std::isinf(number)) return padded_with_blanks((sign.empty() ? "+" : sign) + "Inf", directive);
+  if (std::isinf(number)) return padded_with_spaces((sign.empty() ? "+" : sign) + "Inf", directive);
   const std::string digits = finite_float_text(std::abs(number), directive);
   if (!directive.zero || directive.width == 0) return padded(sign + digits, directive);
   Directive after_sign = directive;

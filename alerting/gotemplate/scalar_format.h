@@ -1,4 +1,4 @@
-// How the verbs of Go's package fmt write one number or string.
+// Formats one number or string according to a verb of Go's package fmt.
 //
 // Pure functions. Each returns nothing for a verb that does not apply to its type.
 #pragma once
@@ -11,7 +11,7 @@
 
 namespace muster::alerting::gotemplate {
 
-// %-8.3f
+// One parsed format directive, such as %-8.3f.
 struct Directive {
   char32_t verb = 'v';
   bool plus = false;

@@ -22,37 +22,38 @@ namespace muster::alerting::gotemplate {
 struct Source {
   std::string name;
   std::string text;
-  std::deque<std::string> strings{};        // its string literals, unquoted
-  std::set<std::string_view> reassigned{};  // the variables that it assigns to with =
+  std::deque<std::string> strings{};        // the string literals, unquoted
+  std::set<std::string_view> reassigned{};  // the variables that are assigned with =
 
-  // `error` with NAME:LINE:COLUMN before its text.
+  // Returns `error` with the prefix NAME:LINE:COLUMN.
   [[nodiscard]] Error located(std::size_t at, Error error) const;
 };
 
 struct Function;
 struct Pipeline;
 
-// Something with a value, and the fields or methods after it: `$alert.Labels.job`.
+// A term with a value, and the fields or methods that follow it, such as `$alert.Labels.job`.
 struct Operand {
   enum class Form { Constant, Dot, Variable, Function, Parentheses };
   Form form = Form::Constant;
   std::size_t at = 0;
   Value constant{};
-  std::optional<std::int64_t> whole{};  // of a constant that can be passed as an integer: 28800e9
+  // The value of a constant that can be passed as an integer, such as 28800e9.
+  std::optional<std::int64_t> whole{};
   std::string_view variable{};
   const Function* function = nullptr;
   std::shared_ptr<const Pipeline> inner{};
   std::vector<std::string_view> fields{};
 };
 
-// The first operand gets the others as its arguments. Not empty.
+// The first operand is called with the others as its arguments. Never empty.
 using Command = std::vector<Operand>;
 
 struct Pipeline {
   std::size_t at = 0;
-  std::vector<std::string_view> variables{};  // that get its value
-  bool assigns = false;                       // = and not :=
-  std::vector<Command> commands{};            // empty only in a call of a template without data
+  std::vector<std::string_view> variables{};  // these receive the pipeline's value
+  bool assigns = false;                       // true for =, false for :=
+  std::vector<Command> commands{};            // empty only in a template call without data
 };
 
 struct Statement;
@@ -67,10 +68,11 @@ struct Statement {
   enum class Form { Text, Action, If, With, Range, Template, Break, Continue };
   Form form = Form::Text;
   std::size_t at = 0;
-  std::string_view text{};         // Text; the name for Template
-  Pipeline pipeline{};             // Action, Template
-  std::vector<Branch> branches{};  // If and With, one more for each `else if`; Range has one
-  Block otherwise{};               // after `else`
+  std::string_view text{};  // the text of Text, or the name in Template
+  Pipeline pipeline{};      // for Action and Template
+  // If and With have one branch, plus one for each `else if`. Range has exactly one.
+  std::vector<Branch> branches{};
+  Block otherwise{};  // after `else`
 };
 
 struct Definition {
@@ -83,7 +85,7 @@ struct Definition {
 struct Definitions {
   std::map<std::string, std::shared_ptr<const Definition>, std::less<>> by_name;
 
-  // Adds those of `later`. As in Go, a blank definition does not replace another.
+  // Adds the definitions of `later`. As in Go, a blank definition does not replace an existing one.
   void merge(const Definitions& later);
   [[nodiscard]] Result<const Definition*> find(std::string_view name) const;
 };

@@ -1,10 +1,11 @@
-// Notification templates in the language of Go's text/template, as Alertmanager has them.
+// Notification templates in the language of Go's text/template, compatible with Alertmanager.
 //
-// Pure. The time, regular expressions and time zones come in as an Environment
-// (alerting/gotemplate/re2_environment.h makes the real one). The const methods may run on several
-// threads at once, and copies are cheap. Parsing and rendering are bounded by the limits below.
+// Pure. An Environment provides the time, regular expressions and time zones
+// (alerting/gotemplate/re2_environment.h creates the real one). The const methods may run on
+// several threads at once, and copying is cheap. Parsing and rendering are bounded by the limits
+// below.
 //
-// Every error text starts with NAME:LINE:COLUMN of the text that has the fault.
+// Every error message starts with the NAME:LINE:COLUMN of the error.
 #pragma once
 
 #include <cstddef>
@@ -19,23 +20,24 @@
 
 namespace muster::alerting::gotemplate {
 
-inline constexpr std::size_t kSourceBytesMax = 1 << 20;  // of one file, or one inline text
-inline constexpr std::size_t kOutputBytesMax = 4 << 20;  // of a result, and of each value in it
+inline constexpr std::size_t kSourceBytesMax = 1 << 20;  // for one file, or one inline text
+inline constexpr std::size_t kOutputBytesMax = 4 << 20;  // for the output, and for each value
 
 enum class Format {
   Text,
-  Html,  // values are escaped for the place where they stand, as by Go's html/template
+  Html,  // values are escaped for their context, as in Go's html/template
 };
 
 class Value;
 struct Definitions;
 
-// What `.` is in a template: Alertmanager's Data. Immutable; copies are cheap.
+// The value of `.` in a template: Alertmanager's Data. Immutable, and cheap to copy.
 class Data {
  public:
   [[nodiscard]] static Data of(const Notification& notification);
-  // From a webhook's body, or a file for `amtool template render --template.data`. Keys match in
-  // any case, and unknown keys are ignored. InvalidArgument: no JSON, or a value of a wrong type.
+  // Parses a webhook body, or a file for `amtool template render --template.data`. Keys are
+  // case-insensitive, and unknown keys are ignored. InvalidArgument: invalid JSON, or a value of
+  // the wrong type.
   [[nodiscard]] static Result<Data> from_json(std::string_view json);
 
  private:
@@ -44,27 +46,28 @@ class Data {
   std::shared_ptr<const Value> root_;
 };
 
-// Named templates, and the use of an inline text that may call them.
+// A set of named templates. Validates and renders inline texts, which may call these templates.
 class Templates {
  public:
-  Templates();  // the default templates: __subject, slack.default.title and so on
+  Templates();  // starts with the defaults: __subject, slack.default.title and so on
 
-  // Adds what the file `text` defines. A later definition replaces an earlier one of its name,
-  // also a default one. InvalidArgument: wrong syntax or an unknown function; nothing is added.
+  // Adds the templates that the file content `text` defines. A later definition replaces an earlier
+  // one with the same name, even a default template. InvalidArgument: a syntax error or an unknown
+  // function; nothing is added then.
   [[nodiscard]] Status add(std::string_view name, std::string_view text);
 
-  // Finds what would fail in any rendering that reaches it, in `text` and the templates that it
-  // calls: syntax, unknown functions, undefined templates, fields that the data cannot have, and
-  // wrong constant patterns or time zones. InvalidArgument: the first such fault.
+  // Finds the errors that fail every rendering that reaches them, in `text` and in the templates
+  // that it calls: bad syntax, unknown functions, undefined templates, fields that the data cannot
+  // have, and invalid constant patterns or time zones. InvalidArgument: the first such error.
   [[nodiscard]] Status check(std::string_view name, std::string_view text,
                              const Environment& environment, Format format = Format::Text) const;
 
-  // InvalidArgument: a fault of the template. Exhausted: beyond a limit of size, steps or depth.
+  // InvalidArgument: an error in the template. Exhausted: a size, step or depth limit was exceeded.
   [[nodiscard]] Result<std::string> render(std::string_view name, std::string_view text,
                                            const Data& data, const Environment& environment,
                                            Format format = Format::Text) const;
 
-  [[nodiscard]] std::vector<std::string> names() const;  // of all defined templates, sorted
+  [[nodiscard]] std::vector<std::string> names() const;  // all defined templates, sorted
 
  private:
   std::shared_ptr<const Definitions> definitions_;

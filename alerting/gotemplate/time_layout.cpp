@@ -17,7 +17,7 @@ constexpr std::array<std::string_view, 12> kMonthNames{
 constexpr std::array<std::string_view, 7> kWeekdayNames{
     "Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"};
 
-enum class Shows {
+enum class ElementKind {
   Literal,
   Year,
   ShortYear,
@@ -39,53 +39,53 @@ enum class Shows {
 // One element of a layout. A number is padded to the length of `text`.
 struct Element {
   std::string_view text;
-  Shows shows;
+  ElementKind kind;
 };
 
-// Of two that start alike, the longer one is first.
+// If one element is a prefix of another, the longer one comes first.
 constexpr auto kLayoutElements = std::to_array<Element>({
-    {"January", Shows::MonthName},
-    {"Jan", Shows::MonthName},
-    {"Monday", Shows::WeekdayName},
-    {"Mon", Shows::WeekdayName},
-    {"MST", Shows::ZoneName},
-    {"01", Shows::Month},
-    {"02", Shows::Day},
-    {"03", Shows::Hour12},
-    {"04", Shows::Minute},
-    {"05", Shows::Second},
-    {"06", Shows::ShortYear},
-    {"002", Shows::YearDay},
-    {"15", Shows::Hour},
-    {"1", Shows::Month},
-    {"2006", Shows::Year},
-    {"2", Shows::Day},
-    {"_2", Shows::Day},
-    {"__2", Shows::YearDay},
-    {"3", Shows::Hour12},
-    {"4", Shows::Minute},
-    {"5", Shows::Second},
-    {"PM", Shows::Meridiem},
-    {"pm", Shows::Meridiem},
-    {"-070000", Shows::Offset},
-    {"-07:00:00", Shows::Offset},
-    {"-0700", Shows::Offset},
-    {"-07:00", Shows::Offset},
-    {"-07", Shows::Offset},
-    {"Z070000", Shows::Offset},
-    {"Z07:00:00", Shows::Offset},
-    {"Z0700", Shows::Offset},
-    {"Z07:00", Shows::Offset},
-    {"Z07", Shows::Offset},
+    {"January", ElementKind::MonthName},
+    {"Jan", ElementKind::MonthName},
+    {"Monday", ElementKind::WeekdayName},
+    {"Mon", ElementKind::WeekdayName},
+    {"MST", ElementKind::ZoneName},
+    {"01", ElementKind::Month},
+    {"02", ElementKind::Day},
+    {"03", ElementKind::Hour12},
+    {"04", ElementKind::Minute},
+    {"05", ElementKind::Second},
+    {"06", ElementKind::ShortYear},
+    {"002", ElementKind::YearDay},
+    {"15", ElementKind::Hour},
+    {"1", ElementKind::Month},
+    {"2006", ElementKind::Year},
+    {"2", ElementKind::Day},
+    {"_2", ElementKind::Day},
+    {"__2", ElementKind::YearDay},
+    {"3", ElementKind::Hour12},
+    {"4", ElementKind::Minute},
+    {"5", ElementKind::Second},
+    {"PM", ElementKind::Meridiem},
+    {"pm", ElementKind::Meridiem},
+    {"-070000", ElementKind::Offset},
+    {"-07:00:00", ElementKind::Offset},
+    {"-0700", ElementKind::Offset},
+    {"-07:00", ElementKind::Offset},
+    {"-07", ElementKind::Offset},
+    {"Z070000", ElementKind::Offset},
+    {"Z07:00:00", ElementKind::Offset},
+    {"Z0700", ElementKind::Offset},
+    {"Z07:00", ElementKind::Offset},
+    {"Z07", ElementKind::Offset},
 });
 
 // Pre: `layout` is not empty.
 Element first_element(std::string_view layout) {
-  const Element literal{layout.substr(0, 1), Shows::Literal};
+  const Element literal{layout.substr(0, 1), ElementKind::Literal};
   if (is_one_of(layout[0], ".,") && is_one_of(char_at(layout, 1), "09")) {
     const std::size_t end = std::min(layout.find_first_not_of(layout[1], 1), layout.size());
     return is_digit(char_at(layout, end)) ? literal
-                                          : Element{layout.substr(0, end), Shows::Fraction};
+                                          : Element{layout.substr(0, end), ElementKind::Fraction};
   }
   if (!is_one_of(layout[0], "JM012345_Pp-Z") || layout.starts_with("_2006")) return literal;
   for (const Element& element : kLayoutElements) {
@@ -97,97 +97,99 @@ Element first_element(std::string_view layout) {
   return literal;
 }
 
-std::string padded_number(std::int64_t number, std::string_view like) {
+std::string padded_number(std::int64_t number, std::string_view pattern) {
   std::string digits = std::to_string(std::abs(number));
-  if (digits.size() < like.size())
-    digits.insert(0, like.size() - digits.size(), like[0] == '_' ? ' ' : '0');
+  if (digits.size() < pattern.size())
+    digits.insert(0, pattern.size() - digits.size(), pattern[0] == '_' ? ' ' : '0');
   return number < 0 ? "-" + digits : digits;
 }
 
-std::string offset_text(int offset, std::string_view like) {
-  if (offset == 0 && like[0] == 'Z') return "Z";
+std::string offset_text(int offset, std::string_view pattern) {
+  if (offset == 0 && pattern[0] == 'Z') return "Z";
   std::string text = offset / 60 < 0 ? "-" : "+";
-  like.remove_prefix(1);
+  pattern.remove_prefix(1);
   const int size = std::abs(offset);
   for (const int part : {size / 3600, size / 60 % 60, size % 60}) {
-    if (like.empty()) break;
-    if (take_prefix(like, ":")) text += ':';
+    if (pattern.empty()) break;
+    if (take_prefix(pattern, ":")) text += ':';
     text += padded_number(part, "00");
-    like.remove_prefix(2);
+    pattern.remove_prefix(2);
   }
   return text;
 }
 
-std::string fraction_text(std::int64_t nanoseconds, std::string_view like) {
-  std::string digits = padded_number(nanoseconds, "000000000").substr(0, like.size() - 1);
-  if (like[1] == '9') digits.erase(digits.find_last_not_of('0') + 1);
-  return digits.empty() ? digits : like[0] + digits;
+std::string fraction_text(std::int64_t nanoseconds, std::string_view pattern) {
+  std::string digits = padded_number(nanoseconds, "000000000").substr(0, pattern.size() - 1);
+  if (pattern[1] == '9') digits.erase(digits.find_last_not_of('0') + 1);
+  return digits.empty() ? digits : pattern[0] + digits;
 }
 
 std::string element_text(const Element& element, const CivilTime& civil, const Time& time) {
-  const std::string_view like = element.text;
-  const std::size_t letters = like.size() == 3 ? 3 : std::string_view::npos;
-  switch (element.shows) {
-    case Shows::Literal: break;
-    case Shows::Year: return padded_number(civil.year, like);
-    case Shows::ShortYear: return padded_number(std::max(civil.year, 0) % 100, like);
-    case Shows::Month: return padded_number(civil.month, like);
-    case Shows::MonthName: return std::string(month_name(civil.month).substr(0, letters));
-    case Shows::Day: return padded_number(civil.day, like);
-    case Shows::YearDay: return padded_number(civil.year_day, like);
-    case Shows::WeekdayName: return std::string(weekday_name(civil.weekday).substr(0, letters));
-    case Shows::Hour: return padded_number(civil.hour, like);
-    case Shows::Hour12: return padded_number((civil.hour + 11) % 12 + 1, like);
-    case Shows::Minute: return padded_number(civil.minute, like);
-    case Shows::Second: return padded_number(civil.second, like);
-    case Shows::Fraction: return fraction_text(time.nanoseconds, like);
-    case Shows::Meridiem: return civil.hour >= 12 ? std::string(like) : like == "PM" ? "AM" : "am";
-    case Shows::ZoneName:
+  const std::string_view pattern = element.text;
+  const std::size_t letters = pattern.size() == 3 ? 3 : std::string_view::npos;
+  switch (element.kind) {
+    case ElementKind::Literal: break;
+    case ElementKind::Year: return padded_number(civil.year, pattern);
+    case ElementKind::ShortYear: return padded_number(std::max(civil.year, 0) % 100, pattern);
+    case ElementKind::Month: return padded_number(civil.month, pattern);
+    case ElementKind::MonthName: return std::string(month_name(civil.month).substr(0, letters));
+    case ElementKind::Day: return padded_number(civil.day, pattern);
+    case ElementKind::YearDay: return padded_number(civil.year_day, pattern);
+    case ElementKind::WeekdayName:
+      return std::string(weekday_name(civil.weekday).substr(0, letters));
+    case ElementKind::Hour: return padded_number(civil.hour, pattern);
+    case ElementKind::Hour12: return padded_number((civil.hour + 11) % 12 + 1, pattern);
+    case ElementKind::Minute: return padded_number(civil.minute, pattern);
+    case ElementKind::Second: return padded_number(civil.second, pattern);
+    case ElementKind::Fraction: return fraction_text(time.nanoseconds, pattern);
+    case ElementKind::Meridiem:
+      return civil.hour >= 12 ? std::string(pattern) : pattern == "PM" ? "AM" : "am";
+    case ElementKind::ZoneName:
       if (!civil.zone.abbreviation.empty()) return civil.zone.abbreviation;
       return offset_text(civil.zone.offset_seconds, "-0700");
-    case Shows::Offset: return offset_text(civil.zone.offset_seconds, like);
+    case ElementKind::Offset: return offset_text(civil.zone.offset_seconds, pattern);
   }
-  return std::string(like);
+  return std::string(pattern);
 }
 
-// Takes one element after the other off a text.
+// Parses a time, one layout element after another.
 class TimeReader {
  public:
   explicit TimeReader(std::string_view text) : rest_(text) {}
 
-  // `layout`: what follows the element.
+  // `layout` is the rest of the layout after `element`.
   bool read(const Element& element, std::string_view layout) {
-    const std::string_view like = element.text;
-    const bool fixed = like[0] == '0';
-    if (like[0] == '_' && element.shows != Shows::Literal) skip_blanks();
+    const std::string_view pattern = element.text;
+    const bool fixed = pattern[0] == '0';
+    if (pattern[0] == '_' && element.kind != ElementKind::Literal) skip_blanks();
     int ignored = 0;
-    switch (element.shows) {
-      case Shows::Literal:
-        if (like != " ") return take_prefix(rest_, like);
+    switch (element.kind) {
+      case ElementKind::Literal:
+        if (pattern != " ") return take_prefix(rest_, pattern);
         return layout.starts_with(' ') || rest_.empty() || skip_blanks();
-      case Shows::Year: return read_number(4, true, 9999, year_);
-      case Shows::ShortYear:
+      case ElementKind::Year: return read_number(4, true, 9999, year_);
+      case ElementKind::ShortYear:
         if (!read_number(2, true, 99, year_)) return false;
         year_ += year_ >= 69 ? 1900 : 2000;
         return true;
-      case Shows::Month: return read_number(2, fixed, 12, month_);
-      case Shows::MonthName: return read_name(kMonthNames, like, month_);
-      case Shows::Day: return read_number(2, fixed, 31, day_);
-      case Shows::YearDay: return read_number(3, fixed, 366, year_day_);
-      case Shows::WeekdayName: return read_name(kWeekdayNames, like, ignored);
-      case Shows::Hour: return read_number(2, false, 23, hour_);
-      case Shows::Hour12: return read_number(2, fixed, 12, hour_);
-      case Shows::Minute: return read_number(2, fixed, 59, minute_);
-      case Shows::Second:
+      case ElementKind::Month: return read_number(2, fixed, 12, month_);
+      case ElementKind::MonthName: return read_name(kMonthNames, pattern, month_);
+      case ElementKind::Day: return read_number(2, fixed, 31, day_);
+      case ElementKind::YearDay: return read_number(3, fixed, 366, year_day_);
+      case ElementKind::WeekdayName: return read_name(kWeekdayNames, pattern, ignored);
+      case ElementKind::Hour: return read_number(2, false, 23, hour_);
+      case ElementKind::Hour12: return read_number(2, fixed, 12, hour_);
+      case ElementKind::Minute: return read_number(2, fixed, 59, minute_);
+      case ElementKind::Second:
         if (!read_number(2, fixed, 59, second_)) return false;
-        if (layout.empty() || first_element(layout).shows != Shows::Fraction) read_fraction();
+        if (layout.empty() || first_element(layout).kind != ElementKind::Fraction) read_fraction();
         return true;
-      case Shows::Fraction: return read_fraction() == like.size() || like[1] == '9';
-      case Shows::Meridiem:
-        afternoon_ = take_prefix(rest_, like);
-        return *afternoon_ || take_prefix(rest_, like == "PM" ? "AM" : "am");
-      case Shows::ZoneName: return read_zone_name();
-      case Shows::Offset: return read_offset(like);
+      case ElementKind::Fraction: return read_fraction() == pattern.size() || pattern[1] == '9';
+      case ElementKind::Meridiem:
+        afternoon_ = take_prefix(rest_, pattern);
+        return *afternoon_ || take_prefix(rest_, pattern == "PM" ? "AM" : "am");
+      case ElementKind::ZoneName: return read_zone_name();
+      case ElementKind::Offset: return read_offset(pattern);
     }
     return false;
   }
@@ -227,11 +229,11 @@ class TimeReader {
     return count >= (all ? digits : 1) && number <= most;
   }
 
-  bool read_name(std::span<const std::string_view> names, std::string_view like, int& number) {
+  bool read_name(std::span<const std::string_view> names, std::string_view pattern, int& number) {
     number = 0;
     for (std::string_view name : names) {
       ++number;
-      if (like.size() == 3) name = name.substr(0, 3);
+      if (pattern.size() == 3) name = name.substr(0, 3);
       if (!starts_with_any_case(rest_, name)) continue;
       rest_.remove_prefix(name.size());
       return true;
@@ -239,7 +241,7 @@ class TimeReader {
     return false;
   }
 
-  // Returns how many bytes it had.
+  // Returns the number of bytes consumed.
   std::size_t read_fraction() {
     if (!is_one_of(char_at(rest_, 0), ".,") || !is_digit(char_at(rest_, 1))) return 0;
     rest_.remove_prefix(1);
@@ -258,18 +260,18 @@ class TimeReader {
     return zone_name_.size() >= 3 && zone_name_.size() <= 5;
   }
 
-  bool read_offset(std::string_view like) {
-    if (like[0] == 'Z' && take_prefix(rest_, "Z")) return true;
+  bool read_offset(std::string_view pattern) {
+    if (pattern[0] == 'Z' && take_prefix(rest_, "Z")) return true;
     const int sign = take_prefix(rest_, "-") ? -1 : 1;
     if (sign > 0 && !take_prefix(rest_, "+")) return false;
-    like.remove_prefix(1);
+    pattern.remove_prefix(1);
     offset_ = 0;
-    for (int unit = 3600; !like.empty(); unit /= 60) {
+    for (int unit = 3600; !pattern.empty(); unit /= 60) {
       int part = 0;
-      if (take_prefix(like, ":") && !take_prefix(rest_, ":")) return false;
+      if (take_prefix(pattern, ":") && !take_prefix(rest_, ":")) return false;
       if (!read_number(2, true, unit == 3600 ? 24 : 60, part)) return false;
       offset_ += sign * part * unit;
-      like.remove_prefix(2);
+      pattern.remove_prefix(2);
     }
     return true;
   }

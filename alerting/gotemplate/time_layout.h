@@ -1,4 +1,4 @@
-// Writing and reading times by Go's layouts, such as "2006-01-02 15:04:05 MST".
+// Formats and parses times with Go's layouts, such as "2006-01-02 15:04:05 MST".
 //
 // Pure functions.
 #pragma once
@@ -21,7 +21,7 @@ struct ParsedTime {
   Time time;                     // in UTC
   std::optional<Location> zone;  // the zone that the text names, unless that is UTC
 };
-// Nothing: `text` does not fit the layout, or names no real day or time.
+// Returns nothing if `text` does not match the layout, or is not a valid date and time.
 [[nodiscard]] std::optional<ParsedTime> parse_time(std::string_view layout, std::string_view text);
 
 [[nodiscard]] std::string_view month_name(std::int64_t month);      // Pre: 1 to 12

@@ -9,7 +9,7 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// Every `stride`th code point from `first` to `last` has its other case `distance` away.
+// For every `stride`th code point from `first` to `last`, adding `distance` gives the other case.
 struct CaseRun {
   char32_t first;
   char32_t last;
@@ -154,7 +154,7 @@ constexpr auto kSpaces = std::to_array<PointRange>({
     {0x205f, 0x205f},
     {0x3000, 0x3000},
 });
-// Controls, formatting characters, spaces other than the blank, and private use.
+// Control and formatting characters, spaces other than U+0020, and private use.
 constexpr auto kUnprintable = std::to_array<PointRange>({
     {0, 0x1f},
     {0x7f, 0xa0},
@@ -246,7 +246,7 @@ std::string to_upper(std::string_view text) { return text_in_case(text, true); }
 std::string to_lower(std::string_view text) { return text_in_case(text, false); }
 
 std::string to_title(std::string_view text) {
-  constexpr char32_t kSharpS = 0xdf;  // has no upper case of one letter
+  constexpr char32_t kSharpS = 0xdf;  // has no single-letter upper case
   std::string out;
   bool in_word = false;
   bool after_joiner = false;

@@ -1,7 +1,7 @@
-// Letter case and classes of Unicode characters, independent of the machine's locale.
+// Case conversion and character classes for Unicode, independent of the machine's locale.
 //
-// Pure functions. Case follows Unicode's simple mappings. The classes go by blocks: a code point
-// that is not assigned counts as a printable letter.
+// Pure functions. Case follows Unicode's simple mappings. Classes are decided by block, so an
+// unassigned code point counts as a printable letter.
 #pragma once
 
 #include <string>
@@ -15,8 +15,8 @@ namespace muster::alerting::gotemplate {
 // Bytes that are not UTF-8 become U+FFFD.
 [[nodiscard]] std::string to_upper(std::string_view text);
 [[nodiscard]] std::string to_lower(std::string_view text);
-// Each word starts in upper case and goes on in lower case. Digits, _ and a single apostrophe,
-// full stop or colon do not end a word.
+// Converts the first letter of each word to upper case, and the rest to lower case. Digits, _ and a
+// single apostrophe, period or colon do not end a word.
 [[nodiscard]] std::string to_title(std::string_view text);
 
 [[nodiscard]] std::string_view trim_space(std::string_view text);

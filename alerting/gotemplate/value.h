@@ -16,7 +16,9 @@ namespace muster::alerting::gotemplate {
 
 enum class Type : std::uint8_t {
   Nil,
-  Any,  // of no value: a parameter that takes everything, or a result that is not known in advance
+  // No value has this type. It marks a parameter that accepts everything, or a result whose type is
+  // not known in advance.
+  Any,
   Bool,
   Int,
   Int64,
@@ -47,7 +49,7 @@ enum class Kind : std::uint8_t { Other, Bool, Integer, Float, Complex, String, S
 
 [[nodiscard]] Kind kind_of(Type type);
 [[nodiscard]] std::string_view name_of(Type type);  // as Go's %T prints it
-[[nodiscard]] Type element_of(Type type);           // of a slice or a map; otherwise Any
+[[nodiscard]] Type element_of(Type type);           // for a slice or a map; otherwise Any
 
 struct Field {
   std::string_view name;
@@ -74,8 +76,8 @@ class Value {
     return {Type::Time, time.seconds, time.location, time.nanoseconds};
   }
   static Value of_location(const Location* location) { return {Type::Location, 0, location}; }
-  // The elements of a slice, the fields of a struct, or the sorted keys of a map, each followed by
-  // its value.
+  // `items` holds the elements of a slice, the fields of a struct, or the sorted keys of a map,
+  // each followed by its value.
   static Value of_items(std::span<const Value> items, Type type) {
     return {type, static_cast<std::int64_t>(items.size()), items.data()};
   }
@@ -83,7 +85,7 @@ class Value {
   [[nodiscard]] Type type() const { return type_; }
   [[nodiscard]] Kind kind() const { return kind_of(type_); }
 
-  // Pre for each: the value was made by the matching function above.
+  // Pre for each accessor: the value was created by the matching of_*() function.
   [[nodiscard]] std::int64_t integer() const { return first_; }
   [[nodiscard]] double real() const { return std::bit_cast<double>(first_); }
   [[nodiscard]] double imaginary() const { return std::bit_cast<double>(second_); }

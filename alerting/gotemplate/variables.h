@@ -1,4 +1,5 @@
-// The variables of one call of a template: their values in a rendering, their types in a check.
+// The variables of one template call. The renderer stores their values, and the checker their
+// types.
 //
 // Pure. A later declaration hides an earlier one of the same name.
 #pragma once
@@ -23,9 +24,9 @@ class Variables {
     stack_.emplace_back(name, content);
   }
   [[nodiscard]] std::size_t size() const { return stack_.size(); }
-  void cut_to(std::size_t count) { stack_.resize(count); }  // Pre: at most size()
+  void cut_to(std::size_t count) { stack_.resize(count); }  // Pre: count <= size()
 
-  // Valid until the next declaration. `work` pays for the search.
+  // The pointer is valid until the next declaration. The search is charged to `work`.
   [[nodiscard]] Result<Content*> find(std::string_view name, Workspace& work) {
     for (std::size_t passed = 0; passed < stack_.size(); ++passed) {
       auto& [known, content] = stack_[stack_.size() - 1 - passed];

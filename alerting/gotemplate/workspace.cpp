@@ -7,10 +7,10 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-constexpr std::size_t kAllocationBytes = 48;  // what each kept value costs beside its content
-constexpr std::size_t kRegexesKept = 64;
+constexpr std::size_t kAllocationBytes = 48;  // overhead of each stored value
+constexpr std::size_t kCachedRegexesMax = 64;
 constexpr std::size_t kPatternBytesMax = 16 << 10;
-constexpr std::size_t kStepsPerPatternByte = 16;  // a class such as \pL is short, and slow to read
+constexpr std::size_t kStepsPerPatternByte = 16;  // a class such as \pL is short, but slow to parse
 constexpr std::size_t kStepsPerInstruction = 8;
 constexpr std::size_t kStepsPerZone = 2000;
 
@@ -68,7 +68,7 @@ Result<const Regex*> Workspace::regex(std::string_view pattern) {
   const auto paid =
       spend(pattern.size() * kStepsPerPatternByte + compiled->size * kStepsPerInstruction);
   if (!paid) return tl::unexpected(paid.error());
-  if (regexes_.size() >= kRegexesKept) regexes_.erase(regexes_.begin());
+  if (regexes_.size() >= kCachedRegexesMax) regexes_.erase(regexes_.begin());
   return &regexes_.emplace(pattern, std::move(*compiled)).first->second;
 }
 

@@ -1,7 +1,7 @@
-// The memory and the budget of one rendering.
+// Owns the memory of one rendering, and enforces its limits on steps and memory.
 //
-// Pure; used by one thread. Values stay until the Workspace ends, so the memory that a rendering
-// has asked for is also the most that it holds.
+// Pure; used by one thread. No value is freed before the Workspace is destroyed, so the total that
+// a rendering allocates is also its peak.
 #pragma once
 
 #include <cstddef>
@@ -17,17 +17,17 @@
 
 namespace muster::alerting::gotemplate {
 
-// A step is one operand, one turn of a loop, or reading kBytesPerStep bytes.
+// A step is one operand, one loop iteration, or reading kBytesPerStep bytes.
 inline constexpr std::size_t kStepsMax = 4'000'000;
 inline constexpr std::size_t kBytesPerStep = 16;
 inline constexpr std::size_t kMemoryBytesMax = 64 << 20;
-// Of actions, parentheses and calls of templates within each other, and of lists within lists.
+// Limits the nesting of actions, parentheses and template calls, and of lists within lists.
 inline constexpr std::size_t kDepthMax = 200;
 
-[[nodiscard]] tl::unexpected<Error> too_large();  // Exhausted: beyond kOutputBytesMax
-[[nodiscard]] tl::unexpected<Error> too_deep();   // Exhausted: beyond kDepthMax
+[[nodiscard]] tl::unexpected<Error> too_large();  // Exhausted: exceeds kOutputBytesMax
+[[nodiscard]] tl::unexpected<Error> too_deep();   // Exhausted: exceeds kDepthMax
 
-// Every failure for a limit is Exhausted.
+// A method that exceeds a limit fails with Exhausted.
 class Workspace {
  public:
   explicit Workspace(const Environment& environment) : environment_(environment) {}
@@ -39,7 +39,8 @@ class Workspace {
   [[nodiscard]] Result<const Location*> keep(Location location);
 
   [[nodiscard]] Time now() const { return time_of(environment_.now); }
-  [[nodiscard]] Result<const Regex*> regex(std::string_view pattern);  // until the next call
+  // The pointer is valid until the next call.
+  [[nodiscard]] Result<const Regex*> regex(std::string_view pattern);
   [[nodiscard]] Result<const Location*> location(std::string_view name);
 
  private:

@@ -8,10 +8,11 @@ namespace {
 using namespace std::chrono_literals;
 using Rules = std::vector<NodeRule>;
 
-Measure series(const char* name, Take take = Take::Last, Duration over = {}) {
+Measure series(const char* name, Aggregation take = Aggregation::Last, Duration over = {}) {
   return {.series = name, .take = take, .over = over};
 }
-Measure metric(const char* name, Take take = Take::Last, Duration over = {}, Duration ahead = {}) {
+Measure metric(const char* name, Aggregation take = Aggregation::Last, Duration over = {},
+               Duration ahead = {}) {
   return {.metric = name, .take = take, .over = over, .ahead = ahead};
 }
 Measure where(Measure measure, const char* label, const char* value) {
@@ -28,50 +29,53 @@ Condition exceeds(Measure of, Measure less, double by) {
   return {.of = std::move(of), .above = by, .less = std::move(less)};
 }
 
-struct Words {
+struct AlertWording {
   const char* unit;
   const char* summary;
   const char* description;
 };
 void add(Rules& rules, const char* name, const char* severity, Duration pending_for,
-         std::vector<Condition> conditions, Words words) {
-  // What has been gone for as long as Prometheus looks back is gone: a mount, a unit, a link.
-  rules.push_back({.alert = name,
-                   .conditions = std::move(conditions),
-                   .pending_for = pending_for,
-                   .labels = {{"severity", severity}},
-                   .annotations = {{"summary", words.summary}, {"description", words.description}},
-                   .unit = words.unit,
-                   .missing_max = 5min});
+         std::vector<Condition> conditions, AlertWording wording) {
+  // A mount, unit or link counts as gone after 5 minutes without a value, which is Prometheus'
+  // lookback time.
+  rules.push_back(
+      {.alert = name,
+       .conditions = std::move(conditions),
+       .pending_for = pending_for,
+       .labels = {{"severity", severity}},
+       .annotations = {{"summary", wording.summary}, {"description", wording.description}},
+       .unit = wording.unit,
+       .missing_max = 5min});
 }
 
 void add_load(Rules& rules) {
   add(rules, "NodeCPUHighUsage", "info", 15min,
-      {exceeds(series("cpu_busy", Take::Mean, 5min), series("cpu_steal", Take::Mean, 5min), 0.9)},
+      {exceeds(series("cpu_busy", Aggregation::Mean, 5min),
+               series("cpu_steal", Aggregation::Mean, 5min), 0.9)},
       {"ratio", "{{node}} has used {{value}} of its CPUs for 15 minutes",
        "High CPU usage is not a fault, but it can increase the latency of workloads."});
   add(rules, "NodeSystemSaturation", "warning", 15min,
       {above(metric("node_load1"), 2,
-             where(metric("node_cpu_seconds_total", Take::Count), "mode", "idle"))},
+             where(metric("node_cpu_seconds_total", Aggregation::Count), "mode", "idle"))},
       {"", "{{node}} has a load of {{value}} for each CPU",
        "Tasks wait for a CPU, or hang in the kernel (state D), for example on a disk or on NFS."});
   add(rules, "NodeMemoryHighUtilization", "warning", 15min, {above(series("memory_used"), 0.9)},
       {"ratio", "{{node}} has used {{value}} of its memory for 15 minutes",
        "When memory runs out, the kernel's OOM killer terminates processes."});
   add(rules, "NodeMemoryMajorPagesFaults", "warning", 15min,
-      {above(metric("node_vmstat_pgmajfault", Take::Rate, 5min), 500)},
+      {above(metric("node_vmstat_pgmajfault", Aggregation::Rate, 5min), 500)},
       {"", "{{node}} has {{value}} major page faults per second",
        "The node has too little memory for its workloads."});
   add(rules, "NodeMemoryPressure", "warning", 10min,
-      {above(metric("node_pressure_memory_stalled_seconds_total", Take::Rate, 5min), 0.1)},
+      {above(metric("node_pressure_memory_stalled_seconds_total", Aggregation::Rate, 5min), 0.1)},
       {"ratio", "{{node}} is stalled on memory {{value}} of the time",
        "All tasks waited for memory at the same time (pressure stall information)."});
   add(rules, "NodeOOMKill", "warning", 0min,
-      {above(metric("node_vmstat_oom_kill", Take::Increase, 10min), 0)},
+      {above(metric("node_vmstat_oom_kill", Aggregation::Increase, 10min), 0)},
       {"", "The OOM killer terminated a process on {{node}}",
        "The kernel log names the process (`journalctl -k`)."});
   add(rules, "NodeDiskIOSaturation", "warning", 30min,
-      {above(series("disk_queue:*", Take::Mean, 5min), 10)},
+      {above(series("disk_queue:*", Aggregation::Mean, 5min), 10)},
       {"", "{{device}} of {{node}} has {{value}} requests waiting",
        "The 5-minute average of the queue length has been high for 30 minutes."});
   add(rules, "NodeFileDescriptorLimit", "warning", 15min,
@@ -88,27 +92,28 @@ void add_filesystems(Rules& rules) {
         what == std::string_view(kSpace) ? "node_filesystem_size_bytes" : "node_filesystem_files";
     std::vector<Condition> conditions{below(metric(what), share, metric(all)),
                                       below(metric("node_filesystem_readonly"), 1)};
-    if (ahead > Duration{0}) conditions.push_back(below(metric(what, Take::Trend, 6h, ahead), 0));
+    if (ahead > Duration{0})
+      conditions.push_back(below(metric(what, Aggregation::Trend, 6h, ahead), 0));
     return conditions;
   };
-  constexpr const char* kGoesOn = "{{value}} are free. The prediction uses the last six hours.";
+  constexpr const char* kPrediction = "{{value}} are free. The prediction uses the last six hours.";
   constexpr const char* kLeft = "{{mountpoint}} of {{node}} has {{value}} left";
   add(rules, "NodeFilesystemSpaceFillingUp", "warning", 1h, left(kSpace, 0.4, 24h),
-      {"ratio", "{{mountpoint}} of {{node}} will be full within a day", kGoesOn});
+      {"ratio", "{{mountpoint}} of {{node}} will be full within a day", kPrediction});
   add(rules, "NodeFilesystemSpaceFillingUp", "critical", 15min, left(kSpace, 0.15, 4h),
-      {"ratio", "{{mountpoint}} of {{node}} will be full within four hours", kGoesOn});
+      {"ratio", "{{mountpoint}} of {{node}} will be full within four hours", kPrediction});
   add(rules, "NodeFilesystemAlmostOutOfSpace", "warning", 30min, left(kSpace, 0.05),
       {"ratio", kLeft, "It is {{device}} ({{fstype}})."});
   add(rules, "NodeFilesystemAlmostOutOfSpace", "critical", 5min, left(kSpace, 0.03),
       {"ratio", kLeft, "It is {{device}} ({{fstype}}). A master that cannot write steps down."});
   add(rules, "NodeFilesystemFilesFillingUp", "warning", 1h, left(kFiles, 0.4, 24h),
-      {"ratio", "{{mountpoint}} of {{node}} will have no inode left within a day", kGoesOn});
+      {"ratio", "{{mountpoint}} of {{node}} will have no inode left within a day", kPrediction});
   add(rules, "NodeFilesystemAlmostOutOfFiles", "critical", 15min, left(kFiles, 0.03),
       {"ratio", "{{mountpoint}} of {{node}} has {{value}} of its inodes left",
        "It is {{device}} ({{fstype}}); no file can be made without one."});
   add(rules, "NodeFilesystemReadOnly", "critical", 1min,
       {above(metric("node_filesystem_readonly"), 0),
-       below(metric("node_filesystem_readonly", Take::Min, 24h), 1)},
+       below(metric("node_filesystem_readonly", Aggregation::Min, 24h), 1)},
       {"", "{{mountpoint}} of {{node}} has become read-only",
        "It is {{device}} ({{fstype}}). The kernel does that after an error (`journalctl -k`)."});
   add(rules, "NodeFilesystemDeviceError", "warning", 15min,
@@ -119,7 +124,8 @@ void add_filesystems(Rules& rules) {
 
 void add_network(Rules& rules) {
   const auto broken = [](const char* errors, const char* packets) {
-    return above(metric(errors, Take::Rate, 5min), 0.01, metric(packets, Take::Rate, 5min));
+    return above(metric(errors, Aggregation::Rate, 5min), 0.01,
+                 metric(packets, Aggregation::Rate, 5min));
   };
   constexpr const char* kCable = "Check the cable, the connector and the switch port.";
   add(rules, "NodeNetworkReceiveErrs", "warning", 30min,
@@ -141,17 +147,17 @@ void add_network(Rules& rules) {
 
 void add_others(Rules& rules) {
   const Measure offset = metric("node_timex_offset_seconds");
-  const Measure drift = metric("node_timex_offset_seconds", Take::Slope, 5min);
-  constexpr double kNextToNothing = 1e-12;  // PromQL has >= there
-  const Words skew{"s", "The clock of {{node}} is {{value}} off, and is not converging",
-                   "Check the time synchronization service (chrony, systemd-timesyncd)."};
+  const Measure drift = metric("node_timex_offset_seconds", Aggregation::Slope, 5min);
+  constexpr double kEpsilon = 1e-12;  // emulates the >= of the PromQL rule
+  const AlertWording skew{"s", "The clock of {{node}} is {{value}} off, and is not converging",
+                          "Check the time synchronization service (chrony, systemd-timesyncd)."};
   add(rules, "NodeClockSkewDetected", "warning", 10min,
-      {above(offset, 0.05), above(drift, -kNextToNothing)}, skew);
+      {above(offset, 0.05), above(drift, -kEpsilon)}, skew);
   add(rules, "NodeClockSkewDetected", "warning", 10min,
-      {below(offset, -0.05), below(drift, kNextToNothing)}, skew);
+      {below(offset, -0.05), below(drift, kEpsilon)}, skew);
   add(rules, "NodeClockNotSynchronising", "warning", 10min,
-      {below(metric("node_timex_sync_status", Take::Min, 5min), 1),
-       above(metric("node_timex_maxerror_seconds"), 16 - kNextToNothing)},
+      {below(metric("node_timex_sync_status", Aggregation::Min, 5min), 1),
+       above(metric("node_timex_maxerror_seconds"), 16 - kEpsilon)},
       {"", "The clock of {{node}} is not synchronized",
        "Is a service that keeps the time (chrony, systemd-timesyncd) installed, and does it reach "
        "a server?"});
@@ -159,7 +165,7 @@ void add_others(Rules& rules) {
   const Measure boot = metric("node_boot_time_seconds");
   add(rules, "NodeRebooted", "warning", 0min,
       {{.of = metric("node_time_seconds"), .below = 900, .less = boot},
-       exceeds(boot, metric("node_boot_time_seconds", Take::Min, 24h), 30)},
+       exceeds(boot, metric("node_boot_time_seconds", Aggregation::Min, 24h), 30)},
       {"s", "{{node}} has rebooted",
        "`journalctl -b -1 -e` shows how it went down. This alert ends 15 minutes after the boot."});
   add(rules, "NodeRAIDDegraded", "critical", 15min,
@@ -175,7 +181,7 @@ void add_others(Rules& rules) {
       {above(where(metric("node_systemd_unit_state"), "state", "failed"), 0)},
       {"", "{{name}} of {{node}} has failed", "`systemctl status {{name}}` says why."});
   add(rules, "NodeSystemdServiceCrashlooping", "warning", 5min,
-      {above(metric("node_systemd_service_restart_total", Take::Increase, 15min), 2)},
+      {above(metric("node_systemd_service_restart_total", Aggregation::Increase, 15min), 2)},
       {"", "{{name}} of {{node}} was restarted {{value}} times in 15 minutes",
        "`journalctl -u {{name}}` says why."});
   add(rules, "NodeTextFileCollectorScrapeError", "warning", 5min,

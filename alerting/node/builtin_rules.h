@@ -1,7 +1,8 @@
-// Which rules does every node have by itself?
+// Defines the alert rules that every node evaluates by default.
 //
-// Pure. Those of dashboards/prometheus/node_alerts.yml, under their names, thresholds, times and
-// severities; tests/driver/agent/runtime/builtin_rules_test.cpp holds both to the same values.
+// Pure. The rules have the names, thresholds, durations and severities of
+// dashboards/prometheus/node_alerts.yml. tests/driver/agent/runtime/builtin_rules_test.cpp verifies
+// that the two agree.
 #pragma once
 
 #include <vector>
@@ -12,7 +13,7 @@ namespace muster::alerting {
 
 [[nodiscard]] std::vector<NodeRule> builtin_rules();
 
-// The built-in ones, unless they are switched off, and then the document's.
+// Returns the built-in rules, unless they are disabled, followed by the user's rules.
 [[nodiscard]] std::vector<NodeRule> all_rules(const NodeRules& nodes);
 
 }  // namespace muster::alerting

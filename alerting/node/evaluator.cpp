@@ -12,9 +12,10 @@
 namespace muster::alerting {
 namespace {
 
-// Timers are a little early as often as late: that must not cost a whole interval.
+// Timers fire slightly early as often as late. Without this tolerance, an early timer would delay
+// an alert by a whole interval.
 constexpr Duration kEarly = std::chrono::milliseconds(100);
-constexpr std::size_t kTextBytesMax = 1024;  // of a label or an annotation
+constexpr std::size_t kTextBytesMax = 1024;  // for a label or annotation value
 
 std::string cut(std::string text) {
   if (text.size() > kTextBytesMax)
@@ -22,7 +23,7 @@ std::string cut(std::string text) {
   return text;
 }
 
-// Of a measure that nothing answers to, as Prometheus' absent() has it.
+// Returns the point for a measure that selects nothing, with labels as in Prometheus' absent().
 Point absent(const Measure& measure) {
   Point point;
   const std::size_t colon = measure.series.find(':');
@@ -39,8 +40,8 @@ Point absent(const Measure& measure) {
 
 }  // namespace
 
-Evaluator::Evaluator(EvaluatorOptions options, Remembered remembered)
-    : options_(std::move(options)), remembered_(std::move(remembered)) {}
+Evaluator::Evaluator(EvaluatorOptions options, EvaluatorState state)
+    : options_(std::move(options)), state_(std::move(state)) {}
 
 void Evaluator::configure(const std::vector<NodeRule>& rules, std::size_t own) {
   Labels node = options_.node_labels;
@@ -63,29 +64,28 @@ void Evaluator::configure(const std::vector<NodeRule>& rules, std::size_t own) {
     rules_.push_back({key, rule});
     if (is_own && idle_.back().text.empty()) rules_.back().own = idle_.size() - 1;
   }
-  std::erase_if(remembered_.progress,
-                [&](const auto& entry) { return !keys.contains(entry.first); });
-  if (!watched_) return;
-  for (auto& [key, devices] : remembered_.progress) {
-    for (auto& [device, progress] : devices) progress.worded_at = {};
+  std::erase_if(state_.progress, [&](const auto& entry) { return !keys.contains(entry.first); });
+  if (!has_evaluated_) return;
+  for (auto& [key, devices] : state_.progress) {
+    for (auto& [device, progress] : devices) progress.rendered_at = {};
   }
 }
 
 void Evaluator::resume(const AlertRecord& alert) {
-  for (const Keyed& keyed : rules_) {
+  for (const KeyedRule& keyed : rules_) {
     if (labels_of(keyed.rule, {}) != alert.labels) continue;
-    remembered_.progress[keyed.key][digest_of(Point{})] = {.labels = alert.labels,
-                                                           .holds = true,
-                                                           .firing = true,
-                                                           .starts_at = alert.starts_at,
-                                                           .annotations = alert.annotations};
+    state_.progress[keyed.key][digest_of(Point{})] = {.labels = alert.labels,
+                                                      .holds = true,
+                                                      .firing = true,
+                                                      .starts_at = alert.starts_at,
+                                                      .annotations = alert.annotations};
   }
 }
 
 Labels Evaluator::labels_of(const NodeRule& rule, const Point& point) const {
   Labels labels;
   for (const auto& [name, value] : point.labels) {
-    // As Prometheus keeps what a target says under a name that is its own.
+    // Rename a label that conflicts with a reserved name, as Prometheus does for scraped labels.
     const bool taken = options_.own.contains(name) || name == "alertname";
     labels.set(taken ? "exported_" + name : name, cut(value));
   }
@@ -95,15 +95,17 @@ Labels Evaluator::labels_of(const NodeRule& rule, const Point& point) const {
   return labels;
 }
 
-bool Evaluator::advance(const NodeRule& rule, Progress& progress, Seen seen, Duration step) const {
-  const WallTime at = remembered_.at;
-  const bool valued = seen.holds.has_value();
+bool Evaluator::advance(const NodeRule& rule, RuleState& progress, Observation seen,
+                        Duration step) const {
+  const WallTime at = state_.at;
+  const bool has_value = seen.holds.has_value();
   const bool paused = progress.unseen > Duration{0} && rule.missing == Missing::Keep;
-  progress.unseen = valued ? Duration{0} : progress.unseen + std::max(step, Duration{1});
+  progress.unseen = has_value ? Duration{0} : progress.unseen + std::max(step, Duration{1});
   if (progress.unseen > rule.missing_max) return false;
-  if (!valued && rule.missing == Missing::Keep) return progress.holds || progress.firing;
-  if (!valued && seen.awaited) {
-    if (watched_ && !progress.firing) progress.holds = false;  // a window may fill for hours
+  if (!has_value && rule.missing == Missing::Keep) return progress.holds || progress.firing;
+  if (!has_value && seen.awaited) {
+    if (has_evaluated_ && !progress.firing)
+      progress.holds = false;  // a window may take hours to fill
     return true;
   }
   const bool holds = seen.holds.value_or(rule.missing == Missing::Fire);
@@ -111,31 +113,32 @@ bool Evaluator::advance(const NodeRule& rule, Progress& progress, Seen seen, Dur
   if (paused) step = Duration{0};
   if (!holds) {
     progress.held = Duration{0};
-    progress.calm = held ? Duration{0} : progress.calm + step;
-    progress.firing = progress.firing && progress.calm + kEarly < rule.keep_firing_for;
-    return progress.firing || (valued && rule.missing == Missing::Fire);  // to be missed
+    progress.cleared_for = held ? Duration{0} : progress.cleared_for + step;
+    progress.firing = progress.firing && progress.cleared_for + kEarly < rule.keep_firing_for;
+    // With Missing::Fire, keep the entry to notice when the value disappears.
+    return progress.firing || (has_value && rule.missing == Missing::Fire);
   }
   if (!progress.firing) {
     progress.held += held ? step : Duration{0};
     if (progress.held + kEarly < rule.pending_for) return true;
     progress.firing = true;
     progress.starts_at = at;
-    progress.worded_at = {};
+    progress.rendered_at = {};
   }
-  if (std::chrono::abs(at - progress.worded_at) < kWordsKeptFor) return true;
+  if (std::chrono::abs(at - progress.rendered_at) < kAnnotationsKeptFor) return true;
   Labels names = progress.labels;
-  names.set("value", valued ? value_text(seen.value, rule.unit) : "no value");
+  names.set("value", has_value ? value_text(seen.value, rule.unit) : "no value");
   progress.annotations.clear();
   for (const auto& [name, text] : rule.annotations) {
     const std::string written(text);
     progress.annotations.set(name,
                              cut(options_.render ? options_.render(written, names) : written));
   }
-  progress.worded_at = at;
+  progress.rendered_at = at;
   return true;
 }
 
-bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
+bool Evaluator::evaluate(const KeyedRule& keyed, Points& points, Duration step) {
   const NodeRule& rule = keyed.rule;
   const Condition& first = rule.conditions.front();
   const std::size_t filling = points.filling();
@@ -143,10 +146,10 @@ bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
   std::vector<std::vector<std::optional<bool>>> others;
   for (std::size_t i = 1; i < rule.conditions.size(); ++i)
     others.push_back(points.holds(rule.conditions[i], all));
-  std::map<std::uint64_t, Progress> before = std::exchange(remembered_.progress[keyed.key], {});
-  std::map<std::uint64_t, Progress>& after = remembered_.progress[keyed.key];
+  std::map<std::uint64_t, RuleState> before = std::exchange(state_.progress[keyed.key], {});
+  std::map<std::uint64_t, RuleState>& after = state_.progress[keyed.key];
   bool changed = false;
-  const auto go_on = [&](std::uint64_t device, Progress progress, Seen seen) {
+  const auto update_device = [&](std::uint64_t device, RuleState progress, Observation seen) {
     const auto was = std::pair(progress.holds, progress.firing);
     const bool stays = advance(rule, progress, seen, step);
     changed = changed || was != std::pair(stays && progress.holds, stays && progress.firing);
@@ -155,26 +158,29 @@ bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
   for (std::size_t i = 0; i < all.size(); ++i) {
     const std::uint64_t device = digest_of(all[i]);
     auto known = before.extract(device);
-    Seen seen{std::nullopt, all[i].value.value_or(0), !watched_ || points.filling() != filling};
+    Observation seen{std::nullopt, all[i].value.value_or(0),
+                     !has_evaluated_ || points.filling() != filling};
     if (all[i].value) {
       seen.holds =
           is_beyond(first, seen.value, known && known.mapped().firing ? rule.clear : std::nullopt);
     }
-    for (const auto& other : others) {  // no beats unknown, and that beats yes
+    for (const auto& other : others) {  // false overrides unknown, and unknown overrides true
       if (seen.holds != false && other[i] != true) seen.holds = other[i];
     }
     if (!known && seen.holds != true && rule.missing != Missing::Fire) continue;
-    go_on(device, known ? std::move(known.mapped()) : Progress{labels_of(rule, all[i])}, seen);
+    update_device(device, known ? std::move(known.mapped()) : RuleState{labels_of(rule, all[i])},
+                  seen);
   }
   const Point nothing = rule.missing == Missing::Fire ? absent(first.of) : Point{};
   if (rule.missing == Missing::Fire && all.empty() && before.empty()) {
-    before.emplace(digest_of(nothing), Progress{labels_of(rule, nothing)});
+    before.emplace(digest_of(nothing), RuleState{labels_of(rule, nothing)});
   }
   for (auto& [device, progress] : before) {
     const bool stands_for_all = rule.missing == Missing::Fire && device == digest_of(nothing);
-    if (stands_for_all) progress.unseen = Duration{0};  // it is missed for as long as it takes
-    const Seen unseen{.holds = std::nullopt, .awaited = !watched_};
-    go_on(device, std::move(progress), stands_for_all && !all.empty() ? Seen{false} : unseen);
+    if (stands_for_all) progress.unseen = Duration{0};  // this entry never expires
+    const Observation unseen{.holds = std::nullopt, .awaited = !has_evaluated_};
+    update_device(device, std::move(progress),
+                  stands_for_all && !all.empty() ? Observation{false} : unseen);
     if (stands_for_all && !all.empty() && after.contains(device) && !after.at(device).firing)
       after.erase(device);
   }
@@ -183,37 +189,38 @@ bool Evaluator::evaluate(const Keyed& keyed, Points& points, Duration step) {
 
 bool Evaluator::evaluate(WallTime at, const std::map<std::string, float>& series,
                          const Families& families) {
-  const WallTime::duration away = at - std::exchange(remembered_.at, at);
-  if (!watched_ && std::chrono::abs(away) > kOutageMax) {
-    for (auto& [key, devices] : remembered_.progress) {
+  const WallTime::duration gap = at - std::exchange(state_.at, at);
+  if (!has_evaluated_ && std::chrono::abs(gap) > kOutageMax) {
+    for (auto& [key, devices] : state_.progress) {
       for (auto& [device, progress] : devices) progress.held = Duration{0};
     }
   }
-  // A measurement may be left out, when one takes long. More than that is time away.
+  // One measurement may be skipped when another takes long. A longer gap is not observed time.
   const auto most = std::chrono::ceil<WallTime::duration>(2 * options_.interval + kEarly);
-  const Duration step = watched_ ? std::clamp<WallTime::duration>(away, {}, most) : Duration{0};
-  Points points(options_, remembered_.windows, at, step > Duration{0} ? step : options_.interval,
-                series, families);
+  const Duration step =
+      has_evaluated_ ? std::clamp<WallTime::duration>(gap, {}, most) : Duration{0};
+  Points points(options_, state_.windows, at, step > Duration{0} ? step : options_.interval, series,
+                families);
   bool changed = false;
-  for (const Keyed& keyed : rules_) changed = evaluate(keyed, points, step) || changed;
-  for (const Keyed& keyed : rules_) {
-    if (keyed.own && watched_) idle_[*keyed.own] = points.why_idle(keyed.rule);
+  for (const KeyedRule& keyed : rules_) changed = evaluate(keyed, points, step) || changed;
+  for (const KeyedRule& keyed : rules_) {
+    if (keyed.own && has_evaluated_) idle_[*keyed.own] = points.why_idle(keyed.rule);
   }
   points.forget_unused(kOutageMax);
-  watched_ = true;
+  has_evaluated_ = true;
   return changed;
 }
 
 std::vector<AlertRecord> Evaluator::firing(std::size_t* beyond) const {
   std::vector<AlertRecord> alerts;
   std::set<std::string> seen;
-  for (const Keyed& keyed : rules_) {
-    const auto devices = remembered_.progress.find(keyed.key);
-    if (devices == remembered_.progress.end()) continue;
+  for (const KeyedRule& keyed : rules_) {
+    const auto devices = state_.progress.find(keyed.key);
+    if (devices == state_.progress.end()) continue;
     std::size_t of_rule = 0;
     for (const auto& [device, progress] : devices->second) {
       if (!progress.firing || !seen.insert(fingerprint(progress.labels)).second) continue;
-      // One rule that runs wild leaves room for the others.
+      // One rule with too many alerts must leave room for the other rules.
       if (++of_rule > kAlertsOfNodeMax / 2 || alerts.size() >= kAlertsOfNodeMax) continue;
       alerts.push_back({progress.labels, progress.annotations, progress.starts_at});
     }
@@ -224,9 +231,9 @@ std::vector<AlertRecord> Evaluator::firing(std::size_t* beyond) const {
 
 std::optional<Duration> Evaluator::due() const {
   std::optional<Duration> soonest;
-  for (const Keyed& keyed : rules_) {
-    const auto devices = remembered_.progress.find(keyed.key);
-    if (devices == remembered_.progress.end()) continue;
+  for (const KeyedRule& keyed : rules_) {
+    const auto devices = state_.progress.find(keyed.key);
+    if (devices == state_.progress.end()) continue;
     for (const auto& [device, progress] : devices->second) {
       const bool counts = progress.unseen == Duration{0} || keyed.rule.missing == Missing::Fire;
       if (!progress.holds || progress.firing || !counts) continue;

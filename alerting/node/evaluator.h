@@ -1,7 +1,7 @@
-// Which of a node's rules fire?
+// Evaluates a node's alert rules and tracks which alerts are pending or firing.
 //
-// Core; on each agent, and in `muster alerts preview`. One measurement after another goes in. Time
-// counts as it was watched: neither a restart nor a clock that jumps makes `for` shorter.
+// Core; runs on each agent and in `muster alerts preview`. It takes one measurement at a time. Only
+// observed time counts, so neither a restart nor a clock jump shortens a rule's `for` duration.
 #pragma once
 
 #include <cstdint>
@@ -22,93 +22,97 @@ class Points;
 struct Point;
 
 struct EvaluatorOptions {
-  Labels own;                                    // of every alert: cluster, node, zone
-  Labels node_labels;                            // beside those, for NodeRule::nodes
+  Labels own;                                    // added to every alert: cluster, node, zone
+  Labels node_labels;                            // further labels, used only for NodeRule::nodes
   Duration interval = std::chrono::seconds(10);  // between measurements
   WholeMatch whole_match{};
-  // An annotation with its names filled in. From outside, as this module knows no library.
+  // Renders an annotation template with the given variables. The function is injected, because this
+  // module uses no library.
   std::function<std::string(const std::string& text, const Labels& names)> render{};
-  // What the history has of a series before `now`, for a window that begins: (time, value) in
-  // steps of `step`, oldest first. None: windows begin empty.
+  // Returns the history of a series before `now`, to fill a new window: (time, value) pairs in
+  // steps of `step`, oldest first. If the function is not set, windows start empty.
   std::function<std::vector<std::pair<WallTime, double>>(
       const std::string& series, const Measure& measure, WallTime now, Duration step)>
       recorded{};
 };
 
-struct Progress {  // of one rule for one device
-  Labels labels;   // of its alert
+struct RuleState {  // The state of one rule for one device.
+  Labels labels;    // the labels of the alert
   bool holds = false;
   bool firing = false;
-  Duration held{0};    // for so long it has held, until it fires
-  Duration calm{0};    // it fires, and has not held for so long
-  Duration unseen{0};  // it has had no value for so long
+  Duration held{0};         // how long the condition has held while pending
+  Duration cleared_for{0};  // how long the condition has been false while firing
+  Duration unseen{0};       // how long the value has been missing
   WallTime starts_at{};
   Labels annotations{};
-  WallTime worded_at{};  // when they were made
-  bool operator==(const Progress&) const = default;
+  WallTime rendered_at{};  // when the annotations were rendered
+  bool operator==(const RuleState&) const = default;
 };
 
-// What survives a restart. Keys are digests of what a rule or a measure says, and of the device.
-struct Remembered {
-  WallTime at{};                                                        // of the last measurement
-  std::map<std::uint64_t, std::map<std::uint64_t, Progress>> progress;  // by rule, then device
+// The state that survives a restart. The keys are digests of the rule or measure and of the device.
+struct EvaluatorState {
+  WallTime at{};  // the time of the last measurement
+  std::map<std::uint64_t, std::map<std::uint64_t, RuleState>> progress;  // by rule, then device
   std::map<std::uint64_t, Window> windows;
-  bool operator==(const Remembered&) const = default;
+  bool operator==(const EvaluatorState&) const = default;
 };
 
 class Evaluator {
  public:
-  // Prometheus' rules.alert.for-outage-tolerance: after a longer time away what was pending begins
-  // anew. What fired goes on until a value says otherwise.
+  // Like Prometheus' rules.alert.for-outage-tolerance: after a longer outage, pending alerts start
+  // their `for` duration again. Firing alerts keep firing until a value resolves them.
   static constexpr Duration kOutageMax = std::chrono::hours(1);
-  // Annotations name the value, and each change of them is a write of the masters.
-  static constexpr Duration kWordsKeptFor = std::chrono::minutes(5);
+  // How long rendered annotations are reused. They contain the value, and each change causes a
+  // write on the masters.
+  static constexpr Duration kAnnotationsKeptFor = std::chrono::minutes(5);
 
-  explicit Evaluator(EvaluatorOptions options, Remembered remembered = {});
+  explicit Evaluator(EvaluatorOptions options, EvaluatorState state = {});
 
-  // A rule is known by its name, its labels and what it measures: with other thresholds or times it
-  // goes on where it was.
-  // The last `own` of them are the user's, which idle() is about.
+  // A rule is identified by its name, its labels and its measure, so it keeps its state when only
+  // thresholds or durations change. The last `own` rules are the user's; idle() reports on those.
   void configure(const std::vector<NodeRule>& rules, std::size_t own = 0);
-  // After that: an alert that another evaluator has fired, without labels of a device, goes on.
+  // Continues an alert that another evaluator fired. The alert must have no device labels. Call
+  // after configure().
   void resume(const AlertRecord& alert);
-  void set_node_labels(Labels labels) {
-    options_.node_labels = std::move(labels);
-  }  // before configure()
-  // `series`: as the history has them, but of every device. True: something has begun to hold, to
-  // fire, or has ceased to.
+  // Call before configure().
+  void set_node_labels(Labels labels) { options_.node_labels = std::move(labels); }
+  // `series` has the same form as in the history, but includes every device. Returns true if a
+  // condition or an alert has changed its state.
   bool evaluate(WallTime at, const std::map<std::string, float>& series, const Families& families);
 
-  // Each once; at most kAlertsOfNodeMax, and half as many of one rule. `beyond` counts the others.
+  // Returns each firing alert once: at most kAlertsOfNodeMax in total, and half as many per rule.
+  // `beyond` receives the number of omitted alerts.
   [[nodiscard]] std::vector<AlertRecord> firing(std::size_t* beyond = nullptr) const;
-  // For each of the user's rules, why the last measurement had nothing for it; empty: it had.
+  // For each user rule, why the last measurement had no data for it. The text is empty if it had
+  // data.
   [[nodiscard]] const std::vector<IdleReason>& idle() const { return idle_; }
-  // So long after the last measurement something that is pending would fire.
+  // The time from the last measurement until the first pending alert would fire.
   [[nodiscard]] std::optional<Duration> due() const;
-  [[nodiscard]] const Remembered& remembered() const { return remembered_; }
+  [[nodiscard]] const EvaluatorState& state() const { return state_; }
 
  private:
-  struct Keyed {
+  struct KeyedRule {
     std::uint64_t key = 0;
     NodeRule rule;
-    std::optional<std::size_t> own{};  // its place in idle_, if a measurement decides about that
+    std::optional<std::size_t> own{};  // the index in idle_, if idleness depends on the measurement
   };
-  struct Seen {                 // of one rule for one device, now
-    std::optional<bool> holds;  // nothing: a value is missing
+  struct Observation {          // The current result of one rule for one device.
+    std::optional<bool> holds;  // nullopt if a value is missing
     double value = 0;
-    bool awaited = false;  // there cannot be one yet: NodeRule::missing is not about that
+    bool awaited = false;  // no value can exist yet, so NodeRule::missing does not apply
   };
-  bool evaluate(const Keyed& keyed, Points& points, Duration step);
-  // False: nothing of it is left to remember.
-  bool advance(const NodeRule& rule, Progress& progress, Seen seen, Duration step) const;
+  bool evaluate(const KeyedRule& keyed, Points& points, Duration step);
+  // Returns false if `progress` can be discarded.
+  bool advance(const NodeRule& rule, RuleState& progress, Observation seen, Duration step) const;
   [[nodiscard]] Labels labels_of(const NodeRule& rule, const Point& point) const;
 
   EvaluatorOptions options_;
-  std::vector<Keyed> rules_;
+  std::vector<KeyedRule> rules_;
   std::vector<IdleReason> idle_;
-  Remembered remembered_;
-  // The last measurement was this object's. An agent's first one lacks what is a difference of two.
-  bool watched_ = false;
+  EvaluatorState state_;
+  // This object has evaluated the previous measurement. An agent's first measurement lacks the
+  // values that are differences between two measurements.
+  bool has_evaluated_ = false;
 };
 
 }  // namespace muster::alerting

@@ -25,7 +25,7 @@ std::string why_impossible(const NodeRule& rule) {
   if (std::string why = contradiction_in(rule.nodes); !why.empty()) return why;
   if (rule.missing == Missing::Fire) return "";
   const Condition& first = rule.conditions.front();
-  const bool is_level = first.of.take != Take::Rate && first.of.take != Take::Trend;
+  const bool is_level = first.of.take != Aggregation::Rate && first.of.take != Aggregation::Trend;
   if (is_level && !first.of.series.empty()) {
     const bool is_share = rule.unit == "ratio" && first.of.series != "muster_cpu";
     if (is_share && first.above >= 1.0) return "a share is never above 100%";

@@ -1,4 +1,4 @@
-// Finds a rule that cannot fire, whatever a node measures.
+// Detects a rule that can never fire, whatever a node measures.
 //
 // Pure.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace muster::alerting {
 
-// For people; empty: it may fire.
+// Returns the reason as a message for the user, or an empty string if the rule can fire.
 [[nodiscard]] std::string why_impossible(const NodeRule& rule);
 
 }  // namespace muster::alerting

@@ -1,6 +1,7 @@
-// What rules need to know of the mounts in one measurement.
+// Extracts the facts about mounts that rules need from one measurement.
 //
-// Core, for alerting/node/points.h. It refers to the families that it was made of.
+// Core, used by alerting/node/points.h. The result points into the metric families that it was
+// built from.
 #pragma once
 
 #include <map>
@@ -13,7 +14,7 @@ namespace muster::alerting {
 
 struct MountFacts {
   std::string_view fstype{};
-  std::string device_number{};  // the same for all mounts of one file system; empty: not known
+  std::string device_number{};  // the same for all mounts of one file system; empty if unknown
   bool read_only = false;
   double size_bytes = 0;
   double available_bytes = 0;

@@ -29,7 +29,7 @@ std::optional<WallTime> first_expiry(std::string_view file) {
   }
   const auto* bytes = reinterpret_cast<const unsigned char*>(file.data());
   if (!first) take(d2i_X509(nullptr, &bytes, static_cast<long>(file.size())));
-  ERR_clear_error();  // the end of the text is one
+  ERR_clear_error();  // reaching the end of the text also queues an error
   return first;
 }
 

@@ -1,6 +1,6 @@
-// When do the certificates in a file end?
+// Reads the expiry time of the certificates in a file.
 //
-// Driver (OpenSSL), without state; any thread.
+// Driver (OpenSSL), stateless; any thread.
 #pragma once
 
 #include <optional>
@@ -10,8 +10,8 @@
 
 namespace muster::alerting {
 
-// Of the first to end; the file is PEM, with whatever else in it, or one certificate in DER.
-// Nothing: it has none.
+// Returns the earliest expiry, or nullopt if there is no certificate. `file` is the content: PEM,
+// which may contain other data, or one DER certificate.
 [[nodiscard]] std::optional<WallTime> first_expiry(std::string_view file);
 
 }  // namespace muster::alerting

@@ -13,7 +13,7 @@ namespace {
 
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
-// Of one measure: a textfile may have millions.
+// The limit for one measure. A textfile may have millions of samples.
 constexpr std::size_t kPointsMax = 10'000;
 
 std::string_view value_in(const Pairs& labels, std::string_view name) {
@@ -22,12 +22,11 @@ std::string_view value_in(const Pairs& labels, std::string_view name) {
   return found == labels.end() ? std::string_view() : found->second;
 }
 
-std::uint64_t with(std::uint64_t digest, std::string_view text) {
+std::uint64_t extend_digest(std::uint64_t digest, std::string_view text) {
   return fnv1a64("\xff", fnv1a64(text, digest));
 }
 
-// Finds for a point of one measure those of another that have the same values in the labels that
-// both measures have.
+// Joins the points of two measures on the labels that both measures have.
 class Join {
  public:
   Join(const std::vector<Point>& left, const std::vector<Point>& right) {
@@ -54,7 +53,7 @@ class Join {
       if (point.value) values_.emplace(key_of(point), *point.value);
     }
   }
-  [[nodiscard]] auto with_it(const Point& point) const {
+  [[nodiscard]] auto partners_of(const Point& point) const {
     return values_.equal_range(key_of(point));
   }
   [[nodiscard]] bool has_partner(const Point& point) const { return keys_.contains(key_of(point)); }
@@ -65,12 +64,13 @@ class Join {
     std::uint64_t key = kFnvOffset;
     for (const std::string& name : shared_) {
       const bool is_renamed = point.is_mount_series && name == "mountpoint";
-      key = with(key, value_in(point.labels, is_renamed ? std::string_view("device") : name));
+      key = extend_digest(key,
+                          value_in(point.labels, is_renamed ? std::string_view("device") : name));
     }
     return key;
   }
   std::set<std::string> shared_;
-  std::set<std::uint64_t> keys_;  // also of those without a value
+  std::set<std::uint64_t> keys_;  // includes points without a value
   std::multimap<std::uint64_t, double> values_;
 };
 
@@ -78,18 +78,21 @@ class Join {
 
 std::uint64_t digest_of(const Point& point) {
   std::uint64_t digest = kFnvOffset;
-  for (const auto& [name, value] : point.labels) digest = with(with(digest, name), value);
+  for (const auto& [name, value] : point.labels)
+    digest = extend_digest(extend_digest(digest, name), value);
   return digest;
 }
 
 std::uint64_t digest_of(const Measure& measure) {
-  const std::uint64_t digest = with(with(kFnvOffset, measure.series), measure.metric);
-  return measure.matchers.empty() ? digest : with(digest, matchers_text(measure.matchers));
+  const std::uint64_t digest =
+      extend_digest(extend_digest(kFnvOffset, measure.series), measure.metric);
+  return measure.matchers.empty() ? digest : extend_digest(digest, matchers_text(measure.matchers));
 }
 
 bool is_beyond(const Condition& condition, double value, std::optional<double> instead) {
   double threshold = instead.value_or(condition.above.value_or(condition.below.value_or(0)));
-  if (!condition.of.series.empty()) {  // the history has seven digits: 10 % is not above 10 %
+  // The history stores floats with seven digits. Round both sides, so that 10 % is not above 10 %.
+  if (!condition.of.series.empty()) {
     threshold = static_cast<float>(threshold);
     value = static_cast<float>(value);
   }
@@ -112,7 +115,7 @@ const MountFacts* Points::mount_of(const Measure& measure, const Point& point) {
   return found == mounts_->end() ? nullptr : &found->second;
 }
 
-// The line of a full file system is level, and would say that it never gets full.
+// The trend of a full file system is flat, and would predict that it never fills up.
 void Points::keep_trend_of_full_mount(const Measure& measure, Point& point) {
   const MountFacts* mount = mount_of(measure, point);
   if (mount == nullptr) return;
@@ -129,14 +132,14 @@ void Points::add(const Measure& measure, Point point, const std::string& series,
                  std::vector<Point>& out) {
   if (out.size() >= kPointsMax) return;
   if (point.value && std::isnan(*point.value)) point.value.reset();
-  const bool slope = measure.take == Take::Rate || measure.take == Take::Trend;
+  const bool slope = measure.take == Aggregation::Rate || measure.take == Aggregation::Trend;
   if (point.value && slope && std::isinf(*point.value)) point.value.reset();
   if (measure.over > Duration{0} && point.value) {
-    constexpr double kLargest = std::numeric_limits<float>::max();  // sums of it stay numbers
+    constexpr double kLargest = std::numeric_limits<float>::max();  // keeps sums finite
     point.value = std::clamp(*point.value, -kLargest, kLargest);
-    std::uint64_t key = with(digest_of(point), series.empty() ? measure.metric : series);
-    key = with(with(key, std::to_string(measure.over.count())),
-               std::to_string(static_cast<int>(measure.take)));
+    std::uint64_t key = extend_digest(digest_of(point), series.empty() ? measure.metric : series);
+    key = extend_digest(extend_digest(key, std::to_string(measure.over.count())),
+                        std::to_string(static_cast<int>(measure.take)));
     const auto [at, fresh] = windows_.try_emplace(key);
     Window& window = at->second;
     if (fresh && !series.empty() && options_.recorded) {
@@ -148,7 +151,7 @@ void Points::add(const Measure& measure, Point point, const std::string& series,
     window.add(measure, at_, *point.value, step_, counter);
     point.value = window.take(measure, at_);
     if (!point.value) ++filling_;
-    if (point.value && measure.take == Take::Trend) keep_trend_of_full_mount(measure, point);
+    if (point.value && measure.take == Aggregation::Trend) keep_trend_of_full_mount(measure, point);
   }
   out.push_back(std::move(point));
 }
@@ -186,7 +189,7 @@ void Points::add_samples(const Measure& measure, std::vector<Point>& out) {
         !std::all_of(measure.matchers.begin(), measure.matchers.end(), fits))
       continue;
     Point point{sample.labels, sample.value};
-    // A mount that stops answering is still the same one.
+    // Drop device_error, so that a mount keeps its identity when it stops responding.
     std::erase_if(point.labels, [](const auto& one) {
       return one.second.empty() || one.first == "device_error";
     });
@@ -202,7 +205,7 @@ std::vector<Point> Points::of(const Measure& measure) {
   } else {
     add_series(measure, out);
   }
-  if (measure.take != Take::Count || out.empty()) return out;
+  if (measure.take != Aggregation::Count || out.empty()) return out;
   return {{{}, static_cast<double>(out.size())}};
 }
 
@@ -212,10 +215,10 @@ std::vector<Point> Points::of(const Condition& condition) {
   if (!other) return points;
   const Join join(points, of(*other));
   for (Point& point : points) {
-    const auto [found, end] = join.with_it(point);
+    const auto [found, end] = join.partners_of(point);
     if (!point.value || found == end) {
       point.value.reset();
-    } else {  // 0 / 0 is beyond no threshold, as in PromQL
+    } else {  // 0 / 0 is NaN, which exceeds no threshold, as in PromQL.
       point.value = condition.per ? *point.value / found->second : *point.value - found->second;
     }
   }
@@ -238,7 +241,7 @@ std::vector<Point> Points::subjects_of(const Condition& condition) {
     const MountFacts* mount = mount_of(measure, points[i]);
     if (mount == nullptr) continue;
     kept[i] = !(skips_read_only && mount->read_only);
-    // To be read-only is a property of each mount, and a writable one must not hide it.
+    // Each mount has its own read-only flag, so a writable mount must not hide a read-only one.
     if (!kept[i] || mount->device_number.empty() ||
         (measure.metric == "node_filesystem_readonly" && !mount->read_only))
       continue;
@@ -258,7 +261,7 @@ IdleReason Points::why_idle(const NodeRule& rule) {
   if (rule.missing == Missing::Fire) return {};
   std::vector<Point> first;
   for (const Condition& condition : rule.conditions) {
-    // Without a window nothing is changed by asking.
+    // This measure has no window, so the query has no side effects.
     const Measure measure{condition.of.series, condition.of.metric, condition.of.matchers};
     const std::string name = (measure.series.empty() ? "the metric " : "the series ") +
                              in_quotes(measure.metric + measure.series);
@@ -287,7 +290,7 @@ std::vector<std::optional<bool>> Points::holds(const Condition& condition,
   const Join join(first, of(condition));
   std::vector<std::optional<bool>> out(first.size());
   for (std::size_t i = 0; i < first.size(); ++i) {
-    const auto [begin, end] = join.with_it(first[i]);
+    const auto [begin, end] = join.partners_of(first[i]);
     if (begin == end) continue;
     out[i] =
         std::any_of(begin, end, [&](const auto& one) { return is_beyond(condition, one.second); });

@@ -1,6 +1,6 @@
-// Which values does a measure mean, and what do the conditions of a rule make of them?
+// Selects the values (points) of a measure, and evaluates a rule's conditions on them.
 //
-// Core, for alerting/node/evaluator.h: one object for one measurement.
+// Core, used by alerting/node/evaluator.h. One object serves one measurement.
 #pragma once
 
 #include <cstdint>
@@ -18,46 +18,49 @@
 namespace muster::alerting {
 
 struct Point {
-  std::vector<std::pair<std::string, std::string>> labels;  // sorted, none empty
+  std::vector<std::pair<std::string, std::string>> labels;  // sorted; no value is empty
   std::optional<double> value;
-  bool is_mount_series = false;  // its label `device` is a mount point
+  bool is_mount_series = false;  // the label `device` is a mount point
 };
-[[nodiscard]] std::uint64_t digest_of(const Point& point);      // of its labels
-[[nodiscard]] std::uint64_t digest_of(const Measure& measure);  // of which values it means
+[[nodiscard]] std::uint64_t digest_of(const Point& point);      // a digest of the labels
+[[nodiscard]] std::uint64_t digest_of(const Measure& measure);  // a digest of the selector
 
-// Whether a value is beyond the threshold of `condition`, or beyond `instead`.
+// Whether `value` is beyond the threshold of `condition`. If `instead` is set, it replaces the
+// threshold.
 [[nodiscard]] bool is_beyond(const Condition& condition, double value,
                              std::optional<double> instead = {});
 
 class Points {
  public:
-  // All of it outlives this object. `step`: the time that this measurement stands for.
+  // All references must outlive this object. `step` is the time that this measurement covers.
   Points(const EvaluatorOptions& options, std::map<std::uint64_t, Window>& windows, WallTime at,
          Duration step, const std::map<std::string, float>& series, const Families& families);
 
   [[nodiscard]] std::vector<Point> of(const Condition& condition);
-  // The same for the first condition of a rule, whose points become alerts. A file system has one,
-  // for its shortest mount point; a read-only mount has no usage, unless it is named.
+  // Like of(), but for a rule's first condition, whose points become alerts. A file system gets one
+  // point, for its shortest mount point. The usage of a read-only mount is skipped unless the rule
+  // names that mount.
   [[nodiscard]] std::vector<Point> subjects_of(const Condition& condition);
-  // Why the rule has nothing to evaluate in this measurement; empty: it has.
+  // Why the rule has nothing to evaluate in this measurement. The text is empty if the rule has
+  // data.
   [[nodiscard]] IdleReason why_idle(const NodeRule& rule);
-  // For each of `first`: whether `condition` holds for one of the points that go with it; nothing:
-  // none of them has a value.
+  // For each point of `first`, whether `condition` holds for any of the points joined to it. The
+  // result is nullopt if none of those points has a value.
   [[nodiscard]] std::vector<std::optional<bool>> holds(const Condition& condition,
                                                        const std::vector<Point>& first);
-  // How many points so far had a value, and a window with too few of them to be taken.
+  // The number of points so far that had a value, but whose window has too few values for a result.
   [[nodiscard]] std::size_t filling() const { return filling_; }
-  // Drops the windows that have had no value for so long.
+  // Drops the windows that have had no value for longer than `time`.
   void forget_unused(Duration time);
 
  private:
   [[nodiscard]] std::vector<Point> of(const Measure& measure);
-  [[nodiscard]] const MountFacts* mount_of(const Measure& measure,
-                                           const Point& point);  // null: none
+  // Returns null if the point does not belong to a known mount.
+  [[nodiscard]] const MountFacts* mount_of(const Measure& measure, const Point& point);
   void keep_trend_of_full_mount(const Measure& measure, Point& point);
   void add_series(const Measure& measure, std::vector<Point>& out);
   void add_samples(const Measure& measure, std::vector<Point>& out);
-  // `series`: its name in the history; empty: it has none.
+  // `series` is the point's name in the history, or empty if it has none.
   void add(const Measure& measure, Point point, const std::string& series, bool counter,
            std::vector<Point>& out);
 
@@ -67,7 +70,7 @@ class Points {
   Duration step_;
   const std::map<std::string, float>& series_;
   std::map<std::string_view, const Family*> families_;
-  std::optional<Mounts> mounts_;  // from the first use on
+  std::optional<Mounts> mounts_;  // built on first use
   std::size_t filling_ = 0;
 };
 

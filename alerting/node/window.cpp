@@ -13,9 +13,12 @@ std::int64_t ms_of(Duration time) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(time).count();
 }
 
-bool of_changes(Take take) { return take == Take::Rate || take == Take::Increase; }
+bool of_changes(Aggregation take) {
+  return take == Aggregation::Rate || take == Aggregation::Increase;
+}
 
-// Those that are not over yet. A change belongs to the time before its measurement.
+// Returns the parts that are still within the window. A change belongs to the time before its
+// measurement.
 Parts recent(Parts parts, const Measure& measure, WallTime now) {
   const std::int64_t from = now.time_since_epoch().count() - ms_of(measure.over);
   const auto first = std::find_if(parts.begin(), parts.end(), [&](const Window::Part& part) {
@@ -25,8 +28,9 @@ Parts recent(Parts parts, const Measure& measure, WallTime now) {
   return {first, parts.end()};
 }
 
-// Least squares, weighted by the time that each part stands for; times count from `now`.
-std::optional<double> line(Parts parts, const Measure& measure, WallTime now) {
+// Fits a line by least squares, weighted by the time that each part covers. Times are relative to
+// `now`.
+std::optional<double> fit_line(Parts parts, const Measure& measure, WallTime now) {
   const auto time_of = [&](const Window::Part& part) {
     return static_cast<double>(part.begin_ms - now.time_since_epoch().count()) / 1000 +
            part.middle_s;
@@ -37,21 +41,22 @@ std::optional<double> line(Parts parts, const Measure& measure, WallTime now) {
   for (const Window::Part& part : parts) {
     weight += part.seconds;
     time += part.seconds * time_of(part);
-    mean += part.seconds * (part.value - parts.front().value);  // so that a level stays exactly one
+    // Subtract the first value, so that a constant series gives an exactly flat line.
+    mean += part.seconds * (part.value - parts.front().value);
   }
-  const bool enough = measure.take == Take::Slope || weight >= seconds(measure.over) / 2;
+  const bool enough = measure.take == Aggregation::Slope || weight >= seconds(measure.over) / 2;
   if (parts.size() < 2 || !enough || weight <= 0) return std::nullopt;
   time /= weight;
   mean /= weight;
-  double spread = 0;
-  double together = 0;
+  double variance = 0;
+  double covariance = 0;
   for (const Window::Part& part : parts) {
-    spread += part.seconds * (time_of(part) - time) * (time_of(part) - time);
-    together += part.seconds * (time_of(part) - time) * (part.value - parts.front().value - mean);
+    variance += part.seconds * (time_of(part) - time) * (time_of(part) - time);
+    covariance += part.seconds * (time_of(part) - time) * (part.value - parts.front().value - mean);
   }
-  if (spread <= 0) return std::nullopt;
-  const double slope = together / spread;
-  if (measure.take == Take::Slope) return slope;
+  if (variance <= 0) return std::nullopt;
+  const double slope = covariance / variance;
+  if (measure.take == Aggregation::Slope) return slope;
   return parts.front().value + mean + slope * (seconds(measure.ahead) - time);
 }
 
@@ -64,27 +69,27 @@ void Window::add(const Measure& measure, WallTime at, double value, Duration ste
   const double before = std::exchange(last, value);
   parts.erase(parts.begin(), parts.end() - std::ssize(recent(parts, measure, at)));
   if (of_changes(measure.take)) {
-    // Measurements may be further apart than a short window is long.
+    // The gap between two measurements may be longer than a short window.
     if (before_at == WallTime{} || at - before_at > std::max(measure.over, 2 * step)) return;
     value = counter && value < before ? value : value - before;
     step = at - before_at;
   }
   const std::int64_t ms = at.time_since_epoch().count();
-  const auto stands = static_cast<float>(seconds(step));
+  const auto covered = static_cast<float>(seconds(step));
   if (parts.empty() || ms - parts.back().begin_ms >= ms_of(measure.over) / kParts) {
     if (parts.size() == parts.capacity()) parts.reserve(parts.size() + 8);
-    parts.push_back({ms, 0, stands, value});
+    parts.push_back({ms, 0, covered, value});
     return;
   }
   Part& part = parts.back();
-  const float share = stands / (part.seconds + stands);
-  part.seconds += stands;
+  const float share = covered / (part.seconds + covered);
+  part.seconds += covered;
   part.middle_s += share * (static_cast<float>(ms - part.begin_ms) / 1000 - part.middle_s);
   if (of_changes(measure.take)) {
     part.value += value;
-  } else if (measure.take == Take::Min) {
+  } else if (measure.take == Aggregation::Min) {
     part.value = std::min(part.value, value);
-  } else if (measure.take == Take::Max) {
+  } else if (measure.take == Aggregation::Max) {
     part.value = std::max(part.value, value);
   } else {
     part.value += share * (value - part.value);
@@ -94,7 +99,8 @@ void Window::add(const Measure& measure, WallTime at, double value, Duration ste
 std::optional<double> Window::take(const Measure& measure, WallTime now) const {
   const Parts some = recent(parts, measure, now);
   if (some.empty()) return std::nullopt;
-  if (measure.take == Take::Trend || measure.take == Take::Slope) return line(some, measure, now);
+  if (measure.take == Aggregation::Trend || measure.take == Aggregation::Slope)
+    return fit_line(some, measure, now);
   double time = 0;
   double sum = 0;
   double weighted = 0;
@@ -107,11 +113,11 @@ std::optional<double> Window::take(const Measure& measure, WallTime now) const {
     least = std::min(least, part.value);
     most = std::max(most, part.value);
   }
-  if (measure.take == Take::Min) return least;
-  if (measure.take == Take::Max) return most;
-  if (measure.take == Take::Increase) return sum;
+  if (measure.take == Aggregation::Min) return least;
+  if (measure.take == Aggregation::Max) return most;
+  if (measure.take == Aggregation::Increase) return sum;
   if (time <= 0) return std::nullopt;
-  return measure.take == Take::Rate ? sum / time : some.front().value + weighted / time;
+  return measure.take == Aggregation::Rate ? sum / time : some.front().value + weighted / time;
 }
 
 }  // namespace muster::alerting

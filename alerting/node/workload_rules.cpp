@@ -37,7 +37,7 @@ void WorkloadRules::configure(const std::vector<NodeRule>& rules, const ClusterS
   absent_ = std::move(absent);
   evaluated_at_ = {};
   wanted_.clear();
-  std::vector<NodeRule> present;  // the alerts of a deleted workload end
+  std::vector<NodeRule> present;  // the alerts of a deleted workload resolve
   for (const NodeRule& rule : rules) {
     if (absent_.contains(rule.workload) && rule.missing != Missing::Fire) continue;
     present.push_back(rule);
@@ -81,8 +81,9 @@ void WorkloadRules::evaluate(const std::vector<NodeRule>& rules, const ClusterSt
   if (std::chrono::abs(now - evaluated_at_) >= kSampleEvery) {
     evaluated_at_ = now;
     const Families families = read_all(rules, state, read);
-    // A new coordinator lacks values because it has not asked for long enough.
-    const bool is_early = std::chrono::abs(now - began_) < kReadingLasts &&
+    // A new coordinator has not sampled for long enough, so its values must not count as missing
+    // yet.
+    const bool is_early = std::chrono::abs(now - began_) < kReadingLifetime &&
                           std::ranges::any_of(rules, [](const NodeRule& rule) {
                             return rule.missing != Missing::Keep;
                           });

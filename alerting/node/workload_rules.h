@@ -1,4 +1,4 @@
-// Evaluates the alert rules that name a workload, over the sums of what its instances show.
+// Evaluates the alert rules that name a workload, using values summed over its instances.
 //
 // A core; one for each term of a coordinator.
 #pragma once
@@ -16,15 +16,16 @@ namespace muster::alerting {
 
 class WorkloadRules {
  public:
-  // Unavailable: there is no value yet. Any other error is the reason why there is none.
+  // Fails with Unavailable if there is no value yet. Any other error explains why there is no
+  // value.
   using Read = std::function<Result<double>(const std::string& workload, const muster::Measure&)>;
 
   explicit WorkloadRules(EvaluatorOptions options);
 
-  // Adds the alerts that fire. To be called about once a second.
+  // Appends the firing alerts to `alerts`. Call about once a second.
   void evaluate(const std::vector<NodeRule>& rules, const ClusterState& state, const Read& read,
                 WallTime now, std::vector<Alert>& alerts);
-  // By workload: the metrics that its instances have to be asked for.
+  // By workload, the metrics that must be collected from its instances.
   [[nodiscard]] const std::map<std::string, std::set<muster::Measure>>& wanted() const {
     return wanted_;
   }
@@ -37,7 +38,7 @@ class WorkloadRules {
                                   const Read& read);
 
   Evaluator evaluator_;
-  std::set<std::string> absent_;  // workloads that rules name
+  std::set<std::string> absent_;  // workloads that rules name but that do not exist
   bool is_configured_ = false;
   bool has_resumed_ = false;
   WallTime began_{};

@@ -8,7 +8,7 @@
 #include "alerting/rules.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 
 namespace muster::alerting {
 namespace {
@@ -19,7 +19,7 @@ constexpr std::size_t kReasonsShown = 3;
 // Within this time after a node's failure, missing instances are attributed to that failure.
 constexpr std::chrono::minutes kMovesWithin{5};
 
-// From the least to the most telling.
+// Ordered from the least to the most informative.
 enum class Trouble { None, Starting, Unreachable, ProbeFails, Crashes, CannotStart, GivenUp };
 
 Trouble trouble_of(const ClusterState& state, const WorkloadSpec& spec, const Placement& instance,
@@ -64,7 +64,7 @@ std::string text_of(const ClusterState& state, const WorkloadSpec& spec, const P
   if (status.paused) return which + " is paused: its lease has run out";
   const auto node = state.nodes.find(instance.node);
   const NodeCondition* link =
-      node == state.nodes.end() ? nullptr : link_trouble(node->second, spec);
+      node == state.nodes.end() ? nullptr : link_condition(node->second, spec);
   return link != nullptr ? with(which, link->text) : which + " is cut off from the coordinator";
 }
 
@@ -74,8 +74,8 @@ bool meets_constraints(const NodeInfo& node, const WorkloadSpec& spec) {
   });
 }
 
-// Nodes with the same reason are named together. Those that the constraints rule out matter only if
-// all are. `reasons`: ClusterState::unplaceable.
+// Nodes with the same reason are listed together. Nodes that the constraints exclude are mentioned
+// only if all nodes are excluded. `reasons` comes from ClusterState::unplaceable.
 std::string why_unplaceable(const ClusterState& state, const WorkloadSpec& spec,
                             const std::vector<std::string>& reasons) {
   std::map<std::string, std::vector<std::string>> nodes;  // by reason
@@ -133,8 +133,8 @@ class Diagnosis {
   std::string obstacle_;  // what the planner waits for
   WorkloadCause cause_;
   const Placement* worst_ = nullptr;
-  Trouble trouble_ = Trouble::None;        // of that
-  const NodeRecord* lost_with_ = nullptr;  // the last node that failed with one of its instances
+  Trouble trouble_ = Trouble::None;        // the trouble of worst_
+  const NodeRecord* lost_with_ = nullptr;  // the most recently failed node that had an instance
   std::size_t present_ = 0;
   std::size_t done_ = 0;
   bool serves_ = false;
@@ -195,7 +195,7 @@ void Diagnosis::quote_worst() {
     cause_.output.append(cause_.output.empty() ? "" : "\n").append(failures.answer);
 }
 
-// A probe that fails while a new instance starts is no fault yet.
+// A probe that fails while a new instance is starting is not a fault yet.
 bool Diagnosis::has_own_fault() const {
   return trouble_ == Trouble::ProbeFails &&
          (worst_->status.was_ready || worst_->status.standing == Standing::Unfit ||
@@ -221,7 +221,7 @@ WorkloadCause Diagnosis::of_service() && {
       cause_.is_down && log != state_.outages.end() ? log->second.open() : nullptr;
   if (outage != nullptr) cause_.since = outage->from;
   const std::string instance = worst_ == nullptr ? "" : text_of(state_, spec, *worst_, trouble_);
-  if (const Roll& roll = record_.roll; roll.pause > Pause::Asked) {
+  if (const WorkloadRollout& roll = record_.roll; roll.pause > Pause::Asked) {
     cause_.since = roll.progress_at;
     const bool came_later = outage != nullptr && outage->from > roll.progress_at;
     return as(Kind::RolloutFailed, (came_later ? outage->cause + "; before that, " : "") +
@@ -250,7 +250,7 @@ WorkloadCause Diagnosis::of_service() && {
   std::string text = !instance.empty()    ? instance
                      : !obstacle_.empty() ? obstacle_
                                           : "its instances are being replaced";
-  if (outage != nullptr && trouble_ <= Trouble::Starting)  // that alone explains nothing
+  if (outage != nullptr && trouble_ <= Trouble::Starting)  // "starting" alone explains nothing
     text.append("; before that, ").append(outage->cause);
   return as(
       cause_.is_down && has_active(spec) &&

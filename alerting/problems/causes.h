@@ -1,7 +1,7 @@
-// The present cause of a workload's or a check's trouble.
+// Finds the current cause of a workload's or a check's problem.
 //
-// Pure. The list of problems and the texts of alerts both come from here, so they agree. A text
-// stays the same for as long as the cause does, because each change of an alert is a write.
+// Pure. The problem list and the alert texts both use these functions, so they agree. A text stays
+// the same while its cause does, because each change of an alert is a replicated write.
 #pragma once
 
 #include <cstddef>
@@ -29,24 +29,25 @@ struct WorkloadCause {
   };
   Kind kind = Kind::None;
   std::string text{};
-  std::string output{};         // the probe's answer, or the program's last lines
-  InstanceId instance = 0;      // that explains it best; 0: none does
-  NodeName node{};              // of that instance; with NodeLost: the node that has failed
-  bool is_unreachable = false;  // that instance is, for a fault of its node
-  std::string obstacle{};       // with NodeLost and Unplaceable: why no other instance runs yet
+  std::string output{};         // the probe's response, or the last lines of the program's output
+  InstanceId instance = 0;      // the instance that best explains the problem, or 0
+  NodeName node{};              // that instance's node; with NodeLost, the failed node
+  bool is_unreachable = false;  // that instance is unreachable because of a fault of its node
+  std::string obstacle{};       // with NodeLost and Unplaceable: why no replacement runs yet
   WallTime since{};
-  // Nothing is known to have failed: a rollout, a drain or a first start looks the same at first.
+  // No failure is known. A rollout, a drain or a first start initially looks the same as a failure.
   bool may_be_planned = false;
   std::size_t ready = 0;
   std::size_t wanted = 0;
-  bool is_down = false;  // it shall run, and serves nobody
+  bool is_down = false;  // the workload should run, but no instance is serving
 };
 
-// `waits`: failover::Plan::waits; may be null.
+// `waits` is failover::Plan::waits, and may be null.
 [[nodiscard]] WorkloadCause find_cause(const ClusterState& state, const WorkloadRecord& record,
                                        const CowMap<std::string, std::string>* waits, WallTime now);
 
-// "n1, n2: status 503; n3: timeout". `node`: only that node's result; empty: all.
+// Returns a text such as "n1, n2: status 503; n3: timeout". If `node` is not empty, only that
+// node's result is used.
 [[nodiscard]] std::string find_cause(const CheckRecord& record, const NodeName& node = {});
 
 }  // namespace muster::alerting

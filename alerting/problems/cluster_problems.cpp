@@ -85,7 +85,7 @@ bool has_receiver(const Document& document, const Route& route) {
                              [&](const Route& child) { return has_receiver(document, child); });
 }
 
-// It mutes the alerts of an unnamed node, workload and check alike.
+// Whether the silence mutes critical alerts about any node, workload and check.
 bool silences_everything(const SilenceRecord& silence, const Situation& situation,
                          std::string_view cluster) {
   return std::ranges::all_of(

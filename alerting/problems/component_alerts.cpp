@@ -6,7 +6,7 @@
 namespace muster::alerting {
 namespace {
 
-constexpr std::chrono::seconds kBrokenFor{10};  // a port may be taken for a moment during a boot
+constexpr std::chrono::seconds kBrokenFor{10};  // a port may be briefly in use during boot
 constexpr std::chrono::minutes kRefusingFor{1};
 constexpr std::chrono::seconds kReceiversReadEvery{5};
 
@@ -33,7 +33,7 @@ void ComponentAlerts::add_components(const ClusterState& state, const std::strin
           {"summary", std::string(title).append(" on ").append(name)},
           {"cause", std::string(title).append(": ").append(fault.trouble)},
           {"description", std::string(fault.trouble).append("; ").append(component.remedy)}};
-      // It costs no service yet, so one page for all nodes is enough.
+      // No service is affected yet, so one pager incident for all nodes is enough.
       if (component.severity == Severity::Warning) alert.annotations.set(kIncident, title);
       alert.starts_at = fault.since + kBrokenFor;
       alert.muted = !muted_by(state, alert.labels).empty();

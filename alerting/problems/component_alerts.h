@@ -1,4 +1,4 @@
-// The alerts ComponentFailing and ReceiverFailing.
+// Evaluates the alerts ComponentFailing and ReceiverFailing.
 //
 // A core; one for each term of a coordinator.
 #pragma once
@@ -14,7 +14,7 @@ namespace muster::alerting {
 
 class ComponentAlerts {
  public:
-  // Adds those that fire. To be called on every change and once a second.
+  // Appends the firing alerts to `alerts`. Call on every change and once a second.
   void evaluate(const ClusterState& state, const std::string& cluster, const Document& document,
                 const WholeMatch& whole_match, WallTime now, std::vector<Alert>& alerts);
 
@@ -22,7 +22,7 @@ class ComponentAlerts {
   void add_components(const ClusterState& state, const std::string& cluster, WallTime now,
                       std::vector<Alert>& alerts) const;
 
-  CowMap<NodeName, NodeRecord> nodes_;  // as they were
+  CowMap<NodeName, NodeRecord> nodes_;  // as of the previous evaluation
   std::set<NodeName> faulty_;
   FailingReceivers receivers_;
   WallTime receivers_at_{};

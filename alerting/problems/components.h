@@ -1,6 +1,6 @@
-// The components of an agent that can be broken, and what it means when one is.
+// Lists the components of an agent that can fail, with the severity and remedy of each failure.
 //
-// Pure. A driver reports a component with the event PartChanged.
+// Pure. A driver reports a component's state with the event ComponentChanged.
 #pragma once
 
 #include <string_view>
@@ -8,23 +8,23 @@
 namespace muster::alerting {
 
 enum class Severity {
-  Critical,  // it costs service
-  Warning,   // it threatens service
+  Critical,  // service is affected
+  Warning,   // service is at risk
   Info,      // some protection is switched off
-  Advice,    // no problem, but the cluster is set up in a risky way
-  Note,      // no problem: something planned is going on
+  Advice,    // not a problem, but the cluster's setup is risky
+  Note,      // not a problem: a planned operation is in progress
 };
 [[nodiscard]] std::string_view to_text(Severity severity);  // "critical", "warning", ...
 
 struct Component {
-  std::string_view name;   // its key in muster.yaml, if it has one
+  std::string_view name;   // the component's key in muster.yaml, if it has one
   std::string_view title;  // "the HTTP load balancer does not work"
   Severity severity;       // Critical and Warning fire ComponentFailing
   std::string_view remedy;
-  bool is_for_services = true;  // `muster status` lists it also while it works
+  bool is_for_services = true;  // `muster status` lists the component even while it works
 };
 
-// A newer agent may report one that this release does not know. That gets a general entry.
+// Returns a generic entry for an unknown name, which a newer agent may report.
 [[nodiscard]] const Component& component_named(std::string_view name);
 
 inline constexpr const char* kSnapshotsOff = "snapshots.interval";

@@ -7,7 +7,7 @@
 namespace muster::alerting {
 namespace {
 
-struct FailedDeliveries {  // to one Way::flow
+struct FailedDeliveries {  // The failures of one DeliveryPath::flow.
   const AlertRecord* example = nullptr;
   std::string_view problem;
   WallTime since = WallTime::max();
@@ -17,22 +17,22 @@ struct FailedDeliveries {  // to one Way::flow
 std::map<std::uint64_t, FailedDeliveries> failed_deliveries(const ClusterState& state) {
   std::map<std::uint64_t, WallTime> accepted;
   for (const auto& [id, record] : state.alerts) {
-    for (const AlertTold& told : record.told) {
-      if (told.problem.empty())
-        accepted[told.flow] = std::max(accepted[told.flow], told.accepted_at);
+    for (const NotificationRecord& delivery : record.notifications) {
+      if (delivery.problem.empty())
+        accepted[delivery.flow] = std::max(accepted[delivery.flow], delivery.accepted_at);
     }
   }
   std::map<std::uint64_t, FailedDeliveries> failed;
   for (const auto& [id, record] : state.alerts) {
-    for (const AlertTold& told : record.told) {
-      // A refusal stays on record, also when the receiver has accepted other alerts since.
+    for (const NotificationRecord& delivery : record.notifications) {
+      // A rejection stays in the record even if the receiver has accepted other alerts since.
       const bool outdated =
-          told.accepted_at != WallTime{} && told.accepted_at < accepted[told.flow];
-      if (told.problem.empty() || outdated) continue;
-      // Otherwise that alert would keep itself firing.
+          delivery.accepted_at != WallTime{} && delivery.accepted_at < accepted[delivery.flow];
+      if (delivery.problem.empty() || outdated) continue;
+      // Otherwise ReceiverFailing would keep itself firing.
       if (text_in(record.labels, "alertname") == "ReceiverFailing") continue;
-      FailedDeliveries& one = failed[told.flow];
-      one = {&record, told.problem, std::min(one.since, told.since), one.alerts + 1};
+      FailedDeliveries& one = failed[delivery.flow];
+      one = {&record, delivery.problem, std::min(one.since, delivery.since), one.alerts + 1};
     }
   }
   return failed;
@@ -44,11 +44,11 @@ FailingReceivers find_failing_receivers(const ClusterState& state, const Documen
                                         const WholeMatch& whole_match) {
   FailingReceivers found;
   for (const auto& [flow, failed] : failed_deliveries(state)) {
-    for (const Way& way :
-         ways_of(document, alert_of(*failed.example), whole_match, failed.example)) {
-      if (way.flow != flow) continue;
-      FailingReceiver& one = found[way.to->name];
-      one = {way.to->receiver, std::string(failed.problem), std::min(one.since, failed.since),
+    for (const DeliveryPath& path :
+         delivery_paths_of(document, alert_of(*failed.example), whole_match, failed.example)) {
+      if (path.flow != flow) continue;
+      FailingReceiver& one = found[path.to->name];
+      one = {path.to->receiver, std::string(failed.problem), std::min(one.since, failed.since),
              one.alerts + failed.alerts};
     }
   }

@@ -1,4 +1,5 @@
-// The integrations that did not accept their last notification, by the masters' records.
+// Finds the integrations that did not accept their last notification, according to the masters'
+// alert records.
 //
 // Pure. It reads every alert.
 #pragma once
@@ -16,7 +17,7 @@ struct FailingReceiver {
   std::string receiver{};
   std::string problem{};
   WallTime since = WallTime::max();
-  std::size_t alerts = 0;  // that have not reached it
+  std::size_t alerts = 0;  // the number of undelivered alerts
 };
 using FailingReceivers = std::map<std::string, FailingReceiver>;  // by Integration::name
 

@@ -12,14 +12,14 @@
 namespace muster::alerting {
 namespace {
 
-constexpr std::string_view kHeld = "held";  // an annotation
+constexpr std::string_view kHeld = "held";  // an annotation name
 
-// Each stays for as long as its workload is down.
+// These alerts keep firing while their workload is down.
 constexpr std::array<std::string_view, 9> kOfWorkload{
     "AddressConflict", "JobFailed",       "NoActiveCopy",    "ProbeBlind",         "RolloutFailed",
     "WorkloadDown",    "WorkloadFailing", "WorkloadGivenUp", "WorkloadUnplaceable"};
-// Each stays for as long as its node is down. NodeFailed does so by its own rule, unless
-// BrakeEngaged replaces it before anybody was notified.
+// These alerts keep firing while their node is down. NodeFailed does the same through its own rule,
+// unless BrakeEngaged replaces it before any notification was sent.
 constexpr std::array<std::string_view, 3> kOfNode{"NodeRenewalOverdue", "NodeUnhealthy",
                                                   "NodeUnreachable"};
 constexpr std::array<std::string_view, 2> kOfCheck{"CheckFailed", "CheckWarning"};
@@ -35,7 +35,7 @@ const auto* subject_in(const Map& all, const Labels& labels, std::string_view la
   return found == all.end() ? nullptr : &found->second;
 }
 
-// A warning is a recovery from a failure. An unknown result is none.
+// A warning counts as recovery from a failure. An unknown result does not.
 bool has_check_recovered(const ClusterState& state, const Labels& labels) {
   const CheckRecord* check = subject_in(state.checks, labels, "check");
   if (check == nullptr || is_in_maintenance(state, check->spec)) return true;
@@ -63,14 +63,14 @@ bool is_served_again(const ClusterState& state, const Labels& labels) {
   return workload != nullptr && is_served(state, *workload);
 }
 
-// `muster unmanage` is no recovery.
+// `muster unmanage` does not count as recovery.
 bool is_left_down(const ClusterState& state, const Labels& labels) {
   const WorkloadRecord* workload = subject_in(state.workloads, labels, "workload");
   return workload != nullptr && workload->unmanaged && !workload->spec.job &&
          !is_served(state, *workload);
 }
 
-// A check's alert with other labels or another severity succeeds the one before.
+// A check's alert with different labels or a different severity replaces the previous alert.
 std::string identity_of(const Labels& labels) {
   if (!is_among(labels, kOfCheck)) return fingerprint(labels);
   std::string identity;
@@ -84,7 +84,8 @@ const AlertRecord* record_firing(const ClusterState& state, const Alert& alert) 
   return found == state.alerts.end() || found->second.over ? nullptr : &found->second;
 }
 
-// By node: the incident that its failure belongs to. Sets it in the alerts that tell of failures.
+// Sets the incident annotation of the alerts about node failures. Returns the incident of each
+// failed node.
 std::map<std::string, std::string> name_failures(const ClusterState& state,
                                                  std::vector<Alert>& alerts) {
   std::vector<Alert*> failures;
@@ -108,12 +109,12 @@ std::map<std::string, std::string> name_failures(const ClusterState& state,
     alert->annotations.set(kIncident, incident);
     if (!node.empty()) incidents[node] = incident;
     if (text_in(alert->labels, "alertname") != "BrakeEngaged" || !state.brake) continue;
-    for (const NodeName& behind : state.brake->nodes) incidents.emplace(behind, incident);
+    for (const NodeName& braked_node : state.brake->nodes) incidents.emplace(braked_node, incident);
   }
   return incidents;
 }
 
-// The node whose failure has just made a group fail over; empty: there is none.
+// Returns the node whose failure has just caused the group to fail over, or an empty name.
 NodeName failed_member(const ClusterState& state, const Alert& alert) {
   const std::string workload(text_in(alert.labels, "workload"));
   for (const Placement* instance : placements_of(state, workload)) {
@@ -125,7 +126,7 @@ NodeName failed_member(const ClusterState& state, const Alert& alert) {
   return {};
 }
 
-// An outage is an incident of its own, also while an earlier alert about the workload is open.
+// An outage is a separate incident, even while an earlier alert about the workload is firing.
 void name_outage(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
   const AlertRecord* record = record_firing(state, alert);
   if (record != nullptr && record->annotations.contains(kIncident)) {
@@ -138,7 +139,8 @@ void name_outage(const ClusterState& state, const WorkloadCause& cause, Alert& a
   }
 }
 
-// False: it does not fire yet.
+// Takes the cause, output and incident from the alert's record. Returns false if the alert is not
+// recorded as firing yet.
 bool keep_explanation(const ClusterState& state, Alert& alert) {
   const AlertRecord* record = record_firing(state, alert);
   for (const std::string_view name :
@@ -149,7 +151,7 @@ bool keep_explanation(const ClusterState& state, Alert& alert) {
   return record != nullptr;
 }
 
-// Returns the node whose failure is the cause; empty: there is none.
+// Returns the node whose failure is the cause, or an empty name.
 NodeName explain_workload(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
   if (cause.kind != WorkloadCause::Kind::None) {
     alert.annotations.set("cause", cause.text);
@@ -157,12 +159,13 @@ NodeName explain_workload(const ClusterState& state, const WorkloadCause& cause,
     if (!cause.output.empty()) alert.annotations.set("output", cause.output);
     return cause.kind == WorkloadCause::Kind::NodeLost ? cause.node : NodeName();
   }
-  keep_explanation(state, alert);  // between two crashes nothing is wrong
+  keep_explanation(state, alert);  // no cause is visible between two crashes
   return {};
 }
 
-// Finding a cause reads all instances of the workload. In a large cluster each evaluation does that
-// only for some of the alerts that fire already, and all get their turn within this many seconds.
+// Finding a cause reads all instances of the workload. In a large cluster, each evaluation
+// therefore refreshes only some of the firing alerts. All are refreshed within the returned number
+// of seconds.
 std::size_t seconds_between_refreshes(const ClusterState& state, const std::vector<Alert>& alerts) {
   constexpr std::size_t kInstancesReadAtOnce = 5000;
   std::size_t instances = 0;
@@ -173,7 +176,7 @@ std::size_t seconds_between_refreshes(const ClusterState& state, const std::vect
   return 1 + instances / kInstancesReadAtOnce;
 }
 
-void explain(const ClusterState& state, const Surroundings& around, WallTime now,
+void explain(const ClusterState& state, const AvailabilityContext& context, WallTime now,
              std::vector<Alert>& alerts) {
   const std::map<std::string, std::string> incidents = name_failures(state, alerts);
   std::map<const WorkloadRecord*, WorkloadCause> causes;
@@ -192,7 +195,8 @@ void explain(const ClusterState& state, const Surroundings& around, WallTime now
     } else if (name == "MasterRedundancyLost" || name == "NodeFlapping") {
       failed = node;
     } else if (name == "CoordinatorChanged") {
-      // It may fire before NodeFailed, and then stays apart: a warning must not open that incident.
+      // This alert may fire before NodeFailed. It then stays separate, because a warning must not
+      // open the incident of a node failure.
       const AlertRecord* record = record_firing(state, alert);
       if (record == nullptr || record->annotations.contains(kIncident))
         failed = text_in(alert.labels, "from");
@@ -203,7 +207,7 @@ void explain(const ClusterState& state, const Surroundings& around, WallTime now
       const bool is_due = (fnv1a64(workload->spec.name) + second) % period == 0;
       if (!is_due && keep_explanation(state, alert)) continue;
       const auto [cause, is_new] = causes.try_emplace(workload);
-      if (is_new) cause->second = find_cause(state, *workload, around.waits, now);
+      if (is_new) cause->second = find_cause(state, *workload, context.waits, now);
       failed = explain_workload(state, cause->second, alert);
       name_outage(state, cause->second, alert);
     }
@@ -223,7 +227,8 @@ bool awaits_recovery(const ClusterState& state, const AlertRecord& record) {
 }
 
 void Incidents::complete(const ClusterState& state, const AvailabilityRules& availability,
-                         const Surroundings& around, WallTime now, std::vector<Alert>& alerts) {
+                         const AvailabilityContext& context, WallTime now,
+                         std::vector<Alert>& alerts) {
   state.alerts.changes_since(records_, [&](const auto* was, const auto* is) {
     if (was != nullptr) firing_.erase(was->first);
     if (is != nullptr && !is->second.over && is->second.source == AlertSource::Cluster)
@@ -242,18 +247,19 @@ void Incidents::complete(const ClusterState& state, const AvailabilityRules& ava
     const bool stays = is_of_workload
                            ? availability.is_down(workload) || is_left_down(state, record.labels)
                            : is_unrecovered_apart_from_workloads(state, record.labels);
-    // Nobody needs to hear of trouble that was over before the first notification.
-    if (!stays || (is_of_workload && record.told.empty() && is_served_again(state, record.labels)))
+    // Do not hold an alert whose workload recovered before the first notification.
+    if (!stays ||
+        (is_of_workload && record.notifications.empty() && is_served_again(state, record.labels)))
       continue;
     Alert& alert = alerts.emplace_back(alert_of(record));
     alert.annotations.set(kHeld, "no recovery has been seen yet");
-    if (is_of_workload) {  // what it said is no longer true
+    if (is_of_workload) {  // the original texts are no longer true
       alert.annotations.set("summary", "workload " + workload + " has not recovered");
       alert.annotations.erase("description");
     }
     alert.muted = !muted_by(state, alert.labels).empty();
   }
-  explain(state, around, now, alerts);
+  explain(state, context, now, alerts);
 }
 
 }  // namespace muster::alerting

@@ -1,7 +1,7 @@
-// Makes an incident of each of the cluster's alerts: it lasts until recovery is seen, names its
-// present cause, and knows whether it follows from the failure of a node.
+// Turns cluster alerts into incidents. An alert keeps firing until recovery is observed, names its
+// current cause, and joins the incident of a node failure that caused it.
 //
-// A core; one for each term of a coordinator. What it must remember is in the alerts' records.
+// A core; one for each term of a coordinator. All of its lasting state is in the alert records.
 #pragma once
 
 #include <map>
@@ -15,21 +15,22 @@
 
 namespace muster::alerting {
 
-// Nodes that fail no further apart than this are one incident, such as the loss of a rack.
+// Node failures at most this far apart form one incident, such as the loss of a rack.
 inline constexpr std::chrono::seconds kFailTogetherWithin{15};
 
 class Incidents {
  public:
-  // `alerts`: all that the rules have found. `availability` has just evaluated `state`.
+  // `alerts` holds all alerts that the rules have found. Pre: `availability` has just evaluated
+  // `state`.
   void complete(const ClusterState& state, const AvailabilityRules& availability,
-                const Surroundings& around, WallTime now, std::vector<Alert>& alerts);
+                const AvailabilityContext& context, WallTime now, std::vector<Alert>& alerts);
 
  private:
-  CowMap<std::string, AlertRecord> records_;  // as they were
-  std::set<std::string> firing_;              // the fingerprints of the cluster's own among them
+  CowMap<std::string, AlertRecord> records_;  // as of the previous call
+  std::set<std::string> firing_;  // the fingerprints of the firing cluster alerts in records_
 };
 
-// Its rule no longer finds anything, but its subject was not seen to recover.
+// Whether the alert's rule no longer matches, but its subject has not been seen to recover.
 [[nodiscard]] bool awaits_recovery(const ClusterState& state, const AlertRecord& record);
 
 }  // namespace muster::alerting

@@ -1,4 +1,4 @@
-// The problems of nodes and of the components of their agents.
+// Finds the problems of nodes and of their agents' components.
 #include <algorithm>
 #include <map>
 
@@ -8,7 +8,7 @@
 #include "alerting/problems/problem_list.h"
 #include "base/model/fitness.h"
 #include "base/quantity.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 
 namespace muster::alerting {
 namespace {
@@ -27,7 +27,8 @@ class NodeProblems {
   void add_versions();
 
  private:
-  // `one` and `several` follow "node n1" and "3 nodes". Nodes with the same `key` are one problem.
+  // The title is "node n1" followed by `one`, or "3 nodes" followed by `several`. Nodes with the
+  // same `key` share one problem.
   ClusterProblem& add(const NodeName& name, ClusterProblem problem, const std::string& one,
                       const std::string& several, const std::string& key);
   bool add_if_expired(const NodeName& name);
@@ -162,7 +163,7 @@ void NodeProblems::add_fault(const NodeName& name, const ComponentFault& fault) 
                          "",
                          std::string(component.remedy),
                          fault.since};
-  if (fault.component == kSnapshotsOff) {  // one master that keeps them is enough
+  if (fault.component == kSnapshotsOff) {  // one master that takes snapshots is enough
     if (list_.explaining("component", kSnapshotsOff) != nullptr ||
         !is_off_on_all_masters(fault.component))
       return;
@@ -197,7 +198,7 @@ void NodeProblems::add_alive(const NodeName& name, const NodeRecord& node) {
                        .since = node.unhealthy_since},
                       "is unhealthy", "are unhealthy", cause));
   }
-  if (node.cut_off && !node.parting) add_disconnected(name);
+  if (node.cut_off && !node.shutdown_notice) add_disconnected(name);
 }
 
 void NodeProblems::add_disconnected(const NodeName& name) {

@@ -1,5 +1,5 @@
-// What is wrong with a cluster, as one list: for `GET /v1/problems`, and so for the web UI,
-// `muster status`, `muster doctor` and `muster why`.
+// Builds the list of a cluster's problems for `GET /v1/problems`. The web UI, `muster status`,
+// `muster doctor` and `muster why` show that list.
 //
 // Pure. It reads the whole state, so it must not run on the control thread.
 #pragma once
@@ -19,31 +19,31 @@ namespace muster::alerting {
 
 struct ProblemSubject {
   std::string_view kind =
-      "cluster";  // or "node", "workload", "check", "receiver", "silence", "alert"
+      "cluster";  // "cluster", "node", "workload", "check", "receiver", "silence" or "alert".
   std::string name{};
-  std::string note{};  // how it is affected, for people
+  std::string note{};  // a human-readable text on how the subject is affected
 };
 
 struct ClusterProblem {
   std::string_view kind;  // "AREA-WHAT", such as "workload-crashing"; docs/openapi.yaml lists them
   ProblemSubject subject{};
   Severity severity = Severity::Warning;
-  // These five are for people. Each is a phrase without a final full stop.
+  // These five fields are human-readable. Each is a phrase without a final full stop.
   std::string title{};
   std::string impact{};
   std::string cause{};
-  std::string output{};  // lines
+  std::string output{};  // may have several lines
   std::string remedy{};
-  WallTime since{};         // 0: not known
-  InstanceId instance = 0;  // that `output` is from, and its node
+  WallTime since{};         // zero if unknown
+  InstanceId instance = 0;  // the instance that `output` is from; `node` is its node
   NodeName node{};
-  std::vector<ProblemSubject> affected{};  // by the same cause
-  std::vector<std::string> alerts{};       // the fingerprints of those that report it
-  bool is_outage = false;                  // some workload serves nobody because of it
-  bool disables_muster = false;            // no failover, or no notifications
+  std::vector<ProblemSubject> affected{};  // the subjects affected by the same cause
+  std::vector<std::string> alerts{};       // the fingerprints of the alerts that report the problem
+  bool is_outage = false;                  // the problem has taken a workload down
+  bool disables_muster = false;            // the problem stops failover or notifications
   bool is_handled = false;                 // all its alerts are silenced or acknowledged
 
-  [[nodiscard]] std::string id() const;  // the same for as long as it lasts
+  [[nodiscard]] std::string id() const;  // stable while the problem lasts
 };
 
 struct Situation {
@@ -57,30 +57,30 @@ struct Situation {
     const Alert* alert = nullptr;
     bool is_muted = false;
   };
-  struct Isolation {  // this agent has no coordinator
+  struct Isolation {  // Present while this agent has no coordinator.
     WallTime since{};
-    bool is_quorum_lost = false;  // else only this agent may be cut off
-    std::string why{};            // what it has found out; may be empty
+    bool is_quorum_lost = false;  // if false, only this agent may be cut off
+    std::string why{};            // the agent's diagnosis; may be empty
   };
 
   const ClusterState& state;
   WallTime now{};
   std::string cluster{};
   NodeName self{};
-  bool knows_only_itself = false;  // `state` has only this node, and what runs on it
+  bool knows_only_itself = false;  // `state` has only this node and its instances
   std::optional<Isolation> isolation{};
   std::vector<Voter> voters{};
   std::vector<Firing> alerts{};
   // These may be null or empty.
   const CowMap<std::string, std::string>* waits = nullptr;  // failover::Plan::waits
-  std::map<NodeName, std::string> unreachable{};            // and why
+  std::map<NodeName, std::string> unreachable{};            // by node: the reason
   std::vector<NodeName> unregistered{};  // alive in gossip for a while, but not in `state`
   const Document* document = nullptr;
   WholeMatch whole_match{};
 };
 
-// One for each cause. Outages come first, then what disables muster, then the rest by severity.
-// Advice and notes come last.
+// Returns one problem for each cause. Outages come first, then problems that disable muster, then
+// the rest by severity. Advice and notes come last.
 [[nodiscard]] std::vector<ClusterProblem> find_problems(const Situation& situation);
 
 }  // namespace muster::alerting

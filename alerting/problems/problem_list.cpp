@@ -9,8 +9,8 @@ namespace {
 
 struct ExplainedAlert {
   std::string_view name;
-  std::string_view kind;   // of the subject whose problem it reports
-  std::string_view label;  // that names the subject
+  std::string_view kind;   // the kind of subject whose problem the alert reports
+  std::string_view label;  // the label that names the subject
 };
 constexpr std::array kExplainedAlerts{
     ExplainedAlert{"BrakeEngaged", "brake", ""},
@@ -53,7 +53,7 @@ ClusterProblem* explanation_of(const Alert& alert, ProblemList& list) {
              : list.explaining(rule->kind, text_in(alert.labels, rule->label));
 }
 
-// An election is news, but no problem. Nor is an alert that always fires, such as a watchdog.
+// An election is only a note, not a problem. So is an alert that always fires, such as a watchdog.
 Severity severity_of(const Alert& alert) {
   const std::string_view severity = text_in(alert.labels, "severity");
   if (severity == "info" || severity == "none" ||
@@ -91,7 +91,7 @@ ClusterProblem& add_alert(const Situation::Firing& firing, ProblemList& list) {
 
 std::string ClusterProblem::id() const {
   std::string text = std::string(kind).append("/").append(subject.name);
-  // A subject may have several of these.
+  // A subject may have several problems of these kinds.
   const bool by_title = kind.starts_with("part-") || kind.starts_with("alert-");
   return by_title ? text.append("/").append(hex16(fnv1a64(title))) : text;
 }
@@ -150,7 +150,8 @@ void add_alerts(const Situation& situation, ProblemList& list) {
     problem->is_handled = is_handled && (problem->is_handled || problem->alerts.empty());
     problem->alerts.push_back(firing.id);
     if (!firing.is_muted) problem->severity = std::min(problem->severity, severity_of(alert));
-    // Alerts fire after the trouble began, so an earlier start knows better than the state.
+    // An alert fires after its problem starts, so an earlier alert start is more accurate than the
+    // time in the state.
     if (problem->since == WallTime{} || alert.starts_at < problem->since)
       problem->since = alert.starts_at;
   }

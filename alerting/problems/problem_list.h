@@ -1,7 +1,7 @@
-// The list of problems while it is being made. Internal to alerting/problems/.
+// Collects problems while the list is being built. Internal to alerting/problems/.
 //
-// Pure. The add_...() functions run in the order of their declarations: a later one adds its
-// subject to an earlier problem if that is the cause.
+// Pure. The add_...() functions run in the order of their declarations. A later function adds its
+// subject to an earlier problem if that problem is the cause.
 #pragma once
 
 #include <deque>
@@ -19,14 +19,14 @@ namespace muster::alerting {
 class ProblemList {
  public:
   ClusterProblem& add(ClusterProblem problem);
-  // Problems with the same `key` become one, which lists their subjects as affected and has the
-  // title `several(number)`.
+  // Problems with the same `key` are merged. The merged problem lists their subjects as affected,
+  // and has the title `several(number)`.
   using Several = std::function<std::string(const std::string& number)>;
   ClusterProblem& share(const std::string& key, ClusterProblem problem, const Several& several);
 
-  // From now on `problem` explains what is wrong with the subject.
+  // Records that `problem` explains what is wrong with the subject.
   void explain(std::string_view kind, const std::string& name, ClusterProblem& problem);
-  // Null: no problem does.
+  // Returns the problem that explains the subject, or null.
   [[nodiscard]] ClusterProblem* explaining(std::string_view kind, std::string_view name);
 
   [[nodiscard]] std::vector<ClusterProblem> take_ranked();

@@ -1,4 +1,4 @@
-// The problems of workloads and of checks.
+// Finds the problems of workloads and checks.
 #include <algorithm>
 #include <set>
 
@@ -63,7 +63,8 @@ class WorkloadProblems {
  private:
   [[nodiscard]] bool is_planned(const WorkloadCause& cause) const;
   [[nodiscard]] std::string impact_of(const WorkloadCause& cause) const;
-  // Adds it to the problem that is its cause. False: no other problem is.
+  // Adds the workload to the problem that causes its failure. Returns false if there is no such
+  // problem.
   bool add_as_affected(const WorkloadRecord& record, const WorkloadCause& cause);
 
   const Situation& situation_;
@@ -158,8 +159,8 @@ void WorkloadProblems::add_notes(const WorkloadRecord& record) {
                "",
                "`muster manage " + name + "`"});
   }
-  const RollState roll = state_of(record.roll);
-  if (roll == RollState::AwaitsPromotion) {
+  const RolloutState roll = state_of(record.roll);
+  if (roll == RolloutState::AwaitsPromotion) {
     list_.add({"workload-awaits-promotion",
                {"workload", name},
                Severity::Note,
@@ -193,7 +194,7 @@ void add_workloads(const Situation& situation, ProblemList& list) {
 }
 
 void add_checks(const Situation& situation, ProblemList& list) {
-  std::map<std::string, const CheckRecord*> dependent;  // with the cause of each
+  std::map<std::string, const CheckRecord*> dependent;  // by check: the failing dependency
   for (const auto& [name, record] : situation.state.checks) {
     const CheckSpec& spec = record.spec;
     if (!record.has_result() || record.state == CheckState::Passing ||
@@ -211,7 +212,7 @@ void add_checks(const Situation& situation, ProblemList& list) {
         std::ranges::count_if(record.votes, [state = record.state](const CheckVote& vote) {
           return !vote.absent && vote.state == state;
         }));
-    if (nodes == 0 && !record.votes.empty() && !fails) {  // its nodes are down
+    if (nodes == 0 && !record.votes.empty() && !fails) {  // the check's nodes are down
       if (ClusterProblem* owner = list.explaining("node", record.votes.front().node))
         list.explain("check", name, *owner);
       if (is_per_node(spec)) continue;

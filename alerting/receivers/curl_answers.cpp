@@ -15,9 +15,9 @@ namespace {
 constexpr std::size_t kShownBytesMax = 200;
 
 struct Url {
-  std::string_view scheme;  // with ://
-  std::string_view host;    // and port
-  std::string_view path;    // no query: that is where secrets are
+  std::string_view scheme;  // including ://
+  std::string_view host;    // including the port
+  std::string_view path;    // without the query, which may contain secrets
 };
 
 Url split(std::string_view url) {
@@ -31,8 +31,9 @@ Url split(std::string_view url) {
   return parts;
 }
 
-// Where a receiver sends us, for its operator: the path of a webhook may be all that protects it.
-std::string shown(const std::string& target, const std::string& configured) {
+// Formats a redirect target for the operator. The configured path is hidden, because it may be the
+// webhook's only protection.
+std::string redirect_text(const std::string& target, const std::string& configured) {
   if (target.size() < 3 || configured.size() < 3) return "nowhere";
   const Url to = split(target);
   const std::string_view secret = split(configured).path;
@@ -43,12 +44,13 @@ std::string shown(const std::string& target, const std::string& configured) {
   return one_line_text(text) && text.size() <= kShownBytesMax ? text : in_quotes(text);
 }
 
-// Telegram and Discord say it in the body, in seconds.
+// Telegram and Discord give the retry delay in the body, in seconds.
 std::optional<Duration> retry_after_of(const HttpOutcome& outcome, const Integration& to) {
   constexpr std::size_t kBytesMax = 1024;
   constexpr double kSecondsMax = 86'400;
   if (to.channel == Channel::Pushover && worth_a_retry(outcome.status)) {
-    // Its documentation asks for 5 s between attempts. 429 says that the monthly quota is used up.
+    // Pushover's documentation asks for 5 s between attempts. 429 means that the monthly quota is
+    // used up.
     return outcome.retry_after.value_or(std::chrono::seconds(outcome.status == 429 ? 900 : 5));
   }
   const bool in_body = to.channel == Channel::Telegram || to.channel == Channel::Discord;
@@ -62,7 +64,7 @@ std::optional<Duration> retry_after_of(const HttpOutcome& outcome, const Integra
       std::chrono::duration<double>(std::clamp(wait->get<double>(), 0.0, kSecondsMax)));
 }
 
-// chat.postMessage, unlike an incoming webhook, refuses with 200 and {"ok": false}.
+// Unlike an incoming webhook, chat.postMessage reports an error with 200 and {"ok": false}.
 std::optional<DeliveryOutcome> refusal_by_slack(const HttpOutcome& outcome, const Integration& to) {
   constexpr std::size_t kBytesMax = 4096;
   if (to.channel != Channel::Slack || !succeeded(outcome.status) || outcome.body.size() > kBytesMax)
@@ -70,7 +72,7 @@ std::optional<DeliveryOutcome> refusal_by_slack(const HttpOutcome& outcome, cons
   const nlohmann::json body = read_json(outcome.body);
   const auto ok = body.find("ok");
   if (ok == body.end() || *ok != false) return std::nullopt;
-  // Those that its Web API documents as temporary.
+  // The errors that Slack's Web API documents as temporary.
   constexpr std::array kTransient{"internal_error",  "fatal_error", "service_unavailable",
                                   "request_timeout", "ratelimited", "rate_limited"};
   const bool is_transient =
@@ -81,13 +83,14 @@ std::optional<DeliveryOutcome> refusal_by_slack(const HttpOutcome& outcome, cons
                          "Slack says " + in_quotes(without_secrets(outcome.body, to))};
 }
 
-// Empty for 2xx.
+// Returns the error text, which is empty for 2xx.
 std::string problem_of(const HttpOutcome& outcome, const Integration& to) {
   if (outcome.status == 0) return outcome.error;
   if (succeeded(outcome.status)) return {};
   std::string text = "HTTP " + std::to_string(outcome.status);
   if (!outcome.redirect.empty()) {
-    return text + ", a redirect to " + without_secrets(shown(outcome.redirect, to.url.text), to) +
+    return text + ", a redirect to " +
+           without_secrets(redirect_text(outcome.redirect, to.url.text), to) +
            ", which is not followed";
   }
   const std::string line =
@@ -97,7 +100,7 @@ std::string problem_of(const HttpOutcome& outcome, const Integration& to) {
 
 }  // namespace
 
-// A receiver may quote what it was sent.
+// A receiver's response may quote the request.
 std::string without_secrets(std::string text, const Integration& to) {
   const Url url = split(to.url.text);
   const std::string_view whole = to.url.text;
@@ -114,7 +117,7 @@ std::string without_secrets(std::string text, const Integration& to) {
     }
   };
   add_words(whole, ":/@?&=");
-  // A template chooses among secrets, and only one of them is sent.
+  // A template may choose among several secrets and send only one, so hide each part separately.
   for (const Secret* one : {&to.url, &to.key, &to.recipient}) {
     if (one->text.find("{{") != std::string::npos) add_words(one->text, ":/@?&={}\"` ");
   }

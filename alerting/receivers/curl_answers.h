@@ -1,6 +1,7 @@
-// What a service's answer means for a delivery: success, a retry or a refusal.
+// Interprets a service's HTTP response as a success, a retryable failure or a rejection.
 //
-// Driver (no IO); any thread. DeliveryOutcome::error is without what looks like a secret.
+// Driver (no IO); any thread. Anything that looks like a secret is removed from
+// DeliveryOutcome::error.
 #pragma once
 
 #include <string>
@@ -10,7 +11,7 @@
 
 namespace muster::alerting {
 
-// Pre for both: the secrets of `to` are in their `text`.
+// Pre for both functions: each secret of `to` has its value in Secret::text.
 [[nodiscard]] DeliveryOutcome delivery_outcome(const HttpOutcome& outcome, const Integration& to);
 [[nodiscard]] std::string without_secrets(std::string text, const Integration& to);
 

@@ -1,4 +1,4 @@
-// The messages of Slack, Microsoft Teams, Telegram and Discord.
+// Builds the messages for Slack, Microsoft Teams, Telegram and Discord.
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -14,8 +14,8 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kSlackBytesMax = 7000;    // it cuts an attachment at 8,000 characters
-constexpr std::size_t kTeamsBytesMax = 27'000;  // of 28 KB for the whole message
+constexpr std::size_t kSlackBytesMax = 7000;    // Slack truncates an attachment at 8,000 characters
+constexpr std::size_t kTeamsBytesMax = 27'000;  // the limit is 28 KB for the whole message
 constexpr std::size_t kTelegramCharactersMax = 4096;
 
 Templates::Escape backslashed(std::string_view signs) {
@@ -26,7 +26,7 @@ Templates::Escape backslashed(std::string_view signs) {
   };
 }
 
-// A backslash within a link would become a part of it.
+// Links are not escaped, because a backslash would become part of the link.
 std::string discord_escaped(const std::string& text) {
   const Templates::Escape escape = backslashed("\\*_~`|[<@");
   std::string out;
@@ -49,10 +49,11 @@ Labels without_at_signs(const Labels& labels) {
   return kept;
 }
 
-// Of mentions such as <@123>, where `opening` is what stands before the digits.
+// Returns the IDs in mentions such as <@123>. `opening` is the text before the digits.
 std::set<std::string> mentioned_ids(std::string_view text, std::string_view opening) {
   constexpr std::size_t kIdsMax = 100;
-  constexpr std::size_t kDigitsMax = 19;  // more may not fit 64 bits, and the message is refused
+  // A longer ID may not fit in 64 bits, and Discord would reject the message.
+  constexpr std::size_t kDigitsMax = 19;
   std::set<std::string> ids;
   for (std::size_t at = text.find(opening); at != text.npos && ids.size() < kIdsMax;
        at = text.find(opening)) {
@@ -64,8 +65,8 @@ std::set<std::string> mentioned_ids(std::string_view text, std::string_view open
   return ids;
 }
 
-// By default a webhook notifies every user that is mentioned, and no role. Here a mention counts if
-// its @ is from the template, so that the text of an alert notifies nobody.
+// By default, a webhook notifies every mentioned user and no role. Here a mention counts only if
+// its @ comes from the template, so the text of an alert cannot notify anyone.
 json discord_mentions(const MessageTexts& texts, const TextStyle& style, std::size_t most) {
   Notification plain = texts.notification();
   plain.group_key.clear();
@@ -83,8 +84,8 @@ json discord_mentions(const MessageTexts& texts, const TextStyle& style, std::si
           {"roles", mentioned_ids(own, "<@&")}};
 }
 
-// Telegram refuses a message of which nothing is left beside its markup.
-bool has_words(std::string_view message, bool html) {
+// Telegram rejects a message that contains nothing but markup.
+bool has_visible_text(std::string_view message, bool html) {
   bool in_tag = false;
   for (const char c : message) {
     in_tag = in_tag || (html && c == '<');
@@ -100,7 +101,7 @@ json slack_fields(MessageTexts& texts) {
   return fields;
 }
 
-// Slack refuses the whole message for a button without a label or a target.
+// Slack rejects the whole message if a button has no label or no target.
 json slack_actions(MessageTexts& texts) {
   json actions = json::array();
   for (json& one : rendered_list(texts, "actions")) {
@@ -156,7 +157,8 @@ void compose_slack(MessageTexts& texts, HttpMessage& message) {
   message.request.body = write_json(body);
 }
 
-// A TextRun knows no Markdown. A TextBlock does, which Go templates from Alertmanager count on.
+// A TextRun does not render Markdown. A TextBlock does, and Go templates written for Alertmanager
+// rely on that.
 void compose_teams(MessageTexts& texts, HttpMessage& message) {
   const auto block = [&](const char* key, json run) {
     if (texts.has(key) && is_go_template(texts.to().texts.at(key))) {
@@ -204,9 +206,9 @@ void compose_telegram(MessageTexts& texts, HttpMessage& message) {
   if (texts.has("message_thread_id"))
     body["message_thread_id"] = read_json(texts.field("message_thread_id"));
   request.body = write_json(body);
-  if (!has_words(own, mode == "HTML")) return;
+  if (!has_visible_text(own, mode == "HTML")) return;
   if (!mode.empty()) {
-    // Markup that is cut off in the middle would be refused as a whole.
+    // Telegram would reject the whole message if its markup were truncated.
     if (utf16_length(own) > kTelegramCharactersMax)
       return texts.report("the message is too long for Telegram, so the default was used");
     message.plain = request;
@@ -236,7 +238,7 @@ void compose_discord(MessageTexts& texts, HttpMessage& message) {
   if (const std::string name = trimmed_text(texts.field("username")); !name.empty())
     body["username"] = cut_characters(name, kUsernameMax);
   add_fields(texts, body, {"avatar_url"});
-  // Without this, Discord also answers 204 for a message that it then fails to store.
+  // Without wait=true, Discord returns 204 even for a message that it then fails to store.
   std::string& url = message.request.url;
   if (url.find("wait=") == url.npos) url += url.find('?') == url.npos ? "?wait=true" : "&wait=true";
   message.request.body = write_json(body);

@@ -16,7 +16,8 @@
 namespace muster::alerting {
 namespace {
 
-// Some relays refuse "localhost", and libcurl would cut off the domain.
+// Returns the host name for EHLO. Some relays reject "localhost", and libcurl's default omits the
+// domain.
 std::string own_mail_name() {
   std::array<char, 256> name{};
   const bool is_known =
@@ -39,7 +40,7 @@ std::vector<std::string> head_of(const Mail& mail) {
   const std::time_t at = std::chrono::system_clock::to_time_t(mail.at);
   std::tm parts{};
   std::array<char, 64> date{};
-  const std::size_t length =  // the agent sets no locale: days and months are English
+  const std::size_t length =  // The agent sets no locale, so day and month names are English.
       std::strftime(date.data(), date.size(), "%a, %d %b %Y %H:%M:%S +0000",
                     ::gmtime_r(&at, &parts));
   const std::string_view from = mailbox_of(mail.from);
@@ -65,32 +66,34 @@ void add_part(curl_mime* parts, const std::string& text, const char* type) {
         curl_mime_encoder(part, "quoted-printable") == CURLE_OK);
 }
 
-// What the server says, line by line.
-struct Talk {
-  bool must_prove = false;
+// Tracks the server's replies, line by line.
+struct SmtpDialog {
+  bool needs_auth = false;
   bool greeted = false;
-  bool proved = false;
-  bool unproved = false;  // the server would have taken it all the same
+  bool authenticated = false;
+  bool auth_skipped = false;  // the server would have accepted the mail without AUTH
   std::string refusals{};
-  std::string replies{};  // the first digit of each, up to the 3 that asks for the mail
-  bool asked = false;     // that has come
-  bool passing = false;   // one of them is for now only
+  std::string replies{};  // the first digit of each reply before the 354 that asks for the mail
+  bool data_requested = false;         // the 354 reply has arrived
+  bool has_temporary_failure = false;  // some reply was a temporary failure (4xx)
 
-  static std::size_t hear(char* bytes, std::size_t size, std::size_t count, void* self) {
-    Talk& talk = *static_cast<Talk*>(self);
+  static std::size_t on_line(char* bytes, std::size_t size, std::size_t count, void* self) {
+    SmtpDialog& dialog = *static_cast<SmtpDialog*>(self);
     std::string_view line(bytes, size * count);
     line = line.substr(0, line.find_first_of("\r\n"));
-    talk.greeted = talk.greeted || line.starts_with("250");
-    talk.proved = talk.proved || line.starts_with("235");
-    if ((line.starts_with('4') || line.starts_with('5')) && talk.refusals.size() < 200) {
-      talk.refusals += (talk.refusals.empty() ? "" : ", ") + in_quotes(line);
+    dialog.greeted = dialog.greeted || line.starts_with("250");
+    dialog.authenticated = dialog.authenticated || line.starts_with("235");
+    if ((line.starts_with('4') || line.starts_with('5')) && dialog.refusals.size() < 200) {
+      dialog.refusals += (dialog.refusals.empty() ? "" : ", ") + in_quotes(line);
     }
-    talk.asked = talk.asked || line.starts_with("354");
-    if (!talk.asked && line.size() >= 3 && line.substr(3, 1) != "-") talk.replies += line.front();
-    talk.passing = talk.passing || line.starts_with('4');
-    // libcurl goes on without AUTH where none is offered. 354 asks for the mail itself.
-    talk.unproved = line.starts_with("354") && talk.must_prove && !talk.proved;
-    return talk.unproved ? 0 : size * count;
+    dialog.data_requested = dialog.data_requested || line.starts_with("354");
+    if (!dialog.data_requested && line.size() >= 3 && line.substr(3, 1) != "-")
+      dialog.replies += line.front();
+    dialog.has_temporary_failure = dialog.has_temporary_failure || line.starts_with('4');
+    // libcurl continues without AUTH if the server offers none. Abort at 354, which asks for the
+    // mail's content.
+    dialog.auth_skipped = line.starts_with("354") && dialog.needs_auth && !dialog.authenticated;
+    return dialog.auth_skipped ? 0 : size * count;
   }
 };
 
@@ -119,23 +122,23 @@ void set_login(Handle& handle, const Integration& how) {
   handle.set(CURLOPT_USERNAME, how.username.c_str());
   handle.set(CURLOPT_PASSWORD, (has_password ? how.password : how.key).text.c_str());
   if (!how.auth_identity.empty()) handle.set(CURLOPT_SASL_AUTHZID, how.auth_identity.c_str());
-  // Those that a password is for; libcurl would try NTLM and GSSAPI first.
+  // Allow only password mechanisms. libcurl would try NTLM and GSSAPI first.
   handle.set(CURLOPT_LOGIN_OPTIONS,
              has_password ? "AUTH=PLAIN;AUTH=LOGIN;AUTH=CRAM-MD5" : "AUTH=CRAM-MD5");
 }
 
 void set_connection(Handle& handle, const Mail& mail, const Integration& how) {
   const Transport& tls = how.transport;
-  const bool at_once = how.implicit_tls.value_or(mail.server.ends_with(":465"));
+  const bool implicit_tls = how.implicit_tls.value_or(mail.server.ends_with(":465"));
   const std::string server = tls.server_name.empty() ? mail.server : tls.server_name;
-  handle.set(CURLOPT_URL, ((at_once ? "smtps://" : "smtp://") + server + "/" +
+  handle.set(CURLOPT_URL, ((implicit_tls ? "smtps://" : "smtp://") + server + "/" +
                            (mail.hello.empty() ? own_mail_name() : mail.hello))
                               .c_str());
   handle.set(CURLOPT_PROTOCOLS_STR, "smtp,smtps");
   handle.set(CURLOPT_PROXY, "");
   handle.set(CURLOPT_NOSIGNAL, 1L);
   handle.set(CURLOPT_QUICK_EXIT, 1L);
-  handle.set(CURLOPT_FORBID_REUSE, 1L);  // QUIT is said while the time limit and `stop` still count
+  handle.set(CURLOPT_FORBID_REUSE, 1L);  // Send QUIT while the timeout and `stop` still apply.
   handle.set(CURLOPT_TIMEOUT_MS, static_cast<long>(how.timeout / std::chrono::milliseconds(1)));
   handle.set(CURLOPT_SERVER_RESPONSE_TIMEOUT,
              static_cast<long>(how.timeout / std::chrono::seconds(1)) + 1);
@@ -151,19 +154,22 @@ void set_connection(Handle& handle, const Mail& mail, const Integration& how) {
   set_login(handle, how);
 }
 
-DeliveryOutcome outcome_of(CURLcode code, const Talk& talk, const char* words) {
+DeliveryOutcome outcome_of(CURLcode code, const SmtpDialog& dialog, const char* error_text) {
   if (code == CURLE_OK) {
-    return {200, {}, talk.refusals.empty() ? "" : "not all recipients get it: " + talk.refusals};
+    return {
+        200, {}, dialog.refusals.empty() ? "" : "not all recipients get it: " + dialog.refusals};
   }
-  if (talk.unproved) return {0, {}, "the server offers no AUTH: nothing was sent"};
+  if (dialog.auth_skipped) return {0, {}, "the server offers no AUTH: nothing was sent"};
   if (code == CURLE_USE_SSL_FAILED)
     return {0, {}, "the server offers no STARTTLS: nothing was sent (require_tls)"};
-  // A password may be mended in its file, and a server's greeting is none about this mail.
-  const bool about_it =
+  // Only a rejection of this mail is permanent. A wrong password may be fixed in its file, and an
+  // error in the server's greeting is not about this mail.
+  const bool is_about_mail =
       code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR || code == CURLE_WEIRD_SERVER_REPLY;
-  const bool final = about_it && !talk.refusals.empty() && !talk.passing && talk.greeted;
-  if (!talk.refusals.empty()) return {final ? 400 : 0, {}, "the server says " + talk.refusals};
-  return {0, {}, *words != '\0' ? words : curl_easy_strerror(code)};
+  const bool final =
+      is_about_mail && !dialog.refusals.empty() && !dialog.has_temporary_failure && dialog.greeted;
+  if (!dialog.refusals.empty()) return {final ? 400 : 0, {}, "the server says " + dialog.refusals};
+  return {0, {}, *error_text != '\0' ? error_text : curl_easy_strerror(code)};
 }
 
 }  // namespace
@@ -181,13 +187,13 @@ std::string_view mailbox_of(std::string_view address) {
 }
 
 DeliveryOutcome send_mail(const Mail& mail, const Integration& how, const std::atomic<bool>& stop,
-                          std::vector<std::string>& put_off) {
+                          std::vector<std::string>& deferred) {
   if (mailbox_of(mail.from).empty())
-    return {400, {}, "the sender " + in_quotes(mail.from) + " is no address"};
+    return {400, {}, "the sender " + in_quotes(mail.from) + " is not a valid address"};
   if (mail.to.empty()) return {400, {}, "it has no recipient"};
   initialise_curl();
-  std::array<char, CURL_ERROR_SIZE> words{};
-  Talk talk{.must_prove = !how.username.empty()};
+  std::array<char, CURL_ERROR_SIZE> error_text{};
+  SmtpDialog dialog{.needs_auth = !how.username.empty()};
   std::vector<std::string> boxes;
   const std::vector<std::string>& to = mail.only.empty() ? mail.to : mail.only;
   boxes.reserve(to.size());
@@ -196,9 +202,9 @@ DeliveryOutcome send_mail(const Mail& mail, const Integration& how, const std::a
   if (!mail.html.empty()) head.emplace_back("Content-Type: multipart/alternative");
   const List recipients = list_of(boxes);
   const List headers = list_of(head);
-  const List connect_to = list_of({"::" + mail.server});  // the URL may have another name
+  const List connect_to = list_of({"::" + mail.server});  // the URL may name another host
   std::unique_ptr<curl_mime, decltype(&curl_mime_free)> parts(nullptr, curl_mime_free);
-  Handle handle;  // ends before all that it points to
+  Handle handle;  // destroyed before everything that it points to
   if (handle.get() == nullptr) return {0, {}, "out of memory"};
   parts.reset(curl_mime_init(handle.get()));
   add_part(parts.get(), mail.text, "text/plain; charset=utf-8");
@@ -207,24 +213,25 @@ DeliveryOutcome send_mail(const Mail& mail, const Integration& how, const std::a
   if (!how.transport.server_name.empty()) handle.set(CURLOPT_CONNECT_TO, connect_to.get());
   handle.set(CURLOPT_MAIL_FROM, ("<" + std::string(mailbox_of(mail.from)) + ">").c_str());
   handle.set(CURLOPT_MAIL_RCPT, recipients.get());
-  handle.set(CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);  // so libcurl spells it
+  handle.set(CURLOPT_MAIL_RCPT_ALLLOWFAILS, 1L);  // libcurl's own spelling
   handle.set(CURLOPT_HTTPHEADER, headers.get());
   handle.set(CURLOPT_MIMEPOST, parts.get());
-  handle.set(CURLOPT_ERRORBUFFER, words.data());
-  handle.set(CURLOPT_HEADERFUNCTION, &Talk::hear);
-  handle.set(CURLOPT_HEADERDATA, &talk);
+  handle.set(CURLOPT_ERRORBUFFER, error_text.data());
+  handle.set(CURLOPT_HEADERFUNCTION, &SmtpDialog::on_line);
+  handle.set(CURLOPT_HEADERDATA, &dialog);
   handle.set(CURLOPT_NOPROGRESS, 0L);
   handle.set(CURLOPT_XFERINFODATA, &stop);
   handle.set(
-      CURLOPT_XFERINFOFUNCTION, +[](void* asked, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-        return *static_cast<const std::atomic<bool>*>(asked) ? 1 : 0;
+      CURLOPT_XFERINFOFUNCTION,
+      +[](void* stop_flag, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+        return *static_cast<const std::atomic<bool>*>(stop_flag) ? 1 : 0;
       });
   const CURLcode code = handle.perform();
-  for (std::size_t i = 0; code == CURLE_OK && talk.replies.size() >= to.size() && i < to.size();
+  for (std::size_t i = 0; code == CURLE_OK && dialog.replies.size() >= to.size() && i < to.size();
        ++i) {
-    if (talk.replies[talk.replies.size() - to.size() + i] == '4') put_off.push_back(to[i]);
+    if (dialog.replies[dialog.replies.size() - to.size() + i] == '4') deferred.push_back(to[i]);
   }
-  return outcome_of(code, talk, words.data());
+  return outcome_of(code, dialog, error_text.data());
 }
 
 }  // namespace muster::alerting

@@ -37,7 +37,8 @@ void render_payload(MessageTexts& texts, json& value) {
   }
 }
 
-// A label may hold what no URL can, and libcurl would refuse each attempt. A # would hide the rest.
+// Percent-encodes characters that a label may contain but a URL may not, because libcurl would
+// reject every attempt. A # is encoded too, because it would cut off the rest of the URL.
 std::string sendable_url(const std::string& rendered) {
   const std::size_t scheme = rendered.find("://");
   const std::size_t path =
@@ -89,7 +90,8 @@ void add_settings(const Integration& to, HttpRequest& request) {
   for (const auto& [name, value] : to.http_headers) own.emplace_back(name, value.text);
   if (has_header(own, "Content-Type"))
     std::erase_if(request.headers, [](const auto& one) { return one.first == "Content-Type"; });
-  const bool is_authorized = has_header(request.headers, "Authorization");  // by the service's key
+  // True if the service's own key has already set the header.
+  const bool is_authorized = has_header(request.headers, "Authorization");
   request.headers.insert(request.headers.end(), own.begin(), own.end());
   if (!is_authorized && to.credentials.given())
     request.headers.emplace_back("Authorization", to.scheme + " " + to.credentials.text);
@@ -102,7 +104,7 @@ void add_settings(const Integration& to, HttpRequest& request) {
   use_transport(to.transport, request);
 }
 
-// There is no default for an address: if its template fails, the text counts as it is written.
+// An address has no default. If its template fails, the template text is used literally.
 std::string address_field(MessageTexts& texts, const std::string& key) {
   const auto found = texts.to().texts.find(key);
   if (found == texts.to().texts.end()) return {};
@@ -169,7 +171,8 @@ json rendered_list(MessageTexts& texts, const std::string& key, const TextStyle&
 
 json rendered_value(MessageTexts& texts, const std::string& name, const std::string& text,
                     std::size_t bytes_max) {
-  constexpr std::size_t kBracketsMax = 1000;  // and so levels, which are written by recursion
+  // Limits the nesting depth, because JSON is written recursively.
+  constexpr std::size_t kBracketsMax = 1000;
   const std::optional<std::string> own = texts.render(name, text);
   const std::string value = own ? *own : texts.mustache("{{title}}\n\n{{text}}");
   if (own && value.size() <= bytes_max && text.find("toJson") != std::string::npos &&
@@ -225,7 +228,7 @@ Mail mail_for(const Integration& to, const Notification& notification) {
   mail.from = address_field(texts, "from");
   for (std::string& one : addresses_in(address_field(texts, "to"))) {
     if (mailbox_of(one).empty()) {
-      if (!one.empty()) texts.report("the recipient " + in_quotes(one) + " is no address");
+      if (!one.empty()) texts.report("the recipient " + in_quotes(one) + " is not a valid address");
     } else if (mail.to.size() < kRecipientsMax) {
       mail.to.push_back(std::move(one));
     } else {

@@ -1,8 +1,8 @@
-// What does each service want to be sent?
+// Builds the HTTP request or the mail that each notification service expects.
 //
-// Driver (templates, digests; no IO). Bodies are those of each service's documentation, and cut to
-// its limits. What comes from an alert stays text: it is escaped for JSON, and in Mustache for the
-// service's own markup.
+// Driver (templates, digests; no IO). Each body follows the service's documentation and is
+// truncated to its limits. Data from an alert stays plain text: it is escaped for JSON and, in
+// Mustache templates, for the service's markup.
 #pragma once
 
 #include <optional>
@@ -19,13 +19,14 @@ namespace muster::alerting {
 
 struct HttpMessage {
   HttpRequest request;
-  std::optional<HttpRequest> plain;     // without markup: it is sent if `request` gets 400
-  std::vector<HttpRequest> follow_ups;  // after a success; their failure fails no delivery
-  std::string problems;                 // of templates; empty: none
+  std::optional<HttpRequest> plain;  // a version without markup, sent if `request` gets 400
+  // Sent after a success. Their failure does not fail the delivery.
+  std::vector<HttpRequest> follow_ups;
+  std::string problems;  // template errors; empty if there are none
 };
 
-// Pre for both: the secrets of `to` are in their `text`.
-// InvalidArgument: a secret is not what it has to be. Pre: it is no Email.
+// Pre for both functions: each secret of `to` has its value in Secret::text. message_for() fails
+// with InvalidArgument if a secret is malformed, and must not be called for Email.
 [[nodiscard]] Result<HttpMessage> message_for(const Integration& to,
                                               const Notification& notification);
 [[nodiscard]] Mail mail_for(const Integration& to, const Notification& notification);

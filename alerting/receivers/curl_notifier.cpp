@@ -15,13 +15,14 @@
 namespace muster::alerting {
 namespace {
 
-constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 10;  // only its first line is used
+// Only the first line of a response is used.
+constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kSecretBytesMax = 16384;
-constexpr auto kPutOffMax = std::chrono::minutes(15);
+constexpr auto kDeferralMax = std::chrono::minutes(15);
 constexpr auto kFollowUpMax = std::chrono::seconds(2);
 constexpr std::size_t kThreadsMax = 64;
 
-// With each secret in its `text`, without the blanks and line ends that editors leave around it.
+// Reads each secret file into Secret::text, without the surrounding white space that editors leave.
 Result<Integration> with_secrets(Integration to) {
   for (Secret* secret : secrets_of(to)) {
     if (secret->file.empty()) continue;
@@ -34,7 +35,7 @@ Result<Integration> with_secrets(Integration to) {
     text.erase(text.find_last_not_of(" \t\r\n") + 1);
     text.erase(0, text.find_first_not_of(" \t\r\n"));
     if (text.empty() || !one_line_text(text))
-      return fail(Code::InvalidArgument, secret->file + " has not one line of text");
+      return fail(Code::InvalidArgument, secret->file + " is not one line of text");
   }
   return to;
 }
@@ -46,24 +47,25 @@ DeliveryOutcome with_remark(DeliveryOutcome outcome, const std::string& remark) 
 
 }  // namespace
 
-// Who is put off while others take it, as greylisting does, is tried alone: the others get it once.
-DeliveryOutcome CurlNotifier::send_to_the_rest(Mail mail, const Integration& how) {
+// A server may defer some recipients and accept others, as with greylisting. A retry goes only to
+// the deferred recipients, so the others get the mail once.
+DeliveryOutcome CurlNotifier::send_to_remaining(Mail mail, const Integration& how) {
   std::unique_lock lock(mutex_);
-  std::erase_if(put_off_, [&](const auto& one) {
-    return std::chrono::abs(mail.at - one.second.since) > 2 * kPutOffMax;
+  std::erase_if(deferred_, [&](const auto& one) {
+    return std::chrono::abs(mail.at - one.second.since) > 2 * kDeferralMax;
   });
-  auto known = put_off_.extract(mail.id);
+  auto known = deferred_.extract(mail.id);
   lock.unlock();
-  PutOff rest = known ? std::move(known.mapped()) : PutOff{{}, mail.at};
+  DeferredRecipients rest = known ? std::move(known.mapped()) : DeferredRecipients{{}, mail.at};
   if (known) mail.only = rest.recipients;
-  std::vector<std::string> put_off;
-  DeliveryOutcome outcome = send_mail(mail, how, stopping_, put_off);
-  if (succeeded(outcome.status)) rest.recipients = std::move(put_off);
+  std::vector<std::string> deferred;
+  DeliveryOutcome outcome = send_mail(mail, how, stopping_, deferred);
+  if (succeeded(outcome.status)) rest.recipients = std::move(deferred);
   if (rest.recipients.empty()) return outcome;
-  const bool given_up = is_final(outcome.status) || mail.at - rest.since >= kPutOffMax;
+  const bool given_up = is_final(outcome.status) || mail.at - rest.since >= kDeferralMax;
   outcome.status = given_up ? 200 : 0;
   lock.lock();
-  if (!given_up) put_off_.emplace(mail.id, std::move(rest));
+  if (!given_up) deferred_.emplace(mail.id, std::move(rest));
   return outcome;
 }
 
@@ -90,7 +92,7 @@ void CurlNotifier::on_answer(const std::shared_ptr<Exchange>& exchange, Delivery
   }
   if (outcome.status == 401 && exchange->token) {
     tokens_.forget(exchange->token->text);
-    if (exchange->token->is_reused) outcome.status = 0;  // the next attempt has a new one
+    if (exchange->token->is_reused) outcome.status = 0;  // retry with a new token
   }
   if (!succeeded(outcome.status) || message.follow_ups.empty())
     return exchange->done(with_remark(std::move(outcome), message.problems));
@@ -104,12 +106,12 @@ void CurlNotifier::on_answer(const std::shared_ptr<Exchange>& exchange, Delivery
 }
 
 void CurlNotifier::carry_out(const Deliver& order, const Done& done) {
-  if (!order.to->flaw.empty()) return done({400, {}, order.to->flaw});
+  if (!order.to->config_error.empty()) return done({400, {}, order.to->config_error});
   Result<Integration> to = with_secrets(*order.to);
   if (!to) return done({0, {}, to.error().text});
   if (to->channel == Channel::Email) {
     const Mail mail = mail_for(*to, order.notification);
-    DeliveryOutcome outcome = with_remark(send_to_the_rest(mail, *to), mail.problems);
+    DeliveryOutcome outcome = with_remark(send_to_remaining(mail, *to), mail.problems);
     if (!stopping_) done(std::move(outcome));
     return;
   }
@@ -131,7 +133,8 @@ void CurlNotifier::carry_out(const Deliver& order, const Done& done) {
 }
 
 void CurlNotifier::deliver(Deliver order, const Done& done) {
-  // Mail and a request for a token keep their thread while they wait: half are for the others.
+  // Mail and token requests block their thread while they wait, so half of the threads are reserved
+  // for other deliveries.
   const std::size_t most =
       order.to->channel == Channel::Email || order.to->oauth2 ? kThreadsMax / 2 : kThreadsMax;
   if (workers_.busy() >= most) return done({0, {}, "too many notifications are under way"});
@@ -139,7 +142,7 @@ void CurlNotifier::deliver(Deliver order, const Done& done) {
     try {
       carry_out(order, done);
     } catch (const std::exception& error) {
-      done({0, {}, std::string("it cannot be composed: ") + error.what()});
+      done({0, {}, std::string("cannot build the message: ") + error.what()});
     }
   });
   if (!begun) done({0, {}, begun.error().text});

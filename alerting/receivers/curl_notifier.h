@@ -1,9 +1,9 @@
-// How does a notification reach its receiver? Over HTTP, or as one mail.
+// Delivers notifications to receivers, over HTTP or by mail.
 //
-// A driver (libcurl; reads the files of secrets). It never retries: its callers decide. A receiver
-// that has said 2xx was told, whatever comes of its answer's body, unless Slack refuses there.
-// Redirects are followed within the same host and by 307 and 308 only; others are named in
-// DeliveryOutcome::error, without what looks like a secret.
+// A driver (libcurl; reads secret files). It never retries; its callers decide about that. A 2xx
+// status counts as delivered whatever happens to the response body, unless Slack reports an error
+// in the body. Only 307 and 308 redirects within the same host are followed. Other redirects are
+// named in DeliveryOutcome::error, with anything that looks like a secret removed.
 #pragma once
 
 #include <atomic>
@@ -27,22 +27,23 @@ class CurlNotifier {
   using Done = std::function<void(DeliveryOutcome)>;
 
   CurlNotifier() = default;
-  // What is under way is dropped, within a second or so.
+  // Drops the deliveries in flight within about a second.
   ~CurlNotifier() { stopping_ = true; }
   CurlNotifier(const CurlNotifier&) = delete;
   CurlNotifier& operator=(const CurlNotifier&) = delete;
 
-  // Returns at once: each is composed on a thread of its own, as that reads files and may take
-  // milliseconds. `done` is called once, on any thread, unless this object ends first. One
-  // thread calls this.
+  // Returns immediately. Each message is built on its own thread, because that reads files and may
+  // take milliseconds. `done` is called once, on any thread, unless this object is destroyed first.
+  // Only one thread may call this function.
   void deliver(Deliver order, const Done& done);
 
  private:
-  struct PutOff {  // of a mail that others have
+  struct DeferredRecipients {  // Recipients that the server deferred while it accepted the mail for
+                               // others.
     std::vector<std::string> recipients;
     WallTime since{};
   };
-  struct Exchange {  // the requests of one delivery, one after the other
+  struct Exchange {  // The sequence of requests of one delivery.
     Integration to;
     HttpMessage message;
     std::optional<AccessToken> token;
@@ -51,15 +52,15 @@ class CurlNotifier {
   void start(HttpRequest request, const std::shared_ptr<Exchange>& exchange,
              std::function<void(DeliveryOutcome)> then);
   void on_answer(const std::shared_ptr<Exchange>& exchange, DeliveryOutcome outcome);
-  [[nodiscard]] DeliveryOutcome send_to_the_rest(Mail mail, const Integration& how);
+  [[nodiscard]] DeliveryOutcome send_to_remaining(Mail mail, const Integration& how);
   void carry_out(const Deliver& order, const Done& done);
 
   std::atomic<bool> stopping_ = false;
   std::mutex mutex_;
-  std::map<std::string, PutOff> put_off_;  // by Mail::id; under the mutex
+  std::map<std::string, DeferredRecipients> deferred_;  // by Mail::id; guarded by mutex_
   AccessTokens tokens_;
   CurlTransfers transfers_;
-  PosixWorkers workers_;  // end before what they use
+  PosixWorkers workers_;  // destroyed before the members that the workers use
 };
 
 }  // namespace muster::alerting

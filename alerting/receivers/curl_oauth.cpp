@@ -14,7 +14,8 @@
 namespace muster::alerting {
 namespace {
 
-// Servers take the client's credentials either as Basic or in the body: RFC 6749, 2.3.1.
+// A server accepts client credentials either as Basic authentication or in the body (RFC 6749,
+// 2.3.1).
 HttpRequest token_request(const OAuth2& client, bool in_body) {
   constexpr std::size_t kBytesMax = std::size_t{32} << 10;
   HttpRequest request;
@@ -40,12 +41,13 @@ HttpRequest token_request(const OAuth2& client, bool in_body) {
 }
 
 std::chrono::seconds usable_time(const nlohmann::json& answer) {
-  constexpr std::int64_t kMost = 3600;  // also if the server does not say
+  constexpr std::int64_t kMost = 3600;  // also the default if the server gives no lifetime
   constexpr std::int64_t kMargin = 10;
   const auto found = answer.find("expires_in");
   if (found == answer.end()) return std::chrono::seconds(kMost);
-  const nlohmann::json told = found->is_string() ? read_json(found->get<std::string>()) : *found;
-  const double lasts = told.is_number() ? told.get<double>() : 0;
+  const nlohmann::json expires_in =
+      found->is_string() ? read_json(found->get<std::string>()) : *found;
+  const double lasts = expires_in.is_number() ? expires_in.get<double>() : 0;
   return std::chrono::seconds(static_cast<std::int64_t>(std::clamp<double>(lasts, 0, kMost)) -
                               kMargin);
 }
@@ -54,10 +56,10 @@ std::string refusal_of(const HttpOutcome& outcome, const nlohmann::json& answer)
   if (!outcome.reached) return outcome.error;
   if (succeeded(outcome.status)) return "the answer has no access_token";
   std::string text = "HTTP " + std::to_string(outcome.status);
-  const auto said = answer.find("error");
+  const auto error = answer.find("error");
   for (const char* code : {"invalid_request", "invalid_client", "invalid_grant", "invalid_scope",
                            "unauthorized_client", "unsupported_grant_type"}) {
-    if (said != answer.end() && *said == code) text.append(" ").append(code);
+    if (error != answer.end() && *error == code) text.append(" ").append(code);
   }
   return text;
 }
@@ -66,14 +68,14 @@ std::string refusal_of(const HttpOutcome& outcome, const nlohmann::json& answer)
 
 Result<AccessToken> AccessTokens::token(const OAuth2& client, Duration timeout,
                                         const std::atomic<bool>& stop) {
-  constexpr std::size_t kKeptMax = 256;
+  constexpr std::size_t kCachedMax = 256;
   constexpr Duration kAttemptMax =
-      std::chrono::seconds(8);  // two, within DeliveryOptions::patience
+      std::chrono::seconds(8);  // Two attempts must fit within DeliveryOptions::driver_grace.
   const auto now = std::chrono::steady_clock::now();
   std::unique_lock lock(mutex_);
-  std::erase_if(kept_, [&](const Kept& one) { return one.until <= now; });
-  const auto known = std::ranges::find(kept_, client, &Kept::client);
-  if (known != kept_.end()) return AccessToken{known->token, true};
+  std::erase_if(cache_, [&](const CachedToken& one) { return one.until <= now; });
+  const auto known = std::ranges::find(cache_, client, &CachedToken::client);
+  if (known != cache_.end()) return AccessToken{known->token, true};
   lock.unlock();
   HttpOutcome outcome;
   for (const bool in_body : {false, true}) {
@@ -90,14 +92,14 @@ Result<AccessToken> AccessTokens::token(const OAuth2& client, Duration timeout,
   if (!succeeded(outcome.status) || token.empty() || !one_line_text(token))
     return fail(Code::Unavailable, "no OAuth2 token: " + refusal_of(outcome, answer));
   lock.lock();
-  if (kept_.size() == kKeptMax) kept_.erase(kept_.begin());
-  kept_.push_back({client, token, now + usable_time(answer)});
+  if (cache_.size() == kCachedMax) cache_.erase(cache_.begin());
+  cache_.push_back({client, token, now + usable_time(answer)});
   return AccessToken{token};
 }
 
 void AccessTokens::forget(const std::string& token) {
   const std::scoped_lock lock(mutex_);
-  std::erase_if(kept_, [&](const Kept& one) { return one.token == token; });
+  std::erase_if(cache_, [&](const CachedToken& one) { return one.token == token; });
 }
 
 }  // namespace muster::alerting

@@ -1,6 +1,7 @@
-// Access tokens by OAuth 2.0's client credentials grant (RFC 6749, 4.4), kept until they expire.
+// Fetches access tokens with the OAuth 2.0 client credentials grant (RFC 6749, 4.4), and caches
+// them until they expire.
 //
-// Driver (libcurl). Any thread; token() blocks it. Errors never quote a secret or a token.
+// Driver (libcurl). Any thread; token() blocks. Errors never contain a secret or a token.
 #pragma once
 
 #include <atomic>
@@ -16,24 +17,25 @@ namespace muster::alerting {
 
 struct AccessToken {
   std::string text;
-  bool is_reused = false;  // so the server may have revoked it
+  bool is_reused = false;  // from the cache, so the server may have revoked it
 };
 
 class AccessTokens {
  public:
-  // Pre: the secrets of `client` are in their `text`. Ends within a second of `stop`.
+  // Pre: each secret of `client` has its value in Secret::text. Returns within a second after
+  // `stop` is set.
   [[nodiscard]] Result<AccessToken> token(const OAuth2& client, Duration timeout,
                                           const std::atomic<bool>& stop);
   void forget(const std::string& token);
 
  private:
-  struct Kept {
+  struct CachedToken {
     OAuth2 client;
     std::string token;
     std::chrono::steady_clock::time_point until;
   };
   std::mutex mutex_;
-  std::vector<Kept> kept_;  // under the mutex; oldest first
+  std::vector<CachedToken> cache_;  // guarded by mutex_; oldest first
 };
 
 }  // namespace muster::alerting

@@ -1,4 +1,4 @@
-// The messages of PagerDuty, Opsgenie, Pushover and ntfy.
+// Builds the messages for PagerDuty, Opsgenie, Pushover and ntfy.
 #include <algorithm>
 #include <utility>
 
@@ -19,14 +19,15 @@ using nlohmann::json;
 constexpr std::size_t kPagerDutyBytesMax = 512'000;
 constexpr std::size_t kNtfyBytesMax = 4096;
 
-// The service would refuse the whole message for another value.
+// Returns the field's value if it is in `known`, or else `fallback`. The service would reject the
+// whole message for an unknown value.
 std::string one_of(MessageTexts& texts, const char* key,
-                   std::initializer_list<std::string_view> known, const std::string& usual) {
+                   std::initializer_list<std::string_view> known, const std::string& fallback) {
   const std::string value = trimmed_text(texts.field(key));
   for (const std::string_view one : known) {
     if (lower_case(std::string(one)) == lower_case(value)) return std::string(one);
   }
-  return usual;
+  return fallback;
 }
 
 json items_with(const char* needed, const json& list) {
@@ -41,7 +42,7 @@ json pagerduty_details(MessageTexts& texts) {
   Texts details{
       {"alerts", "{{text}}"}, {"num_firing", "{{firing}}"}, {"num_resolved", "{{resolved}}"}};
   for (const auto& [name, one] : texts.to().details) details[name] = one;
-  // A byte takes six at most in JSON; the rest of the event has a few thousand.
+  // One byte takes at most six bytes in JSON. The rest of the event takes a few thousand bytes.
   const std::size_t share = kPagerDutyBytesMax / 8 / details.size();
   json rendered;
   for (const auto& [name, one] : details)
@@ -49,11 +50,11 @@ json pagerduty_details(MessageTexts& texts) {
   return rendered;
 }
 
-// Events API v1, to which the keys under `service_key` belong.
-void as_first_version(json event, HttpRequest& request) {
-  constexpr std::string_view kSecondPath = "/v2/enqueue";
-  if (request.url.ends_with(kSecondPath)) {
-    request.url.resize(request.url.size() - kSecondPath.size());
+// Converts the event for Events API v1, which integrations with a `service_key` use.
+void convert_to_v1(json event, HttpRequest& request) {
+  constexpr std::string_view kV2Path = "/v2/enqueue";
+  if (request.url.ends_with(kV2Path)) {
+    request.url.resize(request.url.size() - kV2Path.size());
     request.url += "/generic/2010-04-15/create_event.json";
   }
   json contexts = json::array();
@@ -73,13 +74,13 @@ void as_first_version(json event, HttpRequest& request) {
                              {"contexts", std::move(contexts)}});
 }
 
-json opsgenie_words(const std::string& list, std::size_t most) {
+json opsgenie_list(const std::string& list, std::size_t most) {
   constexpr std::size_t kCharactersMax = 50;
-  json words = json::array();
+  json items = json::array();
   for (const std::string& one : addresses_in(on_one_line(list))) {
-    if (!one.empty() && words.size() < most) words.push_back(cut_characters(one, kCharactersMax));
+    if (!one.empty() && items.size() < most) items.push_back(cut_characters(one, kCharactersMax));
   }
-  return words;
+  return items;
 }
 
 json opsgenie_responders(MessageTexts& texts) {
@@ -100,9 +101,9 @@ json opsgenie_responders(MessageTexts& texts) {
   return all;
 }
 
-// The integration's own first, then the common labels, for as long as there is room.
+// Adds the integration's own details first, then the common labels while there is room.
 json opsgenie_details(MessageTexts& texts) {
-  std::size_t room = 8000;  // characters of all keys and values
+  std::size_t room = 8000;  // characters, for all keys and values together
   json details = json::object();
   const auto add = [&](const std::string& name, std::string_view value) {
     constexpr std::size_t kValueMin = 16;
@@ -131,8 +132,8 @@ json opsgenie_alert(MessageTexts& texts) {
       {"entity", cut_characters(texts.field("entity"), kEntityMax)},
       {"note", cut_characters(texts.field("note"), kNoteMax)},
       {"priority", one_of(texts, "priority", {"P1", "P2", "P3", "P4", "P5"}, "")},
-      {"tags", opsgenie_words(texts.field("tags"), kTagsMax)},
-      {"actions", opsgenie_words(texts.field("actions"), kActionsMax)},
+      {"tags", opsgenie_list(texts.field("tags"), kTagsMax)},
+      {"actions", opsgenie_list(texts.field("actions"), kActionsMax)},
       {"responders", opsgenie_responders(texts)},
       {"details", opsgenie_details(texts)}};
   json alert;
@@ -160,7 +161,7 @@ void compose_pagerduty(MessageTexts& texts, HttpMessage& message) {
     if (json list = items_with(needed, rendered_list(texts, key)); !list.empty())
       event[key] = std::move(list);
   }
-  if (texts.has("service_key")) return as_first_version(std::move(event), message.request);
+  if (texts.has("service_key")) return convert_to_v1(std::move(event), message.request);
   message.request.body = write_json(event);
 }
 
@@ -186,7 +187,7 @@ void compose_opsgenie(MessageTexts& texts, HttpMessage& message) {
   request.url = alerts;
   request.body = write_json(alert);
   if (!texts.has("update_alerts")) return;
-  // For an alias that is open, the request above only raises a counter.
+  // If the alias is already open, the request above only increments a counter.
   for (const char* key : {"message", "description"}) {
     HttpRequest& update = message.follow_ups.emplace_back(request);
     update.method = "PUT";
@@ -212,7 +213,7 @@ void compose_pushover(MessageTexts& texts, HttpMessage& message) {
       {"title", cut_characters(texts.field("title", "{{title}}"), kTitleMax)},
       {"message",
        cut_characters(trimmed_text(texts.filled("message", "{{text}}", style)), kMessageMax)},
-      {"url", url.size() <= kUrlMax ? url : ""},  // a part of it leads nowhere
+      {"url", url.size() <= kUrlMax ? url : ""},  // a truncated URL would be useless
       {"url_title", cut_characters(texts.field("url_title"), kUrlTitleMax)},
       {"priority", priority}};
   for (const char* key : {"device", "sound", "ttl"}) form.emplace_back(key, texts.field(key));
@@ -249,8 +250,8 @@ void compose_ntfy(MessageTexts& texts, HttpMessage& message) {
       {"Priority", priority},
       {"Tags",
        header_text(texts.field("tags", texts.fires() ? "warning" : "white_check_mark"), " ")}};
-  request.body =
-      cut_text(texts.field("message", "{{text}}"), kNtfyBytesMax - 1);  // else it is an attachment
+  // ntfy would turn a longer message into an attachment.
+  request.body = cut_text(texts.field("message", "{{text}}"), kNtfyBytesMax - 1);
 }
 
 }  // namespace muster::alerting

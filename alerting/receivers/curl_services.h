@@ -1,6 +1,6 @@
-// The message of each service, and what those share.
+// Declares the message builder of each service, and the functions that the builders share.
 //
-// The inside of alerting/receivers/curl_messages.h. Each function gets a POST of JSON to the
+// Internal to alerting/receivers/curl_messages.h. Each builder receives a JSON POST request to the
 // integration's URL, and completes it.
 #pragma once
 
@@ -31,16 +31,16 @@ void compose_pushover(MessageTexts& texts, HttpMessage& message);
 void compose_ntfy(MessageTexts& texts, HttpMessage& message);
 
 // curl_messages.cpp
-[[nodiscard]] std::string markup_escaped(const std::string& text);  // &, < and >
+[[nodiscard]] std::string markup_escaped(const std::string& text);  // escapes &, < and >
 [[nodiscard]] TextStyle html_style();
 [[nodiscard]] std::string url_with_path(const std::string& url, const std::string& path);
-// Those of the integration's texts that do not render empty.
+// Renders the integration's texts for `keys`, and adds the non-empty results to `object`.
 void add_fields(MessageTexts& texts, nlohmann::json& object,
                 std::initializer_list<const char*> keys, const TextStyle& style = {});
-// An object for each item of Integration::lists[key], without empty values.
+// Returns an object for each item of Integration::lists[key], without empty values.
 [[nodiscard]] nlohmann::json rendered_list(MessageTexts& texts, const std::string& key,
                                            const TextStyle& style = {});
-// A text, or the list or object that a Go template has written with toJson.
+// Returns a string, or the list or object that a Go template produced with toJson.
 [[nodiscard]] nlohmann::json rendered_value(MessageTexts& texts, const std::string& name,
                                             const std::string& text, std::size_t bytes_max);
 

@@ -9,8 +9,8 @@
 namespace muster::alerting {
 namespace {
 
-// libcurl sends and verifies the name in the URL, so the URL's own host becomes the place to
-// connect to.
+// libcurl sends and verifies the host name in the URL. So `name` replaces the URL's host, and the
+// original host becomes the address to connect to.
 void use_server_name(const std::string& name, HttpRequest& request) {
   constexpr std::string_view kScheme = "https://";
   if (!request.url.starts_with(kScheme)) return;

@@ -1,6 +1,6 @@
 // Applies the TLS and proxy settings of an integration to a request.
 //
-// Driver (reads the environment); any thread. Pre: the secrets are in their `text`.
+// Driver (reads the environment); any thread. Pre: each secret has its value in Secret::text.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ namespace muster::alerting {
 void use_transport(const Transport& transport, HttpRequest& request);
 
 using FormFields = std::vector<std::pair<std::string, std::string>>;
-// As application/x-www-form-urlencoded.
+// Encodes the fields as application/x-www-form-urlencoded.
 [[nodiscard]] std::string form_encoded(const FormFields& fields);
 
 }  // namespace muster::alerting

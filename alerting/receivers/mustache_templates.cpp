@@ -16,7 +16,7 @@ namespace library = kainjow::mustache;
 using library::data;
 
 constexpr std::size_t kTemplateBytesMax = 8192;
-constexpr std::size_t kTagsMax = 128;  // and so as many sections within each other, at most
+constexpr std::size_t kTagsMax = 128;  // this also limits the nesting of sections
 constexpr std::size_t kRenderedBytesMax = std::size_t{16} << 20;
 
 data object_of(const Labels& labels) {
@@ -61,10 +61,11 @@ data names_of(const Notification& whole, std::size_t most) {
   return names;
 }
 
-// Finds nothing any more once it has found so much: a template ends soon whatever it says.
-class Bounded : public library::context<std::string> {
+// A context whose lookups fail after they have returned kRenderedBytesMax, so that every template
+// finishes quickly.
+class BoundedContext : public library::context<std::string> {
  public:
-  explicit Bounded(const data* names) : context(names) {}
+  explicit BoundedContext(const data* names) : context(names) {}
   const data* get(const std::string& name) const override {
     const data* found = spent_ < kRenderedBytesMax ? context::get(name) : nullptr;
     spent_ += 1 + (found != nullptr && found->is_string() ? found->string_value().size() : 0);
@@ -75,12 +76,13 @@ class Bounded : public library::context<std::string> {
   mutable std::size_t spent_ = 0;
 };
 
-// Notes what it does not find. It is asked twice, with what may be missing there and not there, so
-// that the insides of sections and of their opposites are seen.
-class Trying : public library::context<std::string> {
+// A context that records invalid variables. Validation renders twice, with the optional variables
+// present and absent, so that both sections and inverted sections are visited.
+class ValidatingContext : public library::context<std::string> {
  public:
-  Trying(const data* names, std::function<bool(const std::string&, bool)> may_be, bool there)
-      : context(names), may_be_(std::move(may_be)), there_(there) {}
+  ValidatingContext(const data* names, std::function<bool(const std::string&, bool)> is_allowed,
+                    bool present)
+      : context(names), is_allowed_(std::move(is_allowed)), present_(present) {}
 
   void push(const data* one) override {
     lists_.push_back(one->is_object() && one->get("fingerprint") != nullptr);
@@ -95,8 +97,10 @@ class Trying : public library::context<std::string> {
     const data* found = context::get(name);
     if (found != nullptr && found->is_list() && in_list) wrong = "{{#alerts}} stands within itself";
     if (found != nullptr)
-      return there_ && found->is_false() ? &some_ : !there_ && found->is_true() ? nullptr : found;
-    if (may_be_(name, in_list)) return there_ ? &some_ : nullptr;
+      return present_ && found->is_false()   ? &some_
+             : !present_ && found->is_true() ? nullptr
+                                             : found;
+    if (is_allowed_(name, in_list)) return present_ ? &some_ : nullptr;
     if (wrong.empty()) wrong = "there is no name " + in_quotes(name) + " here";
     if (name.starts_with('.') || name.starts_with('$') || name.find(' ') != name.npos) {
       wrong = in_quotes(name) + " is of Go's templates; these are Mustache's";
@@ -110,21 +114,21 @@ class Trying : public library::context<std::string> {
   mutable std::string wrong;
 
  private:
-  std::function<bool(const std::string&, bool)> may_be_;
-  bool there_;
+  std::function<bool(const std::string&, bool)> is_allowed_;
+  bool present_;
   std::vector<bool> lists_;
   data some_{"some"};
 };
 
 Status check(const std::string& text, const data& names,
-             const std::function<bool(const std::string&, bool)>& may_be,
-             const std::string& there_are) {
+             const std::function<bool(const std::string&, bool)>& is_allowed,
+             const std::string& hint) {
   const auto wrong = [](std::string why) { return fail(Code::InvalidArgument, std::move(why)); };
   std::size_t tags = 0;
   for (std::size_t at = text.find("{{"); at != text.npos; at = text.find("{{", at + 2)) {
     const std::size_t sign = text.find_first_not_of(" \t\r\n\v\f", at + 2);
     if (sign != text.npos && text[sign] == '=')
-      return wrong("a template keeps {{ and }} as its delimiters");
+      return wrong("a template cannot change the delimiters {{ and }}");
     ++tags;
   }
   if (text.size() > kTemplateBytesMax || tags > kTagsMax) {
@@ -133,11 +137,11 @@ Status check(const std::string& text, const data& names,
   }
   library::mustache parsed(text);
   if (!parsed.is_valid())
-    return wrong("is no Mustache template: " + in_quotes(parsed.error_message()));
-  for (const bool there : {true, false}) {
-    Trying trying(&names, may_be, there);
-    parsed.render(trying);
-    if (!trying.wrong.empty()) return wrong(trying.wrong + ": " + there_are);
+    return wrong("is not a valid Mustache template: " + in_quotes(parsed.error_message()));
+  for (const bool present : {true, false}) {
+    ValidatingContext validating(&names, is_allowed, present);
+    parsed.render(validating);
+    if (!validating.wrong.empty()) return wrong(validating.wrong + ": " + hint);
   }
   return {};
 }
@@ -146,7 +150,7 @@ std::string rendered(const std::string& text, const data& names, const Templates
   if (text.find("{{") == std::string::npos) return text;
   library::mustache parsed(text);
   parsed.set_custom_escape(escape ? escape : [](const std::string& same) { return same; });
-  Bounded bounded(&names);
+  BoundedContext bounded(&names);
   return parsed.is_valid() ? parsed.render(bounded) : text;
 }
 
@@ -168,18 +172,18 @@ Status check_template(const std::string& text) {
     if (text.find(std::string("{{") + count) == text.npos) continue;
     return fail(Code::InvalidArgument,
                 std::string(count + 1) +
-                    " is always there, also when it is 0: write {{#is_firing}} or {{^is_firing}}");
+                    " is always set, even when it is 0: write {{#is_firing}} or {{^is_firing}}");
   }
   Notification example;
   example.alerts.resize(1);
-  const auto may_be = [](const std::string& name, bool in_list) {
+  const auto is_allowed = [](const std::string& name, bool in_list) {
     const std::string_view head = std::string_view(name).substr(0, name.find('.'));
     const bool has_any = head == "groupLabels" || head == "commonLabels" ||
                          head == "commonAnnotations" ||
                          (in_list && (head == "labels" || head == "annotations"));
     return has_any && head.size() < name.size() && valid_label_name(name.substr(head.size() + 1));
   };
-  return check(text, names_of(example, 1), may_be,
+  return check(text, names_of(example, 1), is_allowed,
                "write {{title}}, {{text}}, {{status}}, {{commonLabels.NAME}}, or "
                "{{#alerts}}{{labels.NAME}}{{/alerts}}");
 }
@@ -187,7 +191,7 @@ Status check_template(const std::string& text) {
 struct Templates::Names {
   const Notification& notification;
   std::size_t most;
-  std::optional<data> made{};  // when the first template needs them
+  std::optional<data> made{};  // built when the first template needs the variables
 };
 
 Templates::Templates(const Notification& notification, std::size_t most)

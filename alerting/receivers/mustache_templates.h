@@ -1,7 +1,7 @@
-// How do names get into a text that an operator wrote?
+// Validates and renders the Mustache templates of annotations and notifications.
 //
-// Driver (kainjow's Mustache), without state of its own; any thread. Nothing is escaped unless
-// asked for. A template has no partials and no other delimiters, and renders to a bounded size.
+// Driver (kainjow's Mustache), stateless; any thread. Nothing is escaped unless the caller asks for
+// it. Partials and custom delimiters are not allowed, and the size of the output is bounded.
 #pragma once
 
 #include <functional>
@@ -14,28 +14,29 @@
 
 namespace muster::alerting {
 
-// InvalidArgument, in words for who wrote it: it is no template, or has a name that is not `known`.
+// Fails with InvalidArgument and a message for the user if the template is invalid or uses a
+// variable that is not `known`.
 [[nodiscard]] Status check_annotation(const std::string& text,
                                       const std::function<bool(const std::string&)>& known);
 [[nodiscard]] std::string render_annotation(const std::string& text, const Labels& names);
 
-// Likewise for one about a notification.
+// The same validation for a notification template.
 [[nodiscard]] Status check_template(const std::string& text);
 
-// The names that a notification has: those of the webhook's payload, with `firing` and `resolved`
-// (how many), `is_firing`, `title` and `text`.
+// Renders templates for one notification. The variables are the fields of the webhook payload, plus
+// `firing` and `resolved` (counts), `is_firing`, `title` and `text`.
 class Templates {
  public:
   using Escape = std::function<std::string(const std::string&)>;
 
-  // `alerts` has at most `most` of them. `notification` outlives this object, which is one
-  // thread's.
+  // The variable `alerts` has at most `most` entries. `notification` must outlive this object. Not
+  // thread-safe.
   Templates(const Notification& notification, std::size_t most);
   ~Templates();
   Templates(const Templates&) = delete;
   Templates& operator=(const Templates&) = delete;
 
-  // `escape`: of what stands for {{name}}; {{{name}}} stays as it is.
+  // `escape` is applied to the value of {{name}}, but not to the value of {{{name}}}.
   [[nodiscard]] std::string render(const std::string& text, const Escape& escape = {}) const;
 
  private:

@@ -1,6 +1,6 @@
-// How is a webhook signed, and an incident of PagerDuty called?
+// Computes webhook signatures, and the digests that identify pager incidents.
 //
-// Driver (OpenSSL), without state; any thread.
+// Driver (OpenSSL), stateless; any thread.
 #pragma once
 
 #include <optional>
@@ -9,9 +9,10 @@
 
 namespace muster::alerting {
 
-// The bytes of whsec_BASE64, 24 to 64 of them as Standard Webhooks 1.0 asks. Nothing: it is none.
+// Decodes a secret of the form whsec_BASE64. Returns nullopt unless the key has 24 to 64 bytes, as
+// Standard Webhooks 1.0 requires.
 [[nodiscard]] std::optional<std::string> signing_key(std::string_view secret);
-// The header webhook-signature: "v1," and base64 of HMAC-SHA256 over ID.TIMESTAMP.BODY.
+// Returns the webhook-signature header: "v1," and the base64 HMAC-SHA256 of ID.TIMESTAMP.BODY.
 [[nodiscard]] std::string webhook_signature(std::string_view key, std::string_view id,
                                             std::string_view timestamp, std::string_view body);
 

@@ -15,7 +15,7 @@ std::size_t alerts_max(const Integration& to, std::size_t for_people) {
   return to.max_alerts == 0 ? std::numeric_limits<std::size_t>::max() : to.max_alerts;
 }
 
-// Templates that were written for Prometheus name the machine by the label `instance`.
+// Templates written for Prometheus identify the machine by the label `instance`.
 Notification with_instances(Notification notification) {
   for (NotifiedAlert& one : notification.alerts) {
     const std::string instance(instance_of(one.alert));
@@ -37,7 +37,7 @@ MessageTexts::MessageTexts(const Integration& to, const Notification& notificati
 
 Result<std::string> MessageTexts::render_go(const std::string& name, const std::string& text,
                                             gotemplate::Format format) {
-  constexpr int kExhaustedMax = 3;  // each takes long, and an integration may have hundreds
+  constexpr int kExhaustedMax = 3;  // each one is slow, and an integration may have hundreds
   if (exhausted_ >= kExhaustedMax) return fail(Code::Exhausted, "other templates took too long");
   if (!data_) {
     const std::size_t most = alerts_max(to_, std::numeric_limits<std::size_t>::max());
@@ -60,17 +60,17 @@ std::optional<std::string> MessageTexts::render(const std::string& name, const s
   return std::nullopt;
 }
 
-std::string MessageTexts::field(const std::string& key, const std::string& usual,
+std::string MessageTexts::field(const std::string& key, const std::string& fallback,
                                 const TextStyle& style) {
   const auto found = to_.texts.find(key);
   auto own = found == to_.texts.end() ? std::nullopt : render(key, found->second, style);
-  return own ? std::move(*own) : mustache(usual, style);
+  return own ? std::move(*own) : mustache(fallback, style);
 }
 
-std::string MessageTexts::filled(const std::string& key, const std::string& usual,
+std::string MessageTexts::filled(const std::string& key, const std::string& fallback,
                                  const TextStyle& style) {
   std::string own = field(key, "", style);
-  return trimmed_text(own).empty() ? mustache(usual, style) : own;
+  return trimmed_text(own).empty() ? mustache(fallback, style) : own;
 }
 
 std::string MessageTexts::secret(const std::string& name, const Secret& secret) {

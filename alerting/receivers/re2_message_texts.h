@@ -1,7 +1,7 @@
-// Renders the texts of one integration for one notification, in Mustache or in Go's language.
+// Renders the Mustache or Go templates of one integration for one notification.
 //
-// Driver (templates); one thread, never the control thread. A Go template that fails gives way to
-// the default text, and the failure is kept for the report of the delivery.
+// Driver (templates); one thread, never the control thread. If a Go template fails, the default
+// text is used, and the error is kept for the delivery report.
 #pragma once
 
 #include <optional>
@@ -14,30 +14,32 @@
 
 namespace muster::alerting {
 
-// Whether the text has tags and is no valid Mustache template. So every text that was valid before
-// there were Go templates keeps its meaning.
+// Whether the text has tags and is not a valid Mustache template. A valid Mustache template is
+// therefore never interpreted as a Go template.
 [[nodiscard]] bool is_go_template(const std::string& text);
 
 struct TextStyle {
-  Templates::Escape escape{};  // of values in Mustache
+  Templates::Escape escape{};  // escapes values in Mustache templates
   gotemplate::Format format = gotemplate::Format::Text;
 };
 
 class MessageTexts {
  public:
-  // Both outlive this object.
+  // Both arguments must outlive this object.
   MessageTexts(const Integration& to, const Notification& notification);
 
-  // Integration::texts[key], or `usual` (Mustache) if there is none or it fails.
-  [[nodiscard]] std::string field(const std::string& key, const std::string& usual = "",
+  // Renders Integration::texts[key]. If that is missing or fails, renders the Mustache template
+  // `fallback`.
+  [[nodiscard]] std::string field(const std::string& key, const std::string& fallback = "",
                                   const TextStyle& style = {});
-  // `usual` also in place of a result that is blank.
-  [[nodiscard]] std::string filled(const std::string& key, const std::string& usual,
+  // Like field(), but also uses `fallback` if the result is blank.
+  [[nodiscard]] std::string filled(const std::string& key, const std::string& fallback,
                                    const TextStyle& style = {});
-  // Nothing: it has failed. `name` is what the failure is reported under.
+  // Returns nullopt if rendering fails. The failure is reported under `name`.
   [[nodiscard]] std::optional<std::string> render(const std::string& name, const std::string& text,
                                                   const TextStyle& style = {});
-  // Of a key or a URL: plain text unless it is a Go template. A failure does not quote it.
+  // Renders a key or URL, which is literal text unless it is a Go template. An error message never
+  // contains the secret.
   [[nodiscard]] std::string secret(const std::string& name, const Secret& secret);
   [[nodiscard]] std::string mustache(const std::string& text, const TextStyle& style = {}) const {
     return mustache_.render(text, style.escape);
@@ -49,7 +51,7 @@ class MessageTexts {
   [[nodiscard]] const Notification& notification() const { return notification_; }
 
   void report(std::string problem);
-  [[nodiscard]] std::string problems() const;  // on one line; empty: none
+  [[nodiscard]] std::string problems() const;  // on one line; empty if there are none
 
  private:
   [[nodiscard]] Result<std::string> render_go(const std::string& name, const std::string& text,
@@ -58,10 +60,10 @@ class MessageTexts {
   const Integration& to_;
   const Notification& notification_;
   Templates mustache_;
-  std::optional<gotemplate::Data> data_;  // made for the first Go template
+  std::optional<gotemplate::Data> data_;  // built for the first Go template
   std::string first_problem_;
   std::size_t problem_count_ = 0;
-  int exhausted_ = 0;  // templates that have reached a limit
+  int exhausted_ = 0;  // the number of templates that have reached a limit
 };
 
 }  // namespace muster::alerting

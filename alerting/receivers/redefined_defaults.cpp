@@ -11,7 +11,7 @@ namespace {
 struct DefaultText {
   Channel channel;
   const char* key;
-  const char* name;  // of its template
+  const char* name;  // the name of the default template
 };
 
 constexpr std::array kDefaultTexts{
@@ -65,7 +65,7 @@ void RedefinedDefaults::add_file(std::string_view text) {
 
 void RedefinedDefaults::apply(Integration& to) const {
   if (names_.empty()) return;
-  // The other default templates are made of these, such as __subject.
+  // The other default templates are built from those that start with __, such as __subject.
   const bool changes_all =
       std::ranges::any_of(names_, [](const std::string& name) { return name.starts_with("__"); });
   for (const DefaultText& one : kDefaultTexts) {

@@ -1,7 +1,8 @@
-// Which texts of an integration change because a template file redefines a default template.
+// Finds the texts of an integration that change because a template file redefines a default
+// template.
 //
-// Pure. In Alertmanager, a key that is left out calls a template such as slack.default.title.
-// muster has its own default texts, and calls that template only if the operator has changed it.
+// Pure. In Alertmanager, an omitted key calls a template such as slack.default.title. muster has
+// its own default texts, and calls that template only if the operator has redefined it.
 #pragma once
 
 #include <set>
@@ -15,7 +16,7 @@ namespace muster::alerting {
 class RedefinedDefaults {
  public:
   void add_file(std::string_view text);
-  // Sets the texts that `to` leaves out.
+  // Makes the texts that `to` omits call the redefined templates.
   void apply(Integration& to) const;
 
  private:

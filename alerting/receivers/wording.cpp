@@ -12,7 +12,7 @@ namespace muster::alerting {
 namespace {
 
 constexpr std::string_view kCutMark = "... [cut]";
-constexpr std::size_t kLineBytesMax = 900;  // of a header: RFC 5322 allows 998
+constexpr std::size_t kLineBytesMax = 900;  // for a header line; RFC 5322 allows 998
 
 std::string paragraph(const NotifiedAlert& one) {
   const Alert& alert = one.alert;
@@ -34,7 +34,8 @@ std::string paragraph(const NotifiedAlert& one) {
   return text + (one.firing ? "" : ", until " + rfc3339(one.ends_at)) + "\n";
 }
 
-// The alert that a title speaks of: a failed node before its consequences, else the newest.
+// Chooses the alert for the title: a failed node before its consequences, otherwise the newest
+// alert.
 const NotifiedAlert& leading_alert(const Notification& notification) {
   return *std::ranges::max_element(notification.alerts, {}, [](const NotifiedAlert& one) {
     const Labels& labels = one.alert.labels;
@@ -61,8 +62,8 @@ std::string cause_of(const Alert& alert) {
   return cause;
 }
 
-// " shop, blog: status 503; wiki: timeout", for alerts of muster's own. `named`: what the title has
-// already.
+// Returns a text such as " shop, blog: status 503; wiki: timeout", for muster's own alerts only.
+// `named` holds the labels that are already in the title.
 std::string subjects_and_causes(const Notification& notification, const Labels& named) {
   constexpr std::size_t kNamedMax = 3;
   constexpr std::size_t kTitleCauseBytesMax = 300;
@@ -139,9 +140,9 @@ std::string title_of(const Notification& notification) {
     named.set(name, value);
   };
   if (shared.contains("alertname")) add("alertname", shared.at("alertname"));
-  for (const char* telling : {"node", "workload", "instance"}) {
-    if (shared.contains(telling) && !notification.group_labels.contains(telling))
-      add(telling, shared.at(telling));
+  for (const char* label : {"node", "workload", "instance"}) {
+    if (shared.contains(label) && !notification.group_labels.contains(label))
+      add(label, shared.at(label));
   }
   for (const auto& [name, value] : notification.group_labels) {
     if (name != "alertname" && (name != kIncident || shared.contains(kIncident))) add(name, value);
@@ -154,7 +155,7 @@ std::string body_of(const Notification& notification) {
   std::string text;
   for (const NotifiedAlert& one : shown.alerts) text += (text.empty() ? "" : "\n") + paragraph(one);
   if (shown.truncated == 0) return text;
-  // First: a service that takes little cuts off the end.
+  // This note comes first, because a service with a small size limit cuts off the end.
   return std::to_string(shown.alerts.size()) + " alerts follow, and there are " +
          std::to_string(shown.truncated) + " more: `muster alerts` lists all.\n\n" + text;
 }
@@ -176,7 +177,7 @@ std::string cut_text(std::string_view text, std::size_t bytes_max) {
 }
 
 std::string header_text(std::string_view text, std::string_view between) {
-  constexpr std::size_t kWordBytes = 42;  // RFC 2047 allows 75 with its frame
+  constexpr std::size_t kWordBytes = 42;  // RFC 2047 allows 75 characters per encoded word
   std::string line = cut_text(on_one_line(text), kLineBytesMax);
   const bool plain = std::all_of(line.begin(), line.end(), [](char c) { return (c & 0x80) == 0; });
   if (plain && line.find("=?") == std::string::npos) return line;

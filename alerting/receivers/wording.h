@@ -1,6 +1,6 @@
-// What do people read of a notification?
+// Formats the human-readable title and body of a notification, and mail headers.
 //
-// Pure. Plain text: whoever puts it into markup escapes it.
+// Pure. The results are plain text, so a caller that puts them into markup must escape them.
 #pragma once
 
 #include <cstddef>
@@ -12,28 +12,32 @@
 
 namespace muster::alerting {
 
-inline constexpr std::size_t kAlertsShownMax = 20;  // to people; of the others they read the number
+// The number of alerts that a text lists. Further alerts are only counted.
+inline constexpr std::size_t kAlertsShownMax = 20;
 
-// "[FIRING:2] CheckFailed shop, wiki: n1: status 503". It begins as Alertmanager's; one line.
+// Returns one line that starts like Alertmanager's title, such as "[FIRING:2] CheckFailed shop,
+// wiki: n1: status 503".
 [[nodiscard]] std::string title_of(const Notification& notification);
-// A paragraph for each alert, with the id by which it is acknowledged.
+// Returns a paragraph for each alert, including the id that is needed to acknowledge it.
 [[nodiscard]] std::string body_of(const Notification& notification);
 
-// At most so many bytes, ending with "... [cut]" when something is missing; always UTF-8.
+// Truncates to `bytes_max` bytes. A truncated text ends with "... [cut]". The result is valid
+// UTF-8.
 [[nodiscard]] std::string cut_text(std::string_view text, std::size_t bytes_max);
-// Likewise with a limit in characters, counted as UTF-16 does, which is the strictest way.
+// Like cut_text(), but the limit is in UTF-16 code units, the strictest way to count characters.
 [[nodiscard]] std::string cut_characters(std::string_view text, std::size_t most);
 [[nodiscard]] std::size_t utf16_length(std::string_view text);
-[[nodiscard]] std::string trimmed_text(std::string_view text);  // without white space around it
-[[nodiscard]] std::string on_one_line(std::string_view text);   // blanks for control characters
-// On one line, for a header of mail or HTTP: as it is if it is ASCII, else in words of RFC 2047
-// with `between` between them.
+[[nodiscard]] std::string trimmed_text(std::string_view text);  // removes surrounding white space
+// Replaces control characters with spaces.
+[[nodiscard]] std::string on_one_line(std::string_view text);
+// Formats a text as one line for a mail or HTTP header. ASCII stays unchanged. Other text becomes
+// RFC 2047 encoded words, separated by `between`.
 [[nodiscard]] std::string header_text(std::string_view text, std::string_view between);
-// What stands between the commas that are in no quotes, without blanks around it. Never empty.
+// Splits a list at the commas outside quotes, and trims each item. The result is never empty.
 [[nodiscard]] std::vector<std::string> addresses_in(std::string_view list);
-// address_text() of each, with commas and line breaks.
+// Joins the address_text() of each address with commas and line breaks.
 [[nodiscard]] std::string addresses_text(const std::vector<std::string>& addresses);
-// `Name <mailbox>` for a header of a mail: only the name may be encoded (RFC 2047, 5).
+// Formats `Name <mailbox>` for a mail header. Only the name may be encoded (RFC 2047, 5).
 [[nodiscard]] std::string address_text(std::string_view text);
 
 }  // namespace muster::alerting

@@ -1,2 +1,2 @@
-// What Asio has that is no template, compiled here alone (ASIO_SEPARATE_COMPILATION).
+// Compiles the non-template parts of Asio, once for the whole program (ASIO_SEPARATE_COMPILATION).
 #include <asio/impl/src.hpp>

@@ -14,7 +14,8 @@ using asio::ip::tcp;
 
 constexpr auto kHeadStart = std::chrono::milliseconds(100);
 
-// One attempt is always on the caller's socket: so its being closed is noticed.
+// Races two connection attempts. One attempt always uses the caller's socket, so that the race
+// notices when the caller closes the socket.
 class Race : public std::enable_shared_from_this<Race> {
  public:
   Race(tcp::socket& socket, std::function<bool()> wanted,
@@ -78,7 +79,7 @@ class Race : public std::enable_shared_from_this<Race> {
   asio::steady_timer head_start_;
   std::function<bool()> wanted_;
   std::function<void(const asio::error_code&)> done_;
-  std::optional<tcp::endpoint> second_;  // for as long as it is the spare's to try
+  std::optional<tcp::endpoint> second_;  // set while this address is left for spare_ to try
   asio::error_code failure_;
   bool spare_won_ = false;
 };
@@ -86,15 +87,15 @@ class Race : public std::enable_shared_from_this<Race> {
 }  // namespace
 
 asio::error_code listen_at(tcp::acceptor& acceptor, const tcp::endpoint& at) {
-  asio::error_code error = open_for_both(acceptor, at);
+  asio::error_code error = open_dual_stack(acceptor, at);
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind(at, error);
   if (!error) acceptor.listen(asio::socket_base::max_listen_connections, error);
   return error;
 }
 
-EachKind each_kind_of(const tcp::resolver::results_type& found) {
-  EachKind kinds;
+AddressPerFamily first_of_each_family(const tcp::resolver::results_type& found) {
+  AddressPerFamily kinds;
   for (const auto& one : found) {
     const asio::ip::address address = one.endpoint().address();
     if (kinds.empty() || (kinds.size() == 1 && kinds.front().is_v6() != address.is_v6())) {
@@ -104,7 +105,7 @@ EachKind each_kind_of(const tcp::resolver::results_type& found) {
   return kinds;
 }
 
-void connect_either(tcp::socket& socket, const EachKind& to, std::uint16_t port,
+void connect_either(tcp::socket& socket, const AddressPerFamily& to, std::uint16_t port,
                     std::function<bool()> wanted,
                     std::function<void(const asio::error_code&)> done) {
   std::optional<tcp::endpoint> second;

@@ -9,10 +9,12 @@ namespace {
 
 bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
 
-// Goes through the text line by line, as far as is needed to tell brackets from text.
-class Survey {
+// Scans the text line by line. It understands just enough YAML to distinguish structural brackets
+// from brackets in scalars.
+class BracketScanner {
  public:
-  Survey(std::string_view text, const BracketLimits& limits) : text_(text), limits_(limits) {}
+  BracketScanner(std::string_view text, const BracketLimits& limits)
+      : text_(text), limits_(limits) {}
 
   std::optional<BracketExcess> excess() {
     while (at_ < text_.size() && !excess_) take_line();
@@ -42,18 +44,18 @@ class Survey {
     if (column() == 0 && (mark == "---" || mark == "...") && ends_word(3)) {
       at_ += 3;
       parent_ = -1;
-    } else if (text_goes_on_ && column() > parent_) {
-      text_goes_on_ = here() != '#';
+    } else if (scalar_continues_ && column() > parent_) {
+      scalar_continues_ = here() != '#';
       return skip_line();
     }
-    text_goes_on_ = false;
-    if (column() <= parent_) parent_ = -1;  // what a key or a dash here sets anew
+    scalar_continues_ = false;
+    if (column() <= parent_) parent_ = -1;  // a key or dash on this line sets it again
     do {
       skip_blanks();
     } while (!excess_ && take_token());
   }
 
-  // False when the line is over.
+  // Returns false at the end of the line.
   bool take_token() {
     const char c = here();
     if (c == '\n' || c == '#') return skip_line(), false;
@@ -80,7 +82,7 @@ class Survey {
     return true;
   }
 
-  // Of a key that began at `column`.
+  // Consumes the colon after a key that started at `column`, if there is a colon.
   void take_colon(std::ptrdiff_t column) {
     skip_blanks();
     if (here() != ':' || !ends_word(1)) return;
@@ -88,7 +90,7 @@ class Survey {
     ++at_;
   }
 
-  // A key, and true; or text to the end of its line.
+  // Consumes a plain key and returns true, or consumes a plain scalar up to the end of the line.
   bool take_plain() {
     const std::ptrdiff_t begin = column();
     for (; here() != '\n'; ++at_) {
@@ -99,23 +101,24 @@ class Survey {
       }
       if (is_blank(here()) && here(1) == '#') return skip_line(), false;
     }
-    text_goes_on_ = true;
+    scalar_continues_ = true;
     return skip_line(), false;
   }
 
-  // Text whose lines stand as they are: all that are as deep as the first, or as its head says.
+  // Skips a block scalar: all lines that are indented as deeply as its first line, or as its header
+  // specifies.
   void skip_block() {
     const std::size_t head = at_;
     skip_line();
     const std::string_view signs = text_.substr(head, at_ - head);
-    bool told = signs.find_first_of("123456789") != std::string_view::npos;
+    bool indent_known = signs.find_first_of("123456789") != std::string_view::npos;
     std::ptrdiff_t least = std::max<std::ptrdiff_t>(parent_, 0) + 1;
     while (at_ < text_.size()) {
       const std::size_t first = std::min(text_.find_first_not_of(" \r", at_), text_.size());
       if (first < text_.size() && text_[first] != '\n') {
         const auto depth = static_cast<std::ptrdiff_t>(first - at_);
         if (depth < least) return;
-        if (!std::exchange(told, true)) least = depth;
+        if (!std::exchange(indent_known, true)) least = depth;
       }
       skip_line();
     }
@@ -143,8 +146,8 @@ class Survey {
   void take_brackets() {
     std::vector<Open> open;
     std::size_t marks = 0;
-    bool begins = true;  // a word would, here: only there a quote is one
-    bool ended = false;  // a quote or a bracket just has: a colon behind it needs no blank
+    bool begins = true;  // a token can start here; only then does a quote open a string
+    bool ended = false;  // after a closing quote or bracket, a colon needs no space
     do {
       const char c = here();
       const bool blank = c == '\n' || is_blank(c);
@@ -184,17 +187,17 @@ class Survey {
   std::string_view text_;
   const BracketLimits& limits_;
   std::size_t at_ = 0;
-  std::size_t line_ = 0;        // where the line begins that is read
-  std::ptrdiff_t parent_ = -1;  // the column of the key or dash that the next value belongs to
-  bool text_goes_on_ = false;   // on deeper lines
+  std::size_t line_ = 0;           // offset of the current line
+  std::ptrdiff_t parent_ = -1;     // the column of the key or dash that the next value belongs to
+  bool scalar_continues_ = false;  // a plain scalar may continue on more deeply indented lines
   std::optional<BracketExcess> excess_;
 };
 
 }  // namespace
 
-std::optional<BracketExcess> too_much_in_brackets(std::string_view text,
-                                                  const BracketLimits& limits) {
-  return Survey(text, limits).excess();
+std::optional<BracketExcess> find_bracket_excess(std::string_view text,
+                                                 const BracketLimits& limits) {
+  return BracketScanner(text, limits).excess();
 }
 
 }  // namespace muster

@@ -1,7 +1,8 @@
-// Does a pair of brackets in YAML text hold more than a parser should be given?
+// Finds brackets in YAML text that enclose too much to be parsed safely.
 //
-// yaml-cpp keeps everything between brackets until it has seen their end: half a megabyte of them
-// takes a hundred and more. So they are measured in the text itself, before it starts.
+// yaml-cpp buffers everything between brackets until it reaches the closing bracket: half a
+// megabyte of such text needs 100 MB or more. The brackets are therefore measured in the raw text,
+// before the parser starts.
 #pragma once
 
 #include <cstddef>
@@ -11,19 +12,19 @@
 namespace muster {
 
 struct BracketLimits {
-  std::size_t depth;  // of brackets in brackets
-  std::size_t keys;   // of one {}
-  std::size_t marks;  // brackets, commas and quotes between one pair and its end
+  std::size_t depth;  // nesting depth of brackets
+  std::size_t keys;   // keys in one {}
+  std::size_t marks;  // brackets, commas and quotes inside one outermost pair
 };
 struct BracketExcess {
   enum class Of { Depth, Keys, Marks };
   Of of;
-  std::size_t at;  // offset in the text: where the limit was passed
+  std::size_t at;  // offset in the text at which the limit was exceeded
 };
 
-// The first excess. Brackets in text of any notation are text. What is no YAML may be measured
-// wrongly: whoever parses it finds out.
-[[nodiscard]] std::optional<BracketExcess> too_much_in_brackets(std::string_view text,
-                                                                const BracketLimits& limits);
+// Returns the first place where a limit is exceeded. Brackets inside scalars of any style do not
+// count. Invalid YAML may be measured wrongly, but the parser then rejects it.
+[[nodiscard]] std::optional<BracketExcess> find_bracket_excess(std::string_view text,
+                                                               const BracketLimits& limits);
 
 }  // namespace muster

@@ -32,8 +32,8 @@ std::pair<std::string_view, std::string_view> host_and_port(std::string_view url
   return {url.substr(0, colon), url.substr(colon == url.npos ? url.size() : colon + 1)};
 }
 
-// libcurl would take port 1080 for an HTTP proxy, and resolve names itself for a SOCKS proxy, which
-// a machine behind one often cannot.
+// Overrides two defaults of libcurl. It would use port 1080 for an HTTP proxy. With a SOCKS proxy
+// it would resolve names locally, which often fails on a machine behind a proxy.
 std::string proxy_for_curl(std::string proxy) {
   if (proxy.starts_with("socks5:")) return proxy.insert(proxy.find(':'), "h");
   const bool is_http = proxy.starts_with("http://") || proxy.find("://") == proxy.npos;
@@ -49,8 +49,8 @@ bool is_in_network(std::string_view host, const std::string& network) {
   return prefix && ip && network_has(*prefix, *ip);
 }
 
-// Go also takes *.DOMAIN, HOST:PORT and * within a list. libcurl would never match those, and
-// some of its versions match no IPv6 network.
+// Go also accepts *.DOMAIN, HOST:PORT and * within a list. libcurl would never match those, and
+// some of its versions do not match IPv6 networks.
 std::string no_proxy_for_curl(const std::string& list, const std::string& url) {
   std::string_view port = host_and_port(url).second;
   if (port.empty()) port = is_https(url) ? "443" : "80";

@@ -15,15 +15,15 @@ struct ProxySettings {
   std::string no_proxy;  // in the syntax of Go, which includes that of curl
 };
 
-// HTTPS_PROXY or HTTP_PROXY, by the scheme of `url`, and NO_PROXY. As in Go, a variable in lower
-// case applies if the one in upper case is unset or empty.
+// Reads HTTPS_PROXY or HTTP_PROXY, depending on the scheme of `url`, and NO_PROXY. As in Go, the
+// lower-case variable applies if the upper-case variable is unset or empty.
 [[nodiscard]] ProxySettings environment_proxy(const std::string& url);
 
-// Pre: `request` has its URL.
+// Pre: the URL of `request` is set.
 void use_proxy(const ProxySettings& proxy, HttpRequest& request);
 
-// As run(), through the environment's proxy, which is chosen again after each redirect. As in curl,
-// ALL_PROXY applies to a scheme without its own variable.
+// Like run(), but uses the proxy from the environment, and chooses it again after each redirect. As
+// in curl, ALL_PROXY applies to a scheme without its own variable.
 [[nodiscard]] HttpOutcome run_with_environment_proxy(HttpRequest request);
 
 }  // namespace muster

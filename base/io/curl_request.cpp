@@ -42,7 +42,7 @@ std::string host_of(const char* url) {
   std::string text = url_part(url, CURLUPART_HOST);
   std::transform(text.begin(), text.end(), text.begin(),
                  [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return plain_host(text);
+  return normalized_host(text);
 }
 
 // A query may hold a token, too.

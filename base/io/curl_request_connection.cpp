@@ -1,4 +1,4 @@
-// The part of CurlRequest that sets up the connection: the proxy, TLS and the window.
+// The part of CurlRequest that sets up the connection: the proxy, TLS and the receive window.
 #include <chrono>
 
 #include "base/io/curl_request.h"
@@ -24,7 +24,7 @@ long curl_tls_versions(int least, int most) {
 int CurlRequest::close_socket(void* self, curl_socket_t socket) {
   auto& request = *static_cast<CurlRequest*>(self);
   std::erase(request.sockets_, socket);
-  request.window_.reset();  // a redirect leads over another path
+  request.window_.reset();  // a redirect uses a different network path
   const Descriptor closes(socket);
   return 0;
 }
@@ -68,7 +68,8 @@ void CurlRequest::set_tls() {
   set(CURLOPT_SSL_VERIFYHOST, request_.verify_tls ? 2L : 0L);
   if (const std::string file = ca_file_or_default(request_.ca_file); !file.empty()) {
     set(CURLOPT_CAINFO, file.c_str());
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));  // else the machine's count as well
+    // otherwise the machine's CAs would be trusted too
+    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
   if (!request_.certificate_file.empty()) {
     set(CURLOPT_SSLCERT, request_.certificate_file.c_str());
@@ -79,12 +80,12 @@ void CurlRequest::set_tls() {
     curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
     set(CURLOPT_SSLCERT_BLOB, &blob);
     set(CURLOPT_SSLKEY_BLOB, &blob);
-    set(CURLOPT_KEYPASSWD, "");  // else OpenSSL would ask at the terminal
+    set(CURLOPT_KEYPASSWD, "");  // otherwise OpenSSL would prompt on the terminal
   }
   if (request_.keep_certificate) {
-    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // in a session that is resumed none is shown
-    // libcurl keeps the CA file in memory only without a directory; to read it takes 30 ms and
-    // more.
+    set(CURLOPT_SSL_SESSIONID_CACHE, 0L);  // a resumed session has no certificate
+    // libcurl caches the CA file in memory only if no CA directory is set. Reading the file takes
+    // 30 ms or more.
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
     set(CURLOPT_CA_CACHE_TIMEOUT, kCaCacheSeconds);
   }

@@ -1,4 +1,4 @@
-// The part of CurlRequest that notes what libcurl knows of a response.
+// The part of CurlRequest that records libcurl's information about a response.
 #include <algorithm>
 #include <utility>
 
@@ -27,7 +27,7 @@ void CurlRequest::note_status() {
   if (found == CURLHE_OK) outcome_.header = kept->value;
 }
 
-// libcurl's own list of headers takes quadratic time to read.
+// Collects the headers here, because reading libcurl's own header list takes quadratic time.
 void CurlRequest::note_header(std::string_view line) {
   const auto stripped = [](std::string_view text) {
     text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
@@ -44,14 +44,15 @@ void CurlRequest::note_header(std::string_view line) {
   }
 }
 
-// While the connection is there. Of several after redirects, what expires first counts.
+// Must be called while the connection is open. If redirects lead to several chains, the chain that
+// expires first is kept.
 void CurlRequest::note_certificates() {
   const curl_tlssessioninfo* session = nullptr;
   if (curl_easy_getinfo(easy_.get(), CURLINFO_TLS_SSL_PTR, &session) != CURLE_OK ||
       session->backend != CURLSSLBACKEND_OPENSSL || session->internals == nullptr) {
     return;
   }
-  const ShownChain chain = chain_of(static_cast<const ssl_st*>(session->internals));
+  const ServerChain chain = chain_of(static_cast<const ssl_st*>(session->internals));
   if (outcome_.chain.ends() == WallTime{} || chain.ends() < outcome_.chain.ends())
     outcome_.chain = chain;
   outcome_.chain.tls_version = chain.tls_version;
@@ -60,7 +61,7 @@ void CurlRequest::note_certificates() {
 void CurlRequest::note_times() {
   Duration before{0};
   const auto add = [&](Duration& phase, CURLINFO until) {
-    curl_off_t us = 0;  // 0: it did not get so far
+    curl_off_t us = 0;  // 0 if the transfer did not reach this phase
     curl_easy_getinfo(easy_.get(), until, &us);
     const Duration reached = std::max<Duration>(before, std::chrono::microseconds(us));
     phase += reached - std::exchange(before, reached);

@@ -96,7 +96,7 @@ struct HttpOutcome {
   // trusts.
   bool unproved = false;
   bool unresolved = false;  // with `unasked`: the cause is the host's name
-  ShownChain chain{};
+  ServerChain chain{};
   std::size_t body_bytes = 0;  // that were read
   int redirects = 0;           // that were followed
   bool over_tls = false;       // the last request

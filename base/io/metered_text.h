@@ -1,9 +1,9 @@
-// How far may a parser read ahead before it tells what it has found?
+// A stream buffer that limits how far the YAML parser may read ahead without reporting an item.
 //
-// Brackets are measured before (base/io/brackets.h); text that is no YAML may be taken for
-// something else there, and this is the bound for it. The text is handed out in pieces, and the
-// marks in what went out since something was found are counted. One long text may hold many marks
-// too: the limit is beyond that of an argument full of JSON.
+// base/io/brackets.h measures brackets in advance, but it may misread invalid YAML. This class is
+// the bound for that case. It hands out the text in pieces, and counts the syntax characters
+// (marks) since the parser last found an item. One long scalar may contain many marks too, so the
+// limit is higher than an argument full of JSON needs.
 #pragma once
 
 #include <algorithm>
@@ -20,9 +20,10 @@ class MeteredText : public std::streambuf {
  public:
   static constexpr std::size_t kMarksMax = 65'536;
 
-  struct Exceeded {};  // thrown to the parser
+  struct Exceeded {};  // thrown through the parser
 
-  // `found`: how many things were, so far. Keeps `text`.
+  // `found` returns the number of items that the parser has found so far. Takes ownership of
+  // `text`.
   MeteredText(std::string text, std::function<std::size_t()> found)
       : text_(std::move(text)), found_(std::move(found)) {}
 

@@ -8,14 +8,14 @@
 namespace muster {
 namespace {
 
-WallTime wall_time_of(const ASN1_TIME* time) {  // 0: it is none
+WallTime wall_time_of(const ASN1_TIME* time) {  // 0 if the time is invalid
   std::tm parts{};
   if (ASN1_TIME_to_tm(time, &parts) != 1) return {};
   return WallTime(std::chrono::seconds(::timegm(&parts)));
 }
 
-// The first moment at which one of them has `ahead` left, or a sixth of its lifetime if that is
-// less.
+// The first moment at which a certificate of the chain has only `ahead` left, or a sixth of its
+// lifetime if that is less.
 WallTime first_with(const STACK_OF(X509) * chain, WallTime::duration ahead) {
   WallTime first{};
   for (int i = 0; chain != nullptr && i < sk_X509_num(chain); ++i) {
@@ -30,7 +30,7 @@ WallTime first_with(const STACK_OF(X509) * chain, WallTime::duration ahead) {
 
 }  // namespace
 
-ShownChain chain_of(const ssl_st* connection) {
+ServerChain chain_of(const ssl_st* connection) {
   const bool is_verified = SSL_get_verify_result(connection) == X509_V_OK;
   const auto* sent = SSL_get_peer_cert_chain(connection);
   const auto* path = is_verified ? SSL_get0_verified_chain(connection) : nullptr;

@@ -9,9 +9,9 @@ namespace {
 
 using Cipher = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)>;
 
-// Null: it failed. The last `text.size()` bytes of `out` are what `text` has become.
-Cipher run_gcm(bool seals, const unsigned char* key, const GcmNonce& nonce, std::string_view beside,
-               std::string_view text, std::string& out) {
+// Appends the encrypted or decrypted form of `text` to `out`. Returns null on failure.
+Cipher run_gcm(bool encrypts, const unsigned char* key, const GcmNonce& nonce,
+               std::string_view associated, std::string_view text, std::string& out) {
   Cipher cipher(EVP_CIPHER_CTX_new(), EVP_CIPHER_CTX_free);
   const std::size_t at = out.size();
   out.resize(at + text.size());
@@ -23,8 +23,8 @@ Cipher run_gcm(bool seals, const unsigned char* key, const GcmNonce& nonce, std:
   };
   const bool done = cipher &&
                     EVP_CipherInit_ex(cipher.get(), EVP_aes_256_gcm(), nullptr, key, nonce.data(),
-                                      seals ? 1 : 0) == 1 &&
-                    take(nullptr, beside) && take(out.data() + at, text);
+                                      encrypts ? 1 : 0) == 1 &&
+                    take(nullptr, associated) && take(out.data() + at, text);
   if (!done) cipher.reset();
   return cipher;
 }
@@ -37,21 +37,21 @@ bool finish_gcm(const Cipher& cipher) {
 
 }  // namespace
 
-bool gcm_seal(const unsigned char* key, const GcmNonce& nonce, std::string_view beside,
-              std::string_view plain, std::string& out) {
-  const Cipher cipher = run_gcm(true, key, nonce, beside, plain, out);
+bool gcm_encrypt(const unsigned char* key, const GcmNonce& nonce, std::string_view associated,
+                 std::string_view plain, std::string& out) {
+  const Cipher cipher = run_gcm(true, key, nonce, associated, plain, out);
   out.resize(out.size() + kGcmTagBytes);
   return cipher && finish_gcm(cipher) &&
          EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_GET_TAG, kGcmTagBytes,
                              out.data() + out.size() - kGcmTagBytes) == 1;
 }
 
-bool gcm_open(const unsigned char* key, const GcmNonce& nonce, std::string_view beside,
-              std::string_view sealed, std::string& out) {
-  if (sealed.size() < kGcmTagBytes) return false;
-  std::string tag(sealed.substr(sealed.size() - kGcmTagBytes));
-  sealed.remove_suffix(kGcmTagBytes);
-  const Cipher cipher = run_gcm(false, key, nonce, beside, sealed, out);
+bool gcm_decrypt(const unsigned char* key, const GcmNonce& nonce, std::string_view associated,
+                 std::string_view encrypted, std::string& out) {
+  if (encrypted.size() < kGcmTagBytes) return false;
+  std::string tag(encrypted.substr(encrypted.size() - kGcmTagBytes));
+  encrypted.remove_suffix(kGcmTagBytes);
+  const Cipher cipher = run_gcm(false, key, nonce, associated, encrypted, out);
   return cipher &&
          EVP_CIPHER_CTX_ctrl(cipher.get(), EVP_CTRL_GCM_SET_TAG, kGcmTagBytes, tag.data()) == 1 &&
          finish_gcm(cipher);

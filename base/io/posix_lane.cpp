@@ -24,8 +24,8 @@ struct PosixLane::State {
   std::mutex mutex;
   std::condition_variable changed;
   std::deque<Work> queue;
-  std::uint64_t begun = 0;      // pieces
-  Clock::time_point free_at{};  // the next piece may begin
+  std::uint64_t begun = 0;      // number of tasks started
+  Clock::time_point free_at{};  // when the next task may start
   int idle = 1;
   int busy = 0;
   bool closed = false;
@@ -73,7 +73,7 @@ void PosixLane::serve(const std::shared_ptr<State>& state) {
     lock.unlock();
     try {
       if (needs_spare) std::thread([state] { serve(state); }).detach();
-    } catch (const std::system_error&) {  // the next piece tries again
+    } catch (const std::system_error&) {  // the next task tries again
       const std::lock_guard again(state->mutex);
       --state->idle;
     }

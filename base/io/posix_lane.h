@@ -1,7 +1,8 @@
-// Does work that may block in order, and goes on without a piece that hangs.
+// Runs tasks that may block, in order, and continues with the next task if one hangs.
 //
-// A driver (threads); any thread. A piece that takes too long keeps its thread, and the next one
-// begins on another. The first thread is made at once; without further ones the work only queues.
+// A driver (threads); any thread. A task that takes too long keeps its thread, and the next task
+// starts on another thread. The first thread is created immediately. If no further threads can be
+// created, tasks just wait in the queue.
 #pragma once
 
 #include <functional>
@@ -16,17 +17,19 @@ class PosixLane {
   using Finish = std::function<void()>;  // may be empty
   using Work = std::function<Finish()>;
 
-  // `overtaken_after`: the next piece waits so long for the one before it. The more pieces hang
-  // already, the shorter it waits, down to a tenth.
+  // `overtaken_after` is how long a task waits for the previous task. The more tasks already hang,
+  // the shorter the wait, down to a tenth.
   explicit PosixLane(Duration overtaken_after = std::chrono::milliseconds(250));
   ~PosixLane() { close(); }
   PosixLane(const PosixLane&) = delete;
   PosixLane& operator=(const PosixLane&) = delete;
 
-  // `work` may outlive the lane, so it owns what it uses. What it returns is called on its thread,
-  // and only before close() has returned. Neither may throw, and the latter must not block.
+  // `work` may outlive the lane, so it must own everything it uses. The Finish function that it
+  // returns is called on the same thread, and never after close() has returned. Neither function
+  // may throw, and Finish must not block.
   void run(Work work);
-  // Waits for the work, but no longer than `most`. What has not begun by then is dropped.
+  // Waits for the tasks, but no longer than `most`. Tasks that have not started by then are
+  // dropped.
   void close(Duration most = std::chrono::seconds(5));
 
  private:

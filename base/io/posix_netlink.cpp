@@ -29,12 +29,13 @@ std::string_view attribute_among(std::string_view attributes, std::uint16_t type
   return {};
 }
 
-// The kernel has answered when send() returns, and goes on with a dump in recv().
+// No call blocks: the kernel has answered when send() returns, and continues a dump inside recv().
 int ask_netlink(int family, std::uint16_t type, int flags, const std::string& body,
                 const EachMessage& each) {
   const Descriptor kernel(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, family));
   if (!kernel.good()) return errno;
-  const int on = 1;  // so that a dump is of one interface; without it the caller sorts them out
+  // Limits a dump to one interface. If the option is not supported, the caller filters the dump.
+  const int on = 1;
   ::setsockopt(kernel.get(), SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof on);
   const nlmsghdr ask{static_cast<std::uint32_t>(NLMSG_LENGTH(body.size())), type,
                      static_cast<std::uint16_t>(NLM_F_REQUEST | NLM_F_ACK | flags), 1, 0};
@@ -58,7 +59,7 @@ int ask_netlink(int family, std::uint16_t type, int flags, const std::string& bo
   }
 }
 
-int tell_netlink(int family, std::uint16_t type, std::span<const std::string> bodies) {
+int send_netlink_batch(int family, std::uint16_t type, std::span<const std::string> bodies) {
   const Descriptor kernel(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, family));
   if (!kernel.good()) return errno;
   std::string requests;

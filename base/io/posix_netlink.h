@@ -1,6 +1,6 @@
-// How does one ask the kernel about its network, and have that changed?
+// Sends netlink requests, which query or change the kernel's network configuration.
 //
-// A driver (netlink(7)), without state. Any thread; the kernel answers at once.
+// A driver (netlink(7)), without state. Any thread; the kernel answers immediately.
 #pragma once
 
 #include <algorithm>
@@ -26,7 +26,7 @@ template <class T>
   return {reinterpret_cast<const char*>(ip.bytes.data()), ip.size()};
 }
 
-// With zeros for what is missing.
+// Reads a T from `bytes`. Missing bytes are zero.
 template <class T>
 [[nodiscard]] T netlink_value(std::string_view bytes) {
   T value{};
@@ -35,16 +35,17 @@ template <class T>
 }
 
 [[nodiscard]] std::string netlink_attribute(std::uint16_t type, std::string_view value);
-// Empty: there is none of this type.
+// Returns the value of the attribute, or an empty view if there is no attribute of this type.
 [[nodiscard]] std::string_view attribute_among(std::string_view attributes, std::uint16_t type);
-// The same of a message that begins with a `Head`.
+// Like attribute_among(), for a message that starts with a `Head`.
 template <class Head>
 [[nodiscard]] std::string_view attribute_in(std::string_view message, std::uint16_t type) {
   message.remove_prefix(std::min<std::size_t>(NLMSG_ALIGN(sizeof(Head)), message.size()));
   return attribute_among(message, type);
 }
 
-// 0, or an errno. `each` gets the messages of the answer, without their nlmsghdr.
+// The next two functions return 0 or an errno. `each` is called with each message of the answer,
+// without its nlmsghdr.
 using EachMessage = std::function<void(std::string_view)>;
 int ask_netlink(int family, std::uint16_t type, int flags, const std::string& body,
                 const EachMessage& each = {});
@@ -53,10 +54,10 @@ inline int ask_rtnetlink(std::uint16_t type, int flags, const std::string& body,
   return ask_netlink(NETLINK_ROUTE, type, flags, body, each);
 }
 
-// Sends many requests at once, and reads no answer. 0, or an errno if they were not sent.
-int tell_netlink(int family, std::uint16_t type, std::span<const std::string> bodies);
+// Sends many requests at once, and reads no answer. Returns 0, or an errno if they were not sent.
+int send_netlink_batch(int family, std::uint16_t type, std::span<const std::string> bodies);
 
-// `what` could not be done, for this errno.
+// The error for the operation `what`, which failed with this errno.
 [[nodiscard]] tl::unexpected<Error> netlink_failure(const std::string& what, int error);
 
 }  // namespace muster

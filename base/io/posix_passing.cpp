@@ -11,7 +11,7 @@
 namespace muster::workloads {
 namespace {
 
-// Bytes with room for one descriptor beside them, aligned as cmsg(3) asks.
+// A message header for bytes and one descriptor, aligned as cmsg(3) requires.
 struct Envelope {
   Envelope(std::span<const std::byte> bytes, bool with_descriptor)
       : data{const_cast<std::byte*>(bytes.data()), bytes.size()} {

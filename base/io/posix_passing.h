@@ -1,7 +1,7 @@
-// How does one process of muster hand another one bytes and a descriptor?
+// Passes bytes and a file descriptor from one muster process to another.
 //
-// A driver (unix(7), cmsg(3)). Free functions without state that block; any thread. None raises
-// SIGPIPE; what fails leaves its reason in errno.
+// A driver (unix(7), cmsg(3)). Blocking free functions without state; any thread. They never raise
+// SIGPIPE, and they set errno on failure.
 #pragma once
 
 #include <cstddef>
@@ -14,18 +14,19 @@
 
 namespace muster::workloads {
 
-// All of `bytes`, at least one, with an instance of `descriptor`; -1: without.
+// Sends all of `bytes`, which must not be empty, with a duplicate of `descriptor`. Pass -1 to send
+// no descriptor.
 [[nodiscard]] bool send_with(int socket, std::span<const std::byte> bytes, int descriptor);
-// Fills all of `bytes`; returns the descriptor that came with them, if any. Empty: the other side
-// has gone first.
+// Fills all of `bytes`, and returns the descriptor that came with them, if any. Returns nullopt if
+// the peer closed the connection first.
 [[nodiscard]] std::optional<Descriptor> receive_with(int socket, std::span<std::byte> bytes);
 
-// On a stream, behind its length.
+// A message that is sent on a stream with a length prefix.
 struct Parcel {
   std::string bytes;
   Descriptor descriptor;
 };
-// The longest command and environment that a workload may have take half of it.
+// The longest command and environment that a workload may have need half of this limit.
 inline constexpr std::size_t kParcelBytesMax = std::size_t{32} << 20;
 [[nodiscard]] bool send_parcel(int socket, std::string_view bytes, int descriptor = -1);
 [[nodiscard]] std::optional<Parcel> receive_parcel(int socket);

@@ -1,6 +1,6 @@
-// Could this machine send to an address, and from which of its own?
+// Finds out whether this machine has a route to an address, and which source address it would use.
 //
-// A driver (POSIX), without state. Any thread. It sends nothing.
+// A driver (POSIX), without state. Any thread. It sends no packets.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +13,19 @@
 
 namespace muster {
 
-// As bind() and connect() take it.
+// An address in the form that bind() and connect() take.
 struct SocketAddress {
   SocketAddress(const IpAddress& ip, std::uint16_t port);
   [[nodiscard]] sockaddr* any();
-  [[nodiscard]] void* bytes();  // of the address
+  [[nodiscard]] void* bytes();  // the bytes of the IP address
 
   sockaddr_in four;
   sockaddr_in6 six;
-  socklen_t size;  // of the one that counts
+  socklen_t size;  // size of whichever of `four` and `six` is in use
 };
 
-// From which the kernel would send to `ip`. Nothing: there is no route, or no such address.
+// The source address that the kernel would use to send to `ip`. Returns nullopt if there is no
+// route or no source address.
 [[nodiscard]] std::optional<IpAddress> source_towards(const IpAddress& ip);
 [[nodiscard]] bool has_route_to(const IpAddress& to);
 

@@ -39,7 +39,7 @@ bool send_all(int socket, std::string_view bytes) {
   return true;
 }
 
-void offer_datagram(std::string_view name, std::string_view bytes) {
+void try_send_datagram(std::string_view name, std::string_view bytes) {
   sockaddr_un to{};
   if (name.empty() || name.size() > sizeof to.sun_path) return;
   to.sun_family = AF_UNIX;

@@ -1,4 +1,4 @@
-// What is asked of a socket that a library makes, or does not make as it is needed?
+// Socket options and operations that the networking libraries do not provide in the form needed.
 //
 // A driver (POSIX), without state. Any thread.
 #pragma once
@@ -10,17 +10,20 @@
 
 namespace muster {
 
-// tcp(7), TCP_QUICKACK: before connect(), the first bytes then end the handshake.
+// Clears TCP_QUICKACK (tcp(7)). If this is called before connect(), the first data packet also
+// completes the handshake.
 void delay_acknowledgements(int socket);
 
-// tcp(7), TCP_WINDOW_CLAMP. The kernel may raise it again with each read.
+// Sets TCP_WINDOW_CLAMP (tcp(7)). The kernel may raise the limit again with each read.
 void limit_receive_window(int socket, std::size_t bytes);
-[[nodiscard]] Duration round_trip_of(int socket);  // of what it has sent; 0: not known
+[[nodiscard]] Duration round_trip_of(int socket);  // measured on sent data; 0 if unknown
 
-// Blocks as the socket does. A peer that has closed is an error in errno, never a SIGPIPE.
+// Blocks if the socket is blocking. If the peer has closed, this sets errno and never raises
+// SIGPIPE.
 [[nodiscard]] bool send_all(int socket, std::string_view bytes);
 
-// To a socket of unix(7), an abstract one where `name` begins with @. It is lost when nobody reads.
-void offer_datagram(std::string_view name, std::string_view bytes);
+// Sends a datagram to a unix(7) socket, which is abstract if `name` starts with @. The datagram is
+// lost if no process reads it.
+void try_send_datagram(std::string_view name, std::string_view bytes);
 
 }  // namespace muster

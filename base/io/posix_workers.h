@@ -1,8 +1,8 @@
-// Who does work that may block, each piece on a thread of its own?
+// A thread pool that runs each task on its own thread, for work that may block.
 //
-// A driver (threads); any thread. Who makes or joins a thread waits whenever any process of the
-// machine changes its control group. So a thread waits a while for the next piece, and the caller
-// makes one only when all are busy.
+// A driver (threads); any thread. Creating or joining a thread blocks while any process on the
+// machine changes its control group. An idle thread therefore waits a while for the next task, and
+// the caller creates a thread only when all are busy.
 #pragma once
 
 #include <condition_variable>
@@ -19,13 +19,13 @@ namespace muster {
 
 class PosixWorkers {
  public:
-  // A thread ends when it has had nothing to do for `kept_for`.
+  // A thread exits when it has been idle for `kept_for`.
   explicit PosixWorkers(Duration kept_for = std::chrono::minutes(1)) : kept_for_(kept_for) {}
   ~PosixWorkers();  // waits for all work
   PosixWorkers(const PosixWorkers&) = delete;
   PosixWorkers& operator=(const PosixWorkers&) = delete;
 
-  // `work` must not throw. Exhausted: no thread can be started.
+  // `work` must not throw. Fails with Exhausted if no thread can be started.
   [[nodiscard]] Status run(std::function<void()> work);
   [[nodiscard]] std::size_t busy();
 
@@ -39,10 +39,10 @@ class PosixWorkers {
 
   const Duration kept_for_;
   std::mutex mutex_;
-  bool ending_ = false;  // from then on the lists stay as they are
+  bool ending_ = false;  // once set, the lists do not change
   std::list<Worker> busy_;
-  std::list<Worker> idle_;     // the last to have worked first, so that the others run out
-  std::list<Worker> retired_;  // one at most, which the next one joins
+  std::list<Worker> idle_;     // most recently used first, so that the others time out
+  std::list<Worker> retired_;  // at most one thread; the next thread to retire joins it
 };
 
 }  // namespace muster

@@ -9,7 +9,7 @@
 namespace muster {
 namespace {
 
-constexpr std::int64_t kMemoryMax = 8 << 20;  // of one pattern
+constexpr std::int64_t kMemoryMax = 8 << 20;  // per pattern
 
 }  // namespace
 

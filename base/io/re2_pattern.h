@@ -1,4 +1,4 @@
-// A regular expression from outside: compiled, or refused with the reason.
+// Compiles and matches regular expressions from external input.
 //
 // Driver (RE2). Any thread.
 #pragma once
@@ -17,7 +17,7 @@ namespace muster {
 
 using Pattern = std::shared_ptr<const re2::RE2>;
 
-// InvalidArgument: what is wrong with `pattern`, one line.
+// Fails with InvalidArgument and a one-line description of what is wrong with `pattern`.
 [[nodiscard]] Result<Pattern> compile(const std::string& pattern);
 
 [[nodiscard]] bool is_found(const Pattern& pattern, std::string_view text);

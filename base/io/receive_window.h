@@ -1,8 +1,8 @@
-// How large may the receive window of a download be?
+// Computes the TCP receive window for a download.
 //
-// A core. A server's TCP sends until a queue on the path overflows, and the heartbeats of this node
-// wait in that queue. This window is a little more than the measured rate needs, so it grows until
-// the link is full and no further.
+// A core. A server's TCP sends until a queue on the path overflows, and this node's heartbeats wait
+// in that queue. The window is a little larger than the measured rate needs, so it grows until the
+// link is full and no further.
 #pragma once
 
 #include <algorithm>
@@ -17,10 +17,10 @@ class ReceiveWindow {
   static constexpr std::size_t kBytesMin = std::size_t{64} << 10;
   static constexpr std::size_t kBytesMax = std::size_t{64} << 20;
 
-  // `round_trip`: of the path before the download began.
+  // `round_trip` is the round-trip time of the path before the download started.
   ReceiveWindow(Duration round_trip, Instant now) : round_trip_(round_trip), since_(now) {}
 
-  // Returns the window.
+  // Returns the window size in bytes.
   [[nodiscard]] std::size_t on_received(std::size_t bytes, Instant now) {
     received_ += bytes;
     if (now - since_ < std::max(kMeasuredFor, 2 * round_trip_)) return size_;

@@ -20,7 +20,7 @@ constexpr const char* kBus = "org.freedesktop.DBus";
 constexpr const char* kBusPath = "/org/freedesktop/DBus";
 constexpr const char* kName = "org.freedesktop.systemd1";
 constexpr const char* kUnitPath = "/org/freedesktop/systemd1/unit";
-// A bus lets a connection wait for 128 answers at once, and refuses more.
+// The bus allows 128 pending calls per connection, and refuses more.
 constexpr std::size_t kAskedMax = 64;
 
 std::string system_text(int error) { return std::generic_category().message(-error); }
@@ -55,37 +55,37 @@ Code code_of(std::string_view name) {
 
 struct SdbusSystemd::Library {
   static int on_signal(sd_bus_message* message, void* match, sd_bus_error* /*error*/) {
-    static_cast<Waiting*>(match)->heard(message);
+    static_cast<Waiting*>(match)->handler(message);
     return 0;
   }
   static int on_answer(sd_bus_message* message, void* waiting, sd_bus_error* /*error*/) {
     Waiting& call = *static_cast<Waiting*>(waiting);
-    const Heard heard = std::move(call.heard);
+    const Heard handler = std::move(call.handler);
     SdbusSystemd& self = *call.self;
     self.calls_.erase(call.at);
     --self.asked_;
     self.send_more();
-    if (heard) heard(message);
+    if (handler) handler(message);
     return 0;
   }
 };
 
 Result<std::unique_ptr<SdbusSystemd>> SdbusSystemd::open(std::function<void()> connected,
-                                                         std::chrono::seconds patience) {
+                                                         std::chrono::seconds timeout) {
   std::unique_ptr<SdbusSystemd> made(new SdbusSystemd);
-  if (Status begun = made->begin(std::move(connected), patience); !begun) {
+  if (Status begun = made->begin(std::move(connected), timeout); !begun) {
     return tl::unexpected<Error>(begun.error());
   }
   return made;
 }
 
-Status SdbusSystemd::begin(std::function<void()> connected, std::chrono::microseconds patience) {
+Status SdbusSystemd::begin(std::function<void()> connected, std::chrono::microseconds timeout) {
   if (const int opened = sd_bus_open_system(&bus_); opened < 0) {
     return fail(Code::Unavailable, "cannot reach the system bus: " + system_text(opened));
   }
-  sd_bus_set_method_call_timeout(bus_, static_cast<std::uint64_t>(patience.count()));
+  sd_bus_set_method_call_timeout(bus_, static_cast<std::uint64_t>(timeout.count()));
   const std::string name = kName;
-  // First, so that no change of the owner is missed.
+  // This match comes first, so that no change of the owner is missed.
   match("sender='" + std::string(kBus) + "',member='NameOwnerChanged',arg0='" + name + "'",
         [this](sd_bus_message* message) {
           const char *changed = nullptr, *before = nullptr, *now = nullptr;
@@ -94,7 +94,7 @@ Status SdbusSystemd::begin(std::function<void()> connected, std::chrono::microse
         });
   const auto subscribed = [this, connected = std::move(connected)](sd_bus_message* answer) {
     const auto error = error_of(answer);
-    // A connection may be a subscriber once.
+    // A connection can subscribe only once, so Conflict is not a failure.
     if (error && error->code != Code::Conflict) {
       return fail_with("systemd sends no signals: " + error->text);
     }
@@ -123,16 +123,16 @@ void SdbusSystemd::fail_with(std::string why) {
   if (failed_.empty()) failed_ = std::move(why);
 }
 
-void SdbusSystemd::match(const std::string& rule, Heard heard) {
-  matches_.push_back({this, std::move(heard)});
+void SdbusSystemd::match(const std::string& rule, Heard handler) {
+  matches_.push_back({this, std::move(handler)});
   const std::string signals = "type='signal'," + rule;
   const int added = sd_bus_add_match_async(bus_, nullptr, signals.c_str(), Library::on_signal,
                                            nullptr, &matches_.back());
   if (added < 0) fail_with("the bus: " + system_text(added));
 }
 
-void SdbusSystemd::hear(const std::string& rule, Heard heard) {
-  match("sender='" + owner_ + "'," + rule, std::move(heard));
+void SdbusSystemd::hear(const std::string& rule, Heard handler) {
+  match("sender='" + owner_ + "'," + rule, std::move(handler));
 }
 
 Status SdbusSystemd::call(const char* path, const char* interface, const char* member,

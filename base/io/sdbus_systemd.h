@@ -1,9 +1,9 @@
-// How does one talk to systemd?
+// An asynchronous D-Bus connection to systemd.
 //
-// Driver (libsystemd's sd-bus): a connection to the system bus, or to DBUS_SYSTEM_BUS_ADDRESS. One
-// thread; only wait() waits. What comes is handed to whoever asked for it, from within process().
-// A connection that has failed stays so: the next one begins anew. Only what the owner of systemd's
-// name says is believed, and another owner is a lost connection.
+// Driver (libsystemd's sd-bus). It connects to the system bus, or to DBUS_SYSTEM_BUS_ADDRESS. One
+// thread; only wait() blocks. process() passes each incoming message to its handler. A failed
+// connection does not recover, so the caller must open a new one. Only messages from the owner of
+// systemd's bus name are trusted, and a change of that owner counts as a lost connection.
 #pragma once
 
 #include <chrono>
@@ -27,71 +27,73 @@ inline constexpr const char* kSystemdManager = "org.freedesktop.systemd1.Manager
 class SdbusSystemd {
  public:
   using Heard = std::function<void(sd_bus_message*)>;
-  using Fill =
-      std::function<int(sd_bus_message*)>;  // appends arguments; below 0: failed, as sd-bus
+  // Appends the arguments of a call. A negative result is an error, as in sd-bus.
+  using Fill = std::function<int(sd_bus_message*)>;
 
-  // Whether somebody answers shows later: `connected` is called when systemd is there and tells
-  // what happens to its units. It may call hear() and call(). A call without an answer within
-  // `patience` is answered by an error.
+  // Returns before systemd has answered. `connected` is called once systemd is on the bus and sends
+  // signals about its units; it may call hear() and call(). A call that gets no answer within
+  // `timeout` is answered with an error.
   [[nodiscard]] static Result<std::unique_ptr<SdbusSystemd>> open(
-      std::function<void()> connected, std::chrono::seconds patience = std::chrono::seconds(10));
+      std::function<void()> connected, std::chrono::seconds timeout = std::chrono::seconds(10));
   ~SdbusSystemd();
   SdbusSystemd(const SdbusSystemd&) = delete;
   SdbusSystemd& operator=(const SdbusSystemd&) = delete;
 
-  // From now on signals of systemd that match: "member='UnitNew'", see the D-Bus specification.
-  void hear(const std::string& rule, Heard heard);
-  // `answered` gets the answer, which may be an error: error_of(). A Status that is none: nothing
-  // was sent, and nobody answers.
+  // Passes each later systemd signal that matches `rule` to `handler`. An example of a rule is
+  // "member='UnitNew'"; see the D-Bus specification.
+  void hear(const std::string& rule, Heard handler);
+  // `answered` gets the answer, which may be an error (see error_of()). If call() itself fails,
+  // nothing was sent and `answered` is never called.
   Status call(const char* path, const char* interface, const char* member, const Fill& fill,
               Heard answered);
 
-  // Handles one message that has come; false: there was none. An error: the connection is lost. To
-  // be called after each call() from outside, too.
+  // Handles one received message, and returns false if there was none. An error means that the
+  // connection is lost. Must also be called after each call() that is not made from a handler.
   [[nodiscard]] Result<bool> process();
-  void fail_with(std::string why);  // process() says so
+  void fail_with(std::string why);  // process() then returns this error
 
-  // What to wait for before the next process().
+  // The descriptor, events and deadline to wait for before the next process().
   [[nodiscard]] int descriptor() const;
-  [[nodiscard]] int events() const;  // of poll(2)
+  [[nodiscard]] int events() const;  // for poll(2)
   [[nodiscard]] std::optional<std::chrono::steady_clock::time_point> deadline() const;
-  void wait(std::chrono::microseconds most);  // for that, by who has nothing else to wait for
+  void wait(std::chrono::microseconds most);  // Waits for these, for callers without an event loop.
 
  private:
   struct Waiting {
     SdbusSystemd* self = nullptr;
-    Heard heard;
-    sd_bus_message* question = nullptr;  // not sent yet; null: it was, or this is a match
+    Heard handler;
+    sd_bus_message* question = nullptr;  // the unsent call; null once sent, and for a signal match
     std::list<Waiting>::iterator at{};
   };
-  struct Library;  // what the library calls back
+  struct Library;  // the callbacks for sd-bus
 
   SdbusSystemd() = default;
-  Status begin(std::function<void()> connected, std::chrono::microseconds patience);
-  void match(const std::string& rule, Heard heard);
+  Status begin(std::function<void()> connected, std::chrono::microseconds timeout);
+  void match(const std::string& rule, Heard handler);
   Status send(const char* destination, const char* path, const char* interface, const char* member,
               const Fill& fill, Heard answered);
 
   sd_bus* bus_ = nullptr;
-  std::string failed_;  // why; empty: it is well
-  std::string owner_;   // of systemd's name; empty: not known yet
+  std::string failed_;  // reason for the failure; empty while the connection works
+  std::string owner_;   // owner of systemd's bus name; empty if not known yet
   void send_more();
 
   std::list<Waiting> matches_;
-  std::list<Waiting> calls_;  // oldest first: the first asked_ of them were sent
+  std::list<Waiting> calls_;  // oldest first; the first `asked_` calls have been sent
   std::size_t asked_ = 0;
 };
 
-// Of an answer; nothing: it is none. Codes: NotFound, InvalidArgument, PermissionDenied, Exhausted,
-// Conflict (a unit of that name is there); else Internal.
+// Returns the error in an answer, or nullopt if the call succeeded. The code is NotFound,
+// InvalidArgument, PermissionDenied, Exhausted, Conflict (a unit of that name exists) or Internal.
 [[nodiscard]] std::optional<Error> error_of(sd_bus_message* answer);
 
-// Of a unit, in both directions; empty: it is none.
+// Convert a unit name to its object path and back. unit_at() returns an empty string if the path is
+// not that of a unit.
 [[nodiscard]] std::string unit_path(const std::string& unit);
 [[nodiscard]] std::string unit_at(const char* path);
 
-// Whether this machine was started by systemd and has a bus. Nobody is asked: who begins anew at
-// the same time would not answer.
+// Whether this machine was booted by systemd and has a system bus. This sends no request, because a
+// service that is restarting at that moment would not answer.
 [[nodiscard]] bool runs_systemd();
 
 }  // namespace muster

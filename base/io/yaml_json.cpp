@@ -1,4 +1,4 @@
-// The part of YamlNode that writes it down as JSON.
+// The part of YamlNode that converts a node to JSON.
 #include <algorithm>
 #include <string>
 
@@ -9,9 +9,10 @@
 namespace muster {
 namespace {
 
-// JSON writes it in the same way: so 007 and 1.50 stay texts, as YamlNode::read() has them.
+// Whether JSON would write this number with exactly the same text. 007 and 1.50 therefore stay
+// strings, as in YamlNode::read().
 bool is_number(std::string_view text) {
-  constexpr std::size_t kDigitsMax = 15;  // that every reader of JSON keeps
+  constexpr std::size_t kDigitsMax = 15;  // every JSON reader preserves this many digits
   if (text.starts_with('-')) text.remove_prefix(1);
   const std::size_t point = std::min(text.find('.'), text.size());
   const auto digits = [](std::string_view part) {

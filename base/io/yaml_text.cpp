@@ -11,7 +11,7 @@
 namespace muster {
 namespace {
 
-// Windows' "Unicode" files: a mark of their byte order, or a zero beside each ASCII letter.
+// Detects Windows "Unicode" files by their byte order mark, or by a zero beside each ASCII letter.
 bool is_utf16(std::string_view text) {
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff")) return true;
   return text.size() >= 4 && ((text[0] == '\0') != (text[1] == '\0')) &&
@@ -23,8 +23,8 @@ YamlTree::Odd odd_at(std::size_t at, std::string_view what, bool splits) {
   return {static_cast<int>(at) + 1, "column " + column + " has " + std::string(what), splits};
 }
 
-// What looks like a blank or a quote, and is none to YAML: word processors, web pages and some
-// keyboards write them.
+// Finds characters that look like a space or a quote, but are ordinary text in YAML. Word
+// processors, web pages and some keyboards produce them.
 std::optional<YamlTree::Odd> look_alike(std::string_view line) {
   struct LookAlike {
     std::string_view bytes;
@@ -36,7 +36,7 @@ std::optional<YamlTree::Odd> look_alike(std::string_view line) {
       LookAlike{"\xe2\x80\x83", "an em space (U+2003), where YAML takes plain blanks"},
       LookAlike{"\xe2\x80\x82", "an en space (U+2002), where YAML takes plain blanks"},
       LookAlike{"\xe3\x80\x80", "a wide blank (U+3000), where YAML takes plain ones"},
-      LookAlike{"\xe2\x80\x8b", "a blank without width (U+200B), which is text to YAML"},
+      LookAlike{"\xe2\x80\x8b", "a zero-width space (U+200B), which is text to YAML"},
       LookAlike{"\xe2\x80\x9c", "a curly quote, which is text to YAML: write \""},
       LookAlike{"\xe2\x80\x9d", "a curly quote, which is text to YAML: write \""},
       LookAlike{"\xe2\x80\x9e", "a curly quote, which is text to YAML: write \""},
@@ -58,7 +58,7 @@ std::optional<YamlTree::Odd> look_alike(std::string_view line) {
   return std::nullopt;
 }
 
-// To YAML [fd00::1] is a list, and fd00:: a key.
+// Finds an unquoted IPv6 address. YAML reads [fd00::1] as a list, and fd00:: as a key.
 std::optional<YamlTree::Odd> bare_ipv6(std::string_view line) {
   constexpr std::string_view kOfAddress = "0123456789abcdefABCDEF:.";
   constexpr std::size_t kNone = std::string_view::npos;
@@ -72,7 +72,7 @@ std::optional<YamlTree::Odd> bare_ipv6(std::string_view line) {
     const std::size_t begin = listed ? at - 1 : at;
     const std::size_t sign = line.find_last_not_of(' ', begin - 1);
     if (sign == kNone || std::string_view(":-,[").find(line[sign]) == kNone) continue;
-    const bool in_brackets = !listed && line[sign] == '[';  // and those in quotes
+    const bool in_brackets = !listed && line[sign] == '[';  // the brackets are inside quotes
     if (!in_brackets) return odd_at(begin, "an address of IPv6, which YAML takes in quotes", false);
   }
   return std::nullopt;
@@ -85,7 +85,8 @@ bool is_document_marker(std::string_view line) {
 
 }  // namespace
 
-// yaml-cpp takes byte 4 for the end of the text and guesses UTF-16 from zeros: neither gets in.
+// yaml-cpp treats byte 4 as the end of the text, and guesses UTF-16 from zero bytes. Both bytes are
+// rejected here.
 std::optional<BadByte> first_bad_byte(std::string_view text) {
   if (is_utf16(text)) return BadByte{{}, "this is UTF-16 text: save it as UTF-8"};
   const auto allowed = [](char c) {
@@ -130,18 +131,19 @@ std::map<int, YamlTree::Odd> odd_lines(std::string_view text) {
     if (tab != std::string_view::npos) {
       found = odd_at(tab, "a tab, where YAML takes only blanks", false);
     } else if (line.starts_with("```")) {
-      found = odd_at(0, "a mark of Markdown, which is no YAML: remove it", false);
+      found = odd_at(0, "a Markdown code fence, which is not YAML: remove it", false);
     }
     if (found) odd.emplace(number, std::move(*found));
   }
   return odd;
 }
 
-// A parser may notice what is wrong a line or two behind its cause.
+// The parser may notice an error one or two lines after its cause.
 std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line) {
   constexpr int kLinesBehind = 2;
   const auto from = odd.lower_bound(line);
-  if (odd.contains(line) || from == odd.begin()) return {};  // or that is said anyway
+  // A cause on the line itself is reported anyway.
+  if (odd.contains(line) || from == odd.begin()) return {};
   const auto& [number, found] = *std::prev(from);
   return number + kLinesBehind < line ? "" : "; line " + std::to_string(number) + ", " + found.what;
 }
@@ -150,7 +152,7 @@ DocumentList documents_as_list(std::string_view text) {
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);
   std::string list;
   std::vector<int> first_lines;
-  bool in_prefix = true;  // of a document, where directives may stand
+  bool in_prefix = true;  // before a document's content, where directives are allowed
   for (int number = 1; !text.empty(); ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));

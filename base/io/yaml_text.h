@@ -20,16 +20,17 @@ struct BadByte {
 [[nodiscard]] std::optional<BadByte> first_bad_byte(std::string_view text);
 
 [[nodiscard]] std::map<int, YamlTree::Odd> odd_lines(std::string_view text);
-// What is odd just before this line, to be appended to an error; empty: nothing.
+// Describes a suspicious character just before this line, to be appended to an error message. Empty
+// if there is none.
 [[nodiscard]] std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line);
 
 inline constexpr int kListIndent = 2;
 struct DocumentList {
   std::string text;
-  std::vector<int> first_lines;  // of each item
+  std::vector<int> first_lines;  // the first line of each item
 };
-// The documents as the items of one list, where anchors are valid across them. Lines keep their
-// numbers, and everything moves kListIndent columns to the right.
+// Rewrites the documents as the items of one list, so that anchors are valid across documents.
+// Lines keep their numbers, and all text moves kListIndent columns to the right.
 [[nodiscard]] DocumentList documents_as_list(std::string_view text);
 
 }  // namespace muster

@@ -394,7 +394,7 @@ Status parse_yaml(std::string_view text, YamlTree& tree) {
   if (const auto bad = first_bad_byte(text)) {
     return refuse(bad->at, {"", bad->why});
   }
-  if (const auto excess = too_much_in_brackets(text, kBracketLimits)) {
+  if (const auto excess = find_bracket_excess(text, kBracketLimits)) {
     return refuse(position(text, excess->at), {"", words_of(excess->of)});
   }
   tree.odd = odd_lines(text);

@@ -1,4 +1,4 @@
-// The commands about alerts and outages. A part of base/model/command.h, under its rules.
+// The commands for alerts and outages. A part of base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// These two while a master is older than kAlertingSince.
+// These two commands are used only while a master is older than kAlertingSince.
 struct AlertFiring {
   static constexpr CommandKind kKind{.field = 17, .name = "alert-firing"};
   std::string fingerprint;
@@ -24,26 +24,31 @@ struct AlertResolved {
   bool operator==(const AlertResolved&) const = default;
 };
 
-struct PutAlertDocument {  // the coordinator has read it before it proposes this
+struct PutAlertingConfig {  // the coordinator parses the text before it proposes this
   static constexpr CommandKind kKind{.field = 55,
                                      .name = "put-alert-document",
                                      .role = Role::Admin,
                                      .since = kAlertingSince,
                                      .leaves_plan = true};
   std::string text;
-  bool operator==(const PutAlertDocument&) const = default;
+  bool operator==(const PutAlertingConfig&) const = default;
 };
-// By the coordinator. Of each in `firing` its texts and its start count.
+// Proposed by the coordinator. Only the texts and the start time of each alert in `firing` are
+// used.
 struct ChangeAlerts {
   static constexpr CommandKind kKind{
       .field = 56, .name = "change-alerts", .since = kAlertingSince, .leaves_plan = true};
   AlertSource source = AlertSource::Cluster;
   std::vector<AlertRecord> firing{};
-  std::vector<std::string> ended{};      // fingerprints; with Outside: unless it was renewed
-  std::vector<std::string> forgotten{};  // of those that are over: nobody waits for their end
+  // Fingerprints of resolved alerts. With AlertSource::Outside, an alert that was renewed is
+  // skipped.
+  std::vector<std::string> ended{};
+  // Fingerprints of resolved alerts for which no receiver awaits a notification.
+  std::vector<std::string> forgotten{};
   bool operator==(const ChangeAlerts&) const = default;
 };
-// Of others, such as Prometheus. Each begins, is renewed or, by its `ends_at`, is over.
+// Alerts from an external sender, such as Prometheus. Each alert starts firing, is renewed, or is
+// resolved if its `ends_at` has passed.
 struct PostAlerts {
   static constexpr CommandKind kKind{.field = 57,
                                      .name = "post-alerts",
@@ -53,37 +58,38 @@ struct PostAlerts {
   std::vector<AlertRecord> alerts;
   bool operator==(const PostAlerts&) const = default;
 };
-enum class Telling {
-  Begins,    // it may hear of them from now on: written before anything is sent
-  Accepted,  // it knows that they fire; with `why`: it does not want to know
-  Over,      // it needs no more word of them
-  Failed,    // an event; they are tried on
+enum class NotificationStep {
+  Started,   // the receiver may get the alerts from now on; stored before anything is sent
+  Accepted,  // the receiver knows that the alerts fire; with `why`: it has rejected them
+  Finished,  // the receiver needs no further notification of these alerts
+  Failed,    // an attempt failed; this adds an event, and delivery is retried
 };
-struct NoteTelling {  // AlertRecord::told
+struct RecordNotification {  // updates AlertRecord::notifications
   static constexpr CommandKind kKind{
       .field = 58, .name = "note-telling", .since = kAlertingSince, .leaves_plan = true};
-  Telling what = Telling::Begins;
+  NotificationStep what = NotificationStep::Started;
   std::uint64_t flow = 0;
   std::vector<std::string> fingerprints{};
   std::string receiver{};
   bool escalates = false;
-  std::string why{};  // what the receiver answered
+  std::string why{};  // the receiver's answer
   WallTime at{};
-  bool operator==(const NoteTelling&) const = default;
+  bool operator==(const RecordNotification&) const = default;
 };
-struct AcknowledgeAlert {  // NotFound unless one that fires has such a fingerprint
+struct AcknowledgeAlert {  // NotFound unless a firing alert has such a fingerprint
   static constexpr CommandKind kKind{.field = 59,
                                      .name = "acknowledge-alert",
                                      .role = Role::Operator,
                                      .since = kAlertingSince,
                                      .leaves_plan = true};
-  std::string id;    // a fingerprint, or how one alone begins
-  Duration time{0};  // from Command::at
+  std::string id;    // a fingerprint, or a unique prefix of one
+  Duration time{0};  // counted from Command::at
   std::string comment{};
   bool operator==(const AcknowledgeAlert&) const = default;
 };
 
-struct MoveSilence {  // by the coordinator: one that recurs, to its next occurrence
+// Proposed by the coordinator: moves a recurring silence to its next occurrence.
+struct MoveSilence {
   static constexpr CommandKind kKind{
       .field = 104, .name = "move-silence", .since = kMonitoringSince, .leaves_plan = true};
   std::string id;
@@ -92,13 +98,13 @@ struct MoveSilence {  // by the coordinator: one that recurs, to its next occurr
   bool operator==(const MoveSilence&) const = default;
 };
 
-struct FoundOutages {  // of one workload, for OutageLog::merge()
+struct FoundOutages {  // the outages of one workload, for OutageLog::merge()
   std::string workload;
   std::vector<Outage> outages{};
   bool operator==(const FoundOutages&) const = default;
 };
 inline constexpr std::size_t kOutageLogsAtOnceMax = 256;
-struct RecordOutages {  // by the coordinator
+struct RecordOutages {  // proposed by the coordinator
   static constexpr CommandKind kKind{
       .field = 89, .name = "record-outages", .since = kOutagesSince, .leaves_plan = true};
   std::vector<FoundOutages> found;

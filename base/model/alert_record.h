@@ -1,6 +1,7 @@
-// What do the masters keep of an alert, and of the document that says who is told?
+// The replicated records of alerts and of the alerting configuration.
 //
-// Plain values and pure functions: the part of base/model/cluster_state.h that alerting/ rests on.
+// Plain values and pure functions. This is the part of base/model/cluster_state.h that alerting/
+// uses.
 #pragma once
 
 #include <cstddef>
@@ -16,34 +17,40 @@
 
 namespace muster {
 
-// The state version with the document, the alerts of nodes and others, and who was told of each.
+// The state version that added the alerting configuration, alerts from nodes and external senders,
+// and the record of notifications.
 inline constexpr std::uint32_t kAlertingSince = 7;
 
-inline constexpr std::size_t kAlertsKeptMax = 32'768;    // of a cluster
-inline constexpr std::size_t kAlertsOfNodeMax = 1'000;   // by the rules of one node
-inline constexpr std::size_t kAlertsAtOnceMax = 1'000;   // that begin by one command
-inline constexpr std::size_t kAlertLabelsMax = 64;       // and as many annotations
-inline constexpr std::size_t kAlertBytesMax = 16 << 10;  // of all texts of one alert
-inline constexpr std::size_t kAlertDocumentBytesMax = 128 << 10;
+inline constexpr std::size_t kAlertsKeptMax = 32'768;    // per cluster
+inline constexpr std::size_t kAlertsOfNodeMax = 1'000;   // from the rules of one node
+inline constexpr std::size_t kAlertsAtOnceMax = 1'000;   // alerts that one command may start
+inline constexpr std::size_t kAlertLabelsMax = 64;       // also the limit for annotations
+inline constexpr std::size_t kAlertBytesMax = 16 << 10;  // all texts of one alert together
+inline constexpr std::size_t kAlertingConfigBytesMax = 128 << 10;
 
 enum class AlertSource {
-  Unsaid,   // a coordinator before kAlertingSince: AlertRecord::notified_at says who was told
+  // From a coordinator older than kAlertingSince. AlertRecord::notified_at then shows whether the
+  // receivers were notified.
+  Unspecified,
   Cluster,  // the coordinator's own rules
   Node,     // the rules of the node that the label "node" names
-  Outside,  // somebody has posted it
+  Outside,  // posted by an external sender
 };
 [[nodiscard]] std::string_view to_text(AlertSource source);  // "cluster", "node", "outside"
 
-// One way to a receiver on which an alert may have been told.
-struct AlertTold {
-  std::uint64_t flow = 0;  // alerting::Way::flow
-  WallTime since{};        // the first attempt
-  WallTime accepted_at{};  // when it last took that the alert fires; 0: that is not certain
-  // What it answered to the last attempt on record. With `accepted_at`: it refused for good then.
+// Records that a notification of an alert may have been sent to one receiver, by one route.
+struct NotificationRecord {
+  std::uint64_t flow = 0;  // see alerting::DeliveryPath::flow
+  WallTime since{};        // time of the first attempt
+  // When the receiver last accepted a firing notification; 0 if that is not certain.
+  WallTime accepted_at{};
+  // The receiver's answer to the last recorded attempt. If `accepted_at` is also set, the receiver
+  // permanently rejected the notification at that time.
   std::string problem{};
-  bool operator==(const AlertTold&) const = default;
+  bool operator==(const NotificationRecord&) const = default;
 };
-inline constexpr std::size_t kAlertToldMax = 256;  // of one alert; then the oldest goes
+// Per alert. Beyond this limit, the oldest record is dropped.
+inline constexpr std::size_t kNotificationRecordsMax = 256;
 
 struct AlertAcknowledgement {
   WallTime until{};
@@ -52,40 +59,45 @@ struct AlertAcknowledgement {
   bool operator==(const AlertAcknowledgement&) const = default;
 };
 
-// An alert that fires, or whose end somebody has yet to hear.
+// A firing alert, or a resolved alert of which a receiver has yet to be notified.
 struct AlertRecord {
-  AlertTexts labels;  // with alertname
+  AlertTexts labels;  // including alertname
   AlertTexts annotations;
   WallTime starts_at{};
-  WallTime notified_at{};  // with Unsaid: when all receivers had taken it; 0: not yet
-  AlertSource source = AlertSource::Unsaid;
+  // Only with AlertSource::Unspecified: when all receivers had accepted the alert; 0 if they have
+  // not yet.
+  WallTime notified_at{};
+  AlertSource source = AlertSource::Unspecified;
   bool over = false;
-  WallTime ends_at{};  // when it was over; with Outside before that: when it is, unless renewed
+  // When the alert was resolved. For a firing external alert: when it expires unless it is renewed.
+  WallTime ends_at{};
   std::string generator_url{};
   std::optional<AlertAcknowledgement> acknowledged{};
-  std::vector<AlertTold> told{};
+  std::vector<NotificationRecord> notifications{};
   bool operator==(const AlertRecord&) const = default;
 };
 
-struct AlertDocument {
-  std::string text;  // YAML, with secrets; empty: `alerts` of the coordinator's muster.yaml counts
+struct StoredAlertingConfig {
+  // YAML, including secrets. If empty, `alerts` in the coordinator's muster.yaml applies.
+  std::string text;
   std::uint64_t revision = 0;
   WallTime applied_at{};
   std::string applied_by;
-  bool operator==(const AlertDocument&) const = default;
+  bool operator==(const StoredAlertingConfig&) const = default;
 };
 
-// Alertmanager's: FNV-1a 64 over the sorted labels, each as name 0xFF value 0xFF, in 16
-// hexadecimal digits.
+// The same fingerprint as Alertmanager's: FNV-1a 64 over the sorted labels, each as name 0xFF value
+// 0xFF, in 16 hexadecimal digits.
 [[nodiscard]] std::string fingerprint(const AlertTexts& labels);
 // 16 lower-case hexadecimal digits.
 [[nodiscard]] std::string hex16(std::uint64_t value);
 
-// Empty: there is no such text.
+// Returns the value for `name`, or an empty view if there is none.
 [[nodiscard]] std::string_view text_in(const AlertTexts& texts, std::string_view name);
 // [a-zA-Z_][a-zA-Z0-9_]*, of at most 128 bytes.
 [[nodiscard]] bool valid_label_name(std::string_view name);
-// InvalidArgument: it has no labels, one that cannot be called so, or is beyond the limits above.
+// Fails with InvalidArgument if the alert has no labels, has an invalid label name, or exceeds the
+// limits above.
 [[nodiscard]] Status check_alert(const AlertRecord& alert);
 
 }  // namespace muster

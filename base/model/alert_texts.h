@@ -1,9 +1,9 @@
-// What are an alert's labels, or its annotations, kept in?
+// A compact string map for the labels or annotations of an alert.
 //
-// Core. A map of texts, sorted by name, in one piece of memory that its copies share: a master has
-// tens of thousands, and a std::map would take three times the room. Looking something up reads the
-// names one after the other, and a change makes a new piece: it is for a few dozen. A view into it
-// holds for as long as a copy has it unchanged.
+// Core. The entries are sorted by name and stored in one memory block, which copying shares. A
+// master holds tens of thousands of these maps, and std::map would need three times the memory. A
+// lookup is linear and a change allocates a new block, so the class suits a few dozen entries. A
+// view into the block stays valid as long as some AlertTexts holds the block unchanged.
 #pragma once
 
 #include <cstddef>
@@ -27,7 +27,8 @@ class AlertTexts {
 
   class const_iterator {
    public:
-    using iterator_category = std::input_iterator_tag;  // what it points to lies in itself
+    // The current entry is stored inside the iterator.
+    using iterator_category = std::input_iterator_tag;
     using value_type = AlertTexts::value_type;
     using difference_type = std::ptrdiff_t;
     using pointer = const value_type*;
@@ -50,19 +51,21 @@ class AlertTexts {
       entry_ = {{at + sizeof of, of.first}, {at + sizeof of + of.first, of.second}};
     }
     value_type entry_;
-    std::uint32_t left_ = 0;  // entries, with this one
+    std::uint32_t left_ = 0;  // remaining entries, including the current one
   };
   using iterator = const_iterator;
 
   AlertTexts() = default;
-  // Sorts `entries`. Of those with one name the first counts. Pre: less than 4 GiB together.
+  // Sorts `entries`. If a name occurs several times, the first entry wins. Pre: the entries total
+  // less than 4 GiB.
   explicit AlertTexts(std::span<value_type> entries);
   AlertTexts(std::initializer_list<value_type> entries);
   [[nodiscard]] static AlertTexts of(const std::map<std::string, std::string>& map);
   [[nodiscard]] std::map<std::string, std::string> to_map() const;
 
   [[nodiscard]] std::size_t size() const { return head().first; }
-  [[nodiscard]] std::size_t bytes() const { return head().second; }  // texts, and 8 for each
+  // The size of the texts, plus 8 bytes for each entry.
+  [[nodiscard]] std::size_t bytes() const { return head().second; }
   [[nodiscard]] bool empty() const { return !bytes_; }
   [[nodiscard]] const_iterator begin() const {
     return bytes_ ? const_iterator(bytes_.get() + sizeof(Lengths), head().first) : end();
@@ -77,12 +80,12 @@ class AlertTexts {
     erase_if([&](const value_type& entry) { return entry.first == name; });
   }
   template <class Predicate>
-  void erase_if(const Predicate& ends) {
+  void erase_if(const Predicate& matches) {
     auto first = begin();
-    while (first != end() && !ends(*first)) ++first;
+    while (first != end() && !matches(*first)) ++first;
     if (first == end()) return;
     std::vector<value_type> rest(begin(), end());
-    std::erase_if(rest, ends);
+    std::erase_if(rest, matches);
     *this = AlertTexts(rest);
   }
   void clear() { bytes_.reset(); }
@@ -90,14 +93,15 @@ class AlertTexts {
   friend bool operator==(const AlertTexts& a, const AlertTexts& b) {
     return a.bytes_ == b.bytes_ || a.all() == b.all();
   }
-  // For nlohmann::json, which would make a list of pairs of it.
+  // For nlohmann::json, which would otherwise produce a list of pairs.
   template <class Json>
   friend void to_json(Json& object, const AlertTexts& texts) {
     object = texts.to_map();
   }
 
  private:
-  // Before all: how many entries, and how many bytes with these. Before each: of name and value.
+  // At the start of the block: the number of entries, and the total size including all Lengths.
+  // Before each entry: the lengths of its name and its value.
   struct Lengths {
     std::uint32_t first = 0;
     std::uint32_t second = 0;

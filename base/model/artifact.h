@@ -12,30 +12,30 @@
 
 namespace muster {
 
-// kStateVersion: artifacts, imagePullSecret, and further DNS names in certificates.
+// The kStateVersion that added artifacts, imagePullSecret, and extra DNS names in certificates.
 inline constexpr std::uint32_t kArtifactsSince = 11;
-inline constexpr std::size_t kArtifactsMax = 16;  // of one workload
+inline constexpr std::size_t kArtifactsMax = 16;  // per workload
 inline constexpr std::size_t kArtifactHeadersMax = 16;
 inline constexpr const char* kArtifactsVariable = "MUSTER_ARTIFACTS";
 
 struct Artifact {
   std::string url;
-  std::string sha256;  // of the download, in lower-case hexadecimal
+  std::string sha256;  // checksum of the download, in lower-case hexadecimal
   bool unpack = false;
   std::map<std::string, std::string> headers{};
-  std::map<std::string, std::string> secret_headers{};  // header, name of its secret
+  std::map<std::string, std::string> secret_headers{};  // header name -> secret name
   bool operator==(const Artifact&) const = default;
 };
 using Artifacts = std::vector<Artifact>;
 
-// The last part of its URL's path, as it is written; it may be empty.
+// The last segment of the URL's path, without decoding. It may be empty.
 [[nodiscard]] inline std::string file_name_of(const Artifact& artifact) {
   const std::string path = artifact.url.substr(0, artifact.url.find_first_of("?#"));
   const std::size_t slash = path.rfind('/');
   return slash == path.find("//") + 1 ? "" : path.substr(slash + 1);
 }
 
-// What a node downloads for an instance that it would take over.
+// What a node downloads in advance for an instance that it may have to take over.
 struct Prefetch {
   Artifacts artifacts{};
   std::string image{};
@@ -43,10 +43,10 @@ struct Prefetch {
   bool operator==(const Prefetch&) const = default;
 };
 
-// A short name for an image or for artifacts, by which a node says that it has them. Two downloads
-// may share one, which costs a download at worst.
+// A download key is a short name for an image or for artifacts. A node uses it to report what it
+// has downloaded. Two downloads may share a key, which at worst costs an extra download.
 inline constexpr std::size_t kDownloadKeyBytes = 7;
-inline constexpr std::size_t kDownloadKeysMax = 64;  // of one node
+inline constexpr std::size_t kDownloadKeysMax = 64;  // per node
 [[nodiscard]] inline std::string download_key(const std::string& image) {
   return std::to_string(fnv1a64(image) % 900'000 + 100'000) + " ";
 }
@@ -56,6 +56,6 @@ inline constexpr std::size_t kDownloadKeysMax = 64;  // of one node
   return download_key(checksums);
 }
 
-using DownloadSecrets = std::map<std::string, std::string>;  // in the clear, by name
+using DownloadSecrets = std::map<std::string, std::string>;  // plaintext, by secret name
 
 }  // namespace muster

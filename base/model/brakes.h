@@ -1,7 +1,7 @@
-// When does the coordinator move less than failures ask for?
+// The limits on moves after failures: the mass-failure brake, the move rate and the flap budget.
 //
-// Pure. Settings of the masters (`failover` in muster.yaml): those of the coordinator count. Who
-// places copies and who tells people of them must agree on it.
+// Pure. These are settings of the masters (`failover` in muster.yaml), and the coordinator's values
+// apply. The planner and the alert rules must agree on them.
 #pragma once
 
 #include <cstdint>
@@ -12,20 +12,21 @@
 namespace muster {
 
 struct Brakes {
-  // More than this share of the nodes, and so many at least, failed within the time: the brake
-  // engages. 100 percent: never.
+  // The brake engages when more than `percent` of the nodes, and at least `nodes` nodes, fail
+  // within `within`. With 100 percent it never engages.
   std::uint32_t percent = 40;
   std::uint32_t nodes = 3;
   Duration within = std::chrono::seconds(60);
-  std::uint32_t moves_per_minute = 1000;  // of copies, in the whole cluster; 0: no limit
-  // The flap budget: so many Setbacks of a workload or a node within the time; 0: no limit.
+  std::uint32_t moves_per_minute = 1000;  // instance moves in the whole cluster; 0: no limit
+  // The flap budget: the number of Setbacks that a workload or a node may have within
+  // `flaps_within`; 0: no limit.
   std::uint32_t flaps = 20;  // at most kSetbacksMax
   Duration flaps_within = std::chrono::minutes(10);
   bool operator==(const Brakes&) const = default;
 };
 
-// Until when the flap budget is spent; `now` or earlier: it is not. What a wrong clock dated ahead
-// does not count.
+// Returns the time until which the flap budget is exhausted, or at most `now` if budget is left.
+// Setbacks that a wrong clock dated in the future do not count.
 [[nodiscard]] inline WallTime flapping_until(const Setbacks& setbacks, const Brakes& brakes,
                                              WallTime now) {
   if (brakes.flaps == 0 || setbacks.size() < brakes.flaps) return now;

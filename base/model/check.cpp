@@ -12,7 +12,7 @@ namespace {
 using Millis = WallTime::duration;
 
 constexpr long kDigits = 64;
-constexpr double kLevelsPerE = 180;  // the last level is two hours
+constexpr double kLevelsPerE = 180;  // the highest level represents two hours
 
 std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
   const Result<Permit> permit = permit_for(action, rights);
@@ -101,7 +101,7 @@ std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload) {
                                       .workload = workload.name});
     if (has_own || probe->host.empty()) check.probe.host = endpoint.host;
     if (probe->port == 0) check.probe.port = endpoint.port;
-    check.probe.initial_delay = {};  // nothing is starting
+    check.probe.initial_delay = {};  // an external endpoint has no startup phase
   }
   return checks;
 }
@@ -127,7 +127,7 @@ UptimeHistory history_of(const CheckRecord& record, WallTime now) {
   return history;
 }
 
-// One digit for the state, and two for the logarithm of the time.
+// Encodes a run as one digit for the state, and two digits for the logarithm of the duration.
 void append_run(std::string& recent, CheckRun run) {
   const double micros = std::max(1.0, seconds(run.took) * 1e6);
   const long level = std::min(std::lround(std::log(micros) * kLevelsPerE), kDigits * kDigits - 1);

@@ -1,7 +1,7 @@
-// Health checks of what muster does not run: their specs, their replicated state, and what agents
-// and the coordinator tell each other about them.
+// Health checks of things that muster does not run: their specs, their replicated state, and the
+// messages about them between agents and the coordinator.
 //
-// Plain values and pure functions. All of it exists since kChecksSince.
+// Plain values and pure functions. All of these exist since kChecksSince.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +21,15 @@ namespace muster {
 
 inline constexpr std::size_t kClusterChecksMax = 20'000;
 inline constexpr std::uint64_t kCheckSpecBytesMax = 16 << 10;  // EncodedSize::stored_bytes()
-inline constexpr std::size_t kCheckNameBytesMax = 400;         // of "workload@host:port"
+inline constexpr std::size_t kCheckNameBytesMax = 400;  // long enough for "workload@host:port"
 inline constexpr std::size_t kCheckMessageBytesMax = 512;
 inline constexpr std::uint32_t kDefaultCheckers = 3;
 inline constexpr std::uint32_t kCheckersMax = 15;
-inline constexpr std::size_t kCheckVotesMax = 1000;   // that are stored of one check
+inline constexpr std::size_t kCheckVotesMax = 1000;   // stored per check
 inline constexpr std::size_t kChecksAtOnceMax = 256;  // in one frame or command
-inline constexpr std::size_t kDependenciesMax = 16;   // of one check
-inline constexpr std::size_t kCheckOutagesMax = 10;   // that are stored of one check
-inline constexpr std::size_t kPublicNamesMax = 500;   // of checks and workloads together
+inline constexpr std::size_t kDependenciesMax = 16;   // per check
+inline constexpr std::size_t kCheckOutagesMax = 10;   // stored per check
+inline constexpr std::size_t kPublicNamesMax = 500;   // checks and workloads together
 inline constexpr std::size_t kPublicNameBytesMax = 100;
 
 // From best to worst.
@@ -38,18 +38,18 @@ enum class CheckState { Passing, Warning, Unknown, Failing };
 
 // What a node does when its check fails.
 struct CheckAction {
-  std::vector<std::string> run{};  // argv; one of these two
+  std::vector<std::string> run{};  // argv; either this or restart_unit is set
   std::string restart_unit{};
   std::uint32_t attempts = 3;  // at most, within `interval`
   Duration interval = std::chrono::hours(1);
   bool operator==(const CheckAction&) const = default;
 };
 
-// When a check that fails again and again, but not always, stops passing.
+// The failure rates at which a check that fails intermittently stops passing.
 struct FailedRuns {
   static constexpr std::uint32_t kWindowMin = 10;
   static constexpr std::uint32_t kWindowMax = 64;
-  std::uint32_t window = 40;  // of the latest runs
+  std::uint32_t window = 40;  // number of recent runs that count
   std::uint32_t warning_percent = 25;
   std::uint32_t failing_percent = 50;
   bool operator==(const FailedRuns&) const = default;
@@ -58,38 +58,42 @@ struct FailedRuns {
 struct CheckSpec {
   std::string name;
   ProbeSpec probe{};
-  std::uint32_t count = 0;   // of nodes that run it; 0: the default of its kind
-  std::uint32_t quorum = 0;  // 0: a majority of them
+  std::uint32_t count = 0;   // number of nodes that run the check; 0: the default for its kind
+  std::uint32_t quorum = 0;  // 0: a majority of those nodes
   bool on_every_node = false;
   std::vector<Constraint> constraints{};
   std::string severity = "critical";
   std::map<std::string, std::string> labels{};
-  std::string user{};  // of its programs, files and sockets; empty: the agent's own
+  std::string user{};  // runs programs and opens files and sockets; empty: the agent's user
   SharedOptional<CheckAction> on_failure{};
-  // It probes an external endpoint of this workload, and the coordinator maintains it.
+  // If set, the check probes an external endpoint of this workload, and the coordinator maintains
+  // the check.
   std::string workload{};
-  SharedOptional<CheckRegistration> registered{};  // at an agent, which alone runs it
-  // All below: since kMonitoringSince.
-  Duration retry{0};                         // from a bad run to the next; 0: the default
-  SharedOptional<FailedRuns> failed_runs{};  // nothing: the defaults
-  std::vector<std::string> depends_on{};     // other checks
-  std::string public_name{};                 // on the status page; empty: it is not shown
+  // Set if the check was registered at an agent. Only that agent runs it.
+  SharedOptional<CheckRegistration> registered{};
+  // The members below exist since kMonitoringSince.
+  Duration retry{0};                         // delay after a bad run; 0: the default
+  SharedOptional<FailedRuns> failed_runs{};  // empty: the defaults
+  std::vector<std::string> depends_on{};     // names of other checks
+  std::string public_name{};                 // name on the status page; empty: not shown
   bool operator==(const CheckSpec&) const = default;
 };
 
-// A heartbeat check that the masters watch, as opposed to a TTL check of an agent.
+// True for a heartbeat check that the masters watch, as opposed to a TTL check of an agent.
 [[nodiscard]] inline bool is_pinged(const CheckSpec& spec) {
   return spec.probe.kind == ProbeKind::Heartbeat && !spec.registered;
 }
 [[nodiscard]] CheckSpec registered_check(CheckRegistration registration, ProbeSpec probe);
 [[nodiscard]] bool needs_monitoring_version(const CheckSpec& spec);
-// Each node has a state of its own. Otherwise the nodes vote.
+// True if the check has a separate state on each node. Otherwise the nodes vote on one state.
 [[nodiscard]] bool is_per_node(const CheckSpec& spec);
-// On how many nodes it runs if there are enough; nothing: on all that meet its constraints.
+// The number of nodes that should run the check, or nullopt for all nodes that meet its
+// constraints.
 [[nodiscard]] std::optional<std::uint32_t> checkers_wanted(const CheckSpec& spec);
-// How many of so many checkers must agree.
+// How many of the `checkers` nodes must agree.
 [[nodiscard]] std::size_t quorum_of(const CheckSpec& spec, std::size_t checkers);
-// Why a node with these settings does not run the check, or its action; empty: it does.
+// The node settings that restrict programs. The next two functions explain why they forbid a check
+// or its action, and return an empty string if it is allowed.
 struct ProgramRights {
   bool programs = true;  // allow_workloads
   bool as_root = true;   // allow_root_workloads
@@ -99,39 +103,41 @@ struct ProgramRights {
 [[nodiscard]] std::string why_checker_absent(const CheckSpec& spec);
 
 [[nodiscard]] std::string endpoint_check_name(const std::string& workload, const Address& endpoint);
-// One for each of its external endpoints, if it has a probe that applies to them.
+// Returns one check for each external endpoint of the workload, if it has a probe that applies to
+// them.
 [[nodiscard]] std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload);
 
 // --- the replicated state ---
 
-struct CheckVote {  // what one node saw
+struct CheckVote {  // the result on one node
   NodeName node;
   CheckState state = CheckState::Unknown;
   std::string message{};
-  std::string action{};  // what its CheckAction has done, for people
-  bool absent = false;   // the node is down, which has its own alert
+  std::string action{};  // what the CheckAction has done; human-readable
+  bool absent = false;   // the node is down, which raises its own alert
   bool operator==(const CheckVote&) const = default;
 };
 
 struct CheckRecord {
   CheckSpec spec;
-  std::uint64_t version = 0;  // index of the command that last changed the spec, or pinged it
+  std::uint64_t version = 0;  // index of the last command that changed the spec or pinged the check
   WallTime applied_at{};
-  WallTime first_result_at{};  // 0: there has been none, and no alert fires
+  WallTime first_result_at{};  // 0: no result yet, so no alert fires
   CheckState state = CheckState::Unknown;
   WallTime since{};
   std::string reason{};
-  // By node. With a state for each node: those that do not pass. Else all, unless the check passes.
+  // Sorted by node. A per-node check stores only the votes that are not passing. Any other check
+  // stores all votes, unless the check is passing.
   std::vector<CheckVote> votes{};
-  // Before `since`, oldest first; hours and days without any are left out.
+  // Downtime before `since`, oldest first. Hours and days without downtime are left out.
   std::vector<Downtime> hours{};
   std::vector<Downtime> days{};
   WallTime pinged_at{};
-  // These four: since kMonitoringSince.
-  WallTime started_at{};    // of a heartbeat's job that has not ended; 0: there is none
-  bool job_failed = false;  // by its last ping
-  TimeSpans outages{};      // the latest that have ended
-  TimeSpans planned{};      // downtime, also in the future
+  // These four exist since kMonitoringSince.
+  WallTime started_at{};    // start of a heartbeat's running job; 0: no job is running
+  bool job_failed = false;  // the last ping reported a failure
+  TimeSpans outages{};      // the most recent outages that have ended
+  TimeSpans planned{};      // planned downtime, past and future
   [[nodiscard]] bool has_result() const { return first_result_at != WallTime{}; }
   bool operator==(const CheckRecord&) const = default;
 };
@@ -147,10 +153,11 @@ void each_registered_check(const CowMap<std::string, CheckRecord>& checks, const
   }
 }
 [[nodiscard]] Health health_of(CheckState state);
-// When its service is deregistered unless the check recovers; nothing: it is not.
+// When the check's service will be deregistered unless the check recovers; nullopt if no
+// deregistration is pending.
 [[nodiscard]] std::optional<WallTime> deregistration_deadline(const CheckRecord& record);
 
-// Accounts for the time in its present state, and enters another one.
+// Adds the time in the current state to the check's history, and switches to `state`.
 void change_state(CheckRecord& record, CheckState state, WallTime at);
 
 [[nodiscard]] UptimeHistory history_of(const CheckRecord& record, WallTime now);
@@ -159,50 +166,53 @@ void change_state(CheckRecord& record, CheckState state, WallTime at);
 
 struct CheckOrder {
   CheckSpec spec;
-  std::uint64_t stamp = 0;                       // changes with the spec and with its secrets
-  std::map<std::string, std::string> secrets{};  // in the clear; one that is missing is unavailable
-  TimeSpans planned{};                           // downtime; since kMonitoringSince
+  std::uint64_t stamp = 0;                       // changes when the spec or its secrets change
+  std::map<std::string, std::string> secrets{};  // plaintext; unavailable secrets are left out
+  TimeSpans planned{};                           // planned downtime; since kMonitoringSince
   bool operator==(const CheckOrder&) const = default;
 };
-struct CheckOrders {  // coordinator to agent: what changes; after a registration all again
+struct CheckOrders {  // coordinator to agent: all checks after a registration, then changes
   std::vector<CheckOrder> run{};
   std::vector<std::string> stop{};
   bool operator==(const CheckOrders&) const = default;
 };
 
-// Other nodes repeat the readiness probe of an instance, to see whether clients can connect to it.
-// All of this: since kTrafficSince.
+// Reachability: other nodes repeat an instance's readiness probe to see whether clients can
+// connect. The Reach types exist since kTrafficSince.
 struct ReachId {
   InstanceId instance = 0;
-  bool is_floating = false;  // at its floating IP; else at its endpoint
+  bool is_floating = false;  // probe the floating IP instead of the endpoint
   auto operator<=>(const ReachId&) const = default;
 };
 struct ReachTarget {
   ReachId id;
-  ProbeSpec probe;  // with host, port and period
+  ProbeSpec probe;  // with host, port and period set
   bool operator==(const ReachTarget&) const = default;
 };
-struct ReachOrders {  // coordinator to agent: all its targets on one node, when they change
+// coordinator to agent: all of the agent's targets on one node, on every change
+struct ReachOrders {
   NodeName node;
   std::vector<ReachTarget> targets{};
   bool operator==(const ReachOrders&) const = default;
 };
 inline constexpr std::uint32_t kProbesInSeries = 30;
 inline constexpr Duration kSeriesProbeEvery = std::chrono::milliseconds(150);
-inline constexpr Duration kReachTimeout = std::chrono::milliseconds(900);  // before a second SYN
-struct ReachSeries {  // coordinator to agent: measure the loss of these targets now
+// Expires before TCP sends a second SYN.
+inline constexpr Duration kReachTimeout = std::chrono::milliseconds(900);
+struct ReachSeries {  // coordinator to agent: measure the connection loss to these targets now
   std::uint64_t series = 0;
   std::vector<ReachId> targets{};
-  // The first target's port is also tried on this host, where it could move to; empty: on none.
+  // A host to which the first target could move. The target's port is also probed there. May be
+  // empty.
   std::string other_host{};
   bool operator==(const ReachSeries&) const = default;
 };
 struct ReachResult {
   ReachId id;
-  std::uint64_t series = 0;  // 0: one regular probe, whose outcome differs from the one before
+  std::uint64_t series = 0;  // 0: a regular probe whose outcome differs from the previous one
   std::uint32_t probes = 0;
-  std::uint32_t missed = 0;           // they got no connection
-  bool is_dropped_elsewhere = false;  // nothing came back from ReachSeries::other_host either
+  std::uint32_t missed = 0;           // probes that got no connection
+  bool is_dropped_elsewhere = false;  // ReachSeries::other_host did not respond either
   bool operator==(const ReachResult&) const = default;
 };
 struct ReachResults {  // agent to coordinator
@@ -214,7 +224,7 @@ struct ActionAttempt {
   WallTime at{};
   bool operator==(const ActionAttempt&) const = default;
 };
-struct StoredCheck {  // on the node that runs it
+struct StoredCheck {  // stored on the node that runs the check
   CheckOrder order;
   std::vector<ActionAttempt> attempts{};
   bool operator==(const StoredCheck&) const = default;
@@ -222,46 +232,48 @@ struct StoredCheck {  // on the node that runs it
 
 struct CheckRun {
   CheckState state = CheckState::Unknown;
-  Duration took{};  // to within 1 %
+  Duration took{};  // accurate to 1 %
 };
 inline constexpr std::size_t kRecentRunsMax = 30;
 inline constexpr std::size_t kBytesPerRun = 3;
-// CheckReport::recent is text, so that the reports of all checks stay small.
+// Appends a run to CheckReport::recent, which is encoded as text to keep the reports of all checks
+// small.
 void append_run(std::string& recent, CheckRun run);
 [[nodiscard]] std::vector<CheckRun> runs_in(std::string_view recent);  // oldest first
 
 struct CheckReport {
   std::string name{};
   std::uint64_t stamp = 0;
-  bool decided = false;  // enough runs in a row agree for `state` to count
+  bool decided = false;  // enough consecutive runs agree, so `state` is valid
   CheckState state = CheckState::Unknown;
   std::string message{};
   std::string action{};
-  Duration took{};    // of the last run
-  WallTime ran_at{};  // 0: it has not run yet
-  // These three: since kMonitoringSince.
+  Duration took{};    // duration of the last run
+  WallTime ran_at{};  // 0: the check has not run yet
+  // These three exist since kMonitoringSince.
   std::string recent{};
-  std::uint32_t runs = 0;       // with a known result, in the last 24 hours
-  std::uint32_t good_runs = 0;  // those that have not failed
+  std::uint32_t runs = 0;       // runs with a known result in the last 24 hours
+  std::uint32_t good_runs = 0;  // those of `runs` that did not fail
   bool operator==(const CheckReport&) const = default;
 };
-struct CheckReports {  // agent to coordinator: a new state at once, the rest every few seconds
+// agent to coordinator: state changes immediately, the rest every few seconds
+struct CheckReports {
   std::vector<CheckReport> items{};
   bool operator==(const CheckReports&) const = default;
 };
 
-// What the coordinator knows of one check on one node. It is not replicated.
+// What the coordinator knows about one check on one node. It is not replicated.
 struct CheckObservation {
-  CheckReport report{};  // without its name
+  CheckReport report{};  // `name` is left empty
   StreamId ordered_on = 0;
   bool absent = false;
-  WallTime reworded_at{};  // when a new message was last a reason to write
+  WallTime reworded_at{};  // when a changed message last caused a write to the state
 };
-using CheckObservations = CowMap<std::string, CheckObservation>;  // by "CHECK NODE"
+using CheckObservations = CowMap<std::string, CheckObservation>;  // keyed by "CHECK NODE"
 [[nodiscard]] inline std::string observation_key(const std::string& check, const NodeName& node) {
   return check + " " + node;
 }
-// Calls visit(node, observation) for each checker, by name.
+// Calls visit(node, observation) for each node that runs the check, in order of node name.
 template <class Visit>
 void each_observation(const CheckObservations& all, const std::string& check, const Visit& visit) {
   const std::string prefix = observation_key(check, "");

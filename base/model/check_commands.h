@@ -1,5 +1,5 @@
-// The commands about checks, and about the registered services that own some of them. A part of
-// base/model/command.h, under its rules.
+// The commands for checks, and for the registered services that own some checks. A part of
+// base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>
@@ -25,46 +25,48 @@ struct DeleteCheck {
   bool operator==(const DeleteCheck&) const = default;
 };
 enum class JobEvent { Succeeded, Started, Failed };
-struct PingCheck {  // a ping token of that check may propose it too
+struct PingCheck {  // also allowed with a ping token for this check
   static constexpr CommandKind kKind{
       .field = 84, .name = "ping-check", .role = Role::Operator, .since = kChecksSince};
   std::string name;
-  // These three: since kMonitoringSince.
+  // These three exist since kMonitoringSince.
   JobEvent event = JobEvent::Succeeded;
   std::string message{};
-  Duration age{0};  // for which an agent has kept it
+  Duration age{0};  // how long an agent has held the ping
   bool operator==(const PingCheck&) const = default;
 };
 
-struct CheckChange {  // members as in CheckRecord
+struct CheckChange {  // the members have the same meaning as in CheckRecord
   std::string name;
-  std::uint64_t version = 0;  // it is ignored if the record has another one
+  std::uint64_t version = 0;  // the change is ignored if the record's version differs
   CheckState state = CheckState::Unknown;
   std::string reason{};
   std::vector<CheckVote> votes{};
   bool operator==(const CheckChange&) const = default;
 };
-struct ChangeChecks {  // by the coordinator
+struct ChangeChecks {  // proposed by the coordinator
   static constexpr CommandKind kKind{.field = 85, .name = "change-checks", .since = kChecksSince};
   std::vector<CheckChange> changes;
   bool operator==(const ChangeChecks&) const = default;
 };
 
-// A single check is registered with PutCheck, and deregistered with DeleteCheck.
+// Registers a service with its checks. A single check is registered with PutCheck, and deregistered
+// with DeleteCheck.
 struct RegisterService {
   static constexpr CommandKind kKind{
       .field = 100, .name = "register-service", .role = Role::Operator, .since = kCatalogSince};
   Registration service;
   std::vector<CheckSpec> checks{};
-  bool replace_checks = false;  // its other checks are deleted, but maintenance goes on
+  bool replace_checks = false;  // delete the service's other checks, except for maintenance
   bool operator==(const RegisterService&) const = default;
 };
-struct DeregisterService {  // with its checks
+struct DeregisterService {  // also deletes the service's checks
   static constexpr CommandKind kKind{
       .field = 101, .name = "deregister-service", .role = Role::Operator, .since = kCatalogSince};
   NodeName node;
   std::string id;
-  // By the coordinator: the check that has failed for too long. Conflict unless that is still so.
+  // Set by the coordinator: the check that has been failing for too long. The command fails with
+  // Conflict if that is no longer true.
   std::string failed_check{};
   bool operator==(const DeregisterService&) const = default;
 };

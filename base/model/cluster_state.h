@@ -47,18 +47,18 @@ inline constexpr std::uint32_t kPromisersSince = 12;
 // Of every command whose kind is not newer, so that older masters go on beside newer ones.
 inline constexpr std::uint32_t kCommandVersion = 2;
 // What an agent reads that does not say: the first release.
-inline constexpr std::uint32_t kStateVersionUnsaid = 3;
+inline constexpr std::uint32_t kAssumedStateVersion = 3;
 
 enum class NodeState { Alive, Failed, Left };
 [[nodiscard]] std::string_view to_text(NodeState state);  // "alive", "failed", "left"
 
 // An agent says that it is about to go.
-struct Parting {
+struct ShutdownNotice {
   // It restarts: its workloads run on, and for this long it is waited for. 0: it leaves for good,
   // and other nodes take its workloads over first.
   std::uint32_t return_within_ms = 0;
   [[nodiscard]] bool for_good() const { return return_within_ms == 0; }
-  bool operator==(const Parting&) const = default;
+  bool operator==(const ShutdownNotice&) const = default;
 };
 
 struct NodeInfo {  // what an agent says of itself when it registers
@@ -72,8 +72,8 @@ struct NodeInfo {  // what an agent says of itself when it registers
   std::string version;
   bool master = false;
   bool takes_workloads = true;
-  bool takes_root_workloads = true;                   // those that would run as root there
-  std::uint32_t state_version = kStateVersionUnsaid;  // its kStateVersion
+  bool takes_root_workloads = true;                    // those that would run as root there
+  std::uint32_t state_version = kAssumedStateVersion;  // its kStateVersion
   std::string boot;                    // of this agent process: random, new at every start
   std::vector<std::string> drivers{};  // besides "process", which every agent has
   // What of WorkloadSpec::limits its kernel keeps: "cpu", "memory", "pids".
@@ -127,7 +127,7 @@ struct NodeRecord {
   WallTime since{};  // of the state
   // Membership sees it alive, and its agent has had no stream to the coordinator for a while.
   bool cut_off = false;
-  std::optional<Parting> parting{};  // until an agent registers anew
+  std::optional<ShutdownNotice> shutdown_notice{};  // until an agent registers anew
   Maintenance maintenance = Maintenance::None;
   WallTime drain_by{};  // with Draining: what is still there then is stopped
   Setbacks setbacks{};  // since they were acknowledged; oldest first
@@ -143,7 +143,7 @@ struct NodeRecord {
   [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
     return marks.labels.empty() ? info.labels : marks.own_labels;
   }
-  [[nodiscard]] bool leaves() const { return parting && parting->for_good(); }
+  [[nodiscard]] bool leaves() const { return shutdown_notice && shutdown_notice->for_good(); }
   // Its work is to go elsewhere, and as a master it is not to lead.
   [[nodiscard]] bool vacates() const { return leaves() || maintenance == Maintenance::Draining; }
   bool operator==(const NodeRecord&) const = default;
@@ -164,10 +164,10 @@ struct WorkloadRecord {
   std::vector<FormerSpec> former{};
   bool unmanaged = false;            // its copies are neither probed, restarted nor moved
   Setbacks setbacks{};               // since they were acknowledged; oldest first
-  std::uint32_t address_number = 0;  // ServiceTerms::address_number, where its spec asks for one
+  std::uint32_t address_number = 0;  // ServiceSettings::address_number, where its spec asks for one
   Pins pins{};                       // of this revision
-  Roll roll{};
-  std::optional<Count> count{};
+  WorkloadRollout roll{};
+  std::optional<ReplicaCount> count{};
   // It runs only once and had no instance in the state that was restored, so it may have run since.
   // It is not started until its next revision. Since kLimitsSince.
   bool may_have_run = false;
@@ -181,7 +181,7 @@ struct WorkloadRecord {
   StartTime start_time{};
   std::vector<IndexHome> homes{};  // oldest first
   // How many copies it wants, unless it is a job or on every node.
-  [[nodiscard]] std::uint32_t replicas() const { return count ? count->copies : spec.replicas; }
+  [[nodiscard]] std::uint32_t replicas() const { return count ? count->replicas : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
 };
 
@@ -292,7 +292,7 @@ struct Placement {
   std::uint32_t turn = 0;  // how many it was granted (GrantTurn)
   // All below: since kRolloutsSince.
   WallTime ready_at{};  // by the coordinator's clock; 0: it is not ready
-  Proof proof = Proof::None;
+  RolloutHealth rollout_health = RolloutHealth::None;
   std::uint32_t restarts_before = 0;  // setbacks() when it came to its revision
   std::uint64_t run = 0;              // JobRun::number of which it is an attempt; 0: of none
   WallTime scheduled{};               // JobRun::scheduled of that
@@ -420,7 +420,7 @@ struct DecisionBytes {
 
 // A service IP that no service has now. It is kept for the service that had it last.
 struct FreedServiceIp {
-  std::uint32_t number = 0;  // ServiceTerms::address_number
+  std::uint32_t number = 0;  // ServiceSettings::address_number
   std::uint64_t index = 0;   // of the command that freed it
   bool operator==(const FreedServiceIp&) const = default;
 };
@@ -458,7 +458,7 @@ struct ClusterState {
   std::optional<Brake> brake;
   WallTime brake_released{};    // by an operator: failures until then engage it no more
   CowList<Decision> decisions;  // oldest first; since version 6
-  AlertDocument alerting;
+  StoredAlertingConfig alerting;
   CowMap<std::string, ConfigSet> sets;
   CowMap<std::string, Content> contents;  // by SHA-256, in hex
   CowMap<std::string, SecretRecord> secrets;

@@ -320,11 +320,11 @@ struct SetConditions {  // NodeRecord::conditions
   ComponentFaults faults{};  // NodeRecord::faults
   bool operator==(const SetConditions&) const = default;
 };
-struct NodeParting {  // NodeRecord::parting
+struct NodeShutdownNotice {  // NodeRecord::shutdown_notice
   static constexpr CommandKind kKind{.field = 46, .name = "node-parting", .since = 4};
   NodeName node;
-  Parting parting;
-  bool operator==(const NodeParting&) const = default;
+  ShutdownNotice shutdown_notice;
+  bool operator==(const NodeShutdownNotice&) const = default;
 };
 struct RestartWorkload {  // copy by copy, as a change of its spec
   static constexpr CommandKind kKind{
@@ -417,15 +417,15 @@ using CommandBody =
             ExpireLease, PutToken, DeleteToken, UseJoinToken, RecordCertificate, RevokeNode,
             PutAuthority, RetireAuthority, PutGossipKeys, PutSilence, DeleteSilence,
             RecordUserCertificate, RevokeUserCertificates, ForgetNode, RestartWorkload, NodeCutOff,
-            NodeParting, Activate, SwitchOver, MaintainNode, ManageWorkload, SetBrake, ReleaseBrake,
-            Acknowledge, NoteCommit, PutAlertDocument, ChangeAlerts, PostAlerts, NoteTelling,
-            AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret, Reseal, GrantTurn,
-            StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout, ScaleWorkload,
-            Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode, Rebalance,
-            StepRebalance, KeepMasters, RegisterService, DeregisterService, SetConditions, PutCheck,
-            DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession, RenewSession,
-            DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers, KeepSecond,
-            RecordOutages, ApplyManifest, KeyTransaction, MoveSilence>;
+            NodeShutdownNotice, Activate, SwitchOver, MaintainNode, ManageWorkload, SetBrake,
+            ReleaseBrake, Acknowledge, NoteCommit, PutAlertingConfig, ChangeAlerts, PostAlerts,
+            RecordNotification, AcknowledgeAlert, PutConfig, DeleteConfig, PutSecret, DeleteSecret,
+            Reencrypt, GrantTurn, StepConfig, SteerConfig, NoteHealthy, StepRollout, SteerRollout,
+            ScaleWorkload, Autoscale, KeepSchedule, AdvanceRun, SteerJob, MarkNode, RetireNode,
+            Rebalance, StepRebalance, KeepMasters, RegisterService, DeregisterService,
+            SetConditions, PutCheck, DeleteCheck, PingCheck, ChangeChecks, ChangeKey, CreateSession,
+            RenewSession, DestroySession, ExpireSessions, ResizeDecisionLog, SetPromisers,
+            KeepSecond, RecordOutages, ApplyManifest, KeyTransaction, MoveSilence>;
 extern template struct VariantOperations<CommandBody>;
 
 template <class... Bodies>

@@ -1,6 +1,6 @@
-// What is known of a command by its kind alone?
+// The static properties of each kind of command.
 //
-// Plain values, for base/model/command.h and the headers that have a part of its commands.
+// Plain values, for base/model/command.h and the headers that define some of its commands.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,16 @@
 
 namespace muster {
 
-// What is to be known of a kind of command: each has its kKind.
+// Each command type has a static member kKind of this type.
 struct CommandKind {
-  int field;              // its number in Command of base/wire/wire.proto
-  std::string_view name;  // where it is counted, and in the golden log
-  // The least role of a client that may have it proposed; nothing: no client may. Authorities have
-  // none: their keys never leave the masters.
+  int field;              // the field number in Command in base/wire/wire.proto
+  std::string_view name;  // used in counters and in the golden log
+  // The lowest role with which a client may propose the command; nullopt if no client may. CA
+  // commands have no role, because CA keys never leave the masters.
   std::optional<Role> role{};
-  std::uint32_t since = kCommandVersion;  // the least Command::version that has it
-  bool changes_facts = false;             // applying it may change what every agent has to know
-  // Applying it changes nothing that placements and alerts rest on.
+  std::uint32_t since = kCommandVersion;  // the lowest Command::version that has this command
+  bool changes_facts = false;  // the command may change the rpc::Facts that every agent needs
+  // The command changes nothing that placements and alerts depend on.
   bool leaves_plan = false;
 };
 

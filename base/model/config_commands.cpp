@@ -6,11 +6,10 @@
 
 namespace muster {
 
-Error no_secrets_here() {
-  return {
-      Code::Conflict,
-      "this cluster is plain and reaches beyond loopback, so that anybody on the way could read "
-      "a secret: make a secured one with `muster init`"};
+Error plain_cluster_secret_error() {
+  return {Code::Conflict,
+          "this cluster is plain and reaches beyond loopback, so anyone on the network could read "
+          "a secret: create a secured cluster with `muster init`"};
 }
 
 Status check_files(const std::vector<PutFile>& files) {

@@ -1,5 +1,4 @@
-// What may be proposed to the masters about configuration? A part of base/model/command.h, under
-// its rules.
+// The commands for config sets and secrets. A part of base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>
@@ -15,43 +14,46 @@ namespace muster {
 struct PutFile {
   std::string name;
   std::string bytes;
-  std::string sha256{};  // this and `names` by the coordinator, whatever a client says
+  std::string sha256{};  // the coordinator sets this and `names`, ignoring the client's values
   TemplateNames names{};
   std::uint32_t mode = 0;  // 0: the default; since kSitesSince
   bool operator==(const PutFile&) const = default;
 };
-// InvalidArgument: there is none, a name is none or there twice, or they are beyond a limit.
+// Fails with InvalidArgument if there are no files, a name is invalid or repeated, or a limit is
+// exceeded.
 [[nodiscard]] Status check_files(const std::vector<PutFile>& files);
-// They are within kSmallFileBytesMax and kSmallSetBytesMax.
+// Whether the files are within kSmallFileBytesMax and kSmallSetBytesMax.
 [[nodiscard]] bool are_small(const std::vector<PutFile>& files);
 
-// A new version of a set, and a new revision of each workload that uses it. An admin's where
-// is_own_set().
+// Creates a new version of a config set, and a new revision of each workload that uses the set.
+// Needs the admin role if is_builtin_set().
 struct PutConfig {
   static constexpr CommandKind kKind{
       .field = 60, .name = "put-config", .role = Role::Operator, .since = kConfigSince};
   std::string name;
   std::vector<PutFile> files{};
   std::string comment{};
-  // Conflict unless the newest version is this one; 0: unless there is no such set.
+  // If set, the command fails with Conflict unless this is the newest version. 0 requires that the
+  // set does not exist.
   std::optional<std::uint64_t> expected{};
-  // In place of `files`: those of this version; 0: of the one before the newest.
+  // If set, the files of this version are used instead of `files`. 0 means the version before the
+  // newest.
   std::optional<std::uint64_t> like{};
-  NodeName canary{};    // Rollout::canary
-  std::string shown{};  // these two as in SetVersion, by the coordinator
+  NodeName canary{};    // see Rollout::canary
+  std::string shown{};  // the coordinator sets this and `secrets`; see SetVersion
   std::vector<std::string> secrets{};
   bool operator==(const PutConfig&) const = default;
 };
-struct DeleteConfig {  // Conflict while it is used
+struct DeleteConfig {  // Conflict while the config set is in use
   static constexpr CommandKind kKind{
       .field = 61, .name = "delete-config", .role = Role::Operator, .since = kConfigSince};
   std::string name;
   bool operator==(const DeleteConfig&) const = default;
 };
 
-struct SecretValue {  // as the members of PutSecret
+struct SecretValue {  // the members have the same meaning as in PutSecret
   std::string name;
-  Sealed value{};
+  EncryptedValue value{};
   std::uint64_t equals = 0;
   bool operator==(const SecretValue&) const = default;
 };
@@ -59,54 +61,55 @@ struct PutSecret {
   static constexpr CommandKind kKind{
       .field = 62, .name = "put-secret", .role = Role::Operator, .since = kConfigSince};
   std::string name;
-  Sealed value{};            // the coordinator seals it
-  std::uint64_t equals = 0;  // by the coordinator: the version that has the same value; 0: none
-  std::vector<SecretValue> more{};  // that change in the same step; since kSitesSince
+  EncryptedValue value{};    // the coordinator encrypts it
+  std::uint64_t equals = 0;  // set by the coordinator: the version with the same value; 0: none
+  // Further secrets that change in the same step; since kSitesSince.
+  std::vector<SecretValue> more{};
   bool operator==(const PutSecret&) const = default;
   [[nodiscard]] std::vector<SecretValue> all() const;
 };
-// What a PutSecret gets where it would travel in the clear between machines.
-[[nodiscard]] Error no_secrets_here();
-struct DeleteSecret {  // Conflict while it is used
+// The error for a PutSecret that would be sent unencrypted between machines.
+[[nodiscard]] Error plain_cluster_secret_error();
+struct DeleteSecret {  // Conflict while the secret is in use
   static constexpr CommandKind kKind{
       .field = 63, .name = "delete-secret", .role = Role::Operator, .since = kConfigSince};
   std::string name;
   bool operator==(const DeleteSecret&) const = default;
 };
-// The same value under another key: of a secret's version, or with version 0 the key of the
-// authority with this id.
-struct Reseal {
+// Stores the same value encrypted with another key. The value is a version of a secret or, if
+// `version` is 0, the private key of the CA whose ID is `name`.
+struct Reencrypt {
   static constexpr CommandKind kKind{
       .field = 64, .name = "reseal", .since = kConfigSince, .leaves_plan = true};
   std::string name;
   std::uint64_t version = 0;
-  WallTime at{};  // when that version was put: a name may be deleted and used again
-  Sealed value{};
-  bool operator==(const Reseal&) const = default;
+  WallTime at{};  // when the version was stored; needed because a deleted name can be reused
+  EncryptedValue value{};
+  bool operator==(const Reencrypt&) const = default;
 };
 
-// A copy gets the versions of its workload's revision, if it is of that, and may restart for files
-// that have changed.
+// Gives an instance its turn to update its files. If the instance runs the workload's current
+// revision, it gets that revision's file versions. It may then restart for changed files.
 struct GrantTurn {
   static constexpr CommandKind kKind{.field = 65, .name = "grant-turn", .since = kConfigSince};
   InstanceId instance = 0;
-  bool awaited = true;  // the next one waits until it is ready
+  bool awaited = true;  // the next instance waits until this instance is ready
   bool operator==(const GrantTurn&) const = default;
 };
 
-struct StepConfig {  // ClusterState::rollout goes on, or back
+struct StepConfig {  // advances ClusterState::rollout, or rolls it back
   static constexpr CommandKind kKind{.field = 66, .name = "step-config", .since = kConfigSince};
   std::uint64_t attempt = 0;
   Stage stage = Stage::Canary;
-  std::vector<NodeName> nodes{};  // that are added
+  std::vector<NodeName> nodes{};  // the nodes that this step adds
   std::string why{};
   bool operator==(const StepConfig&) const = default;
 };
-enum class Steering { Pause, Resume, Promote };
-struct SteerConfig {  // Conflict when no version of kAgentsSet is under way
+enum class ConfigRolloutOrder { Pause, Resume, Promote };
+struct SteerConfig {  // Conflict if no version of kAgentsSet is being rolled out
   static constexpr CommandKind kKind{
       .field = 67, .name = "steer-config", .role = Role::Admin, .since = kConfigSince};
-  Steering what = Steering::Pause;
+  ConfigRolloutOrder what = ConfigRolloutOrder::Pause;
   bool operator==(const SteerConfig&) const = default;
 };
 

@@ -42,7 +42,7 @@ std::uint64_t digest_of(const Pins& pins) {
   return digest | 1;
 }
 
-// A directory's name sorts before the names below it, so the more specific entry is put last.
+// A directory's name sorts before the names below it, so the more specific entry is applied last.
 std::map<std::string, FileSpec> single_files(const std::map<std::string, FileSpec>& files,
                                              const Pins& pins) {
   std::map<std::string, FileSpec> all;

@@ -21,7 +21,7 @@ std::string_view take_until(std::string_view& rest, char mark) {
   return taken;
 }
 
-// False: the field is missing.
+// Returns false if the field is missing.
 bool append_placeholder(std::string& out, std::string_view placeholder, const EventFields& fields) {
   if (placeholder == "actor") {
     if (fields.contains("by")) out.append(" by ").append(fields.at("by"));
@@ -35,7 +35,7 @@ bool append_placeholder(std::string& out, std::string_view placeholder, const Ev
   return !value.empty();
 }
 
-// False: one of its fields is missing.
+// Returns false if one of the section's fields is missing.
 bool append_section(std::string& out, std::string_view section, const EventFields& fields) {
   bool complete = true;
   for (out += take_until(section, '{'); !section.empty(); out += take_until(section, '{'))
@@ -102,9 +102,9 @@ std::string one_line_of(std::string text) {
   return text;
 }
 
-// The size that a decision counts with. Replay depends on it, so the formula never changes.
+// The size that a decision adds to the log. Replay depends on it, so the formula must never change.
 std::uint64_t DecisionBytes::of(const Decision& decision) {
-  // About what they take in memory beside their texts. Every master must count the same.
+  // The approximate memory use apart from the texts. Every master must use the same numbers.
   constexpr std::uint64_t kPerDecision = 256;
   constexpr std::uint64_t kPerGround = 48;
   const EventRecord& event = decision.event;

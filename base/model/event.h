@@ -1,8 +1,8 @@
-// Events: what happened in the cluster, as data.
+// Events: structured records of what happened in the cluster.
 //
 // Plain values and pure functions. An event has a kind, a subject and named fields. Its text is
-// rendered from them when it is shown (base/model/event_messages.cpp), so code reads fields and
-// never the text. Events that were stored as sentences get their fields from
+// rendered from these when the event is shown (base/model/event_messages.cpp), so code reads the
+// fields and never the text. Events that were stored as sentences get their fields from
 // base/model/legacy_texts.h.
 #pragma once
 
@@ -22,7 +22,7 @@ namespace muster {
 inline constexpr std::uint32_t kTypedEventsSince = 11;
 inline constexpr std::size_t kEventsMax = 1024;
 
-// No value is empty. "variant" selects one of several messages of a kind.
+// Values are never empty. The field "variant" selects one of several messages for a kind.
 using EventFields = AlertTexts;
 
 struct EventRecord {
@@ -30,14 +30,15 @@ struct EventRecord {
   WallTime at{};
   std::string kind;     // "node-failed", "placed", ...: docs/reference/events.md lists them
   std::string subject;  // "node/n3", "workload/web", "instance/17", "cluster"
-  // One of these two is stored: the sentence before kTypedEventsSince, the fields since.
+  // Only one of these two is stored: the sentence before kTypedEventsSince, and the fields from
+  // then on.
   std::string stored_text{};
   EventFields stored_fields{};
 
   [[nodiscard]] EventFields fields() const;
-  [[nodiscard]] std::string text() const;  // for people only
+  [[nodiscard]] std::string text() const;  // for display only
 
-  // Each is empty, or 0, if the event has no such field.
+  // These return an empty string, or 0, if the event has no such field.
   [[nodiscard]] std::string field(std::string_view name) const;
   [[nodiscard]] std::uint64_t number(std::string_view name) const;
   [[nodiscard]] std::string workload() const { return field("workload"); }
@@ -60,10 +61,10 @@ struct EventMessage {
   std::string_view wording;
 };
 
-// The messages that are shown. They can be reworded freely.
+// The messages that users see. They can be reworded freely.
 [[nodiscard]] std::span<const EventMessage> event_messages();
 
-// Null: `messages` has none for such an event.
+// Returns null if `messages` has no message for such an event.
 [[nodiscard]] const EventMessage* message_for(std::span<const EventMessage> messages,
                                               std::string_view kind, const EventFields& fields);
 
@@ -71,7 +72,7 @@ struct EventMessage {
 [[nodiscard]] std::string render_event(std::span<const EventMessage> messages,
                                        std::string_view kind, const EventFields& fields);
 
-// Text from outside as one line of at most 1 KiB.
+// Converts external text to a single line of at most 1 KiB.
 [[nodiscard]] std::string one_line_of(std::string text);
 
 }  // namespace muster

@@ -10,7 +10,7 @@ namespace {
 constexpr std::chrono::minutes kAvoidedWithin{10};
 constexpr std::size_t kFailuresUntilAvoided = 3;
 
-// What a wrong clock dated ahead does not count.
+// Setbacks that a wrong clock dated in the future do not count.
 bool has_recent(const Setbacks& setbacks, std::size_t count, WallTime now) {
   if (setbacks.size() < count) return false;
   const WallTime oldest = setbacks.at(setbacks.size() - count).at;
@@ -34,23 +34,23 @@ std::string_view to_text(ConditionKind kind) {
   return "";
 }
 
-bool is_sick(const NodeRecord& node) {
+bool is_unhealthy(const NodeRecord& node) {
   return std::ranges::any_of(node.conditions, [](const NodeCondition& one) {
     return one.kind != ConditionKind::Interface;
   });
 }
 
-const NodeCondition* link_trouble(const NodeRecord& node, std::string_view interface) {
+const NodeCondition* link_condition(const NodeRecord& node, std::string_view interface) {
   for (const NodeCondition& one : node.conditions) {
     if (one.kind == ConditionKind::Interface && one.interface == interface) return &one;
   }
   return nullptr;
 }
 
-const NodeCondition* link_trouble(const NodeRecord& node, const WorkloadSpec& spec) {
+const NodeCondition* link_condition(const NodeRecord& node, const WorkloadSpec& spec) {
   if (node.conditions.empty()) return nullptr;
   for (const FloatingAddress& address : floating_addresses(spec)) {
-    if (const NodeCondition* found = link_trouble(node, address.interface)) return found;
+    if (const NodeCondition* found = link_condition(node, address.interface)) return found;
   }
   return nullptr;
 }
@@ -70,9 +70,9 @@ const StartFailure* start_failure(const WorkloadRecord& record, std::uint64_t re
   return nullptr;
 }
 
-// What a wrong clock dated ahead does not count.
+// A failure that a wrong clock dated far in the future does not count.
 bool is_recent(const StartFailure& failure, WallTime now) {
-  return std::chrono::abs(now - failure.at) < kStartFailureCounts;
+  return std::chrono::abs(now - failure.at) < kStartFailureLifetime;
 }
 
 std::string start_failures_text(const WorkloadRecord& record, std::uint64_t revision) {
@@ -106,7 +106,7 @@ bool is_reachable(const ClusterState& state, const WorkloadSpec& spec, const Pla
   const auto node = state.nodes.find(instance.node);
   return !instance.lost && node != state.nodes.end() &&
          !(instance.leased() && node->second.cut_off) &&
-         link_trouble(node->second, spec) == nullptr;
+         link_condition(node->second, spec) == nullptr;
 }
 
 UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
@@ -115,23 +115,24 @@ UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record
   return log != state.outages.end() ? log->second.history(now) : UptimeHistory{};
 }
 
-WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& copy) {
+WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& placement) {
   const bool is_probed =
       spec.readiness || spec.startup || (spec.group && !spec.group->check.empty());
-  return is_probed ? copy.ready_at : copy.ready_at + kUnprobedCountsAfter;
+  return is_probed ? placement.ready_at : placement.ready_at + kUnprobedCountsAfter;
 }
 
-bool counts_as_ready(const WorkloadSpec& spec, const Placement& copy, WallTime now) {
-  if (copy.status.phase != Phase::Ready) return false;
-  return now >= ready_counts_at(spec, copy) || now < copy.ready_at;  // or a clock was set back
+bool counts_as_ready(const WorkloadSpec& spec, const Placement& placement, WallTime now) {
+  if (placement.status.phase != Phase::Ready) return false;
+  // The second test covers a clock that was set back.
+  return now >= ready_counts_at(spec, placement) || now < placement.ready_at;
 }
 
-// An older agent does not measure it.
-std::uint32_t start_ms_of(const Placement& copy) {
+// An older agent does not measure the start time, so it is estimated.
+std::uint32_t start_ms_of(const Placement& placement) {
   constexpr std::int64_t kSupposedMaxMs = 150'000;
-  if (copy.start_ms != 0) return copy.start_ms;
-  return static_cast<std::uint32_t>(
-      std::clamp<std::int64_t>((copy.ready_at - copy.placed_at).count(), 0, kSupposedMaxMs));
+  if (placement.start_ms != 0) return placement.start_ms;
+  return static_cast<std::uint32_t>(std::clamp<std::int64_t>(
+      (placement.ready_at - placement.placed_at).count(), 0, kSupposedMaxMs));
 }
 
 }  // namespace muster

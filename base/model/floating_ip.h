@@ -1,4 +1,4 @@
-// The floating IPs of a workload, parsed.
+// Parses the floating IPs of a workload.
 #pragma once
 
 #include <set>
@@ -8,7 +8,7 @@
 
 namespace muster {
 
-// Without the lengths of their prefixes.
+// Returns the addresses without their prefix lengths.
 [[nodiscard]] inline std::set<IpAddress> floating_ips(const WorkloadSpec& spec) {
   std::set<IpAddress> ips;
   for (const FloatingAddress& address : floating_addresses(spec)) {

@@ -6,16 +6,16 @@ namespace {
 std::vector<const Placement*> listed(const ClusterState& state,
                                      const InstanceIndex::Instances& index,
                                      std::string Placement::*by, const std::string& name) {
-  std::vector<const Placement*> copies;
+  std::vector<const Placement*> placements;
   if (const auto known = index.find(name); known != index.end()) {
     for (const InstanceId instance : known->second)
-      copies.push_back(&state.placements.at(instance));
+      placements.push_back(&state.placements.at(instance));
   }
   for (auto it = state.placements.lower_bound(state.instance_index.next);
        it != state.placements.end(); ++it) {
-    if (it->second.*by == name) copies.push_back(&it->second);
+    if (it->second.*by == name) placements.push_back(&it->second);
   }
-  return copies;
+  return placements;
 }
 
 void unlist(InstanceIndex::Instances& index, const std::string& name, InstanceId instance) {
@@ -48,9 +48,9 @@ void index_placements(ClusterState& state) {
 }
 
 void erase_placement(ClusterState& state, InstanceId instance) {
-  const Placement& copy = state.placements.at(instance);
-  unlist(state.instance_index.of_workload, copy.workload, instance);
-  unlist(state.instance_index.on_node, copy.node, instance);
+  const Placement& placement = state.placements.at(instance);
+  unlist(state.instance_index.of_workload, placement.workload, instance);
+  unlist(state.instance_index.on_node, placement.node, instance);
   state.placements.erase(instance);
 }
 

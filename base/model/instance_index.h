@@ -1,8 +1,9 @@
 // The index of instances by workload and by node.
 //
-// Core. A placement never changes its workload or its node, and a new one has a higher number than
-// all before. So ClusterState::instance_index only has to catch up, and what it lacks is read from
-// the end of the placements: answers are right for a state that was just decoded, too.
+// Core. A placement never changes its workload or its node, and a new placement has a higher number
+// than all earlier ones. ClusterState::instance_index may therefore lag behind: lookups read the
+// missing entries from the end of the placements. The results are also correct for a state that was
+// just decoded.
 #pragma once
 
 #include <string>
@@ -14,27 +15,28 @@ namespace muster {
 
 using Placements = std::vector<const Placement*>;  // ordered by instance
 
-// The pointers end with the next change of `state.placements`.
+// The pointers are valid until the next change of `state.placements`.
 [[nodiscard]] Placements placements_of(const ClusterState& state, const std::string& workload);
 [[nodiscard]] Placements placements_on(const ClusterState& state, const NodeName& node);
 
-// Lets `change` have those of `copies` of which `concerns` says true. The others stay shared.
+// Calls `change` for each of `placements` for which `concerns` returns true. The other placements
+// stay shared.
 template <class Concerns, class Change>
-void edit_placements(ClusterState& state, const Placements& copies, const Concerns& concerns,
+void edit_placements(ClusterState& state, const Placements& placements, const Concerns& concerns,
                      const Change& change) {
   std::vector<InstanceId> instances;
-  for (const Placement* copy : copies) {
-    if (concerns(*copy)) instances.push_back(copy->instance);
+  for (const Placement* placement : placements) {
+    if (concerns(*placement)) instances.push_back(placement->instance);
   }
   for (const InstanceId instance : instances) change(state.placements[instance]);
 }
 template <class Change>
-void edit_placements(ClusterState& state, const Placements& copies, const Change& change) {
+void edit_placements(ClusterState& state, const Placements& placements, const Change& change) {
   edit_placements(
-      state, copies, [](const Placement& /*any*/) { return true; }, change);
+      state, placements, [](const Placement& /*any*/) { return true; }, change);
 }
 
-void index_placements(ClusterState& state);                      // those that are new
-void erase_placement(ClusterState& state, InstanceId instance);  // Pre: it is there
+void index_placements(ClusterState& state);  // adds the new placements to the index
+void erase_placement(ClusterState& state, InstanceId instance);  // Pre: the placement exists
 
 }  // namespace muster

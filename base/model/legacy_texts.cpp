@@ -161,7 +161,7 @@ constexpr EventMessage kFrozenMessages[] = {
     {"lease-expired", "the lease {lease} of {holder} expired, it was not renewed for {ttl_ms} ms"},
 };
 
-// What follows the last `mark` in `text`, up to the next space. Empty: there is no such mark.
+// The text after the last `mark` in `text`, up to the next space. Empty if the mark is missing.
 std::string_view word_after(std::string_view text, std::string_view mark) {
   const std::size_t at = text.rfind(mark);
   if (at == std::string_view::npos) return {};

@@ -1,9 +1,9 @@
 // The sentences that released versions store or compare, and the only code that parses sentences.
 //
-// Pure. Before kTypedEventsSince the masters stored each event as a sentence, and read facts back
-// out of it. Such events are still in snapshots, and are still made while an older master is in the
-// cluster. Nothing in this file may be reworded: the golden log's hashes and older agents rely on
-// it.
+// Pure. Before kTypedEventsSince, the masters store each event as a sentence and parse facts out of
+// it. Such events are still in snapshots, and are still created while an older master is in the
+// cluster. No string in this file may be reworded, because the golden log's hashes and older agents
+// rely on them.
 #pragma once
 
 #include <span>
@@ -15,30 +15,32 @@
 
 namespace muster {
 
-// Texts that are codes of the protocol, because older agents, masters and clients compare them.
-// InstanceStatus::why of a process that an agent found running at its start.
+// These texts are part of the protocol, because older agents, masters and clients compare them.
+//
+// InstanceStatus::why of a process that was already running when its agent started.
 inline constexpr std::string_view kAdopted = "adopted";
-// InstanceStatus::why of a process that ended while its agent was down: its outcome is unknown.
+// InstanceStatus::why of a process that exited while its agent was down. Its outcome is unknown.
 inline constexpr const char* kUnwatched = "ended while no agent watched";
-// The Outcome of PostAlerts when there was room for all.
+// The Outcome of PostAlerts when there was room for all alerts.
 inline constexpr std::string_view kAllAlertsTaken = "alerts taken";
-// StepRebalance::why of a rebalance that ends well.
+// StepRebalance::why of a rebalance that ends successfully.
 inline constexpr const char* kBalanced = "no move would help";
 
 // The messages as older masters store them. Answers to commands use them too, because the state
-// remembers answers.
+// stores those answers.
 [[nodiscard]] std::span<const EventMessage> frozen_event_messages();
 [[nodiscard]] std::string legacy_event_text(std::string_view kind, const EventFields& fields);
 
-// The fields that can be recovered from a stored sentence: those that code reads.
+// Recovers the fields that code reads from a stored sentence.
 [[nodiscard]] EventFields legacy_event_fields(std::string_view kind, std::string_view subject,
                                               std::string_view text);
 
-// For a Setback that was stored with its sentence alone.
+// These two classify a Setback that was stored with only its sentence.
 [[nodiscard]] bool is_legacy_failover(std::string_view what);
 [[nodiscard]] bool is_legacy_move_off(std::string_view what, const NodeName& node);
 
-// For an older master's refusal to change this config set: its version is not the expected one.
+// Whether an older master refused to change this config set because its version was not the
+// expected one.
 [[nodiscard]] bool is_legacy_precondition_failure(const Error& error, const std::string& set);
 
 }  // namespace muster

@@ -9,14 +9,14 @@ namespace {
 using namespace std::string_view_literals;
 
 constexpr std::array kNeededUnits{"dbus"sv, "dbus-broker"sv, "user"sv};
-// A node needs these too, and survives their restart.
+// A node needs these units too, but survives their restart.
 constexpr std::array kRestartableUnits{
     "getty"sv,        "networking"sv,       "NetworkManager"sv,   "ssh"sv,
     "sshd"sv,         "systemd-journald"sv, "systemd-logind"sv,   "systemd-networkd"sv,
     "systemd-oomd"sv, "systemd-nspawn"sv,   "systemd-resolved"sv, "systemd-timesyncd"sv,
     "systemd-udevd"sv};
 
-// "web" of "web@blue.service" and of "web.service".
+// Returns "web" for both "web@blue.service" and "web.service".
 std::string_view unit_stem(std::string_view unit) {
   return unit.substr(0, std::min(unit.find('@'), unit.rfind('.')));
 }
@@ -43,7 +43,7 @@ NodeAction action_of(const ProbeSpec& probe, const std::string& user) {
   using Kind = NodeAction::Kind;
   const ProbeOptions& options = options_of(probe);
   if (probe.kind == ProbeKind::Exec) return {Kind::Run, user};
-  // The CAs to trust are read as the agent's user, because they are cached for all probes.
+  // The CA file is read as the agent's user, because it is cached for all probes.
   if (options.file.empty()) return {options.ca_file.empty() ? Kind::Observe : Kind::ReadFile};
   if (probe.kind != ProbeKind::Tcp) return {Kind::ReadFile, user};
   const bool sends = !options.payload.empty() || !options.payload_secret.empty();

@@ -1,6 +1,7 @@
-// The one rule that says what a node does on an operator's behalf, and with which rights.
+// Decides which actions a node may perform on an operator's behalf, and with which rights.
 //
-// Pure. The gate of each node enforces it. The coordinator uses it to choose the nodes of a check.
+// Pure. This is the only place that defines the rule. The gate of each node enforces it, and the
+// coordinator uses it to choose the nodes for a check.
 #pragma once
 
 #include <string>
@@ -15,29 +16,29 @@ namespace muster {
 struct NodeAction {
   enum class Kind {
     Observe,      // a network probe, or reading what every user of the node can read
-    ReadFile,     // the size and age of a file, or the process id in it
+    ReadFile,     // read the size and age of a file, or the process ID in it
     ReadSocket,   // connect to a Unix socket, and read
-    WriteSocket,  // also send to it, which may run commands there
-    Run,          // start a program, a container or a unit, or download what that needs
+    WriteSocket,  // also write to the socket, which may make the server run commands
+    Run,          // start a program, a container or a unit, or download files for it
     RestartUnit,
-    Finish,  // run a hook that ends an instance. The hook was allowed when the instance started
+    Finish,  // run a hook that stops an instance; the hook was allowed when the instance started
   };
   Kind kind = Kind::Run;
-  std::string user{};  // empty: the agent's own, which counts as root
-  std::string unit{};  // the existing systemd unit that it starts or restarts
+  std::string user{};  // empty: the agent's user, which counts as root
+  std::string unit{};  // the existing systemd unit that the action starts or restarts
 };
 
 [[nodiscard]] NodeAction action_of(const ProbeSpec& probe, const std::string& user);
-// Pre: it has onFailure.
+// Pre: the check has onFailure.
 [[nodiscard]] NodeAction repair_action_of(const CheckSpec& check);
 
-// PermissionDenied: the text names the setting or the unit.
+// Fails with PermissionDenied and a message that names the setting or the unit.
 [[nodiscard]] Result<Permit> permit_for(const NodeAction& action, ProgramRights rights);
 
-// Why no workload may be this unit; empty: one may. A node needs these units, and stopping or
-// moving one would take the node or its agent down.
+// Explains why a workload may not use this unit; empty if it may. A node needs the reserved units:
+// stopping or moving one would take down the node or its agent.
 [[nodiscard]] std::string why_reserved(std::string_view unit);
-// Why no check may restart this unit; empty: one may.
+// Explains why a check may not restart this unit; empty if it may.
 [[nodiscard]] std::string why_not_restartable(std::string_view unit);
 
 }  // namespace muster

@@ -10,10 +10,10 @@ namespace muster {
 namespace {
 
 constexpr std::array<std::string_view, 11> kKindNames{
-    // as ProbeKind
+    // In the order of ProbeKind.
     "http", "tcp", "exec", "grpc", "tls", "icmp", "dns", "unit", "process", "file", "heartbeat"};
 
-// 0: it is none.
+// Returns 0 if the text is not an HTTP status code.
 int status_code(std::string_view text) {
   int code = 0;
   const char* const end = text.data() + text.size();
@@ -70,7 +70,7 @@ bool needs_port(const ProbeSpec& probe) {
 }
 
 std::string url_of(const ProbeSpec& probe) {
-  std::string authority = Address{plain_host(probe.host), probe.port}.text();
+  std::string authority = Address{normalized_host(probe.host), probe.port}.text();
   if (probe.port == (probe.scheme == "https" ? 443 : 80)) authority.erase(authority.rfind(':'));
   return probe.scheme + "://" + authority + probe.path;
 }
@@ -78,7 +78,7 @@ std::string url_of(const ProbeSpec& probe) {
 std::string target_of(const ProbeSpec& probe) {
   const ProbeOptions& options = options_of(probe);
   if (probe.kind == ProbeKind::Http) return url_of(probe);
-  if (needs_port(probe)) return Address{plain_host(probe.host), probe.port}.text();
+  if (needs_port(probe)) return Address{normalized_host(probe.host), probe.port}.text();
   if (probe.kind == ProbeKind::Exec) return probe.command.empty() ? "" : probe.command.front();
   if (probe.kind == ProbeKind::Icmp) return probe.host;
   if (probe.kind == ProbeKind::Dns && !probe.host.empty()) return options.name + "@" + probe.host;

@@ -1,6 +1,6 @@
-// What do agents measure of their copies for gates and autoscalers?
+// The measurements that agents take of their instances, for rollout gates and autoscalers.
 //
-// Plain values. The coordinator asks, and alone hears the answers: none is replicated.
+// Plain values. The coordinator requests them and is their only receiver. They are not replicated.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +16,29 @@
 namespace muster {
 
 inline constexpr Duration kSampleEvery = std::chrono::seconds(5);
-inline constexpr Duration kReadingLasts = 3 * kSampleEvery;  // then it is as if none had come
+// an older reading counts as missing
+inline constexpr Duration kReadingLifetime = 3 * kSampleEvery;
 
-struct SampleAsk {
-  InstanceId instance = 0;  // that is ready
-  Measure measure{};        // with the port that this copy has
-  Resources resources{};    // of which percentages are
-  std::string host{};       // Metric: where that port is
-  auto operator<=>(const SampleAsk&) const = default;
+struct SampleRequest {
+  InstanceId instance = 0;  // a ready instance
+  Measure measure{};        // with this instance's port filled in
+  Resources resources{};    // the base for percentages
+  std::string host{};       // MeasureKind::Metric: the host of that port
+  auto operator<=>(const SampleRequest&) const = default;
 };
-struct SamplesWanted {  // coordinator to agent: all, and again when that changes
-  std::vector<SampleAsk> asks;
+struct SamplesWanted {  // coordinator to agent: the complete list, on every change
+  std::vector<SampleRequest> asks;
   bool operator==(const SamplesWanted&) const = default;
 };
 
 struct Reading {
   InstanceId instance = 0;
-  Measure measure{};  // as it was asked for
+  Measure measure{};  // as in the request
   Millionths value = 0;
-  std::string problem{};  // for people; not empty: there is no value
+  std::string problem{};  // human-readable; if set, there is no value
   bool operator==(const Reading&) const = default;
 };
-struct Readings {  // agent to coordinator; of a rate none before its second sample
+struct Readings {  // agent to coordinator; a rate is reported only from its second sample on
   std::vector<Reading> all;
   bool operator==(const Readings&) const = default;
 };

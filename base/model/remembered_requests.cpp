@@ -11,7 +11,7 @@ namespace muster {
 namespace {
 
 constexpr std::size_t kPerPage = 64;
-constexpr int kLevels = 4;  // of the index
+constexpr int kLevels = 4;  // depth of the index tree
 constexpr std::size_t kBranches = 8;
 
 std::uint32_t hash_of(std::string_view id) {
@@ -21,8 +21,8 @@ std::uint32_t hash_of(std::string_view id) {
 
 std::size_t branch(std::uint32_t hash, int level) { return (hash >> (3 * level)) % kBranches; }
 
-// A page holds kPerPage records, each as its difference from the one before. Ids mostly end in
-// random hexadecimal digits, and these take half a byte each.
+// A page holds kPerPage records, each encoded as its difference from the previous record. Most IDs
+// end in random hexadecimal digits, which take half a byte each.
 constexpr std::string_view kHexDigits = "0123456789abcdef";
 
 class PageWriter {
@@ -100,21 +100,22 @@ class PageReader {
 
 }  // namespace
 
-// A tree by the bits of an id's hash, of which a change copies the path. Few branches and wide
-// leaves, because a copied pointer costs more than a copied number: it writes to what it points to.
-// A leaf drops what was forgotten when it is next added to.
+// A node of the index, which is a tree over the bits of an ID's hash. A change clones the path to
+// its leaf. The tree has few branches and wide leaves, because copying a shared pointer also writes
+// to its target, and so costs more than copying a number. A leaf drops forgotten requests the next
+// time a request is added to it.
 struct RememberedRequests::Node {
   struct Place {
     std::uint32_t hash;
-    std::uint32_t position;  // its low bits: the id is compared in any case
+    std::uint32_t position;  // only the low bits; a lookup compares the ID anyway
 
-    // 1: the newest, given the position of the next one.
+    // Returns 1 for the newest request. `next` is the position of the next request.
     [[nodiscard]] std::uint32_t age(std::uint64_t next) const {
       return static_cast<std::uint32_t>(next) - position;
     }
   };
-  std::array<std::shared_ptr<Node>, kBranches> below;  // null: nothing is there
-  std::vector<Place> places;                           // of a leaf
+  std::array<std::shared_ptr<Node>, kBranches> below;  // null for an empty branch
+  std::vector<Place> places;                           // only in a leaf
 };
 
 RequestRecord RememberedRequests::at(std::size_t rank) const {
@@ -177,7 +178,7 @@ bool RememberedRequests::operator==(const RememberedRequests& other) const {
   return same;
 }
 
-// Every request asks for it once the list is full, so the first page is read only once.
+// Once the list is full, every request calls this, so the times of the first page are cached.
 std::uint64_t RememberedRequests::oldest_done_ms() {
   const std::uint64_t page = first_ / kPerPage;
   if (page >= pages_.next()) return unpacked_.at(first_).done_ms;
@@ -205,7 +206,7 @@ void RememberedRequests::add_to_index(std::string_view id) {
   Node* node = &unshare(index_);
   for (int level = 0; level < kLevels; ++level) node = &unshare(node->below[branch(hash, level)]);
   std::erase_if(node->places, [&](const Node::Place& place) { return place.age(next()) > size(); });
-  node->places.reserve(node->places.size() + 1);  // push_back() would double it
+  node->places.reserve(node->places.size() + 1);  // push_back() would double the capacity
   node->places.push_back({hash, static_cast<std::uint32_t>(next())});
 }
 

@@ -4,29 +4,31 @@
 
 namespace muster {
 
-RollState state_of(const Roll& roll) {
-  if (!roll.open()) return roll.like != 0 ? RollState::Reverted : RollState::Done;
-  if (roll.pause == Pause::Failed) return RollState::Failed;
-  if (roll.pause != Pause::No) return RollState::Paused;
-  if (roll.like != 0) return RollState::Reverting;
-  return roll.awaits ? RollState::AwaitsPromotion : RollState::Rolling;
+RolloutState state_of(const WorkloadRollout& roll) {
+  if (!roll.open()) return roll.rollback_to != 0 ? RolloutState::Reverted : RolloutState::Done;
+  if (roll.pause == Pause::Failed) return RolloutState::Failed;
+  if (roll.pause != Pause::No) return RolloutState::Paused;
+  if (roll.rollback_to != 0) return RolloutState::Reverting;
+  return roll.awaits_promotion ? RolloutState::AwaitsPromotion : RolloutState::Rolling;
 }
 
-std::string_view to_text(RollState state) {
+std::string_view to_text(RolloutState state) {
   switch (state) {
-    case RollState::Done: break;
-    case RollState::Rolling: return "rolling";
-    case RollState::AwaitsPromotion: return "awaits-promotion";
-    case RollState::Paused: return "paused";
-    case RollState::Reverting: return "reverting";
-    case RollState::Reverted: return "reverted";
-    case RollState::Failed: return "failed";
+    case RolloutState::Done: break;
+    case RolloutState::Rolling: return "rolling";
+    case RolloutState::AwaitsPromotion: return "awaits-promotion";
+    case RolloutState::Paused: return "paused";
+    case RolloutState::Reverting: return "reverting";
+    case RolloutState::Reverted: return "reverted";
+    case RolloutState::Failed: return "failed";
   }
   return "done";
 }
 
-std::string_view to_text(Fate fate) {
-  return fate == Fate::Done ? "done" : fate == Fate::Superseded ? "superseded" : "reverted";
+std::string_view to_text(RevisionOutcome outcome) {
+  return outcome == RevisionOutcome::Done         ? "done"
+         : outcome == RevisionOutcome::Superseded ? "superseded"
+                                                  : "reverted";
 }
 
 std::string_view to_text(RunState state) {

@@ -1,6 +1,6 @@
-// What do the masters keep of a workload's changes, and of a job's runs?
+// The replicated records of a workload's revisions and rollout, and of a job's runs.
 //
-// Plain values, a part of base/model/cluster_state.h; all since kRolloutsSince.
+// Plain values, a part of base/model/cluster_state.h. All exist since kRolloutsSince.
 #pragma once
 
 #include <cstddef>
@@ -21,91 +21,96 @@ namespace muster {
 enum class Pause {
   No,
   Asked,   // by an operator
-  NoData,  // a gate has none
+  NoData,  // a gate has no data
   Failed
 };
 
-// How far the newest revision of a workload has come.
-struct Roll {
-  // None: there were no copies to replace. Else Canary, All or Done.
+// The progress of the rollout of a workload's newest revision.
+struct WorkloadRollout {
+  // None if there were no instances to replace. Otherwise Canary, All or Done.
   Stage stage = Stage::None;
   Pause pause = Pause::No;
-  // While it is open: the last revision that was healthy as a whole; 0: none. What is missing
-  // while the new one may not have more copies is placed as that.
+  // While the rollout is open: the last revision that was fully healthy; 0: none. While the new
+  // revision may not have more instances, missing instances are placed with this revision.
   std::uint64_t stable = 0;
-  std::uint64_t like = 0;  // it is a revert: the revision that it repeats
-  WallTime progress_at{};  // the deadline counts from here
-  NodeName refused_on{};   // the node that is passed over; a second one fails it
-  std::string why{};       // it is paused, or a revert
+  std::uint64_t rollback_to = 0;  // in a rollback, the revision that is restored; otherwise 0
+  WallTime progress_at{};         // the progress deadline counts from this time
+  // A node that refused the revision and is skipped. A second such node fails the rollout.
+  NodeName refused_on{};
+  std::string why{};  // the reason for the pause or the rollback
   std::string by{};
   std::string comment{};
-  bool awaits = false;  // its canaries were healthy, and an operator is to promote it
+  bool awaits_promotion = false;  // the canaries were healthy, and an operator must promote
 
   [[nodiscard]] bool open() const { return stage == Stage::Canary || stage == Stage::All; }
-  // Nothing holds the new revision back.
+  // Whether nothing holds the new revision back.
   [[nodiscard]] bool free() const { return !open() || (stage == Stage::All && pause == Pause::No); }
-  bool operator==(const Roll&) const = default;
+  bool operator==(const WorkloadRollout&) const = default;
 };
 
-// As people and Prometheus are told it: muster_rollout_state is the number.
-enum class RollState { Done, Rolling, AwaitsPromotion, Paused, Reverting, Reverted, Failed };
-[[nodiscard]] RollState state_of(const Roll& roll);
-[[nodiscard]] std::string_view to_text(RollState state);  // "done", "awaits-promotion", ...
+// The state that users and Prometheus see. The metric muster_rollout_state is the enumerator's
+// number.
+enum class RolloutState { Done, Rolling, AwaitsPromotion, Paused, Reverting, Reverted, Failed };
+[[nodiscard]] RolloutState state_of(const WorkloadRollout& roll);
+[[nodiscard]] std::string_view to_text(RolloutState state);  // "done", "awaits-promotion", ...
 
-// What a copy of an open Roll has shown.
-enum class Proof {
+// Whether an instance has proven healthy during an open rollout.
+enum class RolloutHealth {
   None,
-  Healthy,  // it has been ready for UpdateSpec::min_ready, and still is
-  Lapsed    // it was: to be so again is no progress
+  Healthy,  // the instance has been ready for UpdateSpec::min_ready, and still is
+  Lapsed    // the instance was healthy earlier; becoming healthy again does not count as progress
 };
 
-enum class Fate {
-  Done,        // it was healthy as a whole
-  Superseded,  // another came before it was
+enum class RevisionOutcome {
+  Done,        // the revision became fully healthy
+  Superseded,  // a newer revision was applied before this one was fully healthy
   Reverted
 };
-[[nodiscard]] std::string_view to_text(Fate fate);  // "done", "superseded", "reverted"
+[[nodiscard]] std::string_view to_text(
+    RevisionOutcome outcome);  // "done", "superseded", "reverted"
 
-struct Revision {  // one before the newest
+struct Revision {  // a past revision
   std::uint64_t number = 0;
   WorkloadSpec spec;
   Pins pins{};
   WallTime at{};
   std::string by{};
   std::string comment{};
-  Fate fate = Fate::Done;
-  std::string failure{};  // empty: it has not failed
+  RevisionOutcome outcome = RevisionOutcome::Done;
+  std::string failure{};  // empty if the revision has not failed
   bool operator==(const Revision&) const = default;
 };
 void pack(const Revision& revision, Packer& out);  // both in base/wire/packed_values.cpp
 void unpack(Unpacker& in, Revision& revision);
 
-inline constexpr std::size_t kRevisionsKept = 10;  // with the newest, as a Deployment's
+// including the newest, as in a Kubernetes Deployment
+inline constexpr std::size_t kRevisionsKept = 10;
 struct Revisions {
   PackedList<Revision> past;  // oldest first
   [[nodiscard]] std::optional<Revision> find(std::uint64_t number) const;
   bool operator==(const Revisions&) const = default;
 };
 
-// The number of copies, where that is not the spec's.
-struct Count {
-  std::uint32_t copies = 0;
-  bool pinned = false;  // by an operator: no autoscaler changes it
-  bool operator==(const Count&) const = default;
+// The number of instances, if it overrides the number in the spec.
+struct ReplicaCount {
+  std::uint32_t replicas = 0;
+  bool pinned = false;  // set by an operator, so no autoscaler changes it
+  bool operator==(const ReplicaCount&) const = default;
 };
 
-// What a run has still to do: once anywhere, or once on each node.
+// A task that a run has yet to complete. A run has one task for any node, or one task for each
+// node.
 struct RunTask {
-  NodeName node{};  // empty: any
+  NodeName node{};  // empty: any node
   std::uint32_t failures = 0;
   WallTime not_before{};
-  std::vector<NodeName> failed_on{};  // of one for any node: the last kFailedOnMax
-  std::uint32_t losses = 0;           // TaskEnd::Lost; since kConditionsSince
+  std::vector<NodeName> failed_on{};  // for a task on any node: the last kFailedOnMax nodes
+  std::uint32_t losses = 0;  // attempts that ended with TaskEnd::Lost; since kConditionsSince
   bool operator==(const RunTask&) const = default;
 };
 
 inline constexpr std::size_t kFailedOnMax = 8;
-// JobRun::why, and InstanceStatus::why, of what is not run after a restore.
+// JobRun::why and InstanceStatus::why for work that is not run after a restore.
 inline constexpr const char* kOutcomeLostInRestore =
     "the cluster was restored, and it is not known whether this has run; it is not run again";
 
@@ -114,38 +119,39 @@ enum class RunState { Running, Succeeded, Failed, Replaced, Missed };
 
 struct JobRun {
   std::uint64_t number = 0;
-  WallTime scheduled{};  // of one that was started by hand: when
+  WallTime scheduled{};  // for a manual run: when it was started
   RunState state = RunState::Running;
   WallTime began{};
   WallTime ended{};
-  std::string by{};              // who has started it
-  std::vector<RunTask> tasks{};  // by node; empty once it has ended
-  std::uint32_t succeeded = 0;   // tasks
-  std::uint32_t failed = 0;      // likewise, for good
-  std::uint32_t attempts = 0;    // that have ended
-  InstanceId instance = 0;       // the last of those
-  std::uint32_t missed = 0;      // with Missed: so many times in a row, up to `scheduled`
-  std::string why{};             // for people: the last failure, or why it was missed
-  bool placed = false;           // it has had an attempt; since kConditionsSince
+  std::string by{};              // who started the run
+  std::vector<RunTask> tasks{};  // sorted by node; empty once the run has ended
+  std::uint32_t succeeded = 0;   // tasks that succeeded
+  std::uint32_t failed = 0;      // tasks that failed permanently
+  std::uint32_t attempts = 0;    // attempts that have ended
+  InstanceId instance = 0;       // the last attempt that ended
+  std::uint32_t missed = 0;  // with RunState::Missed: consecutive missed times, up to `scheduled`
+  std::string why{};         // human-readable: the last failure, or why the run was missed
+  bool placed = false;       // the run has had an attempt; since kConditionsSince
   bool operator==(const JobRun&) const = default;
 };
-// As a CronJob's; and of those that were replaced or missed as many as of those that failed.
+// The history limits of a Kubernetes CronJob. Replaced and missed runs have the same limit as
+// failed runs.
 inline constexpr std::size_t kGoodRunsKept = 3;
 inline constexpr std::size_t kBadRunsKept = 1;
-inline constexpr std::size_t kRunningMax = 100;      // of one job with Overlap::Allow
-inline constexpr std::chrono::minutes kRetryMax{6};  // between two attempts
+inline constexpr std::size_t kRunningMax = 100;      // per job, with Overlap::Allow
+inline constexpr std::chrono::minutes kRetryMax{6};  // longest wait between two attempts
 
 struct JobRecord {
   bool suspended = false;
-  WallTime last{};  // every scheduled time up to this has begun a run, or was missed
-  WallTime next{};  // the first after that, as a coordinator has worked it out; 0: none has yet
+  WallTime last{};  // every scheduled time up to this one has started a run or was missed
+  WallTime next{};  // the next scheduled time, as computed by a coordinator; 0: not computed yet
   std::uint64_t next_run = 1;
   std::vector<JobRun> runs{};  // oldest first
   WallTime last_success{};
 
-  [[nodiscard]] const JobRun* find(std::uint64_t number) const;  // null: it is not kept
+  [[nodiscard]] const JobRun* find(std::uint64_t number) const;  // null if the run is not stored
   [[nodiscard]] std::size_t running() const;
-  // Of those that have succeeded or failed, the one that did so last; null: none.
+  // The run that most recently succeeded or failed, or null if there is none.
   [[nodiscard]] const JobRun* last_ended() const;
   bool operator==(const JobRecord&) const = default;
 };

@@ -1,5 +1,5 @@
-// The commands about workloads, their rollouts and counts, jobs, and the labels of nodes. A part of
-// base/model/command.h, under its rules.
+// The commands for workloads, rollouts, scaling, jobs and node labels. A part of
+// base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,14 @@ namespace muster {
 struct PutWorkload {
   static constexpr CommandKind kKind{.field = 13, .name = "put-workload", .role = Role::Operator};
   WorkloadSpec spec;
-  std::string comment{};  // these two: since kRolloutsSince
-  bool retry = false;     // also if it has failed
+  std::string comment{};  // this and `retry` exist since kRolloutsSince
+  bool retry = false;     // apply the spec even if it has failed before
   bool operator==(const PutWorkload&) const = default;
 };
 struct StopWorkload {
   static constexpr CommandKind kKind{.field = 14, .name = "stop-workload", .role = Role::Operator};
   std::string name;
-  bool keep = false;  // its units go on running; since kChecksSince
+  bool keep = false;  // leave the workload's units running; since kChecksSince
   bool operator==(const StopWorkload&) const = default;
 };
 
@@ -40,62 +40,65 @@ struct PruneLabel {
     return found != labels.end() && found->second == value;
   }
 };
-// All of its documents are applied, or none. Their order does not matter. The answer has one line
-// for each, and one for each object that was pruned.
+// Applies all documents of a manifest, or none. Their order does not matter. The answer has one
+// line for each document, and one for each pruned object.
 struct ApplyManifest {
   static constexpr CommandKind kKind{
       .field = 102, .name = "apply-manifest", .role = Role::Operator, .since = kReleasesSince};
   std::vector<PutWorkload> workloads{};
   std::vector<RegisterService> services{};
   std::vector<PutCheck> checks{};
-  std::vector<std::string> origins{};  // "FILE:LINE:COLUMN" of each, in this order; may be empty
-  // Workloads and checks that have this label and are not among the above are deleted.
+  // "FILE:LINE:COLUMN" of each document, in the order of the lists above; may be empty.
+  std::vector<std::string> origins{};
+  // Workloads and checks that have this label and are not in the lists above are deleted.
   std::optional<PruneLabel> prune{};
   bool operator==(const ApplyManifest&) const = default;
 
   [[nodiscard]] std::size_t size() const {
     return workloads.size() + services.size() + checks.size();
   }
-  // `error` with the origin of a document in front of its text.
+  // Returns `error` with the document's origin prepended to its text.
   [[nodiscard]] Error located(std::size_t document, Error error) const {
     if (document < origins.size()) error.text.insert(0, origins[document] + ": ");
     return error;
   }
 };
 
-// --- roll-outs. Those of the coordinator: Conflict unless that revision is the one under way ---
+// --- rollouts ---
+//
+// The coordinator's commands fail with Conflict unless their revision is being rolled out.
 
-struct NoteHealthy {  // Proof::Healthy
+struct NoteHealthy {  // sets RolloutHealth::Healthy
   static constexpr CommandKind kKind{.field = 68, .name = "note-healthy", .since = kRolloutsSince};
   std::string workload;
   std::uint64_t revision = 0;
   InstanceId instance = 0;
   bool operator==(const NoteHealthy&) const = default;
 };
-enum class RollStep {
-  Await,  // Roll::awaits
+enum class RolloutStep {
+  Await,  // sets WorkloadRollout::awaits_promotion
   Promote,
   Finish,
-  Fail,      // then it is reverted or paused, as it says
-  LackData,  // Pause::NoData
-  PassOver   // Roll::refused_on
+  Fail,      // rolls back or pauses, as UpdateSpec::on_failure specifies
+  LackData,  // sets Pause::NoData
+  PassOver   // sets WorkloadRollout::refused_on
 };
 struct StepRollout {
   static constexpr CommandKind kKind{.field = 69, .name = "step-rollout", .since = kRolloutsSince};
   std::string workload;
   std::uint64_t revision = 0;
-  RollStep step = RollStep::Promote;
+  RolloutStep step = RolloutStep::Promote;
   std::string why{};
-  NodeName node{};  // with PassOver
+  NodeName node{};  // only with PassOver
   bool operator==(const StepRollout&) const = default;
 };
-enum class RollOrder { Pause, Resume, Promote, Revert };
+enum class RolloutOrder { Pause, Resume, Promote, Revert };
 struct SteerRollout {
   static constexpr CommandKind kKind{
       .field = 70, .name = "steer-rollout", .role = Role::Operator, .since = kRolloutsSince};
   std::string workload;
-  RollOrder order = RollOrder::Pause;
-  std::uint64_t revision = 0;  // with Revert; 0: the last that was healthy as a whole
+  RolloutOrder order = RolloutOrder::Pause;
+  std::uint64_t revision = 0;  // the target of Revert; 0: the last fully healthy revision
   std::string comment{};
   bool operator==(const SteerRollout&) const = default;
 };
@@ -104,10 +107,10 @@ struct ScaleWorkload {
   static constexpr CommandKind kKind{
       .field = 71, .name = "scale-workload", .role = Role::Operator, .since = kRolloutsSince};
   std::string workload;
-  std::optional<std::uint32_t> copies{};  // nothing: as its autoscaler says
+  std::optional<std::uint32_t> replicas{};  // nullopt: the autoscaler decides
   bool operator==(const ScaleWorkload&) const = default;
 };
-struct Autoscale {  // Conflict unless it has `from` copies, and that is not pinned
+struct Autoscale {  // Conflict unless the workload has `from` instances and the count is not pinned
   static constexpr CommandKind kKind{.field = 72, .name = "autoscale", .since = kRolloutsSince};
   std::string workload;
   std::uint32_t from = 0;
@@ -118,42 +121,43 @@ struct Autoscale {  // Conflict unless it has `from` copies, and that is not pin
 
 // --- jobs ---
 
-// Conflict unless the times that it begins or misses are later than JobRecord::last. They are
-// worked out by the coordinator alone: masters may have different tzdata.
+// Starts or skips the scheduled runs of a job. Fails with Conflict unless their times are later
+// than JobRecord::last. Only the coordinator computes the times, because masters may have different
+// tzdata.
 struct KeepSchedule {
   static constexpr CommandKind kKind{.field = 73, .name = "keep-schedule", .since = kRolloutsSince};
   std::string workload;
   std::uint64_t revision = 0;
   WallTime until{};          // the new JobRecord::last
-  bool begins = false;       // a run begins for that time
-  std::uint32_t missed = 0;  // so many times, up to `missed_at`, begin none
+  bool begins = false;       // a run starts for the time `until`
+  std::uint32_t missed = 0;  // number of scheduled times, up to `missed_at`, that start no run
   WallTime missed_at{};
-  std::string why{};  // they do not
+  std::string why{};  // why those runs were missed
   WallTime next{};
   bool operator==(const KeepSchedule&) const = default;
 };
 enum class TaskEnd {
   Succeeded,
   Failed,
-  Lost,       // nobody knows how it ended: it is repeated, and uses no retry up
-  Skipped,    // its node is none for this job
-  Abandoned,  // its node is gone: it has failed for good
-  Moved       // its node could not start it, or had to give it up; since kConditionsSince
+  Lost,       // the outcome is unknown; the task is repeated without using up a retry
+  Skipped,    // the task's node is not eligible for this job
+  Abandoned,  // the task's node is gone, so the task has failed permanently
+  Moved       // the node could not start the task, or had to give it up; since kConditionsSince
 };
-struct TaskNews {
-  NodeName node;            // RunTask::node
-  InstanceId instance = 0;  // the attempt, which is stopped; 0: there was none
+struct TaskResult {
+  NodeName node;            // identifies the task by RunTask::node
+  InstanceId instance = 0;  // the attempt, which this command stops; 0: there was none
   TaskEnd end = TaskEnd::Succeeded;
   std::string why{};
-  bool operator==(const TaskNews&) const = default;
+  bool operator==(const TaskResult&) const = default;
 };
-struct AdvanceRun {  // it ends with its last task
+struct AdvanceRun {  // records task results; the run ends with its last task
   static constexpr CommandKind kKind{.field = 74, .name = "advance-run", .since = kRolloutsSince};
   std::string workload;
   std::uint64_t run = 0;
-  std::vector<TaskNews> news{};
-  std::string failure{};  // it fails now, for this
-  bool missed = false;    // with `failure`: it never started; since kConditionsSince
+  std::vector<TaskResult> results{};
+  std::string failure{};  // if set, the run fails now for this reason
+  bool missed = false;    // with `failure`: the run never started; since kConditionsSince
   bool operator==(const AdvanceRun&) const = default;
 };
 enum class JobOrder { Start, Suspend, Resume };
@@ -167,23 +171,23 @@ struct SteerJob {
 
 // --- nodes ---
 
-inline constexpr std::size_t kMarksMax = 64;  // labels that admins have set on a node, and taints
+inline constexpr std::size_t kMarksMax = 64;  // per node, for admin-set labels and for taints
 
 struct MarkNode {
   static constexpr CommandKind kKind{
       .field = 76, .name = "mark-node", .role = Role::Admin, .since = kRolloutsSince};
   NodeName node;
-  std::map<std::string, std::string> labels{};  // as NodeMarks::labels
-  std::vector<Taint> taints{};                  // each in the place of one with its key and effect
-  std::vector<Toleration> untaints{};           // those that they cover go
+  std::map<std::string, std::string> labels{};  // see NodeMarks::labels
+  std::vector<Taint> taints{};         // each replaces the taint with the same key and effect
+  std::vector<Toleration> untaints{};  // the taints that these cover are removed
   bool operator==(const MarkNode&) const = default;
 };
-struct RetireNode {  // drains it
+struct RetireNode {  // drains the node
   static constexpr CommandKind kKind{
       .field = 77, .name = "retire-node", .role = Role::Admin, .since = kRolloutsSince};
   NodeName node;
-  NodeName successor{};  // gets its labels and taints too; empty: it is removed
-  Duration deadline{0};  // as MaintainNode's
+  NodeName successor{};  // also gets the node's labels and taints; empty: the node is removed
+  Duration deadline{0};  // as in MaintainNode
   bool operator==(const RetireNode&) const = default;
 };
 struct Rebalance {
@@ -195,10 +199,10 @@ struct Rebalance {
 struct StepRebalance {
   static constexpr CommandKind kKind{
       .field = 79, .name = "step-rebalance", .since = kRolloutsSince};
-  InstanceId instance = 0;  // that moves next; 0: it is over
+  InstanceId instance = 0;  // the instance that moves next; 0: the rebalance ends
   NodeName to{};
   std::string why{};
-  bool balanced = false;  // it ends because no move would help
+  bool balanced = false;  // the rebalance ends because no move would help
   bool operator==(const StepRebalance&) const = default;
 };
 struct KeepMasters {

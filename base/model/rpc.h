@@ -12,9 +12,9 @@
 #include "base/ids.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
+#include "base/model/config_items.h"
 #include "base/model/raft_types.h"
 #include "base/model/readings.h"
-#include "base/model/supplies.h"
 #include "base/variant.h"
 
 namespace muster::rpc {
@@ -73,7 +73,7 @@ struct HelloReply {
   bool blank =
       false;  // to a master: the answering one has no word of any cluster in its log either
   // The newest commands that the answering one reads: others would make it cut the stream.
-  std::uint32_t state_version = kStateVersionUnsaid;
+  std::uint32_t state_version = kAssumedStateVersion;
   bool operator==(const HelloReply&) const = default;
 };
 // When an agent last had a sign of life of a node. Outages without a quorum are dated by it.
@@ -89,7 +89,7 @@ struct Register {
   std::vector<InstanceStatus> instances;  // everything that runs there
   MasterId master_id = 0;                 // of one that is a master, or may become one
   std::uint64_t services = 0;  // discovery::digest_of() the list that it has; 0: it has none
-  std::vector<HeldSupply> supplies{};
+  std::vector<HeldConfigItem> config_items{};
   AgentsReport config{};
   // discovery::digest_of() the nodes that it has; 0: it wants no NodeUpdate. Since kCatalogSince.
   std::uint64_t nodes = 0;
@@ -100,13 +100,13 @@ struct Register {
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
 // name has given it back.
-struct LeaseAsk {
+struct LeaseRequest {
   InstanceId instance = 0;  // 0: the coordinator, for its own address
   bool held = false;        // it has it when this is sent
   // These two: since kPausesSince.
   std::uint64_t paused_token = 0;  // it is paused, and has had the lease with this fencing token
   bool promised = false;           // it may have promised the active instance not to take over
-  bool operator==(const LeaseAsk&) const = default;
+  bool operator==(const LeaseRequest&) const = default;
 };
 struct LeaseAnswer {
   InstanceId instance = 0;
@@ -156,7 +156,7 @@ struct Heartbeat {
   std::uint64_t applied = 0;    // of a master: what its state has come to
   bool disk_failing = false;    // of a master: its log cannot be written
   WallTime clock{};             // of the agent's machine; WallTime{}: an older agent
-  std::vector<LeaseAsk> leases{};
+  std::vector<LeaseRequest> leases{};
   NodeHealth health{};
   std::uint32_t slack_ms = 0;  // the next one may come so much later than usual
   bool operator==(const Heartbeat&) const = default;
@@ -410,7 +410,7 @@ struct AddressHolders {
 using Frame =
     Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments, Write,
             WriteReply, Read, ReadReply, Consensus, ChangeMasters, Facts, FactsInstalled, Join,
-            Renew, Rotate, CertifyUser, Parting, AlertRules, NodeAlerts, ServiceUpdate,
+            Renew, Rotate, CertifyUser, ShutdownNotice, AlertRules, NodeAlerts, ServiceUpdate,
             ConfigUpdate, AgentsConfig, AgentsReport, SamplesWanted, Readings, Dismissal,
             Preflights, CheckOrders, CheckReports, IdleRules, NodeUpdate, WitnessRequest,
             WitnessReport, AddressHolders, TrafficReport, Exclusions, ReachOrders, ReachSeries,

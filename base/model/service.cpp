@@ -22,7 +22,7 @@ std::string with_dashes(std::string_view text, std::string_view kept) {
   return plain;
 }
 
-const WorkloadTags& workload_tags(const ServiceTerms& terms, const std::string& workload) {
+const WorkloadTags& workload_tags(const ServiceSettings& terms, const std::string& workload) {
   static const WorkloadTags none;
   const auto found = std::ranges::lower_bound(terms.tagged, workload, {}, &WorkloadTags::workload);
   return found != terms.tagged.end() && found->workload == workload ? *found : none;
@@ -30,7 +30,7 @@ const WorkloadTags& workload_tags(const ServiceTerms& terms, const std::string& 
 
 }  // namespace
 
-std::vector<std::string_view> tags_of(const ServiceTerms& terms, const Endpoint& endpoint) {
+std::vector<std::string_view> tags_of(const ServiceSettings& terms, const Endpoint& endpoint) {
   if (endpoint.registered) return unpack_texts(endpoint.registered->service.tags);
   std::vector<std::string_view> tags = unpack_texts(workload_tags(terms, endpoint.workload).tags);
   std::erase(tags, endpoint.workload);
@@ -38,14 +38,14 @@ std::vector<std::string_view> tags_of(const ServiceTerms& terms, const Endpoint&
   return tags;
 }
 
-bool has_tag(const ServiceTerms& terms, const Endpoint& endpoint, std::string_view tag) {
+bool has_tag(const ServiceSettings& terms, const Endpoint& endpoint, std::string_view tag) {
   const std::string wanted = lower_case(std::string(tag));
   return std::ranges::any_of(tags_of(terms, endpoint), [&](std::string_view one) {
     return one.size() == wanted.size() && lower_case(std::string(one)) == wanted;
   });
 }
 
-std::string_view meta_of(const ServiceTerms& terms, const Endpoint& endpoint) {
+std::string_view meta_of(const ServiceSettings& terms, const Endpoint& endpoint) {
   if (endpoint.registered) return endpoint.registered->service.meta;
   return workload_tags(terms, endpoint.workload).meta;
 }
@@ -85,11 +85,12 @@ std::uint16_t Endpoint::port_named(std::string_view name) const {
   return found != nullptr ? found->port : 0;
 }
 
-// discovery/traffic/haproxy_config.cpp does the same to the path of a request.
+// discovery/traffic/haproxy_config.cpp normalizes the path of a request in the same way.
 std::string HttpRoute::canonical() const {
   std::string escaped = path;
   for (std::size_t at = escaped.find('%'); at != escaped.npos; at = escaped.find('%', at + 1)) {
-    if (!percent_decoded(escaped.substr(at, 3))) escaped[at] = '!';  // it escapes nothing
+    // This % does not start a valid escape.
+    if (!percent_decoded(escaped.substr(at, 3))) escaped[at] = '!';
   }
   std::string plain;
   bool in_parameters = false;

@@ -1,7 +1,7 @@
-// What is a service, and where is it ready?
+// Services and their endpoints.
 //
-// Plain values: what a workload says of its service, and what the coordinator tells every agent of
-// all of them (docs/SERVICES.md).
+// Plain values: the service settings of a workload, and the service list that the coordinator sends
+// to every agent (docs/SERVICES.md).
 #pragma once
 
 #include <cstdint>
@@ -21,17 +21,18 @@
 namespace muster {
 
 inline constexpr std::uint32_t kServicesSince = 8;  // kStateVersion
-// kStateVersion: named ports, instance indexes, options of routes, directories and validateFiles.
+// The kStateVersion that added named ports, instance indexes, route options, directories and
+// validateFiles.
 inline constexpr std::uint32_t kSitesSince = 11;
 
-// kStateVersion: manifests in one command, confirmed drains, stopSignal, killMode, templates in
-// env, the protocol and certificate of a route, and transactions of keys.
+// The kStateVersion that added manifests in one command, confirmed drains, stopSignal, killMode,
+// templates in env, the protocol and certificate of a route, and key transactions.
 inline constexpr std::uint32_t kReleasesSince = 12;
 
 enum class Balance { RoundRobin, LeastConnections, IpHash };
 [[nodiscard]] std::string_view to_text(Balance balance);  // "round-robin", ...
 
-// In which a router speaks to copies.
+// The protocol from the HTTP load balancer to the instances.
 enum class HttpVersion { Http1, Http2 };
 [[nodiscard]] std::string_view to_text(HttpVersion version);  // "http1", "http2"
 
@@ -43,7 +44,7 @@ enum class Sticky { None, Cookie };
 
 struct NamedPort {
   std::string name;
-  std::uint16_t port = 0;  // in a spec, 0 is auto
+  std::uint16_t port = 0;  // in a spec, 0 means `auto`
   auto operator<=>(const NamedPort&) const = default;
 };
 using NamedPorts = std::vector<NamedPort>;
@@ -52,25 +53,26 @@ using NamedPorts = std::vector<NamedPort>;
 // What the HTTP load balancer does with the requests of one route.
 struct RouteOptions {
   bool redirect_to_https = false;
-  std::string rewrite{};  // replaces the route's path; empty: the path stays
+  std::string rewrite{};  // replaces the route's path; empty: the path is unchanged
   std::map<std::string, std::string> request_headers{};  // an empty value removes the header
   std::map<std::string, std::string> response_headers{};
-  Duration timeout{0};               // for a silent instance; 0: the default
+  Duration timeout{0};               // how long an instance may stay silent; 0: the default
   std::vector<std::string> allow{};  // client networks; empty: all
   std::string port{};                // a named port; empty: the main port
-  // These two: since kReleasesSince.
+  // These two exist since kReleasesSince.
   RouteProtocol protocol = RouteProtocol::OfService;
-  std::string certificate{};  // the secret with its certificate and key; empty: none
+  std::string certificate{};  // the secret that holds the certificate and key; empty: none
   auto operator<=>(const RouteOptions&) const = default;
 };
 
 struct HttpRoute {
-  std::string host;        // in lower case; "*.example": one label for the star; empty: any
-  std::string path = "/";  // whole segments; no slash at the end of a longer one
+  std::string host;        // lower case; the * in "*.example" matches one label; empty: any host
+  std::string path = "/";  // matches whole segments; no trailing slash, except in "/"
   RouteOptions options{};
   auto operator<=>(const HttpRoute&) const = default;
   [[nodiscard]] std::string text() const { return (host.empty() ? "*" : host) + path; }
-  // Equal for all spellings of a path, such as /a:b and /a%3Ab. Requests are matched by it.
+  // A form that is equal for all spellings of a path, such as /a:b and /a%3Ab. Requests are matched
+  // against it.
   [[nodiscard]] std::string canonical() const;
 };
 
@@ -82,72 +84,77 @@ struct BackendTls {
   bool operator==(const BackendTls&) const = default;
 };
 
-inline constexpr std::uint16_t kDefaultServicePort = 80;  // of a service IP, with `port: auto`
-inline constexpr std::uint32_t kWeightUsual = 10;
-inline constexpr std::uint32_t kWeightMax = 256;  // HAProxy's own
+// The port of a service IP if the workload has `port: auto`.
+inline constexpr std::uint16_t kDefaultServicePort = 80;
+inline constexpr std::uint32_t kDefaultWeight = 10;
+inline constexpr std::uint32_t kWeightMax = 256;  // HAProxy's limit
 
 struct ServiceSpec {
-  std::string name;                     // empty: the workload's
-  std::uint32_t weight = kWeightUsual;  // of each copy
+  std::string name;                       // empty: the workload's name
+  std::uint32_t weight = kDefaultWeight;  // of each instance
   Balance balance = Balance::RoundRobin;
-  bool address = false;    // it has a virtual one
-  std::uint16_t port = 0;  // of that address; 0: the workload's, and 80 where that is auto
+  bool address = false;    // the service has a service IP
+  std::uint16_t port = 0;  // port at the service IP; 0: the workload's port, or 80 if that is auto
   std::vector<HttpRoute> routes;
   HttpVersion protocol = HttpVersion::Http1;
   Duration slow_start{0};
-  Duration drain = std::chrono::seconds(2);  // at least, from leaving the list to the stop signal
-  // All below: since kSitesSince.
+  // The minimum time from an instance's removal from the service list to its stop signal.
+  Duration drain = std::chrono::seconds(2);
+  // The members below exist since kSitesSince.
   Sticky sticky = Sticky::None;
   std::optional<BackendTls> tls{};
   std::uint16_t listen = 0;         // TCP port on the load balancers; 0: none
-  bool publish_not_ready = false;   // in DNS and templates
-  NamedPorts ports{};               // of the service IP, where they differ from the workload's
+  bool publish_not_ready = false;   // list unready instances in DNS and templates
+  NamedPorts ports{};               // ports at the service IP that differ from the workload's
   std::vector<std::string> tags{};  // since kCatalogSince
-  // These two: since kTrafficSince.
-  Threshold outlier_threshold{};  // failed requests, above the share of its siblings
-  Threshold loss_threshold{};     // failed connections of other nodes
+  // These two exist since kTrafficSince.
+  Threshold outlier_threshold{};  // margin of the failure rate over that of the other endpoints
+  Threshold loss_threshold{};     // rate of failed connections from other nodes
   bool operator==(const ServiceSpec&) const = default;
 };
 
-// Only one that is Ready gets new connections. Those to one on a failed node are ended.
+// Only a Ready endpoint gets new connections. Connections to an endpoint on a failed node are
+// closed.
 enum class EndpointState { Ready, Starting, NotReady, Backoff, Stopping, Standby, NodeFailed };
 [[nodiscard]] std::string_view to_text(EndpointState state);  // "ready", "not-ready", ...
 
-// The instance of a copy; of any other endpoint a digest, with the highest bit.
+// The InstanceId for an instance. For any other endpoint, a hash with the highest bit set.
 using EndpointId = std::uint64_t;
-inline constexpr EndpointId kNoCopy = EndpointId{1} << 63;
+inline constexpr EndpointId kNotAnInstance = EndpointId{1} << 63;
 
 [[nodiscard]] inline EndpointId registered_endpoint_id(const NodeName& node, std::string_view id) {
-  return kNoCopy | fnv1a64(registration_key(node, id));
+  return kNotAnInstance | fnv1a64(registration_key(node, id));
 }
 
 struct Endpoint {
-  std::string workload;  // of a registered one: the name of its service
-  NodeName node;         // empty: it is external
+  std::string workload;  // for a registered endpoint: the name of its service
+  NodeName node;         // empty for an external endpoint
   Address address;
-  std::uint32_t weight = kWeightUsual;
+  std::uint32_t weight = kDefaultWeight;
   EndpointState state = EndpointState::Ready;
-  // Parting::return_within_ms of an agent that restarts: for so long gossip may miss it.
+  // ShutdownNotice::return_within_ms of a restarting agent. Gossip may miss the node for this long.
   std::uint32_t return_within_ms = 0;
-  NamedPorts ports{};  // Placement::ports
+  NamedPorts ports{};  // see Placement::ports
   std::optional<std::uint32_t> index{};
   SharedOptional<ListedRegistration> registered{};
   bool operator==(const Endpoint&) const = default;
-  // The port with this name; the main port for an empty name. 0: it has none.
+  // The port with this name, or the main port for an empty name. Returns 0 if there is no such
+  // port.
   [[nodiscard]] std::uint16_t port_named(std::string_view name) const;
 };
 
-struct WorkloadTags {  // of all its endpoints; packed (base/text_list.h)
+struct WorkloadTags {  // the tags of all endpoints of a workload, packed (base/text_list.h)
   std::string workload;
   std::string tags{};
-  std::string meta{};  // its labels
+  std::string meta{};  // the workload's labels
   bool operator==(const WorkloadTags&) const = default;
 };
 
-// What the workloads of one service say together.
-struct ServiceTerms {
-  std::uint16_t port = 0;  // of every copy; 0: each has its own
-  // Its virtual address is the one of this number in an agent's services.range; 0: it has none.
+// The combined settings of all workloads of one service.
+struct ServiceSettings {
+  std::uint16_t port = 0;  // the port of every instance; 0: each instance has its own
+  // The number of the service IP within an agent's services.range; 0: the service has no service
+  // IP.
   std::uint32_t address_number = 0;
   std::uint16_t address_port = 0;
   Balance balance = Balance::RoundRobin;
@@ -158,29 +165,32 @@ struct ServiceTerms {
   std::optional<BackendTls> tls{};
   std::uint16_t listen = 0;
   bool publish_not_ready = false;
-  NamedPorts ports{};  // all but the main port, each with its number at the service IP
-  std::vector<WorkloadTags> tagged{};  // by workload; only those that have tags or labels
+  NamedPorts ports{};  // all ports except the main port, with their numbers at the service IP
+  std::vector<WorkloadTags> tagged{};  // sorted by workload; only workloads with tags or labels
   Threshold outlier_threshold{};
-  Duration stop_grace{0};  // the longest stopGracePeriod, with `routes` or `listen`; 0: the default
-  bool operator==(const ServiceTerms&) const = default;
+  // The longest stopGracePeriod, if the service has `routes` or `listen`; 0: the default.
+  Duration stop_grace{0};
+  bool operator==(const ServiceSettings&) const = default;
 };
 
 struct Service {
-  ServiceTerms terms;
+  ServiceSettings terms;
   CowMap<EndpointId, Endpoint> endpoints{};
   bool operator==(const Service&) const = default;
 };
 using Services = CowMap<std::string, Service>;
 
-// Those of a workload's endpoint begin with the workload's name. They point into the arguments.
-[[nodiscard]] std::vector<std::string_view> tags_of(const ServiceTerms& terms,
+// The tags of a workload's endpoint start with the workload's name. The views point into the
+// arguments.
+[[nodiscard]] std::vector<std::string_view> tags_of(const ServiceSettings& terms,
                                                     const Endpoint& endpoint);
-[[nodiscard]] bool has_tag(const ServiceTerms& terms, const Endpoint& endpoint,
-                           std::string_view tag);  // in any case
-[[nodiscard]] std::string_view meta_of(const ServiceTerms& terms,
+[[nodiscard]] bool has_tag(const ServiceSettings& terms, const Endpoint& endpoint,
+                           std::string_view tag);  // ignores case
+[[nodiscard]] std::string_view meta_of(const ServiceSettings& terms,
                                        const Endpoint& endpoint);  // packed
 
-// Built in: the exporters of all routers, for Prometheus. No workload may take the name.
+// A built-in service that lists the exporters of all HTTP load balancers, for Prometheus. No
+// workload may use this name.
 inline constexpr std::string_view kRouterService = "muster-router";
 
 struct GoneEndpoint {
@@ -188,20 +198,22 @@ struct GoneEndpoint {
   EndpointId id = 0;
   bool operator==(const GoneEndpoint&) const = default;
 };
-// Coordinator to agents of kServicesSince: one after each registration, then what changes.
+// Sent by the coordinator to agents of kServicesSince or later: one update after each registration,
+// then the changes.
 struct ServiceUpdate {
-  bool whole = false;  // what is not here has ended
-  Services changed{};  // with all their terms, and with those endpoints that are new or other
+  bool whole = false;  // the list is complete, so anything not in it has been removed
+  Services changed{};  // each with all its settings, but only with new or changed endpoints
   std::vector<GoneEndpoint> gone{};
   std::vector<std::string> ended{};
   bool operator==(const ServiceUpdate&) const = default;
 };
-inline constexpr Duration kServiceNewsEvery = std::chrono::milliseconds(250);  // at most
+// The minimum time between two updates.
+inline constexpr Duration kServiceUpdateInterval = std::chrono::milliseconds(250);
 
-// --- drains: an instance is signalled only when no node sends it traffic any more ---
+// --- drains: an instance gets its stop signal only when no node sends it traffic any more ---
 //
-// Its agent sends DrainRequests. The coordinator asks every node with a load balancer or service
-// IPs, and sends DrainsDone when all of them have confirmed or are unreachable.
+// The instance's agent sends DrainRequests. The coordinator asks every node with a load balancer or
+// service IPs, and sends DrainsDone when all of them have confirmed or are unreachable.
 
 inline constexpr std::size_t kDrainsAtOnceMax = 10'000;  // in one frame
 
@@ -209,8 +221,8 @@ struct Drain {
   std::uint64_t id = 0;  // chosen by the sender of the frame, and never reused on its stream
   InstanceId instance = 0;
   std::string service;
-  Address address;     // of the instance's main port
-  NamedPorts ports{};  // all of its named ports
+  Address address;     // with the instance's main port
+  NamedPorts ports{};  // all named ports of the instance
   bool via_router = false;
   bool via_service_ip = false;
   bool operator==(const Drain&) const = default;
@@ -219,20 +231,20 @@ struct DrainId {
   std::uint64_t id = 0;
   bool operator==(const DrainId&) const = default;
 };
-struct DrainRequests {  // agent to coordinator: all of its node, when they change
+struct DrainRequests {  // agent to coordinator: all drains on the node, on every change
   std::vector<Drain> items{};
   bool operator==(const DrainRequests&) const = default;
 };
-struct DrainQuestions {  // coordinator to agent: those that it has not confirmed, by ascending id
+struct DrainQuestions {  // coordinator to agent: the drains it has not confirmed, by ascending ID
   std::vector<Drain> items{};
   bool operator==(const DrainQuestions&) const = default;
 };
-struct DrainAnswers {  // agent to coordinator: it confirms all up to `latest`, except `open`
+struct DrainAnswers {  // agent to coordinator: confirms all drains up to `latest`, except `open`
   std::uint64_t latest = 0;
   std::vector<DrainId> open{};
   bool operator==(const DrainAnswers&) const = default;
 };
-struct DrainsDone {  // coordinator to agent, with the ids of its DrainRequests
+struct DrainsDone {  // coordinator to agent, with the IDs from the agent's DrainRequests
   std::vector<DrainId> items{};
   bool operator==(const DrainsDone&) const = default;
 };

@@ -1,4 +1,4 @@
-// The commands about sessions and locks. A part of base/model/command.h, under its rules.
+// The commands for sessions and locks. A part of base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,9 @@ namespace muster {
 
 enum class KeyVerb { Set, Acquire, Release, Delete };
 
-// A change of one key by Consul's rules. Error::precondition_failed: `expected` does not fit, or
-// the lock is not to be had, or not held. NotFound: Acquire names no session that exists.
+// Changes one key by Consul's rules. Error::precondition_failed is set if `expected` does not
+// match, or if the lock is not available or not held. Acquire fails with NotFound if the session
+// does not exist.
 struct ChangeKey {
   static constexpr CommandKind kKind{.field = 90,
                                      .name = "change-key",
@@ -26,7 +27,7 @@ struct ChangeKey {
   Blob value;  // never null
   std::uint64_t flags = 0;
   std::optional<std::uint64_t> expected{};  // as in PutKey
-  std::string session{};                    // of Acquire and Release
+  std::string session{};                    // for Acquire and Release
   bool operator==(const ChangeKey& other) const {
     return verb == other.verb && key == other.key && same_bytes(value, other.value) &&
            flags == other.flags && expected == other.expected && session == other.session;
@@ -61,8 +62,9 @@ struct KeyOperation {
   }
 };
 inline constexpr std::size_t kKeyOperationsMax = 128;
-// Consul's transaction: all operations succeed, or nothing changes. The answer is its list
-// "Results" in JSON. With Error::precondition_failed, the text of the error is its list "Errors".
+// A Consul transaction: all operations succeed, or nothing changes. The answer is Consul's
+// "Results" list in JSON. With Error::precondition_failed, the error text is Consul's "Errors"
+// list.
 struct KeyTransaction {
   static constexpr CommandKind kKind{.field = 103,
                                      .name = "key-transaction",
@@ -83,7 +85,7 @@ struct CreateSession {
   SessionSpec spec;
   bool operator==(const CreateSession&) const = default;
 };
-// It goes through the log, so that a deposed coordinator cannot acknowledge it.
+// A renewal goes through the log, so that a deposed coordinator cannot acknowledge it.
 struct RenewSession {
   static constexpr CommandKind kKind{.field = 92,
                                      .name = "renew-session",
@@ -105,15 +107,18 @@ struct DestroySession {
 
 struct SessionExpiry {
   std::string id;
-  std::uint64_t renewed = 0;  // its TTL is over, unless it was renewed since; 0: a check has failed
+  // The session's `renewed` when its TTL expired. A session that was renewed since is kept.
+  // 0: a check of the session has failed.
+  std::uint64_t renewed = 0;
   bool operator==(const SessionExpiry&) const = default;
 };
 struct LockDelayExpiry {
   std::string key;
-  std::uint64_t index = 0;  // LockDelay::index
+  std::uint64_t index = 0;  // see LockDelay::index
   bool operator==(const LockDelayExpiry&) const = default;
 };
-// By the coordinator (failover/leases/session_timers.h). What no longer fits is left out.
+// Proposed by the coordinator (failover/leases/session_timers.h). Entries that no longer match the
+// state are ignored.
 struct ExpireSessions {
   static constexpr CommandKind kKind{
       .field = 94, .name = "expire-sessions", .since = kSessionsSince, .leaves_plan = true};

@@ -1,4 +1,4 @@
-// Nodes of which a port or protocol is blocked, as the coordinator finds them.
+// Nodes that the coordinator finds unreachable on some port or protocol.
 //
 // Plain values; not a part of the replicated state.
 #pragma once
@@ -12,13 +12,14 @@
 
 namespace muster {
 
-inline constexpr std::chrono::seconds kUnreachableFor{15};  // before anybody is notified
+inline constexpr std::chrono::seconds kUnreachableFor{15};  // the delay before any notification
 
 struct UnreachableNode {
   std::string why;
   WallTime since{};
-  bool has_expired =
-      false;  // its certificate has, and `why` has the remedy; else a port is blocked
+  // If true, the node's certificate has expired and `why` has the remedy. Otherwise a port is
+  // blocked.
+  bool has_expired = false;
 };
 using UnreachableNodes = std::map<NodeName, UnreachableNode>;
 

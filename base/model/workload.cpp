@@ -31,7 +31,7 @@ bool needs_checks_version(const WorkloadSpec& spec) {
                      [](const Address& endpoint) { return !parse_ip(endpoint.host); });
 }
 
-// An older agent would leave such a port unpublished.
+// An older agent would not publish a port with an IPv6 address.
 bool names_ipv6(const WorkloadSpec& spec) {
   const auto probed = [](const BoxedOptional<ProbeSpec>& one) { return one && is_ipv6(one->host); };
   return probed(spec.startup) || probed(spec.liveness) || probed(spec.readiness) ||
@@ -225,7 +225,8 @@ bool runs_others(std::string_view word) {
   return std::ranges::count(kWords, file_name(word)) != 0;
 }
 
-// An option, a number or an assignment: the name of a program may still follow.
+// Whether the word is an option, a number or an assignment, after which a program name may still
+// follow.
 bool is_setting(std::string_view word) {
   return word.front() == '-' || (word.front() >= '0' && word.front() <= '9') ||
          word.find('=') != std::string_view::npos;
@@ -239,7 +240,8 @@ std::string program_in(const std::vector<std::string>& command, bool (*wanted)(s
   if (wanted(first)) return std::string(first);
   if (!runs_others(first)) return "";
   constexpr std::string_view kSeparators = "\n;&|(`";
-  int operands = 0;  // that may come before the name of a program; below 0: that name has come
+  // Operands that may still precede a program name; negative once that name has been seen.
+  int operands = 0;
   for (std::string_view rest : command) {
     while (!rest.empty()) {
       const std::string_view word = rest.substr(0, rest.find_first_of(" \t\n;&|()`'\""));
@@ -299,7 +301,7 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
     if (*probe && needs_monitoring_version(**probe)) return kMonitoringSince;
   }
   if (!public_name.empty()) return kMonitoringSince;
-  // An older agent never restarts at once.
+  // An older agent never restarts an instance immediately.
   if (immediate == Switch::On || !elsewhere) return kHealingSince;
   if (needs_traffic_version(spec)) return kTrafficSince;
   if (service && !service->tags.empty()) return kCatalogSince;

@@ -131,7 +131,7 @@ enum class KillMode {
 [[nodiscard]] std::string_view to_text(KillMode mode);  // "control-group", "mixed"
 
 inline constexpr Duration kDefaultStopGrace = std::chrono::seconds(10);
-inline constexpr Duration kLeaseUsual = std::chrono::seconds(2);
+inline constexpr Duration kDefaultLeaseDuration = std::chrono::seconds(2);
 inline constexpr Duration kDefaultMaxPause = std::chrono::seconds(30);
 // kStateVersion: paused instances, extended leases, failsafe mode and lists of floating IPs.
 inline constexpr std::uint32_t kPausesSince = 11;
@@ -179,7 +179,7 @@ struct WorkloadSpec {
   std::vector<std::string> volumes;  // "/srv/data:/data" or "/srv/data:/data:ro"
   bool prefetch = false;             // nodes that may take a copy over pull the image ahead
   bool exclusive = false;            // at most one copy runs, whatever fails
-  Duration lease{0};                 // as lease_of(); 0: kLeaseUsual
+  Duration lease{0};                 // as lease_of(); 0: kDefaultLeaseDuration
   std::optional<FloatingAddress> floating_address{};
   BoxedOptional<GroupSpec> group{};
   OnReturn on_return = OnReturn::KeepReplacement;
@@ -231,7 +231,7 @@ struct WorkloadSpec {
 // next.
 [[nodiscard]] bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other);
 
-inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on every node
+inline constexpr std::uint32_t kWorkloadInstancesMax = 1000;  // of one workload, but on every node
 // Why nobody can say how many copies it has but its file; empty: `scale` can.
 [[nodiscard]] std::string_view why_not_scalable(const WorkloadSpec& spec);
 
@@ -269,7 +269,7 @@ inline constexpr std::uint32_t kCopiesMax = 1000;  // of one workload, but on ev
 // For how long one renewal lets an exclusive copy run, or a copy be active; 0: it has neither.
 [[nodiscard]] inline Duration lease_of(const WorkloadSpec& spec) {
   if (!spec.exclusive && !has_active(spec)) return Duration{0};
-  return spec.lease == Duration{0} ? kLeaseUsual : spec.lease;
+  return spec.lease == Duration{0} ? kDefaultLeaseDuration : spec.lease;
 }
 
 // For how long an instance whose lease has run out is paused before it is killed; 0: not at all.

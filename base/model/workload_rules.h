@@ -1,4 +1,5 @@
-// How is a workload changed, counted and timed? Its keys `update`, `scale`, `job`, `tolerations`.
+// The workload keys `update`, `scale`, `job` and `tolerations`: rules for rollouts, autoscaling,
+// schedules and taints.
 //
 // Plain values, a part of base/model/workload.h. docs/ROLLOUTS.md has each rule with its source.
 #pragma once
@@ -16,7 +17,7 @@ namespace muster {
 
 inline constexpr std::uint32_t kRolloutsSince = 10;  // kStateVersion
 
-struct Portion {  // so many, or so many of a hundred
+struct Portion {  // an absolute number or a percentage
   std::uint32_t value = 0;
   bool percent = false;
   [[nodiscard]] std::uint32_t rounded_down(std::uint64_t of) const {
@@ -29,11 +30,12 @@ struct Portion {  // so many, or so many of a hundred
 };
 [[nodiscard]] std::string to_text(const Portion& portion);  // "25%", "3"
 
-// What is measured, and what it is held against, is the same number on every master.
+// Measurements and their thresholds are fixed-point numbers, so that they are identical on every
+// master.
 using Millionths = std::uint64_t;
 inline constexpr Millionths kMillion = 1'000'000;
 inline constexpr double kMeasuredMax = 1e12;
-// Nothing: it is negative, or no number. What is more counts as kMeasuredMax.
+// Returns nullopt for a negative or non-finite value. Values above kMeasuredMax are clamped.
 [[nodiscard]] std::optional<Millionths> millionths_of(double value);
 [[nodiscard]] inline double from_millionths(Millionths value) {
   return static_cast<double>(value) / kMillion;
@@ -41,28 +43,28 @@ inline constexpr double kMeasuredMax = 1e12;
 [[nodiscard]] std::string decimal_text(double value);  // "0.25", "100"
 
 enum class MeasureKind {
-  Cpu,         // in percent of what a copy reserves
-  Memory,      // likewise
-  Metric,      // that a copy shows; of a counter its rate per second
-  Prometheus,  // one number for all copies
-  Traffic      // what load balancers count; since kTrafficSince
+  Cpu,         // in percent of the instance's reservation
+  Memory,      // in percent of the instance's reservation
+  Metric,      // a metric that the instance exposes; for a counter, its rate per second
+  Prometheus,  // one number for all instances
+  Traffic      // counted by the load balancers; since kTrafficSince
 };
 // The queries of MeasureKind::Traffic.
 inline constexpr std::string_view kTrafficRequests = "requests";          // per second
-inline constexpr std::string_view kTrafficErrors = "errors";              // their share
+inline constexpr std::string_view kTrafficErrors = "errors";              // fraction of requests
 inline constexpr std::string_view kTrafficResponseTime = "responseTime";  // the mean, in seconds
 [[nodiscard]] inline bool is_traffic_query(std::string_view query) {
   return query == kTrafficRequests || query == kTrafficErrors || query == kTrafficResponseTime;
 }
 struct Measure {
   MeasureKind kind = MeasureKind::Cpu;
-  std::string query{};     // Metric: a name, perhaps with labels; Prometheus: PromQL
+  std::string query{};     // Metric: a name with optional labels; Prometheus: PromQL
   std::string place{};     // Metric: the path; Prometheus: the server's URL
-  std::uint16_t port = 0;  // Metric; 0: the workload's
+  std::uint16_t port = 0;  // Metric only; 0: the workload's port
   auto operator<=>(const Measure&) const = default;
 };
 [[nodiscard]] std::string to_text(const Measure& measure);  // "cpu", "http_requests_total"
-// "80%" of cpu and memory, else the number.
+// Formats CPU and memory as "80%", and anything else as a plain number.
 [[nodiscard]] std::string measured_text(const Measure& measure, double value);
 
 struct Gate {
@@ -81,20 +83,20 @@ struct UpdateSpec {
   std::uint32_t canary = 1;
   Promotion promote = Promotion::Auto;
   Portion max_surge{25, true};
-  std::optional<Portion> max_unavailable{};  // nothing: 0, and on every node 10%
+  std::optional<Portion> max_unavailable{};  // nullopt: 0, or 10% for a workload on every node
   Duration min_ready = std::chrono::seconds(10);
   Duration deadline = std::chrono::minutes(10);
   OnFailure on_failure = OnFailure::Revert;
   std::vector<Gate> gates{};
   bool make_room = true;
-  Threshold
-      error_threshold{};  // failed requests, above the old revision's share; since kTrafficSince
+  // Margin of the failure rate over that of the old revision; since kTrafficSince.
+  Threshold error_threshold{};
   bool operator==(const UpdateSpec&) const = default;
 };
 
 struct ScaleTarget {
   Measure measure;
-  Millionths target = 0;  // for each copy
+  Millionths target = 0;  // per instance
   bool operator==(const ScaleTarget&) const = default;
 };
 struct ScaleSpec {
@@ -108,19 +110,19 @@ enum class Overlap { Forbid, Allow, Replace };
 [[nodiscard]] std::string_view to_text(Overlap rule);  // "forbid", "allow", "replace"
 
 struct JobSpec {
-  std::string schedule{};   // crontab(5); empty: once, when it is applied
+  std::string schedule{};   // crontab(5); empty: the job runs once, when it is applied
   std::string time_zone{};  // empty: UTC
   Overlap overlap = Overlap::Forbid;
   Duration starting_deadline{0};      // 0: none
-  Duration timeout{0};                // of a run with its retries; 0: none
-  std::uint32_t retries = 6;          // on every node: for each
-  std::optional<Portion> parallel{};  // on every node; nothing: 10%
+  Duration timeout{0};                // for a run including its retries; 0: none
+  std::uint32_t retries = 6;          // per node, for a job on every node
+  std::optional<Portion> parallel{};  // for a job on every node; nullopt: 10%
   bool operator==(const JobSpec&) const = default;
 };
 
 enum class TaintEffect {
-  NoSchedule,  // nothing new is placed there
-  NoExecute    // ... and what runs there moves
+  NoSchedule,  // no new instances are placed on the node
+  NoExecute    // in addition, running instances are moved off the node
 };
 [[nodiscard]] std::string_view to_text(TaintEffect effect);  // "NoSchedule", "NoExecute"
 
@@ -132,10 +134,10 @@ struct Taint {
 };
 [[nodiscard]] std::string to_text(const Taint& taint);  // "gpu=yes:NoSchedule"
 
-struct Toleration {  // what is empty stands for any
+struct Toleration {  // an empty member matches any value
   std::string key{};
   std::string value{};
-  std::string effect{};  // to_text() of one
+  std::string effect{};  // to_text() of a TaintEffect
   [[nodiscard]] bool covers(const Taint& taint) const {
     return (key.empty() || key == taint.key) && (value.empty() || value == taint.value) &&
            (effect.empty() || effect == to_text(taint.effect));
@@ -143,7 +145,7 @@ struct Toleration {  // what is empty stands for any
   bool operator==(const Toleration&) const = default;
 };
 [[nodiscard]] std::string to_text(const Toleration& toleration);  // "gpu=yes:NoSchedule", "*"
-// The reverse. It checks nothing.
+// The inverse of to_text(). It does not validate the text.
 [[nodiscard]] Toleration toleration_of(std::string_view text);
 
 }  // namespace muster

@@ -14,7 +14,7 @@ namespace {
 using Relation = Assertion::Relation;
 
 constexpr std::string_view kEndOfKey = ".[]()=!<>~*?\"' \t";
-// The longer ones first.
+// Longer operators come first, because the first match wins.
 constexpr std::array<std::pair<std::string_view, Relation>, 8> kRelations{
     {{"==", Relation::Equal},
      {"!=", Relation::NotEqual},
@@ -88,7 +88,7 @@ class AssertionParser {
     return take("]") ? Status() : expected("\"]\"");
   }
 
-  // As jq, JSONPath and Gatus write it: .a.b[0], $.a.b[0], [BODY].a.b[0] or a.b[0].
+  // Accepts the notations of jq, JSONPath and Gatus: .a.b[0], $.a.b[0], [BODY].a.b[0] or a.b[0].
   Status path() {
     const bool has_root = take("$") || take("[BODY]");
     for (bool is_first = true;; is_first = false) {
@@ -105,7 +105,7 @@ class AssertionParser {
     }
   }
 
-  // A backslash escapes the quote, and itself unless it belongs to a pattern.
+  // A backslash escapes the quote. It also escapes a backslash, except in a pattern.
   Status quoted_value() {
     const char quote = rest_.front();
     std::size_t at = 1;

@@ -1,4 +1,4 @@
-// What a probe requires of a JSON body or of a response header, as one line of text:
+// Parses assertions: one-line conditions that a probe requires of a JSON body or a response header.
 //
 //   .status == UP      len(.items) > 0      has(.error) == false      Content-Type =~ json
 //
@@ -22,20 +22,21 @@ inline constexpr std::size_t kAssertionBytesMax = 1024;
 struct Assertion {
   enum class Of { Value, Length, Presence };
   enum class Relation { Equal, NotEqual, Less, AtMost, Greater, AtLeast, Matches, NotMatches };
-  using Step = std::variant<std::string, std::int64_t>;  // a key, or an index; -1 is the last
+  using Step = std::variant<std::string, std::int64_t>;  // a key or an index; -1 is the last item
 
   Of of = Of::Value;
-  std::vector<Step> path{};  // of a header: its name alone
+  std::vector<Step> path{};  // for a header: only the header's name
   Relation relation = Relation::Equal;
   std::string value{};     // without its quotes
-  bool is_quoted = false;  // it equals only a string
+  bool is_quoted = false;  // a quoted value equals only a string
 
   [[nodiscard]] bool is_pattern() const { return relation >= Relation::Matches; }
 };
 
 enum class Asserted { Json, Header };
-// InvalidArgument, in words for its author.
+// Fails with InvalidArgument and a message for the author of the assertion.
 [[nodiscard]] Result<Assertion> parse_assertion(std::string_view text, Asserted what);
-[[nodiscard]] std::optional<double> decimal_in(std::string_view text);  // nothing: it is none
+// Returns nullopt if the text is not a finite number.
+[[nodiscard]] std::optional<double> decimal_in(std::string_view text);
 
 }  // namespace muster

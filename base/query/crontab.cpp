@@ -17,7 +17,7 @@ struct CronField {
   const char* name;
   unsigned first;
   unsigned last;
-  std::string_view words;  // three letters for each value from the first
+  std::string_view words;  // a three-letter name for each value, starting at `first`
 };
 constexpr std::array kCronFields{CronField{"minute", 0, 59, ""}, CronField{"hour", 0, 23, ""},
                                  CronField{"day of the month", 1, 31, ""},
@@ -45,7 +45,7 @@ std::optional<unsigned> value_in(std::string_view text, const CronField& field) 
   return whole && value >= field.first && value <= field.last ? std::optional(value) : std::nullopt;
 }
 
-// *, 5 or 1-5; the first and the last perhaps with /2. 0: it is none of these.
+// Parses *, 5 or 1-5. A star or a range may have a step such as /2. Returns 0 for any other text.
 std::uint64_t bits_of(std::string_view item, const CronField& field) {
   const std::size_t slash = item.find('/');
   const std::string_view range = item.substr(0, slash);
@@ -82,8 +82,8 @@ bool is_its_day(const Crontab& line, chrono::sys_days day) {
   return line.either_day ? of_month || of_week : of_month && of_week;
 }
 
-// Every date of the calendar falls on each day of the week in some year.
-bool ever_comes(const Crontab& line) {
+// Weekdays need no test, because every date falls on each day of the week in some year.
+bool is_ever_due(const Crontab& line) {
   for (unsigned month = 1; month <= 12; ++month) {
     const unsigned days =
         unsigned((chrono::year(2000) / chrono::month(month) / chrono::last).day());
@@ -93,7 +93,7 @@ bool ever_comes(const Crontab& line) {
   return false;
 }
 
-// Both on the clocks of the place.
+// Both `after` and the result are local times.
 WallTime next_on_the_clock(const Crontab& line, WallTime after) {
   const auto first = chrono::floor<chrono::minutes>(after) + chrono::minutes(1);
   auto day = chrono::floor<chrono::days>(first);
@@ -109,7 +109,7 @@ WallTime next_on_the_clock(const Crontab& line, WallTime after) {
   }
 }
 
-// The first moment with another offset than `from` has. Pre: `to` has another.
+// The first moment at which the UTC offset differs from that at `from`. Pre: it differs at `to`.
 WallTime change_between(const Zone& zone, WallTime from, WallTime to) {
   const chrono::seconds offset = zone(from);
   while (to - from > chrono::milliseconds(1)) {
@@ -119,7 +119,7 @@ WallTime change_between(const Zone& zone, WallTime from, WallTime to) {
   return to;
 }
 
-// The clocks have shown the same a little earlier.
+// Whether the same local time already occurred shortly before, because the clocks were set back.
 bool is_repeated(const Zone& zone, WallTime at) {
   const chrono::seconds before = zone(at - chrono::hours(3));
   return before > zone(at) && zone(at - (before - zone(at))) == before;
@@ -170,13 +170,14 @@ Result<Crontab> parse_crontab(std::string_view text) {
                      (bits[4] | bits[4] >> 7) & 0x7f,
                      !any(2) && !any(4),
                      any(0) || any(1)};
-  if (!ever_comes(line)) return refuse("never comes: none of those months has such a day");
+  if (!is_ever_due(line)) return refuse("never comes: none of those months has such a day");
   return line;
 }
 
 WallTime next_time(const Crontab& line, const Zone& zone, WallTime after) {
   if (!zone) return next_on_the_clock(line, after);
-  // Clocks are changed once in a day at most. A zone that never shows the time has it at last.
+  // Clocks change at most once a day. If a zone always skips the scheduled time, the search stops
+  // after 100 years.
   constexpr chrono::hours kHop{24};
   for (WallTime from = after;;) {
     const chrono::seconds offset = zone(from + chrono::milliseconds(1));
@@ -184,7 +185,7 @@ WallTime next_time(const Crontab& line, const Zone& zone, WallTime after) {
     const WallTime shown =
         next_on_the_clock(line, from + offset - std::max(skipped, chrono::seconds(0)));
     if (shown <= from + offset) {
-      if (!line.as_time_passes) return from + chrono::milliseconds(1);
+      if (!line.has_wildcard_time) return from + chrono::milliseconds(1);
       if (from - after > chrono::years(100)) return from + chrono::milliseconds(1);
     }
     const WallTime due =
@@ -194,7 +195,7 @@ WallTime next_time(const Crontab& line, const Zone& zone, WallTime after) {
       reached = std::min(reached + kHop, due);
     if (reached < due) {
       from = change_between(zone, reached, std::min(reached + kHop, due)) - chrono::milliseconds(1);
-    } else if (line.as_time_passes || !is_repeated(zone, due)) {
+    } else if (line.has_wildcard_time || !is_repeated(zone, due)) {
       return due;
     } else {
       from = due;

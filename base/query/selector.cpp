@@ -33,7 +33,7 @@ std::string take_name(std::string_view& text) {
 
 }  // namespace
 
-bool Selector::takes(const Sample& sample, const WholeMatch& whole_match) const {
+bool Selector::selects(const Sample& sample, const WholeMatch& whole_match) const {
   const auto value_of = [&](const Constraint& one) {
     const auto found = std::find_if(sample.labels.begin(), sample.labels.end(),
                                     [&](const auto& label) { return label.first == one.label; });

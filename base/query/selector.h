@@ -1,6 +1,7 @@
-// Which series does `http_requests_total{code="500"}` mean?
+// Parses and evaluates metric selectors such as `http_requests_total{code="500"}`.
 //
-// Pure. A part of PromQL's: a name, and labels that are to be equal or not, or to match a pattern.
+// Pure. A subset of PromQL's selectors: a name, and labels that must equal a value, differ from it,
+// or match a pattern.
 #pragma once
 
 #include <functional>
@@ -20,11 +21,11 @@ struct Selector {
   std::string name;
   std::vector<Constraint> labels{};
   std::vector<Constraint> patterns{};  // =~ and !~
-  // A label that is missing is empty. A pattern that cannot be matched takes nothing.
-  [[nodiscard]] bool takes(const Sample& sample, const WholeMatch& whole_match = {}) const;
+  // A missing label counts as empty. A pattern that cannot be evaluated selects nothing.
+  [[nodiscard]] bool selects(const Sample& sample, const WholeMatch& whole_match = {}) const;
 };
 
-// InvalidArgument, in words for who wrote it.
+// Fails with InvalidArgument and a message for the author of the selector.
 [[nodiscard]] Result<Selector> parse_selector(std::string_view text, bool with_patterns = false);
 
 }  // namespace muster

@@ -1,5 +1,5 @@
-// What are masters, tokens, certificates and keys of gossip in bytes? Their messages in
-// base/wire/wire.proto, as lists (base/wire/fields.h).
+// The encoding of masters, tokens, certificates and gossip keys: field lists (base/wire/fields.h)
+// for their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/access.h"
@@ -24,9 +24,9 @@ MESSAGE(MasterRecord,
         field(1, "key", kKey, Name{}),
         field(2, "rpc", &T::rpc),
         field(3, "id", &T::id, Fixed{}));
-// A founder's id is made of its name, and not written.
+// The ID of a founding master is derived from its name, so it is not written.
 template <>
-struct Quirk<MasterRecord> {
+struct Hooks<MasterRecord> {
   static MasterRecord leave(const MasterRecord& master, const NodeName& name) {
     return {.rpc = master.rpc, .id = master.id == master_id(name) ? 0 : master.id};
   }

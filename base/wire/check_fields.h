@@ -1,4 +1,5 @@
-// The encoding of checks: their messages in base/wire/wire.proto, as lists (base/wire/fields.h).
+// The encoding of checks: field lists (base/wire/fields.h) for their messages in
+// base/wire/wire.proto.
 #pragma once
 
 #include "base/model/check.h"
@@ -10,7 +11,8 @@ namespace muster::protobuf {
 
 inline constexpr Text kCheckName{kCheckNameBytesMax};
 inline constexpr Text kCheckMessage{kTextBytesMax};
-inline constexpr std::uint32_t kDowntimesMax = 1000;  // what a later version may keep
+// leaves room for later versions to store more
+inline constexpr std::uint32_t kDowntimesMax = 1000;
 
 ENUMERATORS(CheckState, Passing, Warning, Unknown, Failing);
 

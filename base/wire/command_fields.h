@@ -1,5 +1,5 @@
-// What is an entry of the masters' log in bytes? Its messages in base/wire/wire.proto, as lists
-// (base/wire/fields.h).
+// The encoding of commands, the entries of the masters' log: field lists (base/wire/fields.h) for
+// their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/command.h"
@@ -45,10 +45,10 @@ MESSAGE(FoundOutages,
         list(2, "outages", &T::outages, kOutagesMax));
 MESSAGE(RecordOutages, "record_outages", list(1, "found", &T::found, kOutageLogsAtOnceMax));
 MESSAGE(ResizeDecisionLog, "resize_decision_log", field(1, "bytes", &T::bytes));
-MESSAGE(NodeParting,
+MESSAGE(NodeShutdownNotice,
         "node_parting",
         field(1, "node", &T::node, Name{}),
-        field(2, "parting", &T::parting, Required{}));
+        field(2, "parting", &T::shutdown_notice, Required{}));
 MESSAGE(ClusterFormed, "cluster_formed", field(1, "id", &T::id, Text{kLabelBytesMax}));
 MESSAGE(SetMaster,
         "set_master",
@@ -114,18 +114,18 @@ MESSAGE(AlertFiring,
 MESSAGE(AlertResolved,
         "alert_resolved",
         field(1, "fingerprint", &T::fingerprint, Text{kLabelBytesMax}));
-MESSAGE(PutAlertDocument,
+MESSAGE(PutAlertingConfig,
         "put_alert_document",
-        field(1, "text", &T::text, Text{kAlertDocumentBytesMax}));
+        field(1, "text", &T::text, Text{kAlertingConfigBytesMax}));
 MESSAGE(ChangeAlerts,
         "change_alerts",
-        field(1, "source", &T::source, Later{}),
+        field(1, "source", &T::source, ZeroBased{}),
         list(2, "firing", &T::firing, kAlertsAtOnceMax),
         list(3, "ended", &T::ended, kAlertsMax, Text{kLabelBytesMax}),
         list(4, "forgotten", &T::forgotten, kAlertsMax, Text{kLabelBytesMax}));
 MESSAGE(PostAlerts, "post_alerts", list(1, "alerts", &T::alerts, kAlertsAtOnceMax));
-ENUMERATORS(Telling, Begins, Accepted, Over, Failed);
-MESSAGE(NoteTelling,
+ENUMERATORS(NotificationStep, Started, Accepted, Finished, Failed);
+MESSAGE(RecordNotification,
         "note_telling",
         field(1, "what", &T::what),
         field(2, "flow", &T::flow, Fixed{}),
@@ -158,7 +158,7 @@ ENUMERATORS(JobEvent, Succeeded, Started, Failed);
 MESSAGE(PingCheck,
         "ping_check",
         field(1, "name", &T::name, Name{}),
-        field(2, "event", &T::event, Later{}),
+        field(2, "event", &T::event, ZeroBased{}),
         field(3, "message", &T::message, Text{kCheckMessageBytesMax}),
         field(4, "age_ns", &T::age));
 MESSAGE(CheckChange,
@@ -285,7 +285,7 @@ MESSAGE(SwitchOver,
 MESSAGE(MaintainNode,
         "maintain_node",
         field(1, "node", &T::node, Name{}),
-        field(2, "mode", &T::mode, Later{}),
+        field(2, "mode", &T::mode, ZeroBased{}),
         field(3, "deadline_ns", &T::deadline));
 MESSAGE(ManageWorkload,
         "manage_workload",
@@ -306,7 +306,7 @@ MESSAGE(NoteCommit,
         field(2, "last", &T::last),
         field(3, "at_ms", &T::at));
 
-// The numbers of the bodies are those of their CommandKind.
+// The field number of each command body comes from its CommandKind.
 inline constexpr auto kCommandNumbers = [] {
   std::array<int, kCommandTable.size()> numbers{};
   std::transform(

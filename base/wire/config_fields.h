@@ -1,21 +1,21 @@
-// What are sets, secrets and supplies in bytes? Their messages in base/wire/wire.proto, as lists
-// (base/wire/fields.h).
+// The encoding of config sets, secrets and config updates: field lists (base/wire/fields.h) for
+// their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/config_commands.h"
+#include "base/model/config_items.h"
 #include "base/model/config_set.h"
-#include "base/model/supplies.h"
 #include "base/wire/fields.h"
 #include "base/wire/workload_fields.h"
 
 namespace muster::protobuf {
 
 inline constexpr Text kLabel{kLabelBytesMax};
-inline constexpr Text kFile{2 * kSmallFileBytesMax};  // also when it is sealed, or shown as JSON
+inline constexpr Text kFile{2 * kSmallFileBytesMax};  // also fits the encrypted or JSON form
 inline constexpr Text kContent{kFileBytesMax};
 
 ENUMERATORS(Stage, None, Canary, Tenth, All, Done, Reverted);
-ENUMERATORS(Steering, Pause, Resume, Promote);
+ENUMERATORS(ConfigRolloutOrder, Pause, Resume, Promote);
 ENUMERATORS(Verdict, Good, Trying, Failed);
 
 // --- state ---
@@ -47,7 +47,10 @@ MESSAGE(ConfigSet,
         "config_set",
         field(1, "key", kKey, Name{}),
         list(2, "versions", &T::versions, kAnyCount));
-MESSAGE(Sealed, "sealed", field(1, "key", &T::key, kLabel), field(2, "bytes", &T::bytes, kFile));
+MESSAGE(EncryptedValue,
+        "sealed",
+        field(1, "key", &T::key, kLabel),
+        field(2, "bytes", &T::bytes, kFile));
 MESSAGE(SecretVersion,
         "secret_version",
         field(1, "version", &T::version),
@@ -61,7 +64,7 @@ MESSAGE(SecretRecord,
         list(2, "versions", &T::versions, kAnyCount));
 MESSAGE(Pin,
         "pin",
-        field(1, "source", &T::source, Later{}),
+        field(1, "source", &T::source, ZeroBased{}),
         field(2, "name", &T::name, kLabel),
         field(3, "version", &T::version),
         field(4, "sha256", &T::sha256, kLabel),
@@ -77,7 +80,7 @@ MESSAGE(FilesStatus,
 MESSAGE(Rollout,
         "rollout",
         field(1, "attempt", &T::attempt),
-        field(2, "stage", &T::stage, Later{}),
+        field(2, "stage", &T::stage, ZeroBased{}),
         field(3, "version", &T::version),
         field(4, "before", &T::before),
         list(5, "nodes", &T::nodes, kTextsMax, Name{}),
@@ -120,7 +123,7 @@ MESSAGE(PutSecret,
         field(3, "equals", &T::equals),
         list(4, "more", &T::more, kSecretsAtOnceMax - 1));
 MESSAGE(DeleteSecret, "delete_secret", field(1, "name", &T::name, Name{}));
-MESSAGE(Reseal,
+MESSAGE(Reencrypt,
         "reseal",
         field(1, "name", &T::name, kLabel),
         field(2, "version", &T::version),
@@ -133,20 +136,20 @@ MESSAGE(GrantTurn,
 MESSAGE(StepConfig,
         "step_config",
         field(1, "attempt", &T::attempt),
-        field(2, "stage", &T::stage, Later{}),
+        field(2, "stage", &T::stage, ZeroBased{}),
         list(3, "nodes", &T::nodes, kTextsMax, Name{}),
         field(4, "why", &T::why, Text{kTextBytesMax}));
-MESSAGE(SteerConfig, "steer_config", field(1, "what", &T::what, Later{}));
+MESSAGE(SteerConfig, "steer_config", field(1, "what", &T::what, ZeroBased{}));
 
 // --- frames ---
 
-MESSAGE(Supply,
+MESSAGE(ConfigItem,
         "supply",
         field(1, "key", kKey, kLabel),
         field(2, "stamp", &T::stamp, Fixed{}),
         field(3, "bytes", &T::bytes, kContent),
         field(4, "names", &T::names, Optional{}));
-MESSAGE(HeldSupply,
+MESSAGE(HeldConfigItem,
         "held_supply",
         field(1, "name", &T::name, kLabel),
         field(2, "stamp", &T::stamp, Fixed{}));
@@ -165,7 +168,7 @@ MESSAGE(AgentsReport,
         "agents_report",
         field(1, "attempt", &T::attempt),
         field(2, "version", &T::version),
-        field(3, "verdict", &T::verdict, Later{}),
+        field(3, "verdict", &T::verdict, ZeroBased{}),
         field(4, "why", &T::why, kLabel));
 
 }  // namespace muster::protobuf

@@ -1,5 +1,5 @@
-// What do masters say to each other in bytes? Their messages in base/wire/wire.proto, as lists
-// (base/wire/fields.h).
+// The encoding of the Raft messages between masters: field lists (base/wire/fields.h) for their
+// messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/raft_types.h"
@@ -9,7 +9,7 @@
 namespace muster::protobuf {
 
 inline constexpr std::uint32_t kEntriesMax = 100'000;
-inline constexpr Text kWholeFrame{rpc::kFrameBytesMax};  // no closer limit
+inline constexpr Text kWholeFrame{rpc::kFrameBytesMax};  // limited only by the frame size
 
 ENUMERATORS(raft::EntryType, Command, Barrier, Change);
 

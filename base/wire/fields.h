@@ -1,8 +1,9 @@
-// How does a struct say which message of base/wire/wire.proto it is?
+// Declares how a struct maps to a message of base/wire/wire.proto.
 //
-// By one list of its fields, a MESSAGE (the *_fields.h have them). What encodes, decodes, bounds
-// and, in tests, makes up random values is derived from it. A list does not compile when a member
-// of its struct has no field, when numbers do not ascend, when a text or a list has no limit.
+// Each struct has one field list, written with MESSAGE in one of the *_fields.h files. Encoding,
+// decoding, size limits and the random values of tests are all derived from that list. A list does
+// not compile if a member of its struct has no field, if the field numbers do not ascend, or if a
+// string or a repeated field has no limit.
 #pragma once
 
 #include <algorithm>
@@ -24,59 +25,61 @@
 
 namespace muster::protobuf {
 
-// The longest texts that are accepted, in bytes.
+// The longest strings that are accepted, in bytes.
 inline constexpr std::size_t kHostBytesMax = 255;
-inline constexpr std::size_t kMetaBytesMax = 255;         // texts that must fit into a datagram
-inline constexpr std::size_t kLabelBytesMax = 1024;       // zones, versions, ids, keys of labels
-inline constexpr std::size_t kTextBytesMax = 65536;       // explanations, paths, values of labels
+inline constexpr std::size_t kMetaBytesMax = 255;         // strings that must fit into a datagram
+inline constexpr std::size_t kLabelBytesMax = 1024;       // zones, versions, IDs, label keys
+inline constexpr std::size_t kTextBytesMax = 65536;       // explanations, paths, label values
 inline constexpr std::size_t kArgumentBytesMax = 131072;  // Linux's own limit for one argument
-// The most elements of lists that have no closer limit.
-inline constexpr std::uint32_t kTextsMax = 100'000;      // of texts or pairs
-inline constexpr std::uint32_t kInstancesMax = 100'000;  // of what has one for each instance
+// The maximum number of elements, for lists that have no tighter limit.
+inline constexpr std::uint32_t kTextsMax = 100'000;      // lists of strings or pairs
+inline constexpr std::uint32_t kInstancesMax = 100'000;  // lists with one element per instance
 inline constexpr std::uint32_t kServersMax = 64;
-// For lists of the state that apply() limits, or that earlier releases let grow without a limit.
+// For lists in the cluster state that apply() limits, or that earlier releases let grow without a
+// limit.
 inline constexpr std::uint32_t kAnyCount = std::numeric_limits<std::uint32_t>::max();
-// The highest number of a field; a higher one does not compile.
+// The highest field number; a higher number does not compile.
 inline constexpr std::size_t kNumbersMax = 127;
 
-// --- rules: what is accepted of a value, or unusual about its bytes ---
+// --- rules: which values a field accepts, and any special encoding ---
 
-struct Usual {};  // numbers, flags, enumerators, times; submessages that are always written
+struct Plain {};  // numbers, flags, enumerators, times, and submessages that are always written
 struct Text {
   std::size_t bytes_max;
 };
-struct Host {};        // printable, at most kHostBytesMax
-struct Name {};        // valid_name()
-struct NameOrNone {};  // or empty
+struct Host {};        // printable, and at most kHostBytesMax bytes
+struct Name {};        // must pass valid_name()
+struct NameOrNone {};  // a valid name, or empty
 struct Range {
   std::int64_t least;
   std::int64_t most;
 };
-struct Version {  // 1 to `most`; what a newer muster wrote is refused as that
+struct Version {  // 1 to `most`; a higher version is refused as written by a newer muster
   std::uint32_t most;
 };
-struct Fixed {};     // fixed64: digests and ids, which are long
-struct Zigzag {};    // sint64
-struct Inverted {};  // a flag that is true where nothing is said
-struct Later {};     // an enumerator that counts from 0: the first is meant where nothing is said
-struct Unsaid {      // what is meant where nothing is said
+struct Fixed {};     // encoded as fixed64: for digests and IDs, whose values are large
+struct Zigzag {};    // encoded as sint64
+struct Inverted {};  // a flag that is written negated, so it is true if the field is absent
+struct ZeroBased {
+};  // an enum that is numbered from 0, so an absent field means its first enumerator
+struct DefaultsTo {  // a number that has this value if the field is absent
   std::uint32_t value;
 };
-struct Required {};  // a submessage without which the message is refused
+struct Required {};  // a submessage that must be present, or the message is refused
 template <class T>
-struct RequiredUnless {  // likewise, unless this flag is set: then there is none
+struct RequiredUnless {  // like Required, but the submessage is omitted if this flag is set
   bool T::*flag;
 };
-struct Optional {};  // a submessage that is left out while it equals its default
+struct Optional {};  // a submessage that is omitted if it equals its default
 
-// --- members that are not the struct's own: of what is kept under a key ---
+// --- pseudo-members, for a value that is stored under a key ---
 
-struct Itself {};  // the value as a whole
-struct OfKey {};   // its key
-inline constexpr Itself kItself;
+struct WholeValue {};  // the whole value
+struct OfKey {};       // the key of the value
+inline constexpr WholeValue kWholeValue;
 inline constexpr OfKey kKey;
 
-// --- parts of a list. (std::tuple does it too, and takes longer to compile) ---
+// --- the parts of a field list (std::tuple would work too, but compiles more slowly) ---
 
 template <std::size_t i, class Part>
 struct PartAt {
@@ -103,7 +106,7 @@ constexpr const auto& last_of(const All& parts) {
   return part_at<All::kSize - 1>(parts);
 }
 
-// --- fields. `name` is that of wire.proto, for errors ---
+// --- fields; `name` is the name in wire.proto, and is used in error messages ---
 
 template <class Member, class Rule>
 struct Field {
@@ -112,7 +115,7 @@ struct Field {
   Member member;
   Rule rule;
 };
-template <class Member, class Rule = Usual>
+template <class Member, class Rule = Plain>
 constexpr Field<Member, Rule> field(int number,
                                     std::string_view name,
                                     Member member,
@@ -120,7 +123,7 @@ constexpr Field<Member, Rule> field(int number,
   return {number, name, member, rule};
 }
 
-// A repeated field of texts or submessages: at most so many.
+// A repeated field of strings or submessages, with at most `most` elements.
 template <class Member, class Rule>
 struct List {
   int number;
@@ -129,13 +132,13 @@ struct List {
   std::uint32_t most;
   Rule rule;
 };
-template <class Member, class Rule = Usual>
+template <class Member, class Rule = Plain>
 constexpr List<Member, Rule> list(
     int number, std::string_view name, Member member, std::uint32_t most, Rule rule = {}) {
   return {number, name, member, most, rule};
 }
 
-// A repeated Pair: a map of texts, or a list in its own order.
+// A repeated Pair: a map of strings, or a list of pairs that keeps its order.
 struct PairOfTexts {
   std::size_t key_bytes_max;
   std::size_t value_bytes_max;
@@ -148,8 +151,9 @@ constexpr List<Member, PairOfTexts> pairs(int number,
   return {number, name, member, kTextsMax, {kLabelBytesMax, value_bytes_max}};
 }
 
-// A map, sorted by key: its entries are messages `Entry` (void: those of its values), which have
-// the key among their fields, or in this member of the value.
+// A map, sorted by key. Each entry is encoded as the message `Entry`, or as the message of the
+// value type if `Entry` is void. The key is a field of that message, or the member `key` of the
+// value.
 template <class EntryMessage, class Member, class KeyMember>
 struct Entries {
   using Entry = EntryMessage;
@@ -165,8 +169,8 @@ constexpr Entries<Entry, Member, KeyMember> entries(
   return {number, name, member, most, key};
 }
 
-// The map of keys and values: likewise, but written behind all other fields; `bytes` counts those
-// of its texts, and does not travel.
+// The map of the key-value store. It is like Entries, but is written after all other fields. The
+// member `bytes` holds the total size of the keys and values, and is not encoded.
 template <class Member, class BytesMember>
 struct KeysAndValues {
   using Entry = void;
@@ -183,8 +187,8 @@ constexpr KeysAndValues<Member, BytesMember> keys_and_values(
   return {number, name, member, most, bytes};
 }
 
-// A member that has no message of its own: its fields are the struct's. Of a pointer: null when the
-// first of them is not there.
+// A member that has no message of its own: its fields are inlined in the struct's message. A
+// pointer member is null if the first of those fields is absent.
 template <class Member, class... Each>
 struct Group {
   Member member;
@@ -195,7 +199,7 @@ constexpr Group<Member, Each...> group(Member member, Each... parts) {
   return {member, {{parts}...}};
 }
 
-// A member that does not travel; what reads it says where its value comes from (Quirk).
+// A member that is not encoded. Decoding code, such as `Hooks`, must set its value.
 template <class Member>
 struct NoField {
   Member member;
@@ -205,14 +209,14 @@ constexpr NoField<Member> no_field(Member member) {
   return {member};
 }
 
-// A variant: one of these submessages, which is written at its place among the other fields. Comes
-// last in the list. `numbers` are those of its alternatives.
+// A variant: exactly one of several submessages, written in number order among the other fields. It
+// must come last in the field list. `numbers` has the field number of each alternative.
 template <class Member, std::size_t n>
 struct OneOf {
   std::string_view name;
   Member member;
   std::array<int, n> numbers;
-  // A submessage that is not known is taken for one that a newer muster has.
+  // If true, an unknown submessage is assumed to come from a newer muster.
   bool grows;
 };
 template <class Member, std::size_t n>
@@ -223,7 +227,7 @@ constexpr OneOf<Member, n> one_of(std::string_view name,
   return {name, member, numbers, grows};
 }
 
-// The numbers of a variant's alternatives, which may be given in any order.
+// Assigns field numbers to a variant's alternatives, which may be listed in any order.
 template <class Alternative>
 struct Numbered {
   int number;
@@ -243,7 +247,7 @@ consteval std::array<int, sizeof...(Alternatives)> numbers_of(
 
 template <class... Each>
 struct Fields {
-  std::string_view name;  // of the message, for errors
+  std::string_view name;  // the name of the message, for errors
   Parts<Each...> parts;
 };
 template <class... Each>
@@ -251,24 +255,25 @@ constexpr Fields<Each...> fields(std::string_view name, Each... parts) {
   return {name, {{parts}...}};
 }
 
-// The list of fields of T: Message<T>::kFields.
+// The field list of T is Message<T>::kFields.
 template <class T>
 struct Message;
-// What a list cannot say of T: `leave(value, key)` gives what is written in its place, and
-// `arrive(value, key, reader)` makes it whole when all its fields are read. Both may be missing.
+// Optional hooks for conversions that a field list cannot express. `leave(value, key)` runs before
+// encoding, and returns the value to write instead. `arrive(value, key, reader)` runs after all
+// fields are decoded, and completes the value.
 template <class T>
-struct Quirk;
+struct Hooks;
 
-// The enumerators of an Enum in the order of their numbers on the wire, from 1: kEnumerators<Enum>.
+// kEnumerators<Enum> lists the enumerators in the order of their wire numbers, which start at 1.
 template <class Enum>
 inline constexpr int kEnumerators = 0;
 
-// --- where the value of a part is ---
+// --- access to the value of a part ---
 
-struct NoKey {};  // of what is kept under none
+struct NoKey {};  // the key type of a value that is not stored under a key
 template <class Member, class T, class Key>
 constexpr auto& part_of(const Member& member, T& value, Key& key) {
-  if constexpr (std::is_same_v<Member, Itself>) {
+  if constexpr (std::is_same_v<Member, WholeValue>) {
     return value;
   } else if constexpr (std::is_same_v<Member, OfKey>) {
     return key;
@@ -282,28 +287,28 @@ template <class Member, class T, class Key>
 using PartOf = std::remove_cvref_t<decltype(part_of(
     std::declval<const Member&>(), std::declval<T&>(), std::declval<Key&>()))>;
 
-// The message that an entry of V, a map, is.
+// The message type for an entry of the map V.
 template <class Part, class V>
 using EntryOf = std::conditional_t<std::is_void_v<typename Part::Entry>,
                                    typename V::mapped_type,
                                    typename Part::Entry>;
 
-// --- what does not compile ---
+// --- compile-time validation of field lists ---
 
 struct Anything {
   template <class T>
-  operator T() const noexcept;  // NOLINT: it is to fit everywhere; never defined
+  operator T() const noexcept;  // NOLINT: must convert to any type; never defined
 };
 template <class T, class... Before>
-consteval std::size_t members_of() {
+consteval std::size_t member_count() {
   if constexpr (requires { T{Before{}..., Anything{}}; }) {
-    return members_of<T, Before..., Anything>();
+    return member_count<T, Before..., Anything>();
   } else {
-    return std::is_aggregate_v<T> ? sizeof...(Before) : 0;  // a variant is none
+    return std::is_aggregate_v<T> ? sizeof...(Before) : 0;  // a variant is not an aggregate
   }
 }
 
-// The struct whose fields are in a group: what the member is, or points to.
+// The struct whose fields a group inlines: the member's type, or the type that it points to.
 template <class Member>
 struct GroupMember;
 template <class T, class V>
@@ -317,33 +322,33 @@ struct GroupMember<std::shared_ptr<const V> T::*> {
 template <class Member>
 using GroupOf = typename GroupMember<std::remove_const_t<Member>>::Type;
 
-// Whether `member` is that of one part only.
+// Whether exactly one part refers to `member`.
 template <class Member, class All>
-constexpr bool lone(const Member& member, const All& parts) {
+constexpr bool is_listed_once(const Member& member, const All& parts) {
   std::size_t found = 0;
   parts.each([&](const auto& part) {
     if constexpr (std::is_same_v<decltype(part.member), Member>) found += part.member == member;
   });
   return found == 1;
 }
-// Whether each member of T is that of exactly one part, also in groups.
+// Whether exactly one part refers to each member of T. Groups are validated too.
 template <class T, class All>
-constexpr bool whole(const All& parts) {
+constexpr bool is_complete(const All& parts) {
   std::size_t own = 0;
   bool right = true;
   parts.each([&]<class Part>(const Part& part) {
     if constexpr (requires(T value) { value.*part.member; }) {
       ++own;
-      right = right && lone(part.member, parts);
+      right = right && is_listed_once(part.member, parts);
     }
     if constexpr (requires { part.parts; }) {
-      right = right && whole<GroupOf<decltype(part.member)>>(part.parts);
+      right = right && is_complete<GroupOf<decltype(part.member)>>(part.parts);
     }
   });
-  return right && own == members_of<T>();
+  return right && own == member_count<T>();
 }
 
-// Calls visit(field) for every field of a list, also those in groups.
+// Calls visit(field) for every field of a list, including the fields in groups.
 template <class All, class Visit>
 constexpr void each_field(const All& parts, const Visit& visit) {
   parts.each([&](const auto& part) {
@@ -386,26 +391,26 @@ constexpr std::size_t highest_number(const All& parts) {
   return static_cast<std::size_t>(highest);
 }
 
-// Whether `value` has a name: the compiler writes others as a number.
+// Whether `value` is a named enumerator. The compiler prints other values as a cast number.
 template <auto value>
-consteval bool named() {
+consteval bool has_name() {
   const std::string_view text = __PRETTY_FUNCTION__;
   return text.substr(text.rfind("value = ") + 8, 1) != "(";
 }
 template <class Enum, std::size_t... i>
 consteval std::size_t enumerators_of(std::index_sequence<i...> /*values*/) {
-  return (std::size_t{named<static_cast<Enum>(i)>()} + ...);
+  return (std::size_t{has_name<static_cast<Enum>(i)>()} + ...);
 }
 
 }  // namespace muster::protobuf
 
-#define MESSAGE(Type, name, ...)                                                             \
-  template <>                                                                                \
-  struct Message<Type> {                                                                     \
-    using T = Type;                                                                          \
-    static constexpr auto kFields = fields(name, __VA_ARGS__);                               \
-  };                                                                                         \
-  static_assert(whole<Type>(Message<Type>::kFields.parts), "a member has no field, or two"); \
+#define MESSAGE(Type, name, ...)                                                                   \
+  template <>                                                                                      \
+  struct Message<Type> {                                                                           \
+    using T = Type;                                                                                \
+    static constexpr auto kFields = fields(name, __VA_ARGS__);                                     \
+  };                                                                                               \
+  static_assert(is_complete<Type>(Message<Type>::kFields.parts), "a member has no field, or two"); \
   static_assert(ascending(Message<Type>::kFields.parts), "a number is out of order, or twice")
 
 #define ENUMERATORS(Enum, ...)                                                                     \

@@ -1,5 +1,5 @@
-// What travels on a stream in bytes? Its messages in base/wire/wire.proto, as lists
-// (base/wire/fields.h).
+// The encoding of the frames that agents send on their streams: field lists (base/wire/fields.h)
+// for their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/rpc.h"
@@ -11,10 +11,10 @@
 
 namespace muster::protobuf {
 
-// What this muster writes, and the newest that it reads, of what an agent stores.
+// The format version of an agent's stored data. This muster writes it, and reads no newer version.
 inline constexpr std::uint32_t kFormatVersion = 1;
 inline constexpr std::size_t kBundleBytesMax = std::size_t{1} << 20;
-// Beyond any uptime, and far enough from the end that adding a lease does not overflow.
+// The maximum exceeds any uptime, and is low enough that adding a lease duration cannot overflow.
 inline constexpr Range kBootNs{0, std::numeric_limits<std::int64_t>::max() / 2};
 
 ENUMERATORS(rpc::Purpose, Agent, Master);
@@ -52,7 +52,7 @@ MESSAGE(rpc::HelloReply,
         field(8, "remembered", &T::remembered),
         list(9, "masters", &T::masters, rpc::kMastersMax),
         field(10, "blank", &T::blank),
-        field(11, "state_version", &T::state_version, Unsaid{kStateVersionUnsaid}));
+        field(11, "state_version", &T::state_version, DefaultsTo{kAssumedStateVersion}));
 
 MESSAGE(rpc::LastSeen,
         "last_seen",
@@ -65,13 +65,13 @@ MESSAGE(rpc::Register,
         list(2, "instances", &T::instances, kInstancesMax),
         field(3, "master_id", &T::master_id, Fixed{}),
         field(4, "services", &T::services, Fixed{}),
-        list(5, "supplies", &T::supplies, 10 * kTextsMax),
+        list(5, "supplies", &T::config_items, 10 * kTextsMax),
         field(6, "config", &T::config, Optional{}),
         field(7, "nodes", &T::nodes, Fixed{}),
         list(8, "last_seen", &T::last_seen, rpc::kLastSeenMax),
         field(9, "serves_https", &T::serves_https));
 
-MESSAGE(rpc::LeaseAsk,
+MESSAGE(rpc::LeaseRequest,
         "lease_ask",
         field(1, "instance", &T::instance),
         field(2, "held", &T::held),
@@ -160,11 +160,11 @@ MESSAGE(rpc::Assignment,
         field(19, "address", &T::address, Text{kHostBytesMax}),
         field(20, "stopped_serving_at_ms", &T::stopped_serving_at));
 
-struct StoredAssignment {};  // its key is the version of its format
+struct StoredAssignment {};  // its key is the format version
 MESSAGE(StoredAssignment,
         "stored_assignment",
         field(1, "version", kKey, Version{kFormatVersion}),
-        field(2, "assignment", kItself, Required{}));
+        field(2, "assignment", kWholeValue, Required{}));
 
 MESSAGE(Prefetch,
         "prefetch",
@@ -202,7 +202,7 @@ MESSAGE(rpc::WitnessReport,
         list(2, "reached", &T::reached, rpc::kWitnessTargetsMax, Name{}),
         list(3, "missed", &T::missed, rpc::kWitnessTargetsMax, Name{}));
 
-// --- what is passed on for clients ---
+// --- requests that are forwarded for clients ---
 
 MESSAGE(rpc::Write,
         "write",
@@ -242,7 +242,7 @@ MESSAGE(rpc::ChangeMasters,
         field(3, "master", &T::master, NameOrNone{}),
         field(4, "authorization", &T::authorization, Text{kLabelBytesMax}));
 
-// --- what every agent has to know, and who it is ---
+// --- cluster facts that every agent needs, and identities ---
 
 MESSAGE(rpc::ApiToken,
         "api_token",
@@ -306,7 +306,7 @@ MESSAGE(rpc::CertifyUser,
         field(6, "by", &T::by, Optional{}),
         field(7, "authorization", &T::authorization, Text{kLabelBytesMax}));
 
-// --- rules and what they find ---
+// --- alert rules and their results ---
 
 MESSAGE(rpc::AlertRules, "alert_rules", field(1, "text", &T::text, Text{kBundleBytesMax}));
 
@@ -337,7 +337,7 @@ MESSAGE(Endpoint,
         field(3, "node", &T::node, NameOrNone{}),
         field(4, "address", &T::address, Required{}),
         field(5, "weight", &T::weight, kWeight),
-        field(6, "state", &T::state, Later{}),
+        field(6, "state", &T::state, ZeroBased{}),
         field(7, "return_within_ms", &T::return_within_ms),
         list(8, "ports", &T::ports, kTextsMax),
         field(9, "index", &T::index),
@@ -349,16 +349,16 @@ MESSAGE(WorkloadTags,
         field(2, "tags", &T::tags, kPackedTexts),
         field(3, "meta", &T::meta, kPackedTexts));
 
-MESSAGE(ServiceTerms,
+MESSAGE(ServiceSettings,
         "service_terms",
         field(1, "port", &T::port),
         field(2, "address_number", &T::address_number),
         field(3, "address_port", &T::address_port),
-        field(4, "balance", &T::balance, Later{}),
-        field(5, "protocol", &T::protocol, Later{}),
+        field(4, "balance", &T::balance, ZeroBased{}),
+        field(5, "protocol", &T::protocol, ZeroBased{}),
         field(6, "slow_start_ns", &T::slow_start),
         list(7, "routes", &T::routes, kTextsMax),
-        field(8, "sticky", &T::sticky, Later{}),
+        field(8, "sticky", &T::sticky, ZeroBased{}),
         field(9, "tls", &T::tls),
         field(10, "listen", &T::listen),
         field(11, "publish_not_ready", &T::publish_not_ready),
@@ -415,7 +415,7 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<rpc::Renew>(17),
                                                  as<rpc::Rotate>(18),
                                                  as<rpc::CertifyUser>(19),
-                                                 as<Parting>(20),
+                                                 as<ShutdownNotice>(20),
                                                  as<rpc::AlertRules>(21),
                                                  as<rpc::NodeAlerts>(22),
                                                  as<ServiceUpdate>(23),
@@ -442,6 +442,6 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<DrainQuestions>(50),
                                                  as<DrainAnswers>(51),
                                                  as<DrainsDone>(52));
-MESSAGE(rpc::Frame, "frame", one_of("body", kItself, kFrameNumbers));
+MESSAGE(rpc::Frame, "frame", one_of("body", kWholeValue, kFrameNumbers));
 
 }  // namespace muster::protobuf

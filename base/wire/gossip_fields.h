@@ -1,5 +1,5 @@
-// What do members tell each other in bytes? Their messages in base/wire/wire.proto, as lists
-// (base/wire/fields.h).
+// The encoding of gossip packets and member tables: field lists (base/wire/fields.h) for their
+// messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/gossip.h"
@@ -13,9 +13,9 @@ ENUMERATORS(gossip::MemberState, Alive, Suspect, Failed, Left);
 ENUMERATORS(gossip::LeaseMessageKind, Request, Promise, Advertisement, GaveUp);
 ENUMERATORS(gossip::PacketKind, Ping, IndirectPing, Ack, Nack, Gossip, NameQuery, NameReply);
 
-// Version 1 alone is not written: the first release sent no range.
+// A range of only version 1 is not written, because the first release sent no range.
 template <>
-struct Quirk<gossip::ProtocolRange> {
+struct Hooks<gossip::ProtocolRange> {
   static gossip::ProtocolRange leave(const gossip::ProtocolRange& range, const auto& /*key*/) {
     return range == gossip::ProtocolRange{} ? gossip::ProtocolRange{0, 0} : range;
   }
@@ -51,13 +51,13 @@ MESSAGE(gossip::Claim,
               field(6, "meta", &gossip::Card::meta, Optional{}),
               no_field(&gossip::Card::name)));
 template <>
-struct Quirk<gossip::Claim> {
+struct Hooks<gossip::Claim> {
   static void arrive(gossip::Claim& claim, const auto& /*key*/, Reader& /*reader*/) {
     if (!claim.card) return;
-    // An address that nobody can send to says no more than none.
+    // An address that cannot be sent to is treated as no address.
     const Address& address = claim.card->gossip;
     if (address.host.empty() || address.port == 0) return claim.card.reset();
-    // It was made for this claim, and nobody else has it yet.
+    // The cast is safe: the card was created for this claim, and is not shared yet.
     std::const_pointer_cast<gossip::Card>(claim.card)->name = claim.name;
   }
 };
@@ -88,7 +88,7 @@ MESSAGE(gossip::Packet,
         field(11, "leads_term", &T::leads_term),
         field(12, "cluster_id", &T::cluster_id, Fixed{}),
         field(13, "lease", &T::lease),
-        no_field(&T::version));  // the datagram's head says it
+        no_field(&T::version));  // comes from the datagram's header
 
 MESSAGE(gossip::Sync,
         "sync",

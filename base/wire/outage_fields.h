@@ -1,4 +1,5 @@
-// The encoding of outages: their messages in base/wire/wire.proto, as lists (base/wire/fields.h).
+// The encoding of outages: field lists (base/wire/fields.h) for their messages in
+// base/wire/wire.proto.
 #pragma once
 
 #include "base/outages.h"

@@ -1,6 +1,6 @@
-// Packs the items of the state's PackedLists (base/packed_list.h).
+// Packs the items of the cluster state's PackedLists (base/packed_list.h).
 //
-// Pure. It walks the lists of fields, which name every member of a struct, so that a new member
+// Pure. Packing follows the field lists, which name every member of a struct, so a new member
 // cannot be forgotten here.
 #include <type_traits>
 

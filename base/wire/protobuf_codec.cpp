@@ -73,7 +73,7 @@ Result<ClusterState> decode_state(std::string_view bytes) {
 
 }  // namespace
 
-void Quirk<ClusterState>::arrive(ClusterState& state, StoredRequests& requests, Reader& reader) {
+void Hooks<ClusterState>::arrive(ClusterState& state, StoredRequests& requests, Reader& reader) {
   state.requests = remembered(requests, reader);
   for (const Decision& decision : std::as_const(state).decisions)
     state.decision_bytes.total += DecisionBytes::of(decision);

@@ -1,9 +1,8 @@
-// How do structs become protobuf's bytes, and come back, by their lists of fields?
+// Encodes structs as protobuf and decodes them, driven by their field lists (base/wire/fields.h).
 //
-// A driver (libprotobuf); for the sources of codecs, and no header. What is below goes over a list
-// at compile time: fields are written in its order, with nothing to sort or allocate for each.
-// Decoding first looks at all bytes (admitted()), then finds what came last of each field of a
-// message, and checks it in the order of the list.
+// A driver (libprotobuf); include it only in a codec's .cpp file. Lists are expanded at compile
+// time, so fields are written in list order, without sorting or an allocation for each. Decoding
+// scans all bytes (admitted()), finds each field's last occurrence, then validates in list order.
 #pragma once
 
 #include <chrono>
@@ -19,7 +18,7 @@
 namespace muster::protobuf {
 
 inline constexpr std::int64_t kDurationNsMax =
-    std::chrono::nanoseconds(std::chrono::years(100)).count();  // twice fits into a Duration
+    std::chrono::nanoseconds(std::chrono::years(100)).count();  // a Duration can hold twice this
 inline constexpr std::int64_t kWallMsMax = 253402300799999;     // 9999-12-31T23:59:59.999Z
 
 using google::protobuf::internal::WireFormatLite;
@@ -30,9 +29,7 @@ concept Submessage = requires {
 };
 template <class V>
 concept TextLike = std::is_convertible_v<const V&, std::string_view>;
-using Bytes = std::shared_ptr<const std::string>;  // never null when it has been read
-
-// --- shapes ---
+using Bytes = std::shared_ptr<const std::string>;  // never null after decoding
 
 template <class M, class T, class Key>
 struct ShapeOf;
@@ -104,7 +101,7 @@ struct ShapeOf {
   static constexpr std::array<Expected, kSize> kExpected = [] {
     std::array<Expected, kSize> expected{};
     expect_parts<T, Key>(Message<M>::kFields.parts, expected);
-    std::size_t slot = 1;  // 0 is for the one of many
+    std::size_t slot = 1;  // slot 0 is for the OneOf
     for (Expected& one : expected) {
       if (one.form != Form::Unknown && !one.one_of) one.slot = slot++;
     }
@@ -127,20 +124,21 @@ struct ShapeOf {
 // --- encoding ---
 
 template <class M, class T, class Key>
-void write(const T& value, const Key& key, Writing& out);
+void write(const T& value, const Key& key, FieldWriter& out);
 
-// What stands for a number, flag, enumerator or time on the wire; 0 is left out.
+// The wire value of a number, flag, enumerator or time. A value of 0 is omitted.
 template <class V, class Rule>
 std::uint64_t number_from(const V& value, const Rule& rule) {
   if constexpr (std::is_same_v<Rule, Inverted>) {
     return value ? 0 : 1;
-  } else if constexpr (std::is_same_v<Rule, Unsaid>) {
+  } else if constexpr (std::is_same_v<Rule, DefaultsTo>) {
     return value == rule.value ? 0 : value;
   } else if constexpr (std::is_enum_v<V>) {
     const auto& all = kEnumerators<V>;
     const auto found = std::find(all.begin(), all.end(), value);
     CHECK(found != all.end());
-    return static_cast<std::uint64_t>(found - all.begin()) + (std::is_same_v<Rule, Later> ? 0 : 1);
+    return static_cast<std::uint64_t>(found - all.begin()) +
+           (std::is_same_v<Rule, ZeroBased> ? 0 : 1);
   } else if constexpr (std::is_same_v<V, WallTime>) {
     const std::int64_t ms = value.time_since_epoch().count();
     if constexpr (!std::is_same_v<Rule, Zigzag>) return static_cast<std::uint64_t>(ms);
@@ -152,9 +150,9 @@ std::uint64_t number_from(const V& value, const Rule& rule) {
   }
 }
 
-// `always`: also what is empty or 0, such as an element of a list.
+// `always`: also writes an empty or zero value, as the elements of a list require.
 template <class V, class Rule>
-void put(int number, const V& value, const Rule& rule, bool always, Writing& out) {
+void put(int number, const V& value, const Rule& rule, bool always, FieldWriter& out) {
   if constexpr (requires { value.has_value(); }) {
     if (value) put(number, *value, rule, true, out);
   } else if constexpr (Submessage<V>) {
@@ -176,10 +174,10 @@ void put(int number, const V& value, const Rule& rule, bool always, Writing& out
   }
 }
 
-// The parts whose numbers are within `above` and `below`.
+// Writes the parts whose field numbers lie strictly between `above` and `below`.
 template <class T, class Key, class All>
 void write_parts(
-    const All& parts, const T& value, const Key& key, int above, int below, Writing& out) {
+    const All& parts, const T& value, const Key& key, int above, int below, FieldWriter& out) {
   parts.each([&]<class Part>(const Part& part) {
     const auto& member = part_of(part.member, value, key);
     using V = std::remove_cvref_t<decltype(member)>;
@@ -189,8 +187,8 @@ void write_parts(
     if constexpr (requires { part.parts; }) {
       if constexpr (requires { member.use_count(); }) {
         if (member) write_parts(part.parts, *member, key, above, below, out);
-      } else if constexpr (requires { Quirk<V>::leave(member, key); }) {
-        write_parts(part.parts, Quirk<V>::leave(member, key), key, above, below, out);
+      } else if constexpr (requires { Hooks<V>::leave(member, key); }) {
+        write_parts(part.parts, Hooks<V>::leave(member, key), key, above, below, out);
       } else {
         write_parts(part.parts, member, key, above, below, out);
       }
@@ -201,8 +199,8 @@ void write_parts(
     } else if constexpr (requires { part.rule.key_bytes_max; }) {
       for (const auto& pair : member) {
         out.message(part.number, [&] {
-          put(1, pair.first, Usual{}, false, out);
-          put(2, pair.second, Usual{}, false, out);
+          put(1, pair.first, Plain{}, false, out);
+          put(2, pair.second, Plain{}, false, out);
         });
       }
     } else if constexpr (requires { part.most; }) {
@@ -218,29 +216,29 @@ void write_parts(
 }
 
 template <class M, class T, class Key>
-void write(const T& value, const Key& key, Writing& out) {
+void write(const T& value, const Key& key, FieldWriter& out) {
   constexpr int kEnd = kNumbersMax + 1;
   const auto& parts = Message<M>::kFields.parts;
-  if constexpr (requires { last_of(parts).numbers; }) {  // a OneOf: between its neighbours
+  if constexpr (requires { last_of(parts).numbers; }) {  // a OneOf is written in number order
     const auto& last = last_of(parts);
     const auto& body = part_of(last.member, value, key);
     const int number = last.numbers[body.index()];
     write_parts(parts, value, key, 0, number, out);
     visit([&](const auto& one) { put(number, one, Required{}, true, out); }, body);
     write_parts(parts, value, key, number, kEnd, out);
-  } else if constexpr (requires { Quirk<M>::leave(value, key); }) {
-    write_parts(parts, Quirk<M>::leave(value, key), key, 0, kEnd, out);
+  } else if constexpr (requires { Hooks<M>::leave(value, key); }) {
+    write_parts(parts, Hooks<M>::leave(value, key), key, 0, kEnd, out);
   } else {
     write_parts(parts, value, key, 0, kEnd, out);
   }
 }
 
-// `expected`: about how many bytes it will be, where they are many.
+// `expected`: the approximate size in bytes, to reserve memory for a large message.
 template <class M, class T, class Key = NoKey>
 std::string bytes_of(const T& value, const Key& key = {}, std::size_t expected = 0) {
   std::string bytes;
   bytes.reserve(expected);
-  Writing out(bytes);
+  FieldWriter out(bytes);
   write<M>(value, key, out);
   return bytes;
 }
@@ -273,7 +271,7 @@ V number_to(std::uint64_t number, const Rule& rule, Place place, Reader& reader)
   } else if constexpr (std::is_enum_v<V>) {
     const auto& all = kEnumerators<V>;
     const auto n = static_cast<std::int32_t>(number);
-    const std::int64_t nth = std::int64_t{n} - (std::is_same_v<Rule, Later> ? 0 : 1);
+    const std::int64_t nth = std::int64_t{n} - (std::is_same_v<Rule, ZeroBased> ? 0 : 1);
     if (nth >= 0 && static_cast<std::size_t>(nth) < all.size()) {
       return all[static_cast<std::size_t>(nth)];
     }
@@ -289,7 +287,7 @@ V number_to(std::uint64_t number, const Rule& rule, Place place, Reader& reader)
     return Duration(within(static_cast<std::int64_t>(number), 0, kDurationNsMax));
   } else if constexpr (std::is_same_v<Rule, Range>) {
     return static_cast<V>(within(static_cast<V>(number), rule.least, rule.most));
-  } else if constexpr (std::is_same_v<Rule, Unsaid>) {
+  } else if constexpr (std::is_same_v<Rule, DefaultsTo>) {
     return static_cast<V>(number) == 0 ? rule.value : static_cast<V>(number);
   } else if constexpr (std::is_same_v<V, std::uint16_t>) {
     return static_cast<V>(within(static_cast<std::uint32_t>(number), 0, 65535));
@@ -324,7 +322,7 @@ inline void take_list(Elements elements,
                       const PairOfTexts& rule,
                       Place place,
                       Reader& reader) {
-  std::array<AlertTexts::value_type, 16> few;  // most have no more, and need no memory for this
+  std::array<AlertTexts::value_type, 16> few;  // avoids an allocation for most lists
   std::vector<AlertTexts::value_type> many(count > few.size() ? count : 0);
   std::span all = many.empty() ? std::span<AlertTexts::value_type>(few) : std::span(many);
   std::size_t taken = 0;
@@ -341,7 +339,7 @@ inline void take_list(Elements elements,
   out = AlertTexts(all);
   const auto twice = std::adjacent_find(
       all.begin(), all.end(), [](const auto& a, const auto& b) { return a.first == b.first; });
-  if (twice != all.end() && !reader.failed()) reader.refuse_twice(place, twice->first);
+  if (twice != all.end() && !reader.failed()) reader.refuse_duplicate(place, twice->first);
 }
 
 template <class List, class Rule>
@@ -364,7 +362,7 @@ void take_list(Elements elements,
       take(slots[2], 2, pair.second, Text{rule.value_bytes_max}, place, reader);
       const std::size_t before = out.size();
       out.insert(out.end(), std::move(pair));
-      if (out.size() == before) reader.refuse_twice(place, slots[1].text());
+      if (out.size() == before) reader.refuse_duplicate(place, slots[1].text());
     } else if constexpr (Submessage<V>) {
       V one{};
       NoKey none;
@@ -413,15 +411,15 @@ void read_parts(const All& parts, const Found& found, T& value, Key& key, Reader
         member = std::move(made);
       } else {
         read_parts(part.parts, found, member, key, reader);
-        if constexpr (requires { Quirk<V>::arrive(member, key, reader); }) {
-          Quirk<V>::arrive(member, key, reader);
+        if constexpr (requires { Hooks<V>::arrive(member, key, reader); }) {
+          Hooks<V>::arrive(member, key, reader);
         }
       }
     } else if constexpr (requires { part.numbers; }) {
       [&]<std::size_t... i>(std::index_sequence<i...> /*alternatives*/) {
         const auto body = [&](int number, auto emplace) {
           if (number != found.body) return false;
-          take(found[number], number, emplace(), Usual{}, {}, reader);
+          take(found[number], number, emplace(), Plain{}, {}, reader);
           return true;
         };
         if ((body(
@@ -457,7 +455,7 @@ void read(std::string_view bytes, T& value, Key& key, Reader& reader) {
   using Expects = ShapeOf<M, T, Key>;
   std::array<Slot, Expects::kSlots> slots;
   const Found found = find(bytes, Expects::kShape, slots.data());
-  // First whether it can be read at all.
+  // First validate the version and the required fields.
   each_field(Message<M>::kFields.parts, [&]<class Part>(const Part& part) {
     if constexpr (requires { part.rule; }) {
       using Rule = std::remove_cvref_t<decltype(part.rule)>;
@@ -470,12 +468,12 @@ void read(std::string_view bytes, T& value, Key& key, Reader& reader) {
     }
   });
   read_parts(Message<M>::kFields.parts, found, value, key, reader);
-  if constexpr (requires { Quirk<M>::arrive(value, key, reader); }) {
-    if (!reader.failed()) Quirk<M>::arrive(value, key, reader);
+  if constexpr (requires { Hooks<M>::arrive(value, key, reader); }) {
+    if (!reader.failed()) Hooks<M>::arrive(value, key, reader);
   }
 }
 
-// Fails through `reader`. Texts of a key may lie in `bytes`.
+// Reports failures through `reader`. Strings in `key` may point into `bytes`.
 template <class M, class T, class Key>
 void decode(std::string_view bytes, std::size_t bytes_max, T& value, Key& key, Reader& reader) {
   if (admitted(bytes, bytes_max, ShapeOf<M, T, Key>::kShape, reader)) {
@@ -483,7 +481,7 @@ void decode(std::string_view bytes, std::size_t bytes_max, T& value, Key& key, R
   }
 }
 
-// `object` outlives the call and names what `bytes` should be.
+// `object` names the expected message in errors, and must outlive the call.
 template <class M, class T = M, class Key = NoKey>
 Result<T> value_of(std::string_view bytes,
                    std::size_t bytes_max,

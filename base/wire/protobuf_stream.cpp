@@ -7,20 +7,20 @@
 namespace muster::protobuf {
 namespace {
 
-// All lists of one message together: this many elements, and one more for every 16 bytes.
+// All lists of one message together may have this many elements, plus one for every 16 bytes.
 constexpr std::size_t kElementsFree = 200'000;
 constexpr std::size_t kBytesPerElement = 16;
-// A state is the sum of many commands, each of which was free to have the shortest ones.
+// A cluster state is the sum of many commands, and each may have had only the shortest elements.
 constexpr std::size_t kBytesPerElementOfState = 2;
 
-class Admission {
+class ElementCounter {
  public:
-  Admission(std::size_t elements, Reader& reader) : left_(elements), reader_(reader) {}
+  ElementCounter(std::size_t elements, Reader& reader) : left_(elements), reader_(reader) {}
 
   void take(std::string_view bytes, const Shape& shape) {
     std::array<std::uint32_t, kNumbersMax + 1> seen;  // NOLINT: only what is needed is cleared
     std::fill_n(seen.begin(), shape.fields.size(), 0);
-    Incoming in(bytes);
+    FieldReader in(bytes);
     while (!reader_.failed() && in.next()) {
       if (in.form() != Form::Bytes) continue;
       const auto number = static_cast<std::size_t>(in.number());
@@ -35,7 +35,7 @@ class Admission {
   }
 
  private:
-  // The element just met is the `seen`th of its list.
+  // `seen`: how many elements of this list were read, including the current element.
   void count(const Shape& shape, const Expected& expected, std::uint32_t seen) {
     if (seen > expected.most) {
       reader_.refuse({shape.name, expected.name},
@@ -45,7 +45,7 @@ class Admission {
     }
   }
 
-  std::size_t left_;  // elements of lists that may still come
+  std::size_t left_;  // how many more list elements are allowed
   Reader& reader_;
 };
 
@@ -55,13 +55,13 @@ bool admitted(std::string_view bytes, std::size_t bytes_max, const Shape& shape,
   if (!reader.fits({shape.name, ""}, bytes, bytes_max)) return false;
   const std::size_t each =
       shape.name == "cluster_state" ? kBytesPerElementOfState : kBytesPerElement;
-  Admission(kElementsFree + bytes.size() / each, reader).take(bytes, shape);
+  ElementCounter(kElementsFree + bytes.size() / each, reader).take(bytes, shape);
   return !reader.failed();
 }
 
 Found find(std::string_view bytes, const Shape& shape, Slot* slots) {
   Found found{shape, slots};
-  Incoming in(bytes);
+  FieldReader in(bytes);
   while (in.next()) {
     const auto number = static_cast<std::size_t>(in.number());
     if (number >= shape.fields.size() || shape.fields[number].form != in.form() ||
@@ -72,7 +72,7 @@ Found find(std::string_view bytes, const Shape& shape, Slot* slots) {
     Slot& slot = slots[shape.fields[number].slot];
     if (shape.fields[number].one_of && found.body != in.number()) {
       found.body = in.number();
-      slot = {};  // what came of it before was replaced by another
+      slot = {};  // this alternative replaces the earlier one
     }
     if (slot.count++ == 0) slot.begin = in.begin();
     slot.end = in.end();

@@ -1,7 +1,7 @@
-// How do fields lie in protobuf's bytes?
+// Reads and writes single fields of protobuf's wire format.
 //
 // A driver (libprotobuf's coded streams); internal to base/wire/protobuf_engine.h, which knows the
-// types. Here a message is known by its Shape, a table that is made of its list of fields.
+// C++ types. This file knows a message only by its Shape, a table built from its field list.
 #pragma once
 
 #include <algorithm>
@@ -27,24 +27,24 @@ struct Expected {
   std::string_view name{};
   Form form = Form::Unknown;
   bool one_of = false;
-  // Of a list: its limit. Of a submessage that has lists: 1. 0: may come again, the last one
-  // counts.
+  // For a list, its limit. For a submessage that contains lists, 1. Otherwise 0: the field may
+  // occur more than once, and the last occurrence counts.
   std::uint32_t most = 0;
-  const Shape* inside = nullptr;  // null: no submessage
-  std::size_t slot = 0;           // where find() puts what came of it
+  const Shape* inside = nullptr;  // null if the field is not a submessage
+  std::size_t slot = 0;           // index of the Slot in which find() records the field
 };
 struct Shape {
   std::string_view name;
-  std::span<const Expected> fields;  // by number
+  std::span<const Expected> fields;  // indexed by field number
 };
 
-// One field after the other of a message's bytes. (CodedInputStream is made for streams in pieces
-// and takes twice as long for small messages, which most are.)
-class Incoming {
+// Iterates over the fields of an encoded message. (CodedInputStream is designed for chunked
+// streams. It takes twice as long for small messages, and most messages are small.)
+class FieldReader {
  public:
-  explicit Incoming(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
+  explicit FieldReader(std::string_view bytes) : at_(bytes.data()), end_(at_ + bytes.size()) {}
 
-  // False at the end, and where nothing can be read: then failed().
+  // Returns false at the end, or at malformed bytes; in the second case failed() is true.
   [[gnu::always_inline]] bool next() {
     if (at_ == end_) return false;
     begin_ = at_;
@@ -56,21 +56,22 @@ class Incoming {
       case 0: form_ = Form::Varint; return varint(value_, kLongVarintBytes) || fail();
       case 1: form_ = Form::Fixed64; return fixed64() || fail();
       case 2: form_ = Form::Bytes; return text() || fail();
-      case 5: form_ = Form::Unknown; return skip(4) || fail();  // which muster never writes
-      default: return fail();                                   // groups, likewise
+      case 5: form_ = Form::Unknown; return skip(4) || fail();  // fixed32; muster never writes it
+      default: return fail();                                   // groups; muster never writes them
     }
   }
   [[nodiscard]] bool failed() const { return failed_; }
 
   [[nodiscard]] int number() const { return number_; }
   [[nodiscard]] Form form() const { return form_; }
-  [[nodiscard]] std::uint64_t value() const { return value_; }     // of a text: its length
-  [[nodiscard]] const char* data() const { return at_ - value_; }  // of a text
-  [[nodiscard]] const char* begin() const { return begin_; }       // of the whole field
+  [[nodiscard]] std::uint64_t value() const { return value_; }     // for a string, its length
+  [[nodiscard]] const char* data() const { return at_ - value_; }  // the bytes of a string
+  // the start of the field, including its tag
+  [[nodiscard]] const char* begin() const { return begin_; }
   [[nodiscard]] const char* end() const { return at_; }
 
  private:
-  static constexpr int kShortVarintBytes = 5;  // of tags and lengths
+  static constexpr int kShortVarintBytes = 5;  // for tags and lengths
   static constexpr int kLongVarintBytes = 10;
 
   bool fail() { return failed_ = true, false; }
@@ -88,7 +89,7 @@ class Incoming {
     return true;
   }
   bool varint(std::uint64_t& value, int bytes_max) {
-    if (at_ != end_ && static_cast<std::uint8_t>(*at_) < 128) {  // most are short
+    if (at_ != end_ && static_cast<std::uint8_t>(*at_) < 128) {  // most varints have one byte
       value = static_cast<std::uint8_t>(*at_++);
       return true;
     }
@@ -110,36 +111,35 @@ class Incoming {
   bool failed_ = false;
 };
 
-// Whether `bytes` are a message of this shape and have no more elements of lists than they may, one
-// by one and all together. To be asked before anything is allocated for them: an empty element
-// costs two bytes to send and some hundred to hold. Goes as deep as shapes do, whatever the bytes
-// say.
+// Whether `bytes` are a message of this shape, and its lists are within their limits, both singly
+// and in total. Call this before allocating anything: an empty element costs two bytes to send, but
+// hundreds of bytes to hold. The shapes limit the recursion depth, whatever the input is.
 bool admitted(std::string_view bytes, std::size_t bytes_max, const Shape& shape, Reader& reader);
 
-// What came of one field, or of all that are alternatives to each other.
+// The occurrences of one field. All alternatives of a OneOf share one slot.
 struct Slot {
-  const char* begin = nullptr;  // of the first
-  const char* end = nullptr;    // of the last
-  std::uint64_t value = 0;      // of the last; of a text: its length
+  const char* begin = nullptr;  // start of the first occurrence
+  const char* end = nullptr;    // end of the last occurrence
+  std::uint64_t value = 0;      // from the last occurrence; for a string, its length
   std::uint32_t count = 0;
   [[nodiscard]] std::string_view text() const {
     return count == 0 ? std::string_view() : std::string_view(end - value, value);
   }
 };
-// What came last of each field of a message.
+// The result of find(): the last occurrence of each field of a message.
 struct Found {
   const Shape& shape;
-  Slot* slots;           // as many as the shape's fields say
-  int body = 0;          // the number of the OneOf that came last; 0: none
-  bool unknown = false;  // a field came that is not in the shape
+  Slot* slots;           // one for each slot number in the shape's fields
+  int body = 0;          // field number of the last OneOf alternative; 0 if there was none
+  bool unknown = false;  // the message has a field that is not in the shape
   [[nodiscard]] const Slot& operator[](int number) const {
     return slots[shape.fields[static_cast<std::size_t>(number)].slot];
   }
 };
-// Pre: admitted(), and `slots` are new.
+// Pre: admitted() has accepted the bytes, and `slots` are unused.
 Found find(std::string_view bytes, const Shape& shape, Slot* slots);
 
-// The elements of a list, or the parts in which a submessage came.
+// Iterates over the elements of a list, or over the pieces of a submessage that occurs repeatedly.
 class Elements {
  public:
   Elements(const Slot& slot, int number)
@@ -154,18 +154,18 @@ class Elements {
   }
 
  private:
-  Incoming in_;
+  FieldReader in_;
   int number_;
 };
-// All parts of a submessage as one, which is what protobuf makes of them.
+// Concatenates all pieces of a submessage, which is how protobuf merges them.
 std::string joined(const Slot& slot, int number);
 
-// Appends the fields of a message to `bytes`. The length of a submessage stands before it, so one
-// is gone over twice, while it is still in the processor's cache: first measured, together with
-// those that are in it, then written.
-class Writing {
+// Appends the fields of a message to `bytes`. A submessage is preceded by its length, so it is
+// visited twice, while it is still in the CPU cache. The first pass measures it and the submessages
+// inside it, and the second pass writes it.
+class FieldWriter {
  public:
-  explicit Writing(std::string& bytes) : bytes_(bytes) {}
+  explicit FieldWriter(std::string& bytes) : bytes_(bytes) {}
 
   void varint(int number, std::uint64_t value) {
     if (std::uint8_t* at = room(tag_bytes(number) + Out::VarintSize64(value))) {
@@ -178,7 +178,7 @@ class Writing {
     }
   }
   void text(int number, std::string_view text) {
-    if (std::uint8_t* at = room(before(number, text.size()) + text.size())) {
+    if (std::uint8_t* at = room(prefix_bytes(number, text.size()) + text.size())) {
       at = Out::WriteVarint64ToArray(text.size(), tagged(number, 2, at));
       Out::WriteRawToArray(text.data(), static_cast<int>(text.size()), at);
     }
@@ -205,8 +205,9 @@ class Writing {
   using Out = google::protobuf::io::CodedOutputStream;
   enum class Step { Append, Measure, Write };
 
-  static std::size_t tag_bytes(int number) { return number < 16 ? 1 : 2; }  // below 2048
-  static std::size_t before(int number, std::size_t length) {
+  // for numbers below 2048
+  static std::size_t tag_bytes(int number) { return number < 16 ? 1 : 2; }
+  static std::size_t prefix_bytes(int number, std::size_t length) {
     return tag_bytes(number) + Out::VarintSize64(length);
   }
   static std::uint8_t* tagged(int number, std::uint32_t wire_type, std::uint8_t* at) {
@@ -216,7 +217,7 @@ class Writing {
     bytes_.resize(bytes_.size() + bytes);
     return reinterpret_cast<std::uint8_t*>(bytes_.data() + bytes_.size() - bytes);
   }
-  // Where a field of so many bytes goes; null: it is measured only.
+  // Returns where to write a field of this size, or null in the measuring pass.
   std::uint8_t* room(std::size_t bytes) {
     if (step_ == Step::Write) return std::exchange(at_, at_ + bytes);
     if (step_ == Step::Append) return append(bytes);
@@ -231,15 +232,15 @@ class Writing {
     inside();
     const std::size_t length = measured_ - begin;
     lengths_[place] = static_cast<std::uint32_t>(length);
-    measured_ += before(number, length);
+    measured_ += prefix_bytes(number, length);
   }
 
   std::string& bytes_;
   Step step_ = Step::Append;
   std::uint8_t* at_ = nullptr;          // where the next field is written
-  std::size_t measured_ = 0;            // bytes
-  std::vector<std::uint32_t> lengths_;  // of submessages, in the order in which they are written
-  std::size_t next_length_ = 0;         // in lengths_
+  std::size_t measured_ = 0;            // in bytes
+  std::vector<std::uint32_t> lengths_;  // submessage lengths, in the order of writing
+  std::size_t next_length_ = 0;         // index into lengths_
 };
 
 }  // namespace muster::protobuf

@@ -7,7 +7,7 @@
 namespace muster::protobuf {
 namespace {
 
-// Hostile text in an error goes to logs and terminals: short, and printable ASCII only.
+// Errors go to logs and terminals, so untrusted text is shortened and limited to printable ASCII.
 std::string excerpt(std::string_view text) {
   std::string out = "\"";
   for (const char c : text.substr(0, 40)) out += c >= ' ' && c <= '~' && c != '"' ? c : '?';
@@ -69,7 +69,7 @@ bool Reader::within(Place place, std::int64_t number, std::int64_t least, std::i
   return false;
 }
 
-void Reader::refuse_twice(Place place, std::string_view key) {
+void Reader::refuse_duplicate(Place place, std::string_view key) {
   refuse(place, "has the key " + excerpt(key) + " twice");
 }
 

@@ -1,5 +1,5 @@
-// The encoding of registered services and of the list of nodes: their messages in
-// base/wire/wire.proto, as lists (base/wire/fields.h).
+// The encoding of registered services and of the list of nodes: field lists (base/wire/fields.h)
+// for their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/registration.h"
@@ -31,7 +31,7 @@ struct RegistrationEntry {};
 MESSAGE(RegistrationEntry,
         "registration_entry",
         field(1, "key", kKey, kRegisteredText),
-        field(2, "registration", kItself, Required{}));
+        field(2, "registration", kWholeValue, Required{}));
 
 MESSAGE(CheckRegistration,
         "check_registration",

@@ -1,5 +1,5 @@
-// What are revisions, runs, marks and readings in bytes? Their messages in base/wire/wire.proto, as
-// lists (base/wire/fields.h).
+// The encoding of revisions, job runs, node labels and taints, and metric readings: field lists
+// (base/wire/fields.h) for their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/readings.h"
@@ -10,29 +10,29 @@
 namespace muster::protobuf {
 
 ENUMERATORS(Pause, No, Asked, NoData, Failed);
-ENUMERATORS(Proof, None, Healthy, Lapsed);
-ENUMERATORS(Fate, Done, Superseded, Reverted);
+ENUMERATORS(RolloutHealth, None, Healthy, Lapsed);
+ENUMERATORS(RevisionOutcome, Done, Superseded, Reverted);
 ENUMERATORS(RunState, Running, Succeeded, Failed, Replaced, Missed);
 ENUMERATORS(TaintEffect, NoSchedule, NoExecute);
-ENUMERATORS(RollStep, Await, Promote, Finish, Fail, LackData, PassOver);
-ENUMERATORS(RollOrder, Pause, Resume, Promote, Revert);
+ENUMERATORS(RolloutStep, Await, Promote, Finish, Fail, LackData, PassOver);
+ENUMERATORS(RolloutOrder, Pause, Resume, Promote, Revert);
 ENUMERATORS(TaskEnd, Succeeded, Failed, Lost, Skipped, Abandoned, Moved);
 ENUMERATORS(JobOrder, Start, Suspend, Resume);
 
 // --- state ---
 
-MESSAGE(Roll,
+MESSAGE(WorkloadRollout,
         "roll",
-        field(1, "stage", &T::stage, Later{}),
-        field(2, "pause", &T::pause, Later{}),
+        field(1, "stage", &T::stage, ZeroBased{}),
+        field(2, "pause", &T::pause, ZeroBased{}),
         field(3, "stable", &T::stable),
-        field(4, "like", &T::like),
+        field(4, "like", &T::rollback_to),
         field(5, "progress_at_ms", &T::progress_at),
         field(6, "refused_on", &T::refused_on, NameOrNone{}),
         field(7, "why", &T::why, Text{kTextBytesMax}),
         field(8, "by", &T::by, Text{kLabelBytesMax}),
         field(9, "comment", &T::comment, Text{kLabelBytesMax}),
-        field(10, "awaits", &T::awaits));
+        field(10, "awaits", &T::awaits_promotion));
 MESSAGE(Revision,
         "revision",
         field(1, "number", &T::number),
@@ -41,13 +41,13 @@ MESSAGE(Revision,
         field(4, "at_ms", &T::at),
         field(5, "by", &T::by, Text{kLabelBytesMax}),
         field(6, "comment", &T::comment, Text{kLabelBytesMax}),
-        field(7, "fate", &T::fate, Later{}),
+        field(7, "fate", &T::outcome, ZeroBased{}),
         field(8, "failure", &T::failure, Text{kTextBytesMax}));
 MESSAGE(Revisions,
         "revisions",
         field(1, "key", kKey, Name{}),
         list(2, "past", &T::past, kTextsMax));
-MESSAGE(Count, "count", field(1, "copies", &T::copies), field(2, "pinned", &T::pinned));
+MESSAGE(ReplicaCount, "count", field(1, "copies", &T::replicas), field(2, "pinned", &T::pinned));
 MESSAGE(RunTask,
         "run_task",
         field(1, "node", &T::node, NameOrNone{}),
@@ -59,7 +59,7 @@ MESSAGE(JobRun,
         "job_run",
         field(1, "number", &T::number),
         field(2, "scheduled_ms", &T::scheduled),
-        field(3, "state", &T::state, Later{}),
+        field(3, "state", &T::state, ZeroBased{}),
         field(4, "began_ms", &T::began),
         field(5, "ended_ms", &T::ended),
         field(6, "by", &T::by, Text{kLabelBytesMax}),
@@ -84,7 +84,7 @@ MESSAGE(Taint,
         "taint",
         field(1, "key", &T::key, Text{kLabelBytesMax}),
         field(2, "value", &T::value, Text{kLabelBytesMax}),
-        field(3, "effect", &T::effect, Later{}));
+        field(3, "effect", &T::effect, ZeroBased{}));
 MESSAGE(NodeMarks,
         "node_marks",
         pairs(1, "labels", &T::labels, kLabelBytesMax),
@@ -110,19 +110,19 @@ MESSAGE(StepRollout,
         "step_rollout",
         field(1, "workload", &T::workload, Name{}),
         field(2, "revision", &T::revision),
-        field(3, "step", &T::step, Later{}),
+        field(3, "step", &T::step, ZeroBased{}),
         field(4, "why", &T::why, Text{kTextBytesMax}),
         field(5, "node", &T::node, NameOrNone{}));
 MESSAGE(SteerRollout,
         "steer_rollout",
         field(1, "workload", &T::workload, Name{}),
-        field(2, "order", &T::order, Later{}),
+        field(2, "order", &T::order, ZeroBased{}),
         field(3, "revision", &T::revision),
         field(4, "comment", &T::comment, Text{kLabelBytesMax}));
 MESSAGE(ScaleWorkload,
         "scale_workload",
         field(1, "workload", &T::workload, Name{}),
-        field(2, "copies", &T::copies));
+        field(2, "copies", &T::replicas));
 MESSAGE(Autoscale,
         "autoscale",
         field(1, "workload", &T::workload, Name{}),
@@ -139,23 +139,23 @@ MESSAGE(KeepSchedule,
         field(6, "missed_at_ms", &T::missed_at),
         field(7, "why", &T::why, Text{kTextBytesMax}),
         field(8, "next_ms", &T::next));
-MESSAGE(TaskNews,
+MESSAGE(TaskResult,
         "task_news",
         field(1, "node", &T::node, NameOrNone{}),
         field(2, "instance", &T::instance),
-        field(3, "end", &T::end, Later{}),
+        field(3, "end", &T::end, ZeroBased{}),
         field(4, "why", &T::why, Text{kTextBytesMax}));
 MESSAGE(AdvanceRun,
         "advance_run",
         field(1, "workload", &T::workload, Name{}),
         field(2, "run", &T::run),
-        list(3, "news", &T::news, kTextsMax),
+        list(3, "news", &T::results, kTextsMax),
         field(4, "failure", &T::failure, Text{kTextBytesMax}),
         field(5, "missed", &T::missed));
 MESSAGE(SteerJob,
         "steer_job",
         field(1, "workload", &T::workload, Name{}),
-        field(2, "order", &T::order, Later{}));
+        field(2, "order", &T::order, ZeroBased{}));
 MESSAGE(MarkNode,
         "mark_node",
         field(1, "node", &T::node, Name{}),
@@ -178,7 +178,7 @@ MESSAGE(KeepMasters, "keep_masters", field(1, "kept", &T::kept, Required{}));
 
 // --- frames ---
 
-MESSAGE(SampleAsk,
+MESSAGE(SampleRequest,
         "sample_ask",
         field(1, "instance", &T::instance),
         field(2, "measure", &T::measure, Required{}),

@@ -1,4 +1,5 @@
-// The encoding of sessions: their messages in base/wire/wire.proto, as lists (base/wire/fields.h).
+// The encoding of key-value sessions and transactions: field lists (base/wire/fields.h) for their
+// messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/session_commands.h"
@@ -50,7 +51,7 @@ MESSAGE(LockDelay,
 
 MESSAGE(ChangeKey,
         "change_key",
-        field(1, "verb", &T::verb, Later{}),
+        field(1, "verb", &T::verb, ZeroBased{}),
         field(2, "key", &T::key, Text{kKeyBytesMax}),
         field(3, "value", &T::value, Text{kValueBytesMax}),
         field(4, "flags", &T::flags),
@@ -59,7 +60,7 @@ MESSAGE(ChangeKey,
 
 MESSAGE(KeyOperation,
         "key_operation",
-        field(1, "verb", &T::verb, Later{}),
+        field(1, "verb", &T::verb, ZeroBased{}),
         field(2, "key", &T::key, Text{kKeyBytesMax}),
         field(3, "value", &T::value, Text{kValueBytesMax}),
         field(4, "flags", &T::flags),

@@ -1,8 +1,8 @@
-// The size of a workload's spec and pins, estimated without encoding them.
+// Estimates the encoded size of a spec or of its pins, without encoding them.
 //
-// Pure. The limits of base/model/limits.h are counted with these estimates, and apply() must decide
-// alike in every release: so only texts and list elements count, and a new field that is empty
-// changes nothing.
+// Pure. The limits in base/model/limits.h apply to these estimates, and apply() must reach the same
+// decision in every release. Therefore only strings and list elements count, and a new field
+// changes nothing while it is empty.
 #pragma once
 
 #include <cstdint>
@@ -15,17 +15,17 @@ namespace muster {
 
 struct EncodedSize {
   std::uint64_t text_bytes = 0;
-  std::uint64_t elements = 0;  // of lists and maps, and optional parts that are present
+  std::uint64_t elements = 0;  // elements of lists and maps, and optional parts that are present
 
   EncodedSize& operator+=(const EncodedSize& other) {
     text_bytes += other.text_bytes;
     elements += other.elements;
     return *this;
   }
-  // Close to what the encoder writes.
+  // Close to the size that the encoder writes.
   [[nodiscard]] std::uint64_t stored_bytes() const { return text_bytes + 8 * elements; }
-  // What it counts as in a frame. A decoder takes only 200,000 short elements in one frame
-  // (base/wire/protobuf_stream.cpp), so each counts as that share of the frame.
+  // The size that counts against the frame limit. A decoder accepts only 200,000 short elements in
+  // one frame (base/wire/protobuf_stream.cpp), so each element counts as that share of a frame.
   [[nodiscard]] std::uint64_t frame_bytes() const { return text_bytes + 320 * elements; }
 };
 

@@ -1,5 +1,5 @@
-// What is the masters' state in bytes? Its messages in base/wire/wire.proto, as lists
-// (base/wire/fields.h).
+// The encoding of the replicated cluster state: field lists (base/wire/fields.h) for its messages
+// in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/cluster_state.h"
@@ -14,11 +14,12 @@
 
 namespace muster::protobuf {
 
-inline constexpr std::uint32_t kAlertsMax = 100'000;           // in one command
-inline constexpr std::uint32_t kRecordsMost = 100'000;         // of most other things
-inline constexpr std::uint32_t kEventsMost = 16 * kEventsMax;  // what a later version may keep
-inline constexpr std::uint32_t kRequestsMost = 2 * kRequestsInBurst;  // likewise
-inline constexpr std::uint32_t kKeysMost = 4 * kKeysMax;              // likewise
+inline constexpr std::uint32_t kAlertsMax = 100'000;          // in one command
+inline constexpr std::uint32_t kDecodedRecordsMax = 100'000;  // for most other collections
+// leaves room for later versions to store more
+inline constexpr std::uint32_t kDecodedEventsMax = 16 * kEventsMax;
+inline constexpr std::uint32_t kDecodedRequestsMax = 2 * kRequestsInBurst;  // likewise
+inline constexpr std::uint32_t kDecodedKeysMax = 4 * kKeysMax;              // likewise
 inline constexpr Range kPid{0, std::numeric_limits<std::int32_t>::max()};
 
 ENUMERATORS(NodeState, Alive, Failed, Left);
@@ -28,7 +29,7 @@ ENUMERATORS(Wanted, Run, Stop);
 ENUMERATORS(Maintenance, None, Cordoned, Draining);
 ENUMERATORS(Excluded, No, Outlier, Unreachable);
 ENUMERATORS(Standing, Standby, Promoting, Active, Demoting, Unfit);
-ENUMERATORS(AlertSource, Unsaid, Cluster, Node, Outside);
+ENUMERATORS(AlertSource, Unspecified, Cluster, Node, Outside);
 ENUMERATORS(MatchKind, Equal, NotEqual, Like, NotLike, Regex, NotRegex);
 ENUMERATORS(Code,
             InvalidArgument,
@@ -62,7 +63,7 @@ MESSAGE(NodeInfo,
         field(10, "boot", &T::boot, Text{kLabelBytesMax}),
         field(11, "takes_no_workloads", &T::takes_workloads, Inverted{}),
         field(12, "takes_no_root_workloads", &T::takes_root_workloads, Inverted{}),
-        field(13, "state_version", &T::state_version, Unsaid{kStateVersionUnsaid}),
+        field(13, "state_version", &T::state_version, DefaultsTo{kAssumedStateVersion}),
         list(14, "drivers", &T::drivers, kTextsMax, Text{kLabelBytesMax}),
         list(15, "limits", &T::limits, kTextsMax, Text{kLabelBytesMax}),
         list(16, "fencers", &T::fencers, kTextsMax, Text{kLabelBytesMax}),
@@ -80,7 +81,7 @@ MESSAGE(Setback,
         field(3, "failover", &T::failover),
         field(4, "moved_off", &T::moved_off, NameOrNone{}));
 
-MESSAGE(Parting, "parting", field(1, "return_within_ms", &T::return_within_ms));
+MESSAGE(ShutdownNotice, "parting", field(1, "return_within_ms", &T::return_within_ms));
 
 MESSAGE(NodeCondition,
         "node_condition",
@@ -127,8 +128,8 @@ MESSAGE(NodeRecord,
         field(3, "state", &T::state),
         field(4, "since_ms", &T::since),
         field(5, "cut_off", &T::cut_off),
-        field(6, "parting", &T::parting),
-        field(7, "maintenance", &T::maintenance, Later{}),
+        field(6, "parting", &T::shutdown_notice),
+        field(7, "maintenance", &T::maintenance, ZeroBased{}),
         field(8, "drain_by_ms", &T::drain_by),
         list(9, "setbacks", &T::setbacks, 16 * kSetbacksMax),
         field(10, "marks", &T::marks, Optional{}),
@@ -176,7 +177,7 @@ MESSAGE(InstanceStatus,
         field(7, "failed", &T::failed),
         field(8, "probe", &T::probe, Text{kTextBytesMax}),
         field(9, "next_start_ms", &T::next_start),
-        field(10, "standing", &T::standing, Later{}),
+        field(10, "standing", &T::standing, ZeroBased{}),
         field(11, "files", &T::files, Optional{}),
         field(12, "newest_peer", &T::newest_peer),
         field(13, "follows", &T::follows),
@@ -190,7 +191,7 @@ MESSAGE(InstanceStatus,
         field(21, "start_ms", &T::start_ms),
         field(22, "first_served_at_ms", &T::first_served_at),
         field(23, "failures", &T::failures),
-        field(24, "excluded", &T::excluded, Later{}));
+        field(24, "excluded", &T::excluded, ZeroBased{}));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
@@ -229,7 +230,7 @@ MESSAGE(Placement,
         list(20, "pins", &T::pins, kTextsMax),
         field(21, "turn", &T::turn),
         field(22, "ready_at_ms", &T::ready_at),
-        field(23, "proof", &T::proof, Later{}),
+        field(23, "proof", &T::rollout_health, ZeroBased{}),
         field(24, "restarts_before", &T::restarts_before),
         field(25, "run", &T::run),
         field(26, "scheduled_ms", &T::scheduled),
@@ -250,7 +251,7 @@ struct Unplaceable {};
 MESSAGE(Unplaceable,
         "unplaceable",
         field(1, "key", kKey, Name{}),
-        list(2, "reasons", kItself, kTextsMax, Text{kArgumentBytesMax}));
+        list(2, "reasons", kWholeValue, kTextsMax, Text{kArgumentBytesMax}));
 
 MESSAGE(EventRecord,
         "event_record",
@@ -272,7 +273,7 @@ MESSAGE(Brake,
         field(1, "since_ms", &T::since),
         list(2, "nodes", &T::nodes, kClusterNodesMax, Name{}));
 
-MESSAGE(AlertTold,
+MESSAGE(NotificationRecord,
         "alert_told",
         field(1, "flow", &T::flow, Fixed{}),
         field(2, "since_ms", &T::since),
@@ -285,9 +286,9 @@ MESSAGE(AlertAcknowledgement,
         field(2, "by", &T::by, Text{kLabelBytesMax}),
         field(3, "comment", &T::comment, Text{kTextBytesMax}));
 
-MESSAGE(AlertDocument,
+MESSAGE(StoredAlertingConfig,
         "alert_document",
-        field(1, "text", &T::text, Text{kAlertDocumentBytesMax}),
+        field(1, "text", &T::text, Text{kAlertingConfigBytesMax}),
         field(2, "revision", &T::revision),
         field(3, "applied_at_ms", &T::applied_at),
         field(4, "applied_by", &T::applied_by, Text{kLabelBytesMax}));
@@ -298,18 +299,18 @@ MESSAGE(AlertRecord,
         pairs(2, "annotations", &T::annotations),
         field(3, "starts_at_ms", &T::starts_at),
         field(4, "notified_at_ms", &T::notified_at),
-        field(5, "source", &T::source, Later{}),
+        field(5, "source", &T::source, ZeroBased{}),
         field(6, "over", &T::over),
         field(7, "ends_at_ms", &T::ends_at),
         field(8, "generator_url", &T::generator_url, Text{kTextBytesMax}),
         field(9, "acknowledged", &T::acknowledged),
-        list(10, "told", &T::told, kRecordsMost));
+        list(10, "told", &T::notifications, kDecodedRecordsMax));
 
 struct AlertEntry {};
 MESSAGE(AlertEntry,
         "alert_entry",
         field(1, "key", kKey, Text{kLabelBytesMax}),
-        field(2, "alert", kItself, Required{}));
+        field(2, "alert", kWholeValue, Required{}));
 
 MESSAGE(Matcher,
         "matcher",
@@ -331,7 +332,7 @@ struct SilenceEntry {};
 MESSAGE(SilenceEntry,
         "silence_entry",
         field(1, "key", kKey, Text{kLabelBytesMax}),
-        field(2, "silence", kItself, Required{}));
+        field(2, "silence", kWholeValue, Required{}));
 
 MESSAGE(KeyRecord,
         "key_record",
@@ -365,10 +366,10 @@ MESSAGE(FreedServiceIp,
         field(2, "number", &T::number),
         field(3, "index", &T::index));
 
-// Remembered requests as a state has them: ids, and apart from them what came of those with a
-// result. Texts lie in what they were taken from.
+// The stored form of the remembered requests: a list of IDs, and a separate list for the requests
+// that have a result. The string views point into the data that they were taken from.
 struct RequestResult {
-  std::uint32_t position = 0;  // in the list of ids; ascending
+  std::uint32_t position = 0;  // index into the list of IDs; ascending
   std::uint64_t index = 0;
   std::string_view text{};
   std::uint64_t token = 0;
@@ -389,10 +390,10 @@ struct StoredRequests {
   std::vector<std::string_view> ids;
   std::vector<RequestResult> results;
   RequestClock clock;
-  std::vector<char> texts{};  // when it is written: what the views above point to
+  std::vector<char> texts{};  // during encoding, the storage for the string views above
 };
 
-// Its key are its StoredRequests.
+// The key of this message is the state's StoredRequests.
 MESSAGE(ClusterState,
         "cluster_state",
         field(1, "version", &T::version, Version{kStateVersion}),
@@ -404,24 +405,24 @@ MESSAGE(ClusterState,
         entries(7, "placements", &T::placements, kAnyCount),
         entries<Unplaceable>(8, "unplaceable", &T::unplaceable, kAnyCount),
         entries<AlertEntry>(9, "alerts", &T::alerts, kAnyCount),
-        list(10, "events", &T::events, kEventsMost),
+        list(10, "events", &T::events, kDecodedEventsMax),
         field(11, "next_event", &T::next_event),
         field(12, "next_instance", &T::next_instance),
         field(13, "next_token", &T::next_token),
-        list(14, "requests", &StoredRequests::ids, kRequestsMost, Text{kLabelBytesMax}),
-        list(15, "request_results", &StoredRequests::results, kRequestsMost),
+        list(14, "requests", &StoredRequests::ids, kDecodedRequestsMax, Text{kLabelBytesMax}),
+        list(15, "request_results", &StoredRequests::results, kDecodedRequestsMax),
         field(16, "id", &T::id, Text{kLabelBytesMax}),
-        entries(17, "masters", &T::masters, kRecordsMost),
-        entries(18, "leases", &T::leases, kRecordsMost),
-        entries(19, "tokens", &T::tokens, kRecordsMost, &TokenRecord::id),
-        entries(20, "authorities", &T::authorities, kRecordsMost, &AuthorityRecord::id),
-        entries(21, "certificates", &T::certificates, kRecordsMost),
-        entries(22, "revoked", &T::revoked, kRecordsMost),
+        entries(17, "masters", &T::masters, kDecodedRecordsMax),
+        entries(18, "leases", &T::leases, kDecodedRecordsMax),
+        entries(19, "tokens", &T::tokens, kDecodedRecordsMax, &TokenRecord::id),
+        entries(20, "authorities", &T::authorities, kDecodedRecordsMax, &AuthorityRecord::id),
+        entries(21, "certificates", &T::certificates, kDecodedRecordsMax),
+        entries(22, "revoked", &T::revoked, kDecodedRecordsMax),
         field(23, "gossip_keys", &T::gossip_keys, Optional{}),
-        entries<SilenceEntry>(24, "silences", &T::silences, kRecordsMost),
-        list(25, "kv_changes", &T::kv_changes, kRecordsMost),
+        entries<SilenceEntry>(24, "silences", &T::silences, kDecodedRecordsMax),
+        list(25, "kv_changes", &T::kv_changes, kDecodedRecordsMax),
         field(26, "kv_changes_from", &T::kv_changes_from),
-        entries(28, "user_certificates", &T::user_certificates, kRecordsMost),
+        entries(28, "user_certificates", &T::user_certificates, kDecodedRecordsMax),
         group(&StoredRequests::clock,
               field(29, "requests_clock_ms", &RequestClock::ms),
               field(30, "requests_last_ms", &RequestClock::last)),
@@ -429,9 +430,9 @@ MESSAGE(ClusterState,
         field(32, "brake_released_ms", &T::brake_released),
         list(33, "decisions", &T::decisions, 4 * kDecisionsMax),
         field(34, "alerting", &T::alerting, Optional{}),
-        entries(35, "sets", &T::sets, kRecordsMost),
+        entries(35, "sets", &T::sets, kDecodedRecordsMax),
         entries(36, "contents", &T::contents, kAnyCount),
-        entries(37, "secrets", &T::secrets, kRecordsMost),
+        entries(37, "secrets", &T::secrets, kDecodedRecordsMax),
         field(38, "config_bytes", &T::config_bytes),
         field(39, "rollout", &T::rollout, Optional{}),
         entries(40, "revisions", &T::revisions, kAnyCount),
@@ -442,15 +443,15 @@ MESSAGE(ClusterState,
         field(45, "highest_service_ip", &T::highest_service_ip),
         field(46, "restored_at_ms", &T::restored_at),
         entries(47, "checks", &T::checks, kAnyCount),
-        field(48, "decision_log_size", &T::decision_log_size, Unsaid{kDefaultDecisionLogSize}),
+        field(48, "decision_log_size", &T::decision_log_size, DefaultsTo{kDefaultDecisionLogSize}),
         entries(50, "sessions", &T::sessions, kAnyCount),
         field(51, "sessions_changed", &T::sessions_changed),
         entries(52, "lock_delays", &T::lock_delays, kAnyCount),
         entries<RegistrationEntry>(60, "registrations", &T::registrations, kAnyCount),
         field(61, "registered_bytes", &T::registered_bytes),
-        entries(62, "second_tries", &T::second_tries, kRecordsMost),
+        entries(62, "second_tries", &T::second_tries, kDecodedRecordsMax),
         entries(63, "outages", &T::outages, kAnyCount),
-        keys_and_values(27, "kv", &T::kv, kKeysMost, &T::kv_bytes),
+        keys_and_values(27, "kv", &T::kv, kDecodedKeysMax, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::held_keys),
         no_field(&T::requests),
@@ -459,7 +460,7 @@ MESSAGE(ClusterState,
         no_field(&T::decision_bytes));
 
 template <>
-struct Quirk<ClusterState> {
+struct Hooks<ClusterState> {
   static void arrive(ClusterState& state, StoredRequests& requests, Reader& reader);
 };
 

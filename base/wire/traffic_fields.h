@@ -1,7 +1,5 @@
-// The fields of the frames about what clients see: base/traffic.h, the probes of other nodes, and
-// drains.
-//
-// Tables for base/wire/fields.h.
+// The encoding of the frames about client traffic (base/traffic.h), probes from other nodes, and
+// connection draining: field lists (base/wire/fields.h) for their messages in base/wire/wire.proto.
 #pragma once
 
 #include "base/model/check.h"
@@ -32,7 +30,7 @@ MESSAGE(Outlier,
         field(4, "why", &T::why, Text{kCauseBytesMax}),
         field(5, "times", &T::times),
         field(6, "cannot_connect", &T::cannot_connect),
-        field(7, "is_on_trial", &T::is_on_trial),
+        field(7, "is_on_trial", &T::is_on_probation),
         field(8, "stays_bad", &T::stays_bad));
 MESSAGE(TrafficReport,
         "traffic_report",
@@ -42,7 +40,7 @@ MESSAGE(TrafficReport,
 MESSAGE(Exclusion,
         "exclusion",
         field(1, "instance", &T::instance),
-        field(2, "kind", &T::kind, Later{}),
+        field(2, "kind", &T::kind, ZeroBased{}),
         field(3, "why", &T::why, Text{kCauseBytesMax}));
 MESSAGE(Exclusions, "exclusions", list(1, "items", &T::items, kTrafficRowsMax));
 

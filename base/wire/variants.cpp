@@ -1,4 +1,5 @@
-// Compiles the operations of the model's large variants once (base/variant.h).
+// Instantiates the operations of the model's large variants (base/variant.h), so that they are
+// compiled only once.
 #include "base/model/command.h"
 #include "base/model/raft_types.h"
 #include "base/model/rpc.h"

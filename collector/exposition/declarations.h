@@ -1,6 +1,6 @@
-// Which metrics has muster of itself?
+// Declares the metrics that muster exports about itself.
 //
-// Pure: one table, by which collector/exposition/prometheus_exposition.h makes its instruments.
+// Pure: one table, from which collector/exposition/prometheus_exposition.h creates its instruments.
 #pragma once
 
 #include <string>
@@ -17,8 +17,8 @@ struct Declaration {
   std::vector<double> buckets = {};  // Histogram: upper bounds in seconds
 };
 
-// In the order of /metrics. Instruments are made in main() and never before it, so that this table
-// is there by then.
+// In the order of /metrics. Instruments are created in main() and never earlier, so this table is
+// initialized by then.
 extern const std::vector<Declaration> kDeclarations;
 
 }  // namespace muster::collector

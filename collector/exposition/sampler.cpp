@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kSeriesOfNameMax = 100'000;
 constexpr std::size_t kProblemBytesMax = 400;
 
-// A line of that name, without its timestamp or exemplar; empty: it is another.
+// Returns a line of the metric `name` without its timestamp or exemplar. Empty for any other line.
 std::string_view series_line(std::string_view line, std::string_view name) {
   if (!line.starts_with(name) || line.find_first_of("{ \t") != name.size()) return {};
   std::size_t at = line.find_first_not_of(" \t", name.size());
@@ -30,11 +30,11 @@ std::string_view series_line(std::string_view line, std::string_view name) {
   return line.substr(0, line.find_first_of(" \t\r", line.find_first_not_of(" \t", at)));
 }
 
-// The type that a line "# TYPE name TYPE" says; empty: it is another.
+// Returns the type in a line "# TYPE name TYPE". Empty for any other line.
 std::string_view type_in(std::string_view line, const std::string& name) {
   const std::string head = "# TYPE " + name + " ";
   if (line.starts_with(head)) return line.substr(head.size());
-  constexpr std::string_view kTotal = "_total";  // which OpenMetrics leaves out there
+  constexpr std::string_view kTotal = "_total";  // OpenMetrics omits it in TYPE lines
   const bool short_counter =
       name.ends_with(kTotal) &&
       line.starts_with("# TYPE " + name.substr(0, name.size() - kTotal.size()) + " counter");
@@ -43,15 +43,15 @@ std::string_view type_in(std::string_view line, const std::string& name) {
 
 }  // namespace
 
-// The rest of the text is not parsed: it may be large, and need not be in order.
+// Parses only the lines of the selected metric: the rest may be large or malformed.
 Result<Sampled> metric_in(std::string_view exposition, std::string_view selector,
                           const Selector::WholeMatch& whole_match) {
-  const Result<Selector> meant = parse_selector(selector, true);
-  if (!meant) return tl::unexpected(meant.error());
-  const std::string& name = meant->name;
+  const Result<Selector> parsed = parse_selector(selector, true);
+  if (!parsed) return tl::unexpected(parsed.error());
+  const std::string& name = parsed->name;
   Sampled out{0, name.ends_with("_total") || name.ends_with("_count") || name.ends_with("_sum") ||
                      name.ends_with("_bucket")};
-  bool there = false;
+  bool is_declared = false;
   std::string lines;
   for (std::size_t at = 0; at < exposition.size();) {
     const std::size_t end = std::min(exposition.find('\n', at), exposition.size());
@@ -61,16 +61,17 @@ Result<Sampled> metric_in(std::string_view exposition, std::string_view selector
     const std::string_view type = line.starts_with('#') ? type_in(line, name) : "";
     if (type.starts_with("counter") || type.starts_with("gauge")) {
       out.counter = type.starts_with("counter");
-      there = there || out.counter;  // many have no series before they have counted something
+      is_declared =
+          is_declared || out.counter;  // many counters have no series until they first count
     }
     if (const std::string_view series = series_line(line, name); !series.empty())
       lines.append(series) += '\n';
   }
-  if (lines.empty() && !there) return fail(Code::NotFound, "it shows no " + name);
+  if (lines.empty() && !is_declared) return fail(Code::NotFound, "it shows no " + name);
   return parse_exposition(lines, kSeriesOfNameMax).map([&](const Families& families) {
     for (const Family& family : families) {
       for (const Sample& sample : family.samples)
-        out.value += meant->takes(sample, whole_match) ? sample.value : 0;
+        out.value += parsed->selects(sample, whole_match) ? sample.value : 0;
     }
     return out;
   });
@@ -101,16 +102,16 @@ Result<Sampled> number_in(std::string_view answer) {
   return out;
 }
 
-void Sampler::keep_only(const std::vector<SampleAsk>& asks) {
-  std::map<SampleAsk, Series> kept;
-  for (const SampleAsk& ask : asks) kept.insert(series_.extract(ask));
+void Sampler::keep_only(const std::vector<SampleRequest>& requests) {
+  std::map<SampleRequest, Series> kept;
+  for (const SampleRequest& request : requests) kept.insert(series_.extract(request));
   series_ = std::move(kept);
 }
 
-void Sampler::on_sample(const SampleAsk& ask, const Result<Sampled>& sample, Instant now) {
-  Series& series = series_[ask];
+void Sampler::on_sample(const SampleRequest& request, const Result<Sampled>& sample, Instant now) {
+  Series& series = series_[request];
   const auto failed = [&](const std::string& why) {
-    series = {{}, Reading{ask.instance, ask.measure, 0, why.substr(0, kProblemBytesMax)}};
+    series = {{}, Reading{request.instance, request.measure, 0, why.substr(0, kProblemBytesMax)}};
   };
   if (!sample) return failed(sample.error().text);
   double value = sample->value;
@@ -119,21 +120,21 @@ void Sampler::on_sample(const SampleAsk& ask, const Result<Sampled>& sample, Ins
   if (sample->counter) {
     if (series.counted && now - series.counted->first < kSampleEvery / 2) return;  // mostly noise
     const auto before = std::exchange(series.counted, {{now, value}});
-    if (!before || value < before->second) return series.reading.reset();  // it has begun again
+    if (!before || value < before->second) return series.reading.reset();  // counter reset
     value = (value - before->second) / seconds(now - before->first);
   }
-  const MeasureKind kind = ask.measure.kind;
-  const double reserved = kind == MeasureKind::Cpu ? ask.resources.cpu_millis / 1000.0
-                                                   : double(ask.resources.memory_bytes);
+  const MeasureKind kind = request.measure.kind;
+  const double reserved = kind == MeasureKind::Cpu ? request.resources.cpu_millis / 1000.0
+                                                   : double(request.resources.memory_bytes);
   if (kind <= MeasureKind::Memory && reserved == 0) return failed("it reserves none");
   if (kind <= MeasureKind::Memory) value = 100 * value / reserved;
-  series.reading = {ask.instance, ask.measure,
+  series.reading = {request.instance, request.measure,
                     millionths_of(std::min(value, kMeasuredMax)).value_or(0)};
 }
 
 Readings Sampler::readings() const {
   Readings out;
-  for (const auto& [ask, series] : series_) {
+  for (const auto& [request, series] : series_) {
     if (series.reading) out.all.push_back(*series.reading);
   }
   return out;

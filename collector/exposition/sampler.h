@@ -1,8 +1,8 @@
-// What is one sample of an instance worth to a gate or an autoscaler?
+// Turns samples of an instance into readings for a rollout gate or an autoscaler.
 //
-// Core. It reads what an instance, or Prometheus, has answered, and makes rates of counters: from
-// one sample to the next, so nothing counts from before the instance was asked for, that is: was
-// ready.
+// Core. It parses the response of an instance or of Prometheus, and converts counters to rates. A
+// rate spans two consecutive samples. Sampling starts when the instance is ready, so earlier
+// activity does not count.
 #pragma once
 
 #include <map>
@@ -21,27 +21,28 @@ struct Sampled {
   bool counter = false;
 };
 
-// The sum of the series that a selector (base/query/selector.h) means, in the text format; 0 where
-// its name is there and none has such labels. NotFound, or InvalidArgument.
+// Sums the series that match `selector` (base/query/selector.h) in a Prometheus text exposition.
+// The sum is 0 if the metric exists but no series has matching labels. Errors: NotFound,
+// InvalidArgument.
 [[nodiscard]] Result<Sampled> metric_in(std::string_view exposition, std::string_view selector,
                                         const Selector::WholeMatch& whole_match = {});
-// Of the answer to /api/v1/query, which is to be one number.
+// Parses a response of /api/v1/query, which must hold exactly one number.
 [[nodiscard]] Result<Sampled> number_in(std::string_view answer);
 
 class Sampler {
  public:
-  void keep_only(const std::vector<SampleAsk>& asks);
-  [[nodiscard]] bool knows(const SampleAsk& ask) const { return series_.contains(ask); }
-  // Of cpu in seconds, of memory in bytes.
-  void on_sample(const SampleAsk& ask, const Result<Sampled>& sample, Instant now);
-  [[nodiscard]] Readings readings() const;  // the newest
+  void keep_only(const std::vector<SampleRequest>& requests);
+  [[nodiscard]] bool knows(const SampleRequest& request) const { return series_.contains(request); }
+  // CPU samples are in seconds, and memory samples in bytes.
+  void on_sample(const SampleRequest& request, const Result<Sampled>& sample, Instant now);
+  [[nodiscard]] Readings readings() const;  // the newest reading of each series
 
  private:
   struct Series {
     std::optional<std::pair<Instant, double>> counted{};
     std::optional<Reading> reading{};
   };
-  std::map<SampleAsk, Series> series_;
+  std::map<SampleRequest, Series> series_;
 };
 
 }  // namespace muster::collector

@@ -1,6 +1,7 @@
-// How many tasks has this machine's kernel found hanging?
+// Collects the number of hung tasks that the kernel has detected.
 //
-// Core, no state: text of /proc/sys/kernel/hung_task_detect_count (Linux 6.13) in, one counter out.
+// Core, no state: turns the text of /proc/sys/kernel/hung_task_detect_count (Linux 6.13) into one
+// counter.
 #pragma once
 
 #include <string_view>
@@ -10,7 +11,7 @@
 
 namespace muster::collector {
 
-// DataLoss when it is not one number.
+// Fails with DataLoss if the text is not a single number.
 [[nodiscard]] Result<Families> parse_kernel_hung(std::string_view count_text);
 
 }  // namespace muster::collector

@@ -1,7 +1,7 @@
-// How many units of this machine have failed?
+// Reads the number of failed systemd units on this machine.
 //
-// Driver (libsystemd's sd-bus): one property of systemd's manager, for who does not collect all
-// units. Blocks for a second at most; one thread at a time.
+// Driver (libsystemd's sd-bus). It reads one property of systemd's manager, for callers that do not
+// collect all units. Blocks for at most a second; one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +14,14 @@ namespace muster::collector {
 
 class SdbusFailedUnits {
  public:
-  // Nothing: there is no systemd, or it does not answer now.
+  // Returns nothing if there is no systemd, or if systemd does not answer.
   [[nodiscard]] std::optional<std::uint32_t> count();
 
  private:
   struct Closer {
     void operator()(sd_bus* bus) const;
   };
-  std::unique_ptr<sd_bus, Closer> bus_;  // null: the next question connects
+  std::unique_ptr<sd_bus, Closer> bus_;  // null until the next count() connects
 };
 
 }  // namespace muster::collector

@@ -3,20 +3,20 @@ import { ask } from "./api";
 import { Action, Field, Values } from "./dialog";
 import { Child, h } from "./dom";
 import { Alert, Silence } from "./rows";
-import { count, prose } from "./words";
+import { count, prose } from "./format";
 
-const MATCHERS_MAX = 16; // of a silence
-const VALUE_MAX = 256; // characters, so that it fits a matcher's 1,024 bytes
-const NAMING = ["alertname", "node", "workload"];
+const MATCHERS_MAX = 16;  // per silence
+const VALUE_MAX = 256;  // characters, so that a value fits into a matcher's 1,024 bytes
+const NAME_LABELS = ["alertname", "node", "workload"];
 const FORECAST_LINES = 12;
-const FORESEEN: Record<string, string> = { place: "starts", stop: "stops", activate: "is promoted", demote: "is demoted" };
+const FORECAST_VERBS: Record<string, string> = { place: "starts", stop: "stops", activate: "is promoted", demote: "is demoted" };
 
 const COMMENT: Field = { name: "comment", label: "Comment", optional: true };
-const lasting = (value: string): Field[] => [{ name: "duration", label: "Duration", value }, COMMENT];
+const durationFields = (value: string): Field[] => [{ name: "duration", label: "Duration", value }, COMMENT];
 const commented = ({ comment }: Values): string[] => (comment ? ["--comment", comment] : []);
 const forAndWhy = (values: Values): string[] => ["--for", values.duration ?? "", ...commented(values)];
 const quoted = (value: string): string => `"${value.replace(/["\\]/g, "\\$&")}"`;
-const called = ({ labels }: Alert): string => NAMING.map((name) => labels[name]).filter(Boolean).join(" ");
+const alertTitle = ({ labels }: Alert): string => NAME_LABELS.map((name) => labels[name]).filter(Boolean).join(" ");
 const path = (kind: string, name: string, rest = ""): string => `v1/${kind}/${encodeURIComponent(name)}${rest && `/${rest}`}`;
 
 export const matchersOf = (one: Silence): string =>
@@ -25,11 +25,11 @@ export const matchersOf = (one: Silence): string =>
 export function silence(alert: Alert): Action {
   const all = Object.entries(alert.labels);
   const fitting = all.filter(([, value]) => value.length <= VALUE_MAX && !/[\0-\x1f\x7f]/.test(value));
-  const labels = fitting.sort(([a], [b]) => Number(NAMING.includes(b)) - Number(NAMING.includes(a))).slice(0, MATCHERS_MAX)
+  const labels = fitting.sort(([a], [b]) => Number(NAME_LABELS.includes(b)) - Number(NAME_LABELS.includes(a))).slice(0, MATCHERS_MAX)
     .map(([label, value]) => ({ label, op: "==", value: /^[\w.:/-]+$/.test(value) ? value : quoted(value) }));
   const fewer = labels.length < all.length ? ` Only ${labels.length} of the alert's ${all.length} labels fit in a silence, so it may match other alerts too.` : "";
   return {
-    verb: "Silence", of: called(alert), role: "operator", fields: lasting("2h"),
+    verb: "Silence", of: alertTitle(alert), role: "operator", fields: durationFields("2h"),
     effect: `Alerts with the labels in the command below send no notifications until the silence expires.${fewer}`,
     command: (values) => ["silence", "add", ...labels.map(({ label, value }) => `${label}=${value}`), ...forAndWhy(values)],
     request: (values) => ["POST", "v1/silences", { ...values, matchers: labels }],
@@ -38,7 +38,7 @@ export function silence(alert: Alert): Action {
 
 export function acknowledge(alert: Alert): Action {
   return {
-    verb: "Acknowledge", of: called(alert), role: "operator", fields: lasting("1h"),
+    verb: "Acknowledge", of: alertTitle(alert), role: "operator", fields: durationFields("1h"),
     effect: "Reminders and escalation stop until the alert resolves or the acknowledgement expires.",
     command: (values) => ["alerts", "ack", alert.key, ...forAndWhy(values)],
     request: (values) => ["POST", path("alerts", alert.key, "acknowledge"), values],
@@ -130,7 +130,7 @@ async function drainForecast(node: string): Promise<Child> {
     ...plan.unplaceable.filter((one) => !one.already)
       .map((one) => h("li", { class: "problem" }, `No other node can run ${one.workload}: `, prose(one.reasons.slice(0, 2).join("; ")))),
     ...plan.waiting.map((one) => h("li", { class: "problem" }, `${one.workload} waits: `, prose(one.why))),
-    ...plan.steps.map((step) => h("li", {}, `${step.workload}: ${FORESEEN[step.action] ?? step.action} on ${step.node}`)),
+    ...plan.steps.map((step) => h("li", {}, `${step.workload}: ${FORECAST_VERBS[step.action] ?? step.action} on ${step.node}`)),
   ];
   return [
     h("p", {}, h("b", {}, `Forecast: ${count(moves.length, "instance moves", "instances move")}`),

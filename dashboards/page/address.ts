@@ -1,9 +1,9 @@
-// Which view is shown, with which filter? What follows the # says all of it: #/nodes?state=failed.
+// Routing: the URL fragment, such as #/nodes?state=failed, selects the view and its filters.
 import { Signal } from "./signal";
 
 export interface Place {
   view: string; // "" is the overview
-  name: string; // of a node or a workload; "": all
+  name: string;  // the item to show, such as a node or a workload; "" for the list
   filter: URLSearchParams;
 }
 
@@ -14,7 +14,7 @@ function read(hash = location.hash): Place {
   try {
     return { view, name: decodeURIComponent(name), filter };
   } catch {
-    return { view, name, filter }; // nothing has that name, which its view will say
+    return { view, name, filter };  // the view reports that nothing has this name
   }
 }
 
@@ -30,15 +30,15 @@ export function linkTo(view: string, name = "", query: Record<string, string> = 
   return `#/${view}${name && `/${encodeURIComponent(name)}`}${asked && `?${asked}`}`;
 }
 
-// This view with one filter changed.
+// Returns a link to the current view with one filter changed.
 export function linkWith(name: string, value: string): string {
   const { view, name: of, filter: now } = place.value;
   return linkTo(view, of, { ...Object.fromEntries(now), [name]: value });
 }
 
-// Without a step in the browser's history: each letter that is typed would be one.
+// Replaces the current history entry. Otherwise each typed letter would add an entry.
 export function setFilter(name: string, value: string): void {
   const link = linkWith(name, value);
-  place.value = read(link); // first: a browser refuses the next after too many
+  place.value = read(link);  // first, because a browser refuses replaceState() after too many calls
   history.replaceState(history.state, "", link);
 }

@@ -1,14 +1,14 @@
-// How does a view get what the stream does not carry: history, logs, reasons? It names what it needs each time that
-// it is drawn; what no view has named is forgotten.
-import { ask, inWords, Refusal } from "./api";
-import { broken, connections } from "./live";
+// Fetches and caches the data that the live stream does not carry: history, logs and reasons. A view requests its data
+// each time it is drawn. Data that no view requested is dropped.
+import { ask, errorText, ApiError } from "./api";
+import { connectionProblem, connections } from "./live";
 import { redraw } from "./signal";
 
-const BETWEEN_MS = 500; // two reads of the same
+const BETWEEN_MS = 500;  // minimum time between two reads of the same path
 
 export interface Detail<T> {
-  value?: T; // the last that came
-  problem?: string; // of the last try
+  value?: T;  // the last successful response
+  problem?: string;  // the error of the last attempt
 }
 interface Entry extends Detail<unknown> {
   version?: string;
@@ -23,19 +23,19 @@ export function beginDrawing(): void {
   named = new Map();
 }
 
-async function load(path: string, entry: Entry, how: How): Promise<void> {
+async function load(path: string, entry: Entry, options: ReadOptions): Promise<void> {
   entry.busy = true;
   try {
     const body = await ask(path).catch((error: unknown) => {
-      // Without a quorum a master tells what it has.
-      if (!how.orStale || !(error instanceof Refusal) || error.status < 503) throw error;
+      // Without a quorum, a master can still return its stale data.
+      if (!options.orStale || !(error instanceof ApiError) || error.status < 503) throw error;
       return ask(`${path}${path.includes("?") ? "&" : "?"}stale`);
     });
-    entry.value = how.text ? body : JSON.parse(body);
+    entry.value = options.text ? body : JSON.parse(body);
     entry.problem = undefined;
   } catch (error) {
-    entry.problem = inWords(error);
-    if (error instanceof Refusal && error.status === 404) entry.value = undefined;
+    entry.problem = errorText(error);
+    if (error instanceof ApiError && error.status === 404) entry.value = undefined;
   }
   redraw();
   setTimeout(() => {
@@ -44,21 +44,21 @@ async function load(path: string, entry: Entry, how: How): Promise<void> {
   }, BETWEEN_MS);
 }
 
-interface How {
-  when?: string | number; // it is read again when this is another
+interface ReadOptions {
+  when?: string | number;  // the data is read again when this value changes
   everyMs?: number;
-  text?: boolean; // no JSON
+  text?: boolean;  // the response is plain text, not JSON
   orStale?: boolean;
 }
 
-export function detail<T>(path: string, how: How): Detail<T> {
+export function detail<T>(path: string, options: ReadOptions): Detail<T> {
   const entry = named.get(path) ?? before.get(path) ?? {};
   named.set(path, entry);
-  const everyMs = entry.problem ? Math.min(how.everyMs ?? 3000, 3000) : how.everyMs;
-  const version = `${connections.value} ${how.when} ${everyMs && Math.floor(performance.now() / everyMs)}`;
-  if (entry.version !== version && !entry.busy && !broken.value) {
+  const everyMs = entry.problem ? Math.min(options.everyMs ?? 3000, 3000) : options.everyMs;
+  const version = `${connections.value} ${options.when} ${everyMs && Math.floor(performance.now() / everyMs)}`;
+  if (entry.version !== version && !entry.busy && !connectionProblem.value) {
     entry.version = version;
-    void load(path, entry, how);
+    void load(path, entry, options);
   }
   return entry as Detail<T>;
 }

@@ -1,13 +1,13 @@
-// The button of an action, and the dialog that confirms it. The dialog shows the command that does the same.
-import { ask, inWords, Refusal } from "./api";
+// The button of an action, and the dialog that confirms it. The dialog also shows the equivalent command.
+import { ask, errorText, ApiError } from "./api";
 import { Child, h, show, text } from "./dom";
 import { isStale, viewer } from "./live";
 import { agent } from "./rows";
 import { Signal } from "./signal";
-import { prose } from "./words";
+import { prose } from "./format";
 
 const ROLES = ["viewer", "operator", "admin"];
-const PATIENCE_MS = 65_000; // longer than the agent waits for the coordinator
+const TIMEOUT_MS = 65_000; // longer than the agent waits for the coordinator
 
 export type Values = Record<string, string>; // by Field.name
 export interface Field {
@@ -19,11 +19,11 @@ export interface Field {
 }
 export interface Action {
   verb: string;
-  of: string; // what it is done to
+  of: string;  // the object of the action
   role: "operator" | "admin";
   effect: string;
   fields?: Field[];
-  mustType?: string; // it cannot be undone: the user confirms by typing this name
+  mustType?: string;  // for an irreversible action: the user confirms by typing this name
   preview?(): Promise<Child>; // shown before the user can confirm
   command(values: Values): string[];
   request(values: Values): [method: string, path: string, body?: object];
@@ -31,13 +31,13 @@ export interface Action {
 
 const forShell = (word: string): string => (/^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replace(/'/g, "'\\''")}'`);
 
-export const outcome = new Signal(""); // of the last one that was done
+export const outcome = new Signal("");  // the result of the last action
 
 export function may(role: Action["role"]): boolean {
   return agent()?.page === "full" && ROLES.indexOf(viewer.value?.role ?? "") >= ROLES.indexOf(role);
 }
 
-// Nothing for who may not.
+// Returns no button if the user lacks the permission.
 export function button(action: Action): Child {
   const label = `${action.verb} ${action.of}`.slice(0, 200);
   return may(action.role) &&
@@ -46,7 +46,7 @@ export function button(action: Action): Child {
 }
 
 function requestId(): string {
-  const random = crypto.getRandomValues(new Uint8Array(16)); // randomUUID() is not there over plain HTTP
+  const random = crypto.getRandomValues(new Uint8Array(16));  // randomUUID() is not available over plain HTTP
   return `page-${Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
 }
 
@@ -66,7 +66,8 @@ function openDialog(): HTMLDialogElement {
   dialog.addEventListener("close", () => {
     removeEventListener("hashchange", leave);
     dialog.remove();
-    if (outcome.value) document.querySelector("main")?.focus({ preventScroll: true }); // its button may go
+    // The action's button may disappear.
+    if (outcome.value) document.querySelector("main")?.focus({ preventScroll: true });
   });
   return dialog;
 }
@@ -75,7 +76,7 @@ function confirm(action: Action): void {
   const dialog = openDialog();
   const fields = [...action.fields ?? [], ...action.mustType ? [{ name: "name", label: `Type ${action.mustType} to confirm` }] : []] as Field[];
   const values: Values = Object.fromEntries(fields.map((field) => [field.name, field.value ?? ""]));
-  let id = requestId(); // the same while it may have been done: a second try then does nothing
+  let id = requestId();  // reused while the result is unknown, so that a retry does not repeat the action
   let busy = false;
   let problem = "";
   let preview: Child;
@@ -87,14 +88,14 @@ function confirm(action: Action): void {
     draw();
     try {
       const [method, path, body] = action.request(values);
-      const answer = await ask(path, { method, body: body && JSON.stringify(body) }, { "Muster-Request-Id": id }, PATIENCE_MS);
+      const answer = await ask(path, { method, body: body && JSON.stringify(body) }, { "Muster-Request-Id": id }, TIMEOUT_MS);
       const { result, results } = JSON.parse(answer) as { result?: string; results?: string[] };
       outcome.value = `Done: ${result ?? results?.join("; ")}.`;
       dialog.close();
     } catch (error) {
-      const refused = error instanceof Refusal && error.status < 500;
+      const refused = error instanceof ApiError && error.status < 500;
       if (refused) id = requestId();
-      problem = `${refused ? "Failed" : "The result is unknown, and it is safe to retry"}: ${inWords(error)}.`;
+      problem = `${refused ? "Failed" : "The result is unknown, and it is safe to retry"}: ${errorText(error)}.`;
       if (!dialog.open) outcome.value = problem;
     }
     busy = false;
@@ -119,7 +120,7 @@ function confirm(action: Action): void {
         busy ? "Waiting…" : action.verb))));
   draw();
   dialog.showModal();
-  void action.preview?.().catch((error: unknown) => h("p", { class: "problem" }, `No forecast is available: ${inWords(error)}.`))
+  void action.preview?.().catch((error: unknown) => h("p", { class: "problem" }, `No forecast is available: ${errorText(error)}.`))
     .then((shown) => {
       preview = shown;
       draw();

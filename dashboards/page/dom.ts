@@ -1,29 +1,29 @@
-// How does a view become the document? It is described anew for each frame, and only what differs is touched: focus,
-// selection and what is typed stay. No text is ever read as markup.
+// A small virtual DOM. Each frame describes the view again, and only the differences are applied, which preserves
+// focus, selection and typed input. Text is never parsed as markup.
 
 type Value = string | number | boolean | undefined | ((event: Event) => void);
-export type Attributes = Record<string, Value>; // `key` tells siblings apart; `onclick` and its like take functions
-export interface Shape {
-  tag: string; // "#text" has its words in attributes.text
+export type Attributes = Record<string, Value>;  // `key` identifies siblings; event handlers are functions
+export interface VNode {
+  tag: string;  // a "#text" node has its text in attributes.text
   attributes: Attributes;
-  children: Shape[];
+  children: VNode[];
 }
-export type Child = Shape | string | number | false | null | undefined | Child[];
+export type Child = VNode | string | number | false | null | undefined | Child[];
 
 const TEXT_MAX = 500;
-// Characters that move the cursor, turn the direction of writing, or cannot be seen.
+// Characters that move the cursor, change the text direction, or are invisible.
 const UNSEEN = /[\0-\x08\n-\x1f\x7f-\x9f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u2069\ufeff]/g;
 
-export function harmless(words: string, most = TEXT_MAX): string {
+export function sanitized(words: string, most = TEXT_MAX): string {
   const cut = words.length > most ? `${words.slice(0, most).replace(/[\ud800-\udbff]$/, "")}…` : words;
   return cut.replace(UNSEEN, (one) => (one === "\n" ? " " : `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`));
 }
 
-export function text(words: string, most = TEXT_MAX): Shape {
-  return { tag: "#text", attributes: { text: harmless(words, most) }, children: [] };
+export function text(words: string, most = TEXT_MAX): VNode {
+  return { tag: "#text", attributes: { text: sanitized(words, most) }, children: [] };
 }
 
-function gather(children: Child[], into: Shape[]): Shape[] {
+function gather(children: Child[], into: VNode[]): VNode[] {
   for (const child of children) {
     if (Array.isArray(child)) gather(child, into);
     else if (typeof child === "string" || typeof child === "number") into.push(text(String(child)));
@@ -32,22 +32,22 @@ function gather(children: Child[], into: Shape[]): Shape[] {
   return into;
 }
 
-export function h(tag: string, attributes: Attributes = {}, ...children: Child[]): Shape {
+export function h(tag: string, attributes: Attributes = {}, ...children: Child[]): VNode {
   return { tag, attributes, children: gather(children, []) };
 }
 
 const SVG = "http://www.w3.org/2000/svg";
-const shapes = new WeakMap<Node, Shape>(); // that each node was last made to be
+const vnodes = new WeakMap<Node, VNode>();  // the VNode that each DOM node was last updated to
 
-// What is new costs a frame most, for it has to be laid out. When so many nodes are, an element that has `later` stays
-// empty until one of the next frames.
+// New nodes are the main cost of a frame, because they need layout. Once a frame has created this many nodes, an
+// element with the attribute `later` stays empty until a following frame.
 const NEW_NODES_MAX = 150;
-let room = 0;
+let nodeBudget = 0;
 let unfinished = false;
 
-// False: something was left for later.
+// Returns false if some elements were deferred to a following frame.
 export function inOneFrame(draw: () => void): boolean {
-  room = NEW_NODES_MAX;
+  nodeBudget = NEW_NODES_MAX;
   unfinished = false;
   draw();
   return !unfinished;
@@ -55,79 +55,80 @@ export function inOneFrame(draw: () => void): boolean {
 
 function set(element: HTMLElement, name: string, value: Value): void {
   if (name.startsWith("on") || name === "value") Reflect.set(element, name, value ?? null);
-  else if (name === "style") element.style.cssText = String(value ?? ""); // the policy forbids the attribute
+  // The Content Security Policy forbids the style attribute.
+  else if (name === "style") element.style.cssText = String(value ?? "");
   else if (value === undefined || value === false) element.removeAttribute(name);
   else element.setAttribute(name, value === true ? "" : String(value));
 }
 
-function update(node: Node, shape: Shape): void {
-  const before = shapes.get(node);
-  if (before === shape) return;
-  if (shape.attributes.later && !node.firstChild && room <= 0) {
-    shape = { ...shape, children: [] };
+function update(node: Node, vnode: VNode): void {
+  const before = vnodes.get(node);
+  if (before === vnode) return;
+  if (vnode.attributes.later && !node.firstChild && nodeBudget <= 0) {
+    vnode = { ...vnode, children: [] };
     unfinished = true;
   }
-  shapes.set(node, shape);
+  vnodes.set(node, vnode);
   const was = before?.attributes ?? {};
   if (!(node instanceof Element)) {
-    if (was.text !== shape.attributes.text) node.nodeValue = String(shape.attributes.text);
+    if (was.text !== vnode.attributes.text) node.nodeValue = String(vnode.attributes.text);
     return;
   }
-  fill(node, shape.children);
-  for (const name in was) if (!(name in shape.attributes) && name !== "key") set(node as HTMLElement, name, undefined);
-  for (const name in shape.attributes) {
-    const value = shape.attributes[name];
-    const typed = name === "value" && Reflect.get(node, name) === value; // setting it would move the caret
+  fill(node, vnode.children);
+  for (const name in was) if (!(name in vnode.attributes) && name !== "key") set(node as HTMLElement, name, undefined);
+  for (const name in vnode.attributes) {
+    const value = vnode.attributes[name];
+    const typed = name === "value" && Reflect.get(node, name) === value;  // setting it again would move the caret
     if (name !== "key" && name !== "later" && was[name] !== value && !typed) set(node as HTMLElement, name, value);
   }
 }
 
-function create(shape: Shape, parent: Element): Node {
-  room--;
-  if (shape.tag === "#text") return document.createTextNode("");
-  const drawn = shape.tag === "svg" || parent.namespaceURI === SVG;
-  return drawn ? document.createElementNS(SVG, shape.tag) : document.createElement(shape.tag);
+function create(vnode: VNode, parent: Element): Node {
+  nodeBudget--;
+  if (vnode.tag === "#text") return document.createTextNode("");
+  const drawn = vnode.tag === "svg" || parent.namespaceURI === SVG;
+  return drawn ? document.createElementNS(SVG, vnode.tag) : document.createElement(vnode.tag);
 }
 
-// Makes these the children of `parent`.
+// Replaces the children of `parent`.
 export function show(parent: Element, ...children: Child[]): void {
   fill(parent, gather(children, []));
 }
 
-// Most elements are new, or have the children that they had.
-function fill(parent: Element, children: Shape[]): void {
+// The fast path: most elements are new, or have the same children as before.
+function fill(parent: Element, children: VNode[]): void {
   let node = parent.firstChild;
   let done = 0;
-  for (const shape of children) {
-    const was = node && shapes.get(node);
-    if (node && (was?.tag !== shape.tag || was.attributes.key !== shape.attributes.key)) break;
+  for (const vnode of children) {
+    const was = node && vnodes.get(node);
+    if (node && (was?.tag !== vnode.tag || was.attributes.key !== vnode.attributes.key)) break;
     if (node) {
-      update(node, shape);
+      update(node, vnode);
       node = node.nextSibling;
-    } else parent.appendChild(made(shape, parent));
+    } else parent.appendChild(createAndUpdate(vnode, parent));
     done++;
   }
   if (node) rearrange(parent, node, children.slice(done));
 }
 
-function made(shape: Shape, parent: Element): Node {
-  const node = create(shape, parent);
-  update(node, shape);
+function createAndUpdate(vnode: VNode, parent: Element): Node {
+  const node = create(vnode, parent);
+  update(node, vnode);
   return node;
 }
 
-// These take the place of `first` and all that follow it.
-function rearrange(parent: Element, first: ChildNode, children: Shape[]): void {
-  const kindOf = (shape?: Shape): string => `${shape?.tag} ${shape?.attributes.key}`;
+// Replaces `first` and all its following siblings with `children`, and reuses matching nodes.
+function rearrange(parent: Element, first: ChildNode, children: VNode[]): void {
+  const kindOf = (vnode?: VNode): string => `${vnode?.tag} ${vnode?.attributes.key}`;
   const spare = new Map<string, ChildNode[]>();
   const kept = first.previousSibling;
   for (let node = parent.lastChild; node && node !== kept; node = node.previousSibling) {
-    const kind = kindOf(shapes.get(node));
+    const kind = kindOf(vnodes.get(node));
     if (!spare.get(kind)?.push(node)) spare.set(kind, [node]);
   }
-  const wanted = children.map((shape) => {
-    const node = spare.get(kindOf(shape))?.pop() ?? create(shape, parent);
-    update(node, shape);
+  const wanted = children.map((vnode) => {
+    const node = spare.get(kindOf(vnode))?.pop() ?? create(vnode, parent);
+    update(node, vnode);
     return node;
   });
   for (const nodes of spare.values()) nodes.forEach((node) => node.remove());
@@ -135,7 +136,7 @@ function rearrange(parent: Element, first: ChildNode, children: Shape[]): void {
   for (const node of wanted) {
     if (node === next) next = next.nextSibling;
     else if (node === document.activeElement || node.contains(document.activeElement)) {
-      // To move it would take the focus away: those before it go instead, and come back in their turn.
+      // Moving this node would take the focus away. Remove the nodes before it instead; the loop inserts them again.
       while (next && next !== node) {
         const passed: ChildNode = next;
         next = next.nextSibling;

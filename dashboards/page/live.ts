@@ -1,18 +1,18 @@
-// How does the page stay as the cluster is, and how does it know when it is not?
+// Keeps the web UI up to date through a live stream, and detects when its data is stale.
 //
-// One stream, read with fetch: EventSource sends no token. A hidden tab has none, for a browser has six connections
-// for a host in all its tabs together.
-import { inWords, Refusal, refusalIn, send, turnAway, turnedAway } from "./api";
+// The stream is read with fetch, because EventSource cannot send a token. A hidden tab closes its stream, because a
+// browser allows only six connections per host across all tabs.
+import { errorText, ApiError, parseApiError, send, requireSignIn, signInReason } from "./api";
 import { agent, Changes, rows, takeRows } from "./rows";
 import { Signal } from "./signal";
 
-const FIRST_BYTES_MS = 3000; // the agent sends some at once
-const SILENCE_MS = 9000; // it says something every 2 s, or after 6 s that the coordinator does not
-const AGAIN_MS = 1000;
+const FIRST_BYTES_MS = 3000;  // the agent sends the first bytes immediately
+const SILENCE_MS = 9000;  // the agent sends data every 2 s, or reports a silent coordinator after 6 s
+const RETRY_MS = 1000;
 const POLL_MS = 2000;
-const POLLS = 15; // before a stream is tried again
-const LONG_EVENT = 100_000; // characters; a longer one is parsed in one task and sorted in the next
-const ASLEEP_MS = 5000; // between two ticks of a second
+const POLLS = 15;  // number of polls before streaming is tried again
+const LONG_EVENT = 100_000;  // characters; a longer event is parsed in one task and sorted in the next
+const ASLEEP_MS = 5000;  // a longer gap between two one-second ticks means that the computer was asleep
 
 interface Message {
   now_ms: number;
@@ -20,36 +20,36 @@ interface Message {
   rows: Changes;
 }
 
-// Why what is shown may be old; "": it is followed.
-export const broken = new Signal("Connecting to the agent.");
+// Why the data may be out of date, or "" while the stream is live.
+export const connectionProblem = new Signal("Connecting to the agent.");
 export const polled = new Signal(false);
 export const paused = new Signal(false);
-export const hasCopies = new Signal(false);
+export const hasInstances = new Signal(false);
 export const viewer = new Signal<Message["viewer"]>(undefined);
-export const connections = new Signal(0); // rises whenever it is followed again
+export const connections = new Signal(0);  // incremented on every reconnection
 
 let clock = { server: 0, here: 0 };
-let heardMs = 0;
+let lastReceivedMs = 0;
 let cursor = "";
-let withCopies = false;
-let keptOver = false; // the rows are of an earlier agent, and changes do not fit them
+let wantsInstances = false;
+let hasOldRows = false;  // the rows are from before the agent's restart, so changes do not apply to them
 let running: AbortController | undefined;
 
-// By the agent's clock, whatever the browser's says. It stands still while nothing is heard.
+// Returns the time by the agent's clock, not the browser's. The time stands still while the stream is down.
 export function now(): number {
-  return broken.value ? heardMs : clock.server + performance.now() - clock.here;
+  return connectionProblem.value ? lastReceivedMs : clock.server + performance.now() - clock.here;
 }
 
 export function isStale(): boolean {
-  return broken.value !== "" || (agent()?.stale ?? true);
+  return connectionProblem.value !== "" || (agent()?.stale ?? true);
 }
 
-// Of the forms that server-sent events allow, the agent's: lines end with LF alone, and each field is there once.
+// Parses only the agent's form of server-sent events: lines end with a bare LF, and each field occurs once.
 async function takeEvent(event: string, stop: AbortSignal): Promise<void> {
   const lines = event.split("\n");
   const field = (name: string): string => lines.find((line) => line.startsWith(`${name}: `))?.slice(name.length + 2) ?? "";
   const [kind, data] = [field("event"), field("data")];
-  if (kind === "refused") return turnAway(refusalIn(401, data));
+  if (kind === "refused") return requireSignIn(parseApiError(401, data));
   if (kind === "state" || kind === "change") {
     if (data.length > LONG_EVENT) await pause(0);
     const message = JSON.parse(data) as Message;
@@ -57,25 +57,25 @@ async function takeEvent(event: string, stop: AbortSignal): Promise<void> {
     if (stop.aborted) return;
     clock = { server: message.now_ms, here: performance.now() };
     viewer.value = message.viewer ?? viewer.value;
-    // An agent that has just started knows nothing yet: the last state stays, and its time.
+    // An agent that has just started has no data yet, so keep the last state and its time.
     const [blank] = Object.values(message.rows.agent ?? {}) as { source?: string }[];
     if (blank?.source === "" && agent()?.source) {
-      broken.value = "The agent has restarted and has not reached a coordinator yet.";
-      keptOver = true;
+      connectionProblem.value = "The agent has restarted and has not reached a coordinator yet.";
+      hasOldRows = true;
       return;
     }
-    if (keptOver && kind === "change") return follow(true);
-    keptOver = false;
+    if (hasOldRows && kind === "change") return follow(true);
+    hasOldRows = false;
     takeRows(message.rows, kind === "state");
-    if (kind === "state") hasCopies.value = "copies" in message.rows;
+    if (kind === "state") hasInstances.value = "copies" in message.rows;
     cursor = field("id");
-    if (broken.value) connections.value++;
-    broken.value = "";
+    if (connectionProblem.value) connections.value++;
+    connectionProblem.value = "";
   }
-  heardMs = now();
+  lastReceivedMs = now();
 }
 
-// Until it ends. False: not a byte came.
+// Reads the stream until it ends. Returns false if no data arrived.
 async function read(once: boolean, stop: AbortSignal): Promise<boolean> {
   const own = new AbortController();
   const abort = (): void => own.abort();
@@ -83,7 +83,7 @@ async function read(once: boolean, stop: AbortSignal): Promise<boolean> {
   let timer = setTimeout(abort, once ? SILENCE_MS : FIRST_BYTES_MS);
   let any = false;
   try {
-    const topics = Object.keys(rows).filter((topic) => withCopies || topic !== "copies");
+    const topics = Object.keys(rows).filter((topic) => wantsInstances || topic !== "copies");
     const path = `v1/live?topics=${topics.join(",")}${once ? "&once" : ""}`;
     const answer = await send(path, { signal: own.signal }, cursor ? { "Last-Event-ID": cursor } : {});
     const reader = answer.body?.getReader();
@@ -96,7 +96,7 @@ async function read(once: boolean, stop: AbortSignal): Promise<boolean> {
       timer = setTimeout(abort, SILENCE_MS);
       const piece = decoder.decode(part.value, { stream: true });
       rest += piece;
-      if (!piece.includes("\n")) continue; // amid a long line
+      if (!piece.includes("\n")) continue;  // in the middle of a long line
       const events = rest.split("\n\n");
       rest = events.pop() ?? "";
       for (const event of events) if (!stop.aborted) await takeEvent(event, stop);
@@ -114,13 +114,13 @@ async function read(once: boolean, stop: AbortSignal): Promise<boolean> {
 
 const pause = (ms: number): Promise<void> => new Promise((go) => setTimeout(go, ms));
 
-async function keepUp(stop: AbortSignal): Promise<void> {
-  const wanted = (): boolean => !stop.aborted && turnedAway.value === null;
+async function stayConnected(stop: AbortSignal): Promise<void> {
+  const wanted = (): boolean => !stop.aborted && signInReason.value === null;
   while (wanted()) {
     let why = "the agent closed the connection";
     try {
       if (!(await read(false, stop))) {
-        // A proxy that collects an answer passes on one that ends.
+        // A proxy that buffers responses forwards only those that end, so fall back to polling.
         for (let i = 0; i < POLLS && wanted(); i++) {
           await read(true, stop);
           polled.value = true;
@@ -129,34 +129,34 @@ async function keepUp(stop: AbortSignal): Promise<void> {
         continue;
       }
     } catch (error) {
-      why = error instanceof Refusal && error.status === 404 ? "this agent is too old for the web UI" : inWords(error);
+      why = error instanceof ApiError && error.status === 404 ? "this agent is too old for the web UI" : errorText(error);
     }
     if (!wanted()) return;
-    broken.value = `No connection: ${why}. Retrying.`;
-    await pause(AGAIN_MS);
+    connectionProblem.value = `No connection: ${why}. Retrying.`;
+    await pause(RETRY_MS);
   }
 }
 
-// Begins anew. `whole`: from nothing.
+// Restarts the stream. If `whole` is set, requests the full state instead of resuming.
 export function follow(whole = false): void {
   running?.abort();
   if (whole) cursor = "";
   running = document.hidden || paused.value ? undefined : new AbortController();
-  if (running) void keepUp(running.signal);
+  if (running) void stayConnected(running.signal);
 }
 
-// Copies are many, and only a node's view shows them.
-export function needCopies(): void {
-  if (withCopies) return;
-  withCopies = true;
+// Subscribes to instances on demand: there are many, and only the node view shows them.
+export function subscribeToInstances(): void {
+  if (wantsInstances) return;
+  wantsInstances = true;
   cursor = "";
   if (running) follow();
 }
 
-// For who needs time to read (WCAG 2.2.2).
+// Pauses or resumes updates, for users who need time to read (WCAG 2.2.2).
 export function togglePause(): void {
   paused.value = !paused.value;
-  broken.value = paused.value ? "Paused." : "Catching up.";
+  connectionProblem.value = paused.value ? "Paused." : "Catching up.";
   follow();
 }
 
@@ -166,14 +166,14 @@ export function forget(): void {
   cursor = "";
   viewer.value = undefined;
   paused.value = false;
-  broken.value = "Connecting to the agent.";
+  connectionProblem.value = "Connecting to the agent.";
   if (agent()) takeRows({}, true);
 }
 
-// Calls `tick` each second.
-export function watchOver(tick: () => void): void {
+// Calls `tick` every second, and restarts the stream after the tab was hidden or the computer was asleep.
+export function startTicker(tick: () => void): void {
   const resume = (why: string): void => {
-    if (agent() && !paused.value) broken.value = why;
+    if (agent() && !paused.value) connectionProblem.value = why;
     follow();
   };
   let last = Date.now();

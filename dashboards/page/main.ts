@@ -1,11 +1,11 @@
-// Where does the page begin? It draws the view that the address names, and around it whose view that is and how old.
+// The entry point of the web UI. Draws the view that the URL selects, and around it the source and age of the data.
 import { place } from "./address";
-import { redeemCode, throughCommand, token, turnedAway } from "./api";
+import { redeemCode, viaPageCommand, token, signInReason } from "./api";
 import { beginDrawing } from "./details";
 import { outcome } from "./dialog";
-import { Child, h, harmless, inOneFrame, show } from "./dom";
-import { Kept } from "./kept";
-import { broken, follow, forget, isStale, now, paused, polled, togglePause, viewer, watchOver } from "./live";
+import { Child, h, sanitized, inOneFrame, show } from "./dom";
+import { StoredValue } from "./stored_value";
+import { connectionProblem, follow, forget, isStale, now, paused, polled, togglePause, viewer, startTicker } from "./live";
 import { quiet } from "./parts";
 import { currentProblems } from "./problems";
 import { agent } from "./rows";
@@ -23,7 +23,7 @@ import { service, services } from "./views/services";
 import { signInView } from "./views/sign_in";
 import { workload } from "./views/workload";
 import { workloads } from "./views/workloads";
-import { count, person, prose, time, zone } from "./words";
+import { count, person, prose, time, zone } from "./format";
 
 const CLOCK_OFF_MS = 60_000;
 
@@ -31,17 +31,17 @@ const CLOCK_OFF_MS = 60_000;
 const LISTS = new Map(Object.entries({ "": overview, nodes, workloads, services, checks, events, alerts, silences: alerts, failovers, search }));
 const SINGLES = new Map(Object.entries({ nodes: node, workloads: workload, services: service, checks: check }));
 
-const theme = new Kept("localStorage", "muster-theme"); // "light", "dark", or "" for the system's
+const theme = new StoredValue("localStorage", "muster-theme");  // "light", "dark", or "" for the system's theme
 const part = (selector: string): HTMLElement => document.querySelector(selector) as HTMLElement;
 const main = part("main");
-let firstBuild = ""; // of the agent when this page was loaded
+let firstBuild = "";  // the agent's build when this page was loaded
 let drawnPlace = "";
 let drawnVisit = "";
 let scrollDue: number | undefined;
-const scrolled = new Map<string, number>(); // by visit()
+const scrolled = new Map<string, number>();  // scroll positions, by visit()
 
 function content(): Child {
-  if (turnedAway.value !== null) return signInView(turnedAway.value);
+  if (signInReason.value !== null) return signInView(signInReason.value);
   const self = agent();
   if (!self) return h("h1", { class: "unseen" }, "Connecting");
   const { view, name } = place.value;
@@ -55,7 +55,7 @@ function content(): Child {
 
 function notices(): Child {
   const self = agent();
-  if (turnedAway.value !== null) return [];
+  if (signInReason.value !== null) return [];
   const notice = (key: string, ...words: Child[]): Child => h("p", { key, id: key, class: "notice" }, words);
   const asOf = self?.stale ? self.as_of_ms : now();
   const old = self?.source && [" Showing the last known state", asOf ? [", from ", time(asOf), "."] : "."];
@@ -63,50 +63,51 @@ function notices(): Child {
   firstBuild ||= build ?? "";
   const off = Math.abs(Date.now() - now());
   return [
-    // Those with a button first: the others come and go by themselves, and would move it from under the pointer.
+    // Notices with a button come first. The others come and go automatically, and would move the button away from the
+    // pointer.
     outcome.value && notice("outcome", prose(outcome.value), " ", h("button", { type: "button", onclick: () => (outcome.value = "") }, "Dismiss")),
     build && build !== firstBuild && notice("upgraded", `The agent was updated and now runs version ${self?.version}. `,
       h("button", { type: "button", onclick: () => location.reload() }, "Reload the page")),
     place.value.view !== "" && loudBanners(),
-    broken.value ? notice("broken", broken.value, old)
+    connectionProblem.value ? notice("broken", connectionProblem.value, old)
       : self?.stale && notice("stale", `${self.key} receives no cluster updates (${self.problem}).`, old),
-    polled.value && !broken.value &&
+    polled.value && !connectionProblem.value &&
       notice("polled", "A proxy buffers the live stream, so the web UI polls every 2 seconds."),
-    !broken.value && off > CLOCK_OFF_MS && notice("clock",
+    !connectionProblem.value && off > CLOCK_OFF_MS && notice("clock",
       `Your clock and the agent's clock are ${off > 7_200_000 ? count(Math.round(off / 3_600_000), "hour")
         : count(Math.round(off / 60_000), "minute")} apart. Times and ages use the agent's clock.`),
   ];
 }
 
-function whose(): Child {
+function sessionInfo(): Child {
   const self = agent();
   if (!self) return [];
   const signOut = (): void => {
-    token.keep("");
-    turnedAway.value = "";
+    token.store("");
+    signInReason.value = "";
   };
   return [
     `Served by ${self.key} (version ${self.version})${self.source && self.source !== self.key ? ` with data from ${self.source}` : ""}`,
     isStale() ? ", not live. " : ", live. ",
     viewer.value && `Signed in as ${person(viewer.value.name)}, role ${viewer.value.role}${self.page === "full" ? "" : "; the web UI is read-only"}. `,
-    token.value && !throughCommand.value && h("button", { type: "button", onclick: signOut }, "Sign out"),
+    token.value && !viaPageCommand.value && h("button", { type: "button", onclick: signOut }, "Sign out"),
   ];
 }
 
-function setting(label: string, kept: Kept, options: Record<string, string>): Child {
-  const onchange = (event: Event): void => kept.keep((event.target as HTMLSelectElement).value);
+function setting(label: string, kept: StoredValue, options: Record<string, string>): Child {
+  const onchange = (event: Event): void => kept.store((event.target as HTMLSelectElement).value);
   return h("select", { key: label, "aria-label": label, value: kept.value, onchange },
     Object.entries(options).map(([value, words]) => h("option", { value }, words)));
 }
 
-// The step in the browser's history: Back returns to where the page was scrolled.
+// Returns an ID for the current history entry, so that Back can restore the scroll position.
 function visit(): string {
   if (!history.state) history.replaceState(String(Math.random()), "");
   return history.state as string;
 }
 
 function draw(): void {
-  if (turnedAway.value !== null) forget();
+  if (signInReason.value !== null) forget();
   beginDrawing();
   const { view, name } = place.value;
   const here = `${view}/${name}`;
@@ -120,12 +121,12 @@ function draw(): void {
   if (step !== drawnVisit) scrollDue = scrolled.get(step) ?? (moved ? 0 : undefined);
   drawnVisit = step;
   const whole = inOneFrame(() => show(main, h("div", { key: here }, content())));
-  if (!whole || scrollDue !== undefined) redraw(); // the rest, or the rows that are in sight there
+  if (!whole || scrollDue !== undefined) redraw();  // draws deferred elements, or the rows that scroll into view
   if (scrollDue !== undefined) scrollTo(0, scrollDue);
   if (whole) scrollDue = undefined;
   main.classList.toggle("stale", isStale() && agent() !== undefined);
   show(part("#notices"), notices());
-  show(part("#whose"), whose());
+  show(part("#whose"), sessionInfo());
   show(part("#cluster"), agent()?.cluster);
   show(part("#choices"), agent() && searchBox(),
     h("button", { id: "pause", type: "button", disabled: !agent(), onclick: togglePause }, paused.value ? "Resume" : "Pause"));
@@ -138,7 +139,7 @@ function draw(): void {
   if (document.documentElement.className !== theme.value) document.documentElement.className = theme.value;
   const troubled = currentProblems()?.total;
   const wrong = !agent() ? "" : isStale() ? "(not live) " : troubled ? `(${count(troubled, "problem")}) ` : "";
-  const title = harmless(`${wrong}${name || view || "overview"} · ${agent()?.cluster ?? "muster"}`, 100);
+  const title = sanitized(`${wrong}${name || view || "overview"} · ${agent()?.cluster ?? "muster"}`, 100);
   if (document.title !== title) document.title = title;
 }
 
@@ -154,6 +155,6 @@ addEventListener("scroll", () => {
 }, { passive: true });
 addEventListener("resize", redraw);
 addEventListener("hashchange", () => location.hash.startsWith("#code=") && begin());
-watchOver(redraw); // ages go on
+startTicker(redraw);  // keeps the displayed ages current
 drawWith(draw);
 begin();

@@ -3,8 +3,8 @@ import { filter, setFilter } from "./address";
 import { detail } from "./details";
 import { Child, h, text } from "./dom";
 import { loaded, quiet } from "./parts";
-import { remembered } from "./signal";
-import { count } from "./words";
+import { memoized } from "./signal";
+import { count } from "./format";
 
 const LINES = 200;
 const LINES_SEARCHED = 5000;
@@ -13,19 +13,20 @@ const LINE_MAX = 2000; // characters
 const pathOf = (node: string, instance: string | number, lines: number): string =>
   `v1/nodes/${encodeURIComponent(node)}/logs?lines=${lines}&instance=${encodeURIComponent(instance)}`;
 
-// As a terminal leaves it: without its orders for colours and the cursor, and of a progress bar the last.
+// Returns a line as a terminal would show it: without escape sequences for colours and the cursor, and with only the
+// last state of a progress bar.
 function asPrinted(line: string): string {
   return line.replace(/\x1b(\[[\d;?]*[A-Za-z]|\(B)/g, "").split("\r").filter(Boolean).pop() ?? " ";
 }
 
-// It stands still for who has scrolled up in it, or selects from it.
-let resting: { of: string; log: string } | undefined;
+// The log is frozen while the user has scrolled up or has selected text in it.
+let frozen: { of: string; log: string } | undefined;
 function held(of: string, log: string): string {
   const shown = document.getElementById("log");
   const selection = getSelection();
   const selects = selection?.isCollapsed === false && shown?.contains(selection.anchorNode);
-  if (resting?.of !== of || !(selects || (shown?.scrollTop ?? 0) < -1)) resting = { of, log };
-  return resting.log;
+  if (frozen?.of !== of || !(selects || (shown?.scrollTop ?? 0) < -1)) frozen = { of, log };
+  return frozen.log;
 }
 
 const linesOf = (log: string): string[] => (log ? log.replace(/\r?\n$/, "").split(/\r?\n/).map(asPrinted) : []);
@@ -37,13 +38,13 @@ function highlighted(line: string, sought: string): Child {
   return [text(line.slice(0, at), LINE_MAX), h("mark", {}, line.slice(at, end)), text(line.slice(end), LINE_MAX)];
 }
 
-const logView = remembered((log: string, sought: string): Child => {
+const logView = memoized((log: string, sought: string): Child => {
   const all = linesOf(log);
   if (!all.length) return quiet("The instance has no output.");
   const found = sought ? all.filter((line) => line.toLowerCase().includes(sought)) : all;
   return [
     sought && quiet(`${found.length} of the last ${count(all.length, "line")} ${found.length === 1 ? "matches" : "match"}.`),
-    // Its one child in a reversed column: so it stays at its end until somebody scrolls.
+    // The log is the only child of a reversed flex column, so it stays scrolled to the end until the user scrolls.
     found.length > 0 && h("div", { id: "log", tabindex: 0, role: "region", "aria-label": "Lines of output" },
       h("div", {}, found.slice(-LINES).map((line) => h("div", {}, highlighted(line, sought))))),
   ];

@@ -1,39 +1,39 @@
-// What do views have in common? Sections, filters, and tables of any length.
+// Components that the views share: sections, filters, and tables of any length.
 import { filter, linkTo, linkWith, setFilter } from "./address";
 import { Detail } from "./details";
-import { Child, h, Shape } from "./dom";
-import { broken, isStale, now } from "./live";
+import { Child, h, VNode } from "./dom";
+import { connectionProblem, isStale, now } from "./live";
 import { Row } from "./rows";
-import { remembered } from "./signal";
-import { zone } from "./words";
+import { memoized } from "./signal";
+import { zone } from "./format";
 
-export function section(title: string, ...children: Child[]): Shape {
+export function section(title: string, ...children: Child[]): VNode {
   return h("section", { key: title, later: true }, h("h2", {}, title), children);
 }
 
-export const quiet = (...words: Child[]): Shape => h("p", { class: "quiet" }, words);
-export const nodeLink = (name: string): Shape => h("a", { href: linkTo("nodes", name) }, name);
-export const workloadLink = (name: string): Shape => h("a", { href: linkTo("workloads", name) }, name);
-export const checkLink = (name: string): Shape => h("a", { href: linkTo("checks", name) }, name);
-export const outputLink = (href: string, instance: string): Shape => h("a", { href, "aria-label": `Show output of ${instance}` }, "Show");
+export const quiet = (...words: Child[]): VNode => h("p", { class: "quiet" }, words);
+export const nodeLink = (name: string): VNode => h("a", { href: linkTo("nodes", name) }, name);
+export const workloadLink = (name: string): VNode => h("a", { href: linkTo("workloads", name) }, name);
+export const checkLink = (name: string): VNode => h("a", { href: linkTo("checks", name) }, name);
+export const outputLink = (href: string, instance: string): VNode => h("a", { href, "aria-label": `Show output of ${instance}` }, "Show");
 
 export const pairs = (all: Record<string, string> = {}): string[] => Object.entries(all).map(([name, value]) => `${name}=${value}`);
 export const tags = (all: readonly string[] = []): Child =>
   all.length > 0 && h("span", { class: "tags" }, all.map((one) => h("code", {}, one)));
 
 // The heading of one node, workload or check, with its actions.
-export function heading(name: string, state: Child, ...buttons: Child[]): Shape {
+export function heading(name: string, state: Child, ...buttons: Child[]): VNode {
   return h("div", { class: "title" }, h("div", { class: "links" }, h("h1", {}, name), state), h("div", { class: "buttons" }, buttons));
 }
 
-export function facts(...all: [name: string, value: Child][]): Shape {
-  const told = all.filter(([, value]) => value || value === 0);
-  return h("dl", {}, told.map(([name, value]) => h("div", { key: name }, h("dt", {}, name), h("dd", {}, value))));
+export function facts(...all: [name: string, value: Child][]): VNode {
+  const present = all.filter(([, value]) => value || value === 0);
+  return h("dl", {}, present.map(([name, value]) => h("div", { key: name }, h("dt", {}, name), h("dd", {}, value))));
 }
 
-export const notYet = (): Shape => quiet(broken.value ? "Not available until the web UI is live again." : "Loading…");
+export const notYet = (): VNode => quiet(connectionProblem.value ? "Not available until the web UI is live again." : "Loading…");
 
-// What was read, or why there is none or no newer one.
+// Shows the loaded data, or why it is missing or out of date.
 export function loaded<T>({ value, problem }: Detail<T>, shown: (value: T) => Child): Child {
   if (value === undefined) return problem ? quiet(`Not available: ${problem}.`) : notYet();
   return [problem && quiet(`Showing older data: ${problem}.`), shown(value)];
@@ -41,20 +41,20 @@ export function loaded<T>({ value, problem }: Detail<T>, shown: (value: T) => Ch
 
 const typed = (name: string) => (event: Event): void => setFilter(name, (event.target as HTMLInputElement).value);
 
-export function choice(name: string, label: string, options: readonly string[], none = "all"): Shape {
+export function choice(name: string, label: string, options: readonly string[], none = "all"): VNode {
   const chosen = filter(name);
   const all = !chosen || options.includes(chosen) ? options : [...options, chosen];
-  const option = (value: string): Shape => h("option", { key: value, value }, value || none);
+  const option = (value: string): VNode => h("option", { key: value, value }, value || none);
   return h("label", { key: name }, label, h("select", { name, value: chosen, onchange: typed(name) }, ["", ...all].map(option)));
 }
 
-export function filters(shown: number, of: number, ...choices: Child[]): Shape {
+export function filters(shown: number, of: number, ...choices: Child[]): VNode {
   const words = h("input", { type: "search", name: "q", value: filter("q"), oninput: typed("q"), autocomplete: "off" });
   return h("div", { class: "filters", role: "search" }, h("label", {}, "Filter", words), choices,
     h("span", { class: "quiet" }, shown === of ? `${of} total` : `${shown} of ${of}`));
 }
 
-// Those whose text has every word of the filter.
+// Returns the items whose text contains every word of the filter.
 export function matching<T>(all: readonly T[], textOf: (one: T) => string): readonly T[] {
   const words = filter("q").toLowerCase().split(/\s+/).filter(Boolean);
   if (!words.length) return all;
@@ -64,30 +64,30 @@ export function matching<T>(all: readonly T[], textOf: (one: T) => string): read
   });
 }
 
-// `share`: of the width, in percent, where rows come and go with scrolling; without it, as much as the others leave.
+// `share` is the column's width in percent in a windowed table. A column without it gets the remaining width.
 export type Column<T> = readonly [title: string, cell: (row: T) => Child, kind?: "number" | "prose" | "", share?: number];
 
-const WHOLE_MAX = 100; // rows that are drawn without being seen
-const ROW_PIXELS = 36; // as style.css has it for .windowed
-const BEYOND = 4; // rows, so that the keyboard finds a next one
-// On a phone a cell may stand without its column: these say themselves what they are.
+const WHOLE_MAX = 100;  // up to this many rows are rendered even if they are not visible
+const ROW_PIXELS = 36;  // must match .windowed in style.css
+const OVERSCAN_ROWS = 4;  // rendered beyond the viewport, so that the keyboard can reach the next row
+// On a phone, a cell may be shown without its column heading. Cells of these columns need no label.
 const PLAIN = /^(Name|Alert|State|Phase|Time|Kind|Subject|Details|Step|Evidence|Actions|Note|Result|Last 30 days)$/;
 
-// What readers see of a table's name, where that differs from its id.
+// The displayed name of a table, where it differs from the table's ID.
 const NOUNS: Record<string, string> = { copies: "instances", "moved copies": "moved instances", sightings: "observations" };
 const noun = (name: string): string => NOUNS[name] ?? name;
 
-const cellsAt = remembered((_table: string, _second: number, _zone: string, _stale: boolean) => new WeakMap<Row, Shape[]>());
+const cellsAt = memoized((_table: string, _second: number, _zone: string, _stale: boolean) => new WeakMap<Row, VNode[]>());
 
 function tableOf<T extends Row>(name: string, columns: Column<T>[], all: readonly T[], from: number, to: number,
-  windowed: boolean): Shape {
+  windowed: boolean): VNode {
   const gap = (key: string, rows: number): Child =>
     windowed && rows > 0 && h("tr", { key, "aria-hidden": "true", style: `height:${rows * ROW_PIXELS}px` });
   const head = h("tr", { "aria-rowindex": 1 }, columns.map(([title, , kind, share]) =>
     h("th", { scope: "col", class: kind, style: windowed && share && `width:${share}%` }, title)));
-  const cellsOf = (row: T): Shape[] =>
+  const cellsOf = (row: T): VNode[] =>
     columns.map(([title, cell, kind]) => h("td", { class: kind, "data-title": !PLAIN.test(title) && title }, cell(row)));
-  // A row of the stream never changes: only its ages do.
+  // A row object from the stream never changes. Only the ages in it do, so its cells are cached for a second.
   const made = windowed ? cellsAt(name, Math.floor(now() / 1000), zone.value, isStale()) : undefined;
   const body = all.slice(from, to).map((row, i) => {
     const cells = made?.get(row) ?? cellsOf(row);
@@ -99,8 +99,8 @@ function tableOf<T extends Row>(name: string, columns: Column<T>[], all: readonl
       h("thead", {}, head), h("tbody", {}, gap(" above", from), body, gap(" below", all.length - to))));
 }
 
-// Of a long one only a part is in the document: with `windowed` the rows that can be seen, each on one line; else
-// the first. The browser's search and screen readers need all, which a link shows.
+// Renders only part of a long table: the visible rows, one line each, if `windowed` is set, and otherwise the first
+// rows. A link shows all rows, which the browser's search and screen readers need.
 export function table<T extends Row>(name: string, columns: Column<T>[], all: readonly T[], windowed = false): Child {
   if (!all.length) return quiet(`No ${noun(name)}.`);
   if (all.length <= WHOLE_MAX) return tableOf(name, columns, all, 0, all.length, false);
@@ -109,7 +109,7 @@ export function table<T extends Row>(name: string, columns: Column<T>[], all: re
     h("a", { href: linkWith("all", whole ? "" : name) }, whole ? "Show fewer" : `Show all ${all.length}`));
   if (whole || !windowed) return [offer, tableOf(name, columns, all, 0, whole ? all.length : WHOLE_MAX, false)];
   const top = document.getElementById(name)?.getBoundingClientRect().top ?? 0;
-  const seen = Math.ceil(innerHeight / ROW_PIXELS) + 2 * BEYOND;
-  const from = Math.max(0, Math.min(all.length - seen, Math.floor(-top / ROW_PIXELS) - BEYOND));
+  const seen = Math.ceil(innerHeight / ROW_PIXELS) + 2 * OVERSCAN_ROWS;
+  const from = Math.max(0, Math.min(all.length - seen, Math.floor(-top / ROW_PIXELS) - OVERSCAN_ROWS));
   return [offer, tableOf(name, columns, all, from, Math.min(all.length, from + seen), true)];
 }

@@ -1,10 +1,10 @@
-// How is a series of GET /v1/history drawn? Its mean as a line, from its lowest to its highest as a band, and nothing
-// where nothing was measured.
+// Plots the series of GET /v1/history: the mean as a line, the range from minimum to maximum as a band, and a gap where
+// there is no data.
 import { filter, linkWith } from "./address";
-import { Child, h, Shape } from "./dom";
+import { Child, h, VNode } from "./dom";
 import { quiet, table } from "./parts";
 import { Signal } from "./signal";
-import { quantity, time, timeText } from "./words";
+import { quantity, time, timeText } from "./format";
 
 type Values = (number | null)[];
 export interface Series {
@@ -24,12 +24,12 @@ const WIDTH = 1000;
 const HEIGHT = 100;
 const GRID = `M0 0H${WIDTH}M0 ${HEIGHT / 2}H${WIDTH}M0 ${HEIGHT}H${WIDTH}M0 0V${HEIGHT}M${WIDTH / 2} 0V${HEIGHT}M${WIDTH} 0V${HEIGHT}`;
 
-export const SPANS = ["15m", "6h", "24h"]; // beside the default
+export const SPANS = ["15m", "6h", "24h"];  // in addition to the default
 export const timeRange = (): string => (SPANS.includes(filter("since")) ? filter("since") : "1h");
 
-const pointer = new Signal<{ plot: string; share: number } | undefined>(undefined); // `share`: of the plot's width
+const pointer = new Signal<{ plot: string; share: number } | undefined>(undefined);  // `share`: 0 to 1 across the plot
 
-// The indexes of each stretch without a gap.
+// Returns the indexes of each run of values without a gap.
 function stretches(values: Values): number[][] {
   const all: number[][] = [];
   values.forEach((value, i) => {
@@ -40,7 +40,7 @@ function stretches(values: Values): number[][] {
   return all;
 }
 
-// The next round number, whose half is one too.
+// Rounds `highest` up to a round number whose half is also round.
 function axisTop(highest: number, unit: string): number {
   if (highest <= 0) return unit === "ratio" ? 0.01 : unit.startsWith("bytes") ? 1024 : 1;
   const base = unit.startsWith("bytes") ? 1024 ** Math.floor(Math.log2(Math.max(1, highest)) / 10) : 1;
@@ -54,25 +54,26 @@ interface Drawing {
   band: string;
   top: number;
   highest: number;
-  last?: number; // index
+  last?: number;  // index of the last value
 }
 const drawings = new WeakMap<Series, Drawing>();
 
 function drawingOf(series: Series): Drawing {
   const known = stretches(series.mean);
   const highest = Math.max(...series.high.map((value) => value ?? 0));
-  // A share of a machine is read against all of it. An instance can use several cores, or very little of one.
+  // A machine's usage is plotted on a scale of 100 %. An instance's scale adapts, because it may use several cores or a
+  // tiny part of one.
   const top = series.unit === "ratio" && !series.name.startsWith("workload_") ? Math.max(1, highest) : axisTop(highest, series.unit);
   const point = (values: Values) => (i: number): string =>
     `${((i * WIDTH) / Math.max(1, values.length - 1)).toFixed(1)} ${(HEIGHT * (1 - (values[i] ?? 0) / top)).toFixed(1)}`;
-  const line = known.map((run) => `M${run.map(point(series.mean)).join("L")}h0`); // h0: a point alone is a dot
+  const line = known.map((run) => `M${run.map(point(series.mean)).join("L")}h0`);  // h0 draws a single point as a dot
   const band = known.map((run) => `M${[...run.map(point(series.high)), ...run.map(point(series.low)).reverse()].join("L")}z`);
   const drawing = { line: line.join(""), band: band.join(""), top, highest, last: known[known.length - 1]?.slice(-1)[0] };
   drawings.set(series, drawing);
   return drawing;
 }
 
-function plot(key: string, title: string, history: History, series: Series): Shape {
+function plot(key: string, title: string, history: History, series: Series): VNode {
   const { line, band, top, highest, last } = drawings.get(series) ?? drawingOf(series);
   if (last === undefined) return h("figure", { key }, h("figcaption", {}, title), quiet("No data."));
   const end = Math.max(1, series.mean.length - 1);
@@ -84,10 +85,11 @@ function plot(key: string, title: string, history: History, series: Series): Sha
     pointer.value = { plot: key, share: Math.min(1, Math.max(0, ((event as PointerEvent).clientX - box.left) / box.width)) };
   };
   const onpointerleave = (event: Event): void => {
-    if ((event as PointerEvent).pointerType === "mouse") pointer.value = undefined; // a finger hides what it touches
+    // A finger hides the point that it touches, so the value stays after a touch ends.
+    if ((event as PointerEvent).pointerType === "mouse") pointer.value = undefined;
   };
   const open = filter("values") === key;
-  const ticks = (kind: string, labels: string[]): Shape => h("div", { class: `axis ${kind}` }, labels.map((label) => h("span", {}, label)));
+  const ticks = (kind: string, labels: string[]): VNode => h("div", { class: `axis ${kind}` }, labels.map((label) => h("span", {}, label)));
   return h("figure", { key },
     h("figcaption", {},
       h("a", { href: linkWith("values", open ? "" : key), "aria-label": `${open ? "Hide table" : "Table"} of ${title}` }, title),
@@ -101,14 +103,14 @@ function plot(key: string, title: string, history: History, series: Series): Sha
     ticks("x", [0, end / 2, end].map((i) => timeText(at(Math.round(i)), 11).slice(0, 5))));
 }
 
-// `prefix` tells apart the series of several nodes that have the same name.
+// `prefix` distinguishes series that have the same name on several nodes.
 export function plots(history: History, titleOf: (series: string) => string, prefix = ""): Child {
   const open = history.series.find((one) => prefix + one.name === filter("values"));
   return [h("div", { class: "plots" }, history.series.map((one) => plot(prefix + one.name, titleOf(one.name), history, one))),
     open && values(titleOf(open.name), history, open)];
 }
 
-// The numbers behind it, newest first.
+// A table of the plotted values, newest first.
 function values(title: string, history: History, series: Series): Child {
   const cell = (of: Values) => ({ i }: { i: number }): string => {
     const value = of[i] ?? null;

@@ -4,7 +4,7 @@ import { linkTo } from "./address";
 import { detail } from "./details";
 import { Action } from "./dialog";
 import { agent, Problem, ProblemList, rows, Subject } from "./rows";
-import { Tone } from "./words";
+import { Tone } from "./format";
 
 const VIEWS: Record<string, string> = { node: "nodes", workload: "workloads", check: "checks" };
 const TONES: Record<string, Tone> = { critical: "bad", warning: "warn", info: "warn" };
@@ -23,8 +23,8 @@ const ACTIONS: Record<string, (name: string) => Action[]> = {
   "workload-rollout-paused": (name) => [resume(name), rollBack(name)],
 };
 
-// Without a coordinator, the agent that serves the page lists what it knows itself. A coordinator of an earlier release
-// has no list in its stream.
+// Without a coordinator, the agent that serves the web UI lists the problems that it knows locally. A coordinator of an
+// earlier release does not stream the list, so the list is then fetched.
 export function currentProblems(): ProblemList | undefined {
   const self = agent();
   return self && (self.own_problems ?? rows.problems.all[0] ?? detail<ProblemList>("v1/problems", { everyMs: 5000, orStale: true }).value);

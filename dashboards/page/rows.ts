@@ -1,5 +1,5 @@
-// What does the page know of the cluster? The rows of GET /v1/live, as docs/openapi.yaml describes them.
-// Optional fields are missing while the coordinator runs an older release.
+// The web UI's model of the cluster: the rows of GET /v1/live, as docs/openapi.yaml describes them. Optional fields are
+// missing while the coordinator runs an older release.
 import { redraw } from "./signal";
 
 export interface Resources {
@@ -18,7 +18,7 @@ export interface Agent extends Row {
   stale: boolean;
   as_of_ms: number | null;
   problem: string;
-  masters: Record<string, string> | null; // their states in this agent's gossip, while the rows are stale
+  masters: Record<string, string> | null;  // the masters' states in this agent's gossip, while the rows are stale
   own_problems?: ProblemList | null; // while this agent has no coordinator
 }
 export interface Cluster extends Row {
@@ -53,7 +53,7 @@ export interface Node extends Row {
   blocked?: string | null;
 }
 export interface Failure {
-  instance: number; // 0: none
+  instance: number;  // 0 if there is none
   node: string; // empty for a job
   phase: string;
   restarts: number;
@@ -77,7 +77,7 @@ export interface Workload extends Row {
   rollout_failure?: string | null;
   failure?: Failure | null;
 }
-export interface Copy extends Row {
+export interface InstanceRow extends Row {
   workload: string;
   node: string;
   phase: string;
@@ -104,7 +104,7 @@ export interface Silence extends Row {
   created_by: string;
   comment: string;
 }
-export interface Happening extends Row {
+export interface ClusterEvent extends Row {
   at_ms: number;
   kind: string;
   subject: string;
@@ -156,7 +156,7 @@ export interface User extends Row {
   name: string;
 }
 
-// n2 before n10: each number gets its length in front.
+// Returns a sort key that puts n2 before n10, by prefixing each number with its length.
 function sortable(name: string): string {
   const parts = name.split(/(\d+)/);
   for (let i = 1; i < parts.length; i += 2) parts[i - 1] += `0${String.fromCharCode((parts[i] as string).length)}`;
@@ -169,11 +169,11 @@ export function byName(names: Iterable<string>): string[] {
   return [...by.keys()].sort().map((key) => by.get(key) as string);
 }
 
-const PUT_IN_MAX = 200; // changes at once; with more it is faster to sort anew
+const INSERTS_MAX = 200;  // with more changes at once, sorting again is faster than inserting
 
 class Table<T extends Row> {
   private rows = new Map<string, T>();
-  // By name, with numbers as numbers. The same array for as long as nothing changes. It is kept in order when rows
+  // Sorted by name, in natural order. The array keeps its identity while nothing changes. It is sorted when rows
   // arrive, so that no frame has to sort.
   all: readonly T[] = [];
 
@@ -188,7 +188,7 @@ class Table<T extends Row> {
 
   take(changes: Record<string, Row | null>): void {
     const keys = Object.keys(changes);
-    const listed = keys.length <= PUT_IN_MAX && this.all.slice();
+    const listed = keys.length <= INSERTS_MAX && this.all.slice();
     for (const key of keys) {
       const row = changes[key] as T | null;
       if (listed) listed.splice(placeOf(key, listed), Number(this.rows.has(key)), ...(row ? [row] : []));
@@ -199,7 +199,7 @@ class Table<T extends Row> {
   }
 }
 
-// Where the row with this key is, or belongs.
+// Returns the index that the row with this key has, or would be inserted at.
 function placeOf(key: string, listed: readonly Row[]): number {
   const wanted = sortable(key);
   let [from, to] = [0, listed.length];
@@ -217,10 +217,10 @@ export const rows = {
   masters: new Table<Master>(),
   nodes: new Table<Node>(),
   workloads: new Table<Workload>(),
-  copies: new Table<Copy>(),
+  copies: new Table<InstanceRow>(),
   alerts: new Table<Alert>(),
   silences: new Table<Silence>(),
-  events: new Table<Happening>(),
+  events: new Table<ClusterEvent>(),
   checks: new Table<Check>(),
   problems: new Table<Row & ProblemList>(),
   users: new Table<User>(),
@@ -239,5 +239,5 @@ export function takeRows(changes: Changes, whole: boolean): void {
 export const agent = (): Agent | undefined => rows.agent.all[0];
 export const votingMasters = (): Master[] => rows.masters.all.filter((master) => master.role !== "joining");
 export const quorumOf = (voters: readonly unknown[]): number => Math.floor(voters.length / 2) + 1;
-// The sequence of the last event that matters, among those of the stream; 0: none does.
-export const lastEvent = (matters = (_: Happening): boolean => true): number => Number(rows.events.all.filter(matters).pop()?.key ?? 0);
+// Returns the sequence number of the last streamed event for which `matters` is true, or 0 if there is none.
+export const lastEvent = (matters = (_: ClusterEvent): boolean => true): number => Number(rows.events.all.filter(matters).pop()?.key ?? 0);

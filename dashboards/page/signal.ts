@@ -1,4 +1,4 @@
-// When is the page drawn? Once in the next frame, whatever has changed.
+// Schedules drawing: any number of changes cause one redraw in the next frame.
 
 let draw = (): void => {};
 let due = false;
@@ -17,7 +17,7 @@ export function redraw(): void {
   });
 }
 
-// A value that is shown.
+// A value that causes a redraw when it changes.
 export class Signal<T> {
   constructor(private now: T) {}
   get value(): T {
@@ -29,8 +29,8 @@ export class Signal<T> {
   }
 }
 
-// `make`, called again only when an argument is another one.
-export function remembered<A extends unknown[], R>(make: (...from: A) => R): (...from: A) => R {
+// Wraps `make` so that it is called again only when an argument changes.
+export function memoized<A extends unknown[], R>(make: (...from: A) => R): (...from: A) => R {
   let last: { from: A; made: R } | undefined;
   return (...from) => {
     if (!last || from.some((one, i) => one !== last?.from[i])) last = { from, made: make(...from) };

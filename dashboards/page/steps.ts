@@ -1,9 +1,9 @@
-// Tables of events, in which repetitions take one row.
+// Tables of events, in which repeated events are folded into one row.
 import { Child, h } from "./dom";
 import { table } from "./parts";
-import { prose, time, timeText, withPeople } from "./words";
+import { prose, time, timeText, withPeople } from "./format";
 
-const FOLDED_WITHIN = 8; // rows: a crash loop repeats several events in turn
+const FOLDED_WITHIN = 8;  // rows, because a crash loop repeats a cycle of several events
 
 export interface Step {
   sequence: number;
@@ -18,7 +18,8 @@ export interface Step {
 type Foldable = Pick<Step, "at_ms" | "kind" | "subject" | "text">;
 export type Folded<T> = T & { times: number; first_ms: number };
 
-// `all`: newest first. Events of an instance count as the same if they differ only in numbers, such as a process ID.
+// `all` is sorted newest first. Events of an instance count as the same if they differ only in numbers, such as a
+// process ID.
 export function folded<T extends Foldable>(all: readonly T[]): Folded<T>[] {
   const kept: Folded<T>[] = [];
   const places = new Map<string, number>();
@@ -40,7 +41,7 @@ export function details(one: Folded<Foldable> & Pick<Step, "grounds">): Child {
   ];
 }
 
-// What `muster why` prints, newest first.
+// A table of the events that `muster why` prints, newest first.
 export function steps(name: string, all: readonly Step[]): Child {
   return table(name, [
     ["Time", (step) => time(step.at_ms, true)],

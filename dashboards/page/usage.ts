@@ -1,15 +1,15 @@
-// The measured CPU, memory and disk use of nodes. Each node is asked by itself, and only while it is shown.
+// The measured CPU, memory and disk usage of nodes. Each node is queried separately, and only while it is shown.
 import { ask } from "./api";
 import { Child, h } from "./dom";
-import { broken } from "./live";
+import { connectionProblem } from "./live";
 import { Node } from "./rows";
 import { redraw } from "./signal";
-import { quantity } from "./words";
+import { quantity } from "./format";
 
 const EVERY_MS = 10_000;
 const VALID_MS = 30_000;
 const SHOWN_WITHIN_MS = 2500; // a row that was not drawn within this time has left the screen
-const AT_ONCE = 2; // of the browser's six connections
+const AT_ONCE = 2;  // concurrent requests, out of the browser's six connections
 const BETWEEN_MS = 40;
 const HIGH = 0.9;
 
@@ -41,8 +41,8 @@ function nextDue(): [string, Entry] | undefined {
 }
 
 async function readWhileDue(): Promise<void> {
-  await new Promise((go) => setTimeout(go)); // after the frame that names the nodes
-  for (let due = nextDue(); due && !broken.value; due = nextDue()) {
+  await new Promise((go) => setTimeout(go));  // wait for the end of the frame that requests the nodes
+  for (let due = nextDue(); due && !connectionProblem.value; due = nextDue()) {
     const [name, entry] = due;
     entry.askedMs = performance.now();
     // A node that does not answer is shown as unknown.

@@ -14,7 +14,7 @@ constexpr std::size_t kOptBytes = 11;
 constexpr std::size_t kLabelBytesMax = 63;
 constexpr std::size_t kNameBytesMax = 255;
 
-// As many as fit into `most` bytes of `to`, from the first on.
+// Appends records, in order, as long as `to` stays within `most` bytes. Returns their number.
 std::uint32_t append_records(std::string& to, const std::vector<DnsRecord>& records,
                              std::size_t most) {
   std::uint32_t count = 0;
@@ -107,13 +107,13 @@ std::string write_reply(const DnsQuestion& question, const DnsReply& reply, bool
   std::uint32_t additional = cut ? 0 : append_records(out, reply.additional, most);
   const auto rcode = static_cast<std::uint32_t>(reply.rcode);
   if (question.edns_bytes) {
-    append_number(out, record::kOpt, 3);  // of the root
+    append_number(out, record::kOpt, 3);  // the root name, then the type
     append_number(out, kUdpBytesMax, 2);
     append_number(out, (rcode >> 4) << 24 | (question.dnssec_ok ? kDnssecOkBit : 0), 4);
     append_number(out, 0, 2);
     ++additional;
   }
-  // Over TCP nobody could ask for more, and some would ask again for ever.
+  // TC is never set over TCP: a client cannot get a larger reply, and some would retry forever.
   const std::uint32_t flags = kAnswerFlag | (question.flags & kCopiedFlags) | (rcode & 15) |
                               (reply.authoritative ? kAuthoritativeFlag : 0) |
                               (cut && !tcp ? kTruncatedFlag : 0);

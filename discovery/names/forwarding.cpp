@@ -7,13 +7,15 @@
 
 namespace muster::discovery {
 
-// The root says, signed, that the domain does not exist: a resolver that validates must be told not
-// to. And addresses of a private network are often taken for an attack. unbound would answer for
-// home.arpa and test itself; and its cache has one SOA for a zone, whose longest TTL it would pass
-// on for a service that is missing for a second.
+// The root zone has a signed proof that the domain does not exist, so DNSSEC validation must be off
+// for the domain. Resolvers also often treat private addresses in an answer as an attack.
+//
+// unbound needs two more settings. It would answer for the domains home.arpa and test itself. And
+// its cache has one SOA per zone, so it would pass on the longest TTL for a service that is missing
+// for only a second.
 std::string forwarding_for(std::string_view resolver, const std::string& domain,
                            const Address& listen) {
-  const std::string host = reached_here(listen.host);
+  const std::string host = local_connect_host(listen.host);
   const std::string port = std::to_string(listen.port);
   const std::string name = "\"" + domain + "\"";
   if (resolver == "unbound") {

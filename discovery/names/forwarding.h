@@ -1,4 +1,5 @@
-// The settings of other resolvers: how one forwards to muster, and which ones the node uses.
+// Writes the configuration that makes another resolver forward to muster, and reads which resolvers
+// the node uses.
 //
 // Pure.
 #pragma once
@@ -12,15 +13,16 @@
 
 namespace muster::discovery {
 
-// For the configuration of "unbound", "dnsmasq" or "bind". Pre: it is one of them.
+// Returns the configuration text. Pre: `resolver` is "unbound", "dnsmasq" or "bind".
 [[nodiscard]] std::string forwarding_for(std::string_view resolver, const std::string& domain,
                                          const Address& listen);
 
 struct NameServer {
   IpAddress ip;
-  std::string interface {};  // of a link-local address; empty: none
+  std::string interface {};  // only for a link-local address; otherwise empty
 };
-// The first three of a resolv.conf, as the C library takes them; without any, this machine.
+// Returns the first three name servers of a resolv.conf, as the C library does. If the file lists
+// none, returns this machine.
 [[nodiscard]] std::vector<NameServer> name_servers_in(std::string_view resolv_conf);
 
 }  // namespace muster::discovery

@@ -11,14 +11,14 @@ namespace {
 
 constexpr std::uint16_t kIsAnswer = 0x8000;
 constexpr std::uint16_t kOpcodeBits = 0x7800;
-constexpr int kRecordsMax = 4;  // beside the question: OPT, a signature, the SOA of an IXFR
+constexpr int kRecordsMax = 4;  // besides the question: OPT, a signature, the SOA of an IXFR
 
 struct FreeRecord {
   void operator()(ldns_rr* record) const { ldns_rr_free(record); }
 };
 using ParsedRecord = std::unique_ptr<ldns_rr, FreeRecord>;
 
-// Record by record: a whole ldns_pkt costs twice as much, and hides a second OPT.
+// Parses record by record, because a whole ldns_pkt costs twice as much and hides a second OPT.
 Rcode read_records(const std::uint8_t* wire, std::size_t size, DnsQuestion& out) {
   std::size_t at = kDnsHeadBytes;
   const auto next = [&](ldns_pkt_section section) {
@@ -43,9 +43,9 @@ Rcode read_records(const std::uint8_t* wire, std::size_t size, DnsQuestion& out)
     const ldns_rdf* owner = ldns_rr_owner(record.get());
     if (out.edns_bytes || i < before || ldns_rdf_size(owner) != 1) return Rcode::FormErr;
     out.edns_bytes = static_cast<std::uint16_t>(ldns_rr_get_class(record.get()));
-    const std::uint32_t words = ldns_rr_ttl(record.get());
-    out.dnssec_ok = (words & kDnssecOkBit) != 0;
-    if ((words >> 16 & 0xff) != 0) fault = Rcode::BadVers;
+    const std::uint32_t ttl_bits = ldns_rr_ttl(record.get());
+    out.dnssec_ok = (ttl_bits & kDnssecOkBit) != 0;
+    if ((ttl_bits >> 16 & 0xff) != 0) fault = Rcode::BadVers;
   }
   return fault;
 }

@@ -1,6 +1,6 @@
-// What does a message of DNS ask?
+// Parses the question of a DNS message.
 //
-// A driver (ldns), without state or IO; any thread. The bytes are hostile.
+// A driver (ldns), without state or IO; any thread. The input is untrusted.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,7 @@
 
 namespace muster::discovery {
 
-// Nothing: it gets no answer, for it is one itself or has no head.
+// Returns nothing if the message must get no reply, because it is itself a reply or has no header.
 [[nodiscard]] std::optional<DnsQuestion> read_question(std::string_view bytes);
 
 }  // namespace muster::discovery

@@ -22,7 +22,8 @@ constexpr auto kForwardTimeout = std::chrono::milliseconds(4500);  // glibc wait
 constexpr std::size_t kResolvConfBytesMax = 65536;
 constexpr std::uint16_t kDnsPort = 53;
 
-// It does not wait for a TCP connection. None: it has failed at once.
+// Does not wait for a TCP connection to be established. Returns an invalid descriptor if connecting
+// fails at once.
 Descriptor connect_to_resolver(const NameServer& server, bool tcp) {
   const auto& [ip, interface] = server;
   sockaddr_in four{
@@ -30,7 +31,7 @@ Descriptor connect_to_resolver(const NameServer& server, bool tcp) {
   sockaddr_in6 six{};
   six.sin6_family = AF_INET6;
   six.sin6_port = htons(kDnsPort);
-  if (!interface.empty()) {  // by its name or its number
+  if (!interface.empty()) {  // a name or an index
     six.sin6_scope_id = ::if_nametoindex(interface.c_str());
     if (six.sin6_scope_id == 0)
       std::from_chars(interface.data(), interface.data() + interface.size(), six.sin6_scope_id);

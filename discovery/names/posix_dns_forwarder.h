@@ -21,7 +21,7 @@ namespace muster::discovery {
 
 class PosixDnsForwarder {
  public:
-  static constexpr std::size_t kQueriesMax = 512;  // with one more, the oldest fails
+  static constexpr std::size_t kQueriesMax = 512;  // above this, the oldest query fails
   using Done = std::function<void(std::string response)>;
 
   // `done` is called once, by a later serve() or forward(). It gets SERVFAIL if no resolver
@@ -30,8 +30,8 @@ class PosixDnsForwarder {
 
   [[nodiscard]] bool is_idle() const { return queries_.empty(); }
   void add_descriptors(std::vector<pollfd>& all) const;
-  // `polled`: what add_descriptors() has added, with no forward() since. To be called every 100 ms
-  // unless it is idle.
+  // `polled` points to the entries that add_descriptors() has added; forward() must not be called
+  // in between. Call this every 100 ms unless the forwarder is idle.
   void serve(const pollfd* polled);
 
  private:
@@ -49,12 +49,13 @@ class PosixDnsForwarder {
     Clock::time_point until;
     Clock::time_point next_at{};
     std::list<Attempt> attempts{};
-    std::string response{};  // the best so far
+    std::string response{};  // the best response so far
     bool is_answered = false;
   };
   [[nodiscard]] const std::vector<NameServer>& resolvers();
   static void try_next(Query& query, Clock::time_point now);
-  [[nodiscard]] static bool proceed(Query& query, Attempt& attempt);  // false: it has ended
+  // false if the attempt is over
+  [[nodiscard]] static bool proceed(Query& query, Attempt& attempt);
   static void finish(Query& query);
 
   std::list<Query> queries_;

@@ -21,9 +21,9 @@ namespace muster::discovery {
 namespace {
 
 constexpr unsigned kBatch = 16;
-constexpr std::size_t kQuestionBytesMax = 1500;  // more than any needs
+constexpr std::size_t kQuestionBytesMax = 1500;  // more than any query needs
 
-// Who comes by IPv4 to a socket of both kinds has an address of IPv4.
+// An IPv4 client of a dual-stack socket is returned as an IPv4 address.
 IpAddress sender_of(const sockaddr_storage& from) {
   IpAddress ip;
   if (from.ss_family == AF_INET) {
@@ -36,7 +36,8 @@ IpAddress sender_of(const sockaddr_storage& from) {
   return ip;
 }
 
-// What came with a question says where it went; routes say by which interface the answer goes.
+// Keeps the query's destination as the reply's source address, but lets the routing table choose
+// the outgoing interface.
 void keep_source_only(msghdr& message) {
   for (cmsghdr* one = CMSG_FIRSTHDR(&message); one != nullptr; one = CMSG_NXTHDR(&message, one)) {
     if (one->cmsg_level == IPPROTO_IP)
@@ -46,7 +47,7 @@ void keep_source_only(msghdr& message) {
   }
 }
 
-// One that cannot be sent is lost, as any may be: its client asks again.
+// A reply that cannot be sent is dropped. Any datagram may be lost, so the client retries.
 PosixDnsForwarder::Done reply_later(int socket, const msghdr& query) {
   return [socket, to = std::string(static_cast<const char*>(query.msg_name), query.msg_namelen),
           control = std::string(static_cast<const char*>(query.msg_control), query.msg_controllen)](
@@ -106,8 +107,8 @@ void PosixDnsServer::run() {
     if (all[1].revents != 0) serve_datagrams();
     auto polled = all.begin() + 3;
     streams_.remove_if([&](Stream& one) {
-      const bool has_news = (polled++)->revents != 0 || (one.forwarded && *one.forwarded);
-      return (has_news && !serve(one)) || Clock::now() > one.until;
+      const bool is_ready = (polled++)->revents != 0 || (one.forwarded && *one.forwarded);
+      return (is_ready && !serve(one)) || Clock::now() > one.until;
     });
     if (all[2].revents != 0) accept_stream();
   }
@@ -147,7 +148,7 @@ void PosixDnsServer::serve_datagrams() {
     one.part = {one.answer.data(), one.answer.size()};
     messages[answers++] = messages[i];
   }
-  // One that cannot be sent is lost, as any may be: its client asks again.
+  // A reply that cannot be sent is dropped. Any datagram may be lost, so the client retries.
   for (unsigned at = 0; at < answers;) {
     at += static_cast<unsigned>(
         std::max(1, ::sendmmsg(datagrams_.get(), &messages[at], answers - at, 0)));
@@ -159,7 +160,8 @@ void PosixDnsServer::accept_stream() {
   socklen_t size = sizeof from;
   Descriptor socket(::accept4(listener_.get(), reinterpret_cast<sockaddr*>(&from), &size,
                               SOCK_CLOEXEC | SOCK_NONBLOCK));
-  if (!socket.good() && (errno == EMFILE || errno == ENFILE)) {  // it stays ready: do not spin
+  // The listener stays readable, so wait instead of spinning.
+  if (!socket.good() && (errno == EMFILE || errno == ENFILE)) {
     pollfd datagram{datagrams_.get(), POLLIN, 0};
     ::poll(&datagram, 1, 100);
   }
@@ -172,7 +174,8 @@ void PosixDnsServer::accept_stream() {
   streams_.push_back({std::move(socket), Clock::now() + kIdleMax, sender_of(from)});
 }
 
-// Nothing is read while an answer waits, so who does not read holds one answer at most.
+// Nothing is read while a reply is unsent, so a client that does not read ties up at most one
+// reply.
 bool PosixDnsServer::serve(Stream& stream) {
   if (const auto forwarded = std::exchange(stream.forwarded, nullptr)) {
     append_tcp_message(stream.out, forwarded->value());

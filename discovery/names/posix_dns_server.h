@@ -1,6 +1,6 @@
-// How do questions of DNS come in, and answers go out?
+// Receives DNS queries and sends the replies.
 //
-// A driver (UDP and TCP, RFC 7766) with a thread of its own. It knows nothing of what is said.
+// A driver (UDP and TCP, RFC 7766) with its own thread. It does not interpret the messages.
 #pragma once
 
 #include <chrono>
@@ -23,18 +23,19 @@ namespace muster::discovery {
 
 class PosixDnsServer {
  public:
-  // With one more, the one goes that has asked nothing for longest.
+  // Above this limit, the TCP connection that has gone longest without a query is closed.
   static constexpr std::size_t kStreamsMax = 256;
-  static constexpr std::chrono::seconds kIdleMax{10};  // from one whole question to the next
+  static constexpr std::chrono::seconds kIdleMax{10};  // between two complete queries
 
-  struct Ports {  // all on the server's thread
+  struct Ports {  // all are called on the server's thread
     std::function<bool(const IpAddress& from)> admits;
-    std::function<std::string(std::string_view message, bool tcp)> answer;  // empty: silence
-    // It goes to the node's resolvers instead. May be left out.
+    // An empty result means that no reply is sent.
+    std::function<std::string(std::string_view message, bool tcp)> answer;
+    // Returns true to forward the query to the node's resolvers instead. Optional.
     std::function<bool(const IpAddress& from, std::string_view message)> forwards{};
   };
-  // Unavailable: the port is taken, or the address is not this machine's. Pre: `at` is numeric.
-  // `may_be_absent`: the address is a bridge's, which comes and goes.
+  // Fails with Unavailable if the port is in use, or the address is not this machine's. Set
+  // `may_be_absent` for the address of a bridge, which does not always exist. Pre: `at` is numeric.
   [[nodiscard]] static Result<std::unique_ptr<PosixDnsServer>> open(const Address& at, Ports ports,
                                                                     bool may_be_absent = false);
   ~PosixDnsServer();
@@ -49,7 +50,8 @@ class PosixDnsServer {
     IpAddress from;
     std::string in{};
     std::string out{};
-    // Not null while its query is forwarded; holds the response once that has come.
+    // Not null while the connection's query is being forwarded. Holds the response once it has
+    // arrived.
     std::shared_ptr<std::optional<std::string>> forwarded{};
   };
   PosixDnsServer() = default;
@@ -59,7 +61,7 @@ class PosixDnsServer {
   }
   void run();
   void accept_stream();
-  [[nodiscard]] bool serve(Stream& stream);  // false: it has ended
+  [[nodiscard]] bool serve(Stream& stream);  // false if the connection is over
 
   Ports ports_;
   Descriptor datagrams_;

@@ -19,11 +19,13 @@ namespace {
 constexpr const char* kAvahi = "org.freedesktop.Avahi";
 constexpr const char* kServer = "org.freedesktop.Avahi.Server";
 constexpr const char* kGroup = "org.freedesktop.Avahi.EntryGroup";
-// Of avahi-common/defs.h and address.h.
+// From avahi-common/defs.h and address.h.
 constexpr std::int32_t kUnspecified = -1;  // every interface, both protocols
 constexpr std::int32_t kRegistering = 1, kEstablished = 2;
-constexpr std::uint32_t kNoAddress = 8;  // TXT has it; that of the host may be another's by now
-constexpr std::size_t kInstanceBytesMax = 56;  // of 63, with room for a number
+// Skips the address lookup. The TXT record has the address, and the host name may belong to another
+// machine by then.
+constexpr std::uint32_t kNoAddress = 8;
+constexpr std::size_t kInstanceBytesMax = 56;  // the limit is 63; leaves room for a number
 constexpr std::size_t kNamesMax = 4096;
 
 int append_service(sd_bus_message* to, const std::string& name, const Announcement& announcement) {
@@ -42,8 +44,9 @@ struct Browsing {
     std::int32_t interface = 0;
     std::int32_t protocol = 0;
   };
-  std::map<std::string, Item> items;  // by name: one comes for each interface and protocol
-  std::size_t asked = 0;              // and not answered yet
+  // by name, because Avahi reports an item for each interface and protocol
+  std::map<std::string, Item> items;
+  std::size_t asked = 0;  // resolve requests without an answer yet
   std::set<Announcement> found;
 
   static int on_item(sd_bus_message* message, void* self, sd_bus_error* /*error*/) {
@@ -61,7 +64,7 @@ struct Browsing {
     --browsing.asked;
     if (sd_bus_message_skip(message, "iissssisq") < 0 ||
         sd_bus_message_enter_container(message, 'a', "ay") <= 0) {
-      return 0;  // it is gone
+      return 0;  // the service has disappeared
     }
     std::vector<std::string> txt;
     const void* bytes = nullptr;
@@ -123,12 +126,12 @@ Status SdbusAvahi::announce(const Announcement& announcement) {
   return done.map([](const auto& /*nothing*/) {});
 }
 
-// Over a connection of its own, with which all that it has asked for ends.
+// Uses its own bus connection, so that closing the connection cancels all its requests.
 Result<std::vector<Announcement>> browse_announcements(Duration time) {
   Browsing browsing;
   SdbusDaemon daemon(kAvahi, "avahi-daemon");
   if (const auto owner = daemon.owner(); !owner) return tl::unexpected(owner.error());
-  // Before the browser is made: it tells what it knows at once.
+  // Subscribe before creating the browser, because it reports the known services at once.
   if (sd_bus_match_signal(daemon.bus(), nullptr, kAvahi, nullptr,
                           "org.freedesktop.Avahi.ServiceBrowser", "ItemNew", Browsing::on_item,
                           &browsing) < 0) {
@@ -142,7 +145,7 @@ Result<std::vector<Announcement>> browse_announcements(Duration time) {
   listen_for(daemon.bus(), time, [] { return false; });
   std::vector<Browsing::Item> items;
   for (const auto& [name, item] : browsing.items) items.push_back(item);
-  Rng rng(std::random_device{}());  // false ones cannot keep a true one out for ever
+  Rng rng(std::random_device{}());  // so that fake announcements cannot hide a real one forever
   rng.shuffle(items);
   items.resize(std::min(items.size(), kAnnouncementsMax));
   for (const auto& [name, interface, protocol] : items) {

@@ -1,7 +1,7 @@
-// How are masters announced on their link, and found there?
+// Announces a master on its local network by mDNS, and finds the announcements of masters.
 //
-// A driver (Avahi's daemon, over the system bus). One thread, which it blocks. Unavailable: the
-// daemon does not run.
+// A driver (the Avahi daemon, over the system bus). It blocks its one thread. Calls fail with
+// Unavailable if the daemon is not running.
 #pragma once
 
 #include <string>
@@ -16,22 +16,22 @@ namespace muster::discovery {
 
 class SdbusAvahi {
  public:
-  // To be called from time to time: announces it anew when it has changed, or Avahi has lost it.
-  // It ends with withdraw(), or with this object.
+  // Call this periodically. It registers the announcement again if it has changed, or if Avahi has
+  // lost it. The announcement lasts until withdraw() is called or this object is destroyed.
   [[nodiscard]] Status announce(const Announcement& announcement);
   [[nodiscard]] Status withdraw();
 
  private:
   SdbusDaemon daemon_{"org.freedesktop.Avahi", "avahi-daemon"};
   std::string owner_;
-  std::string group_;  // its path; empty: there is none
-  std::string host_;   // Avahi's name of this machine, which it changes after a conflict
+  std::string group_;  // the path of the entry group; empty if there is none
+  std::string host_;   // Avahi's name for this machine, which changes after a conflict
   Announcement announced_;
-  unsigned conflicts_ = 0;  // of the name
+  unsigned conflicts_ = 0;  // name conflicts so far
 };
 
-// What is announced within `time`, in random order; of more than kAnnouncementsMax so many. It may
-// take a second longer.
+// Returns the announcements that are seen within `time`, in random order, and at most
+// kAnnouncementsMax. The call may take a second longer than `time`.
 [[nodiscard]] Result<std::vector<Announcement>> browse_announcements(Duration time);
 
 }  // namespace muster::discovery

@@ -20,19 +20,19 @@ std::string first_text(const SdbusDaemon::Answer& answer) {
 
 Result<std::string> SdbusDaemon::owner() {
   int handled = bus_ ? 1 : -1;
-  while (handled > 0) handled = sd_bus_process(bus_.get(), nullptr);  // signals would pile up
+  while (handled > 0) handled = sd_bus_process(bus_.get(), nullptr);  // or signals would pile up
   if (handled < 0) {
     bus_.reset();
-    sd_bus* made = nullptr;
-    if (const int opened = sd_bus_open_system(&made); opened < 0) {
+    sd_bus* opened_bus = nullptr;
+    if (const int opened = sd_bus_open_system(&opened_bus); opened < 0) {
       return fail(Code::Unavailable, std::string(program_) +
                                          " cannot be reached: the system bus: " +
                                          std::generic_category().message(-opened));
     }
-    bus_.reset(made, sd_bus_close_unref);
+    bus_.reset(opened_bus, sd_bus_close_unref);
     ++connections_;
     sd_bus_set_method_call_timeout(
-        made, static_cast<std::uint64_t>(std::chrono::microseconds(kPatience).count()));
+        opened_bus, static_cast<std::uint64_t>(std::chrono::microseconds(kCallTimeout).count()));
   }
   const char* const bus = "org.freedesktop.DBus";
   const auto answer =

@@ -1,7 +1,7 @@
-// How is a daemon of the machine asked something over the system bus?
+// Calls the methods of a system daemon over the system bus.
 //
-// A driver (sd-bus), for sdbus_*.cpp of this room. One thread, which it blocks for kPatience at
-// most. It starts no daemon. A connection that has failed is made anew by owner().
+// A driver (sd-bus), for the sdbus_*.cpp files in this folder. It blocks its one thread for at most
+// kCallTimeout. It never starts a daemon. owner() reconnects after the connection has failed.
 #pragma once
 
 #include <chrono>
@@ -18,20 +18,20 @@ namespace muster::discovery {
 
 class SdbusDaemon {
  public:
-  static constexpr std::chrono::seconds kPatience{2};
+  static constexpr std::chrono::seconds kCallTimeout{2};
   using Answer = std::shared_ptr<sd_bus_message>;
-  using Fill = std::function<int(sd_bus_message*)>;  // appends arguments; below 0: failed
+  using Fill = std::function<int(sd_bus_message*)>;  // appends the arguments; negative on failure
 
-  // `name`: on the bus. `program`: for people. Both of static storage.
+  // `name` is the daemon's bus name, and `program` its name in messages. Both need static storage.
   SdbusDaemon(const char* name, const char* program) : name_(name), program_(program) {}
 
-  // Another text whenever the daemon, or this connection, has begun anew. Unavailable: it does not
-  // run.
+  // Returns a text that changes whenever the daemon has restarted or this connection was reopened.
+  // Fails with Unavailable if the daemon is not running.
   [[nodiscard]] Result<std::string> owner();
   // Pre: owner() has succeeded.
   Result<Answer> call(const char* path, const char* interface, const char* member,
                       const Fill& fill = {});
-  // The one text or path that it answers with.
+  // Calls a method that returns one string or object path.
   [[nodiscard]] Result<std::string> text(const char* path, const char* interface,
                                          const char* member, const Fill& fill = {});
   [[nodiscard]] sd_bus* bus() const { return bus_.get(); }

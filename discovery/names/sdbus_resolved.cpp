@@ -14,7 +14,7 @@ constexpr const char* kManagerPath = "/org/freedesktop/resolve1";
 constexpr const char* kManager = "org.freedesktop.resolve1.Manager";
 
 int append_server(sd_bus_message* to, int link, const Address& server) {
-  const IpAddress ip = parse_ip(reached_here(server.host)).value();
+  const IpAddress ip = parse_ip(local_connect_host(server.host)).value();
   int done = sd_bus_message_append(to, "i", link);
   if (done >= 0) done = sd_bus_message_open_container(to, 'a', "(iayqs)");
   if (done >= 0) done = sd_bus_message_open_container(to, 'r', "iayqs");
@@ -25,7 +25,7 @@ int append_server(sd_bus_message* to, int link, const Address& server) {
   return done < 0 ? done : sd_bus_message_close_container(to);
 }
 
-// `resolvectl revert` takes it away, as may whoever manages the node's links.
+// `resolvectl revert` removes the link's DNS server, and so may the node's network manager.
 bool has_server(SdbusDaemon& daemon, int link) {
   const auto path = daemon.text(kManagerPath, kManager, "GetLink", [&](sd_bus_message* to) {
     return sd_bus_message_append(to, "i", link);
@@ -42,13 +42,13 @@ bool has_server(SdbusDaemon& daemon, int link) {
 
 }  // namespace
 
-Status SdbusResolved::keep(int link, const Naming& naming) {
+Status SdbusResolved::configure(int link, const Naming& naming) {
   const auto owner = daemon_.owner();
   if (!owner) return tl::unexpected(owner.error());
-  const std::string whom = *owner + " " + std::to_string(link);
-  if (whom == told_ && has_server(daemon_, link)) return {};
+  const std::string target = *owner + " " + std::to_string(link);
+  if (target == configured_ && has_server(daemon_, link)) return {};
   const auto no = [&](sd_bus_message* to) { return sd_bus_message_append(to, "is", link, "no"); };
-  // The server comes last: until then no name goes this way.
+  // The server is set last, so that no query is sent to it before the other settings apply.
   const std::pair<const char*, SdbusDaemon::Fill> calls[]{
       {"SetLinkDefaultRoute", [&](auto* to) { return sd_bus_message_append(to, "ib", link, 0); }},
       {"SetLinkDomains",
@@ -64,7 +64,7 @@ Status SdbusResolved::keep(int link, const Naming& naming) {
     const auto done = daemon_.call(kManagerPath, kManager, member, fill);
     if (!done) return tl::unexpected(done.error());
   }
-  told_ = whom;
+  configured_ = target;
   return {};
 }
 

@@ -1,7 +1,8 @@
-// How does systemd-resolved come to ask muster for muster's names, and for no others?
+// Configures systemd-resolved to send queries for muster's domain, and no others, to the agent.
 //
-// A driver (org.freedesktop.resolve1(5)). One thread, which it blocks. What is set belongs to one
-// link and ends with it: a domain of resolved.conf would send every other name here, too.
+// A driver (org.freedesktop.resolve1(5)). It blocks its one thread. The settings belong to one
+// network link and disappear with it. A domain in resolved.conf would send all other names to the
+// agent too.
 #pragma once
 
 #include <string>
@@ -14,13 +15,13 @@ namespace muster::discovery {
 
 class SdbusResolved {
  public:
-  // To be called from time to time: tells it when it, or the link, is another one than before, and
-  // when it has forgotten.
-  [[nodiscard]] Status keep(int link, const Naming& naming);
+  // Call this periodically. It sends the settings again if systemd-resolved has restarted, the link
+  // has changed, or the settings were lost.
+  [[nodiscard]] Status configure(int link, const Naming& naming);
 
  private:
   SdbusDaemon daemon_{"org.freedesktop.resolve1", "systemd-resolved"};
-  std::string told_;  // whom, and of which link
+  std::string configured_;  // the daemon and the link that were last configured
 };
 
 }  // namespace muster::discovery

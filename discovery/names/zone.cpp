@@ -11,16 +11,18 @@ namespace muster::discovery {
 namespace {
 
 constexpr std::uint32_t kNodeTtl = 5;
-constexpr std::uint32_t kLastingTtl = 60;  // of what no copy's moving changes; SOA's MINIMUM
+// For records that do not change when instances move. Also the SOA's MINIMUM.
+constexpr std::uint32_t kStableTtl = 60;
 
-// A resolver that asks label by label (RFC 9156) stops at a name that does not exist.
+// Adds the parent names of `name`. They must exist, because a resolver that asks label by label
+// (RFC 9156) stops at a name that does not.
 void add_above(std::set<std::string, std::less<>>& above, std::string_view name) {
   for (std::size_t at = name.find('.'); at != std::string_view::npos; at = name.find('.', at + 1)) {
     above.emplace(name.substr(at + 1));
   }
 }
 
-// Takes these last labels off `name`. False: it does not end with them.
+// Removes `labels` from the end of `name`. Returns false if `name` does not end with them.
 bool take_last(std::string_view& name, std::string_view labels) {
   if (!name.ends_with(labels)) return false;
   const std::size_t rest = name.size() - labels.size();
@@ -35,7 +37,7 @@ std::string data_of(const IpAddress& ip) {
   return {reinterpret_cast<const char*>(ip.bytes.data()), ip.size()};
 }
 
-// An address without a node has a name of its own, as with Consul: 0a000032.addr.muster.
+// An address without a node gets its own name, as in Consul: 0a000032.addr.muster.
 std::string hex_of(const IpAddress& ip) {
   std::string hex;
   for (std::size_t i = 0; i < 2 * ip.size(); ++i) {
@@ -59,8 +61,8 @@ bool has_tagged(const Service& service, std::string_view tag) {
                      [&](const auto& one) { return has_tag(service.terms, one.second, tag); });
 }
 
-// A name has one CNAME at most, and nothing beside it (RFC 1034, 3.6.2). The client's resolver
-// follows it.
+// A name has at most one CNAME, and no other record beside it (RFC 1034, section 3.6.2). The
+// client's resolver follows the CNAME.
 void add_named_endpoints(const std::vector<const Endpoint*>& endpoints, std::uint16_t type,
                          std::uint32_t ttl, DnsReply& reply) {
   for (const Endpoint* one : endpoints) {
@@ -89,8 +91,8 @@ Zone::Zone(Options options, ServiceList list, std::shared_ptr<const Hosts> hosts
   const std::string& domain = options_.naming.domain;
   soa_ = {labels_of(domain).value(), record::kSoa, 0,
           labels_of("masters." + domain).value() + labels_of("nobody.invalid").value()};
-  // Serial, refresh, retry and expire concern secondaries, which there are none of.
-  for (const std::uint32_t number : {1U, 3600U, 600U, 86400U, kLastingTtl}) {
+  // Serial, refresh, retry and expire matter only to secondary servers, and there are none.
+  for (const std::uint32_t number : {1U, 3600U, 600U, 86400U, kStableTtl}) {
     append_number(soa_.data, number, 4);
   }
 }
@@ -106,7 +108,7 @@ DnsReply Zone::answer(const DnsQuestion& question, Rng& rng) const {
   }
   if (!list_.known()) return {Rcode::ServFail};
   if (name.empty() && type == record::kSoa) {
-    return {Rcode::NoError, true, {{"", record::kSoa, kLastingTtl, soa_.data}}};
+    return {Rcode::NoError, true, {{"", record::kSoa, kStableTtl, soa_.data}}};
   }
   DnsReply reply = below_domain(name, type, rng);
   const bool datacenter = reply.rcode == Rcode::NxDomain && options_.naming.domain == "consul" &&
@@ -115,22 +117,22 @@ DnsReply Zone::answer(const DnsQuestion& question, Rng& rng) const {
 }
 
 DnsReply Zone::below_domain(std::string_view name, std::uint16_t type, Rng& rng) const {
-  for (const std::string_view lasting : {"", "service", "node", "addr"}) {
-    if (name == lasting) return nothing(Rcode::NoError, kLastingTtl);
+  for (const std::string_view stable_name : {"", "service", "node", "addr"}) {
+    if (name == stable_name) return empty_reply(Rcode::NoError, kStableTtl);
   }
   if (name == "masters") return of_masters(type, rng);
-  // To Consul, _web._tcp needs no .service behind it.
+  // In Consul's domain, _web._tcp needs no .service suffix.
   const bool brief =
       options_.naming.domain == "consul" && name.substr(name.rfind('.') + 1).starts_with('_');
   if (brief || take_last(name, "service")) return of_service(name, type, rng);
   if (take_last(name, "node")) {
     const auto node = hosts_->nodes.find(name);
     if (node != hosts_->nodes.end()) return of_address(node->second, type, kNodeTtl);
-    if (hosts_->above.contains(name)) return nothing(Rcode::NoError, options_.ttl);
+    if (hosts_->above.contains(name)) return empty_reply(Rcode::NoError, options_.ttl);
   } else if (take_last(name, "addr")) {
-    if (const auto ip = address_in(name)) return of_address(*ip, type, kLastingTtl);
+    if (const auto ip = address_in(name)) return of_address(*ip, type, kStableTtl);
   }
-  return nothing(Rcode::NxDomain, options_.ttl);
+  return empty_reply(Rcode::NxDomain, options_.ttl);
 }
 
 std::optional<Zone::Part> Zone::part_of(std::string_view name) const {
@@ -188,101 +190,106 @@ DnsReply Zone::of_service(std::string_view name, std::uint16_t type, Rng& rng) c
   if (rfc2782) {
     if (last != "_tcp" && last != "_udp") tag = last.substr(1);
     take_last(name, last);
-    if (name.empty()) return nothing(Rcode::NoError, kLastingTtl);
+    if (name.empty()) return empty_reply(Rcode::NoError, kStableTtl);
     if (!name.starts_with('_')) {
-      return nothing(above_.contains(name) ? Rcode::NoError : Rcode::NxDomain, options_.ttl);
+      return empty_reply(above_.contains(name) ? Rcode::NoError : Rcode::NxDomain, options_.ttl);
     }
     name.remove_prefix(1);
   }
   const Service* service = part ? part->service : service_named(name);
-  if (service == nullptr && above_.contains(name)) return nothing(Rcode::NoError, options_.ttl);
+  if (service == nullptr && above_.contains(name)) return empty_reply(Rcode::NoError, options_.ttl);
   for (std::size_t dot = !rfc2782 ? name.find('.') : std::string_view::npos;
        service == nullptr && dot != std::string_view::npos; dot = name.find('.', dot + 1)) {
     tag = name.substr(0, dot);
     service = service_named(name.substr(dot + 1));
   }
   if (service == nullptr || (!consul && !tag.empty() && !has_tagged(*service, tag)))
-    return nothing(Rcode::NxDomain, options_.ttl);
+    return empty_reply(Rcode::NxDomain, options_.ttl);
   const std::string_view port = part ? part->port : "";
-  if (part && !part->index && port.empty()) return nothing(Rcode::NoError, kLastingTtl);
+  if (part && !part->index && port.empty()) return empty_reply(Rcode::NoError, kStableTtl);
   if ((rfc2782 || !port.empty()) && type != record::kSrv)
-    return nothing(Rcode::NoError, kLastingTtl);
-  const auto address = virtual_address(service->terms, options_.naming);
+    return empty_reply(Rcode::NoError, kStableTtl);
+  const auto address = service_ip(service->terms, options_.naming);
   if (address && !part && tag.empty() && type != record::kSrv)
     return of_address(*address, type, options_.ttl);
-  std::vector<Place> places;
-  std::vector<const Endpoint*> named;  // external ones with a host name
-  bool of_its_kind = false;            // is an endpoint that may be ready in a moment
+  std::vector<Destination> destinations;
+  std::vector<const Endpoint*> named;  // external endpoints with a host name
+  bool has_matching_endpoint =
+      false;  // an endpoint for this record type exists, and may be ready soon
   for (const auto& [id, one] : service->endpoints) {
     const auto ip = parse_ip(one.address.host);
     const bool has_own_host =
         one.node.empty() || (one.registered && !one.registered->service.host.empty());
     if ((!tag.empty() && !has_tag(service->terms, one, tag)) || (!ip && !has_own_host)) continue;
-    of_its_kind = of_its_kind || !ip || type == type_of(*ip);
+    has_matching_endpoint = has_matching_endpoint || !ip || type == type_of(*ip);
     if (!list_.is_published(service->terms, one) || (!port.empty() && one.port_named(port) == 0) ||
         (part && part->index && part->index != one.index))
       continue;
-    ip ? places.push_back({one.node, *ip, one.port_named(port), one.weight})
+    ip ? destinations.push_back({one.node, *ip, one.port_named(port), one.weight})
        : named.push_back(&one);
   }
-  const bool has_address = !places.empty();
-  DnsReply reply = of_places(std::move(places), type, rng);
+  const bool has_address = !destinations.empty();
+  DnsReply reply = of_destinations(std::move(destinations), type, rng);
   if (!named.empty() && (type == record::kSrv || !has_address)) {
     rng.shuffle(named);
     add_named_endpoints(named, type, options_.ttl, reply);
   }
-  return reply.answers.empty() && of_its_kind ? nothing(Rcode::NoError, options_.ttl) : reply;
+  return reply.answers.empty() && has_matching_endpoint ? empty_reply(Rcode::NoError, options_.ttl)
+                                                        : reply;
 }
 
 DnsReply Zone::of_masters(std::uint16_t type, Rng& rng) const {
-  std::vector<Place> places;
+  std::vector<Destination> destinations;
   for (const auto& [node, port] : hosts_->masters) {
-    places.push_back({node, hosts_->nodes.at(node), port, 1});
+    destinations.push_back({node, hosts_->nodes.at(node), port, 1});
   }
-  return of_places(std::move(places), type, rng);
+  return of_destinations(std::move(destinations), type, rng);
 }
 
 DnsReply Zone::of_address(const IpAddress& ip, std::uint16_t type, std::uint32_t ttl) const {
-  if (type != type_of(ip)) return nothing(Rcode::NoError, kLastingTtl);
+  if (type != type_of(ip)) return empty_reply(Rcode::NoError, kStableTtl);
   return {Rcode::NoError, true, {{"", type, ttl, data_of(ip)}}};
 }
 
-DnsReply Zone::of_places(std::vector<Place> places, std::uint16_t type, Rng& rng) const {
+DnsReply Zone::of_destinations(std::vector<Destination> destinations, std::uint16_t type,
+                               Rng& rng) const {
   const bool served = type == record::kA || type == record::kAaaa || type == record::kSrv;
-  if (!served || places.empty())
-    return nothing(Rcode::NoError, served ? options_.ttl : kLastingTtl);
-  rng.shuffle(places);
+  if (!served || destinations.empty())
+    return empty_reply(Rcode::NoError, served ? options_.ttl : kStableTtl);
+  rng.shuffle(destinations);
   DnsReply reply{Rcode::NoError, true};
   std::set<std::pair<std::string_view, IpAddress>> named;
-  std::set<std::pair<IpAddress, std::uint16_t>> served_at;  // two workloads may name one
+  // two workloads may list the same endpoint
+  std::set<std::pair<IpAddress, std::uint16_t>> served_at;
   const std::string& domain = options_.naming.domain;
-  for (const Place& place : places) {
+  for (const Destination& destination : destinations) {
     if (type != record::kSrv) {
-      if (type != type_of(place.ip) || !named.emplace("", place.ip).second) continue;
-      reply.answers.push_back({"", type, options_.ttl, data_of(place.ip)});
+      if (type != type_of(destination.ip) || !named.emplace("", destination.ip).second) continue;
+      reply.answers.push_back({"", type, options_.ttl, data_of(destination.ip)});
       continue;
     }
-    if (!served_at.emplace(place.ip, place.port).second) continue;
-    // A router's exporter may listen elsewhere than its node does.
-    const auto node = hosts_->nodes.find(place.node);
-    const bool own =
-        !place.node.empty() && (node == hosts_->nodes.end() || node->second == place.ip);
-    auto target = own ? labels_of(std::string(place.node) + ".node." + domain) : std::nullopt;
-    if (!target) target = labels_of(hex_of(place.ip) + ".addr." + domain);
+    if (!served_at.emplace(destination.ip, destination.port).second) continue;
+    // A load balancer's metrics exporter may listen on a different address than its node.
+    const auto node = hosts_->nodes.find(destination.node);
+    const bool own = !destination.node.empty() &&
+                     (node == hosts_->nodes.end() || node->second == destination.ip);
+    auto target = own ? labels_of(std::string(destination.node) + ".node." + domain) : std::nullopt;
+    if (!target) target = labels_of(hex_of(destination.ip) + ".addr." + domain);
     DnsRecord& one = reply.answers.emplace_back(DnsRecord{"", type, options_.ttl, ""});
-    for (const std::uint32_t number : {1U, place.weight, std::uint32_t{place.port}}) {
+    for (const std::uint32_t number : {1U, destination.weight, std::uint32_t{destination.port}}) {
       append_number(one.data, number, 2);
     }
     one.data += *target;
-    if (!named.emplace(own ? place.node : "", place.ip).second) continue;
+    if (!named.emplace(own ? destination.node : "", destination.ip).second) continue;
     reply.additional.push_back(
-        {std::move(*target), type_of(place.ip), kNodeTtl, data_of(place.ip)});
+        {std::move(*target), type_of(destination.ip), kNodeTtl, data_of(destination.ip)});
   }
-  return reply.answers.empty() ? nothing(Rcode::NoError, kLastingTtl) : reply;
+  return reply.answers.empty() ? empty_reply(Rcode::NoError, kStableTtl) : reply;
 }
 
-// RFC 2308, 5: it is remembered for the lesser of the record's own TTL and its MINIMUM.
-DnsReply Zone::nothing(Rcode rcode, std::uint32_t ttl) const {
+// Resolvers cache a negative answer for the lesser of the SOA's TTL and its MINIMUM (RFC 2308,
+// section 5).
+DnsReply Zone::empty_reply(Rcode rcode, std::uint32_t ttl) const {
   DnsReply reply{rcode, true, {}, {soa_}};
   reply.authority.front().ttl = ttl;
   return reply;

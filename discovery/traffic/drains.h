@@ -1,23 +1,24 @@
-// Decides whether this node still sends traffic to an instance that drains.
+// Decides whether this node still sends traffic to an instance that is draining.
 //
-// Pure functions. An HTTP request is always waited for. In a plain TCP connection no request can be
-// seen, and it may be idle. So it is waited for only while another instance serves new clients.
+// Pure functions. A drain always waits for an open HTTP request. A plain TCP connection shows no
+// requests and may be idle, so a drain waits for it only while another instance serves new clients.
 #pragma once
 
 #include <set>
 #include <string>
 #include <vector>
 
-#include "discovery/traffic/endings.h"
 #include "discovery/traffic/haproxy_counters.h"
+#include "discovery/traffic/stale_peers.h"
 
 namespace muster::discovery {
 
-// By this list, it still gets new connections.
+// True if the instance still gets new connections according to `list`.
 [[nodiscard]] bool is_still_listed(const ServiceList& list, const Drain& drain);
-// The load balancer has a request or a connection to it that is waited for.
+// True if the load balancer has a request or connection to the instance that the drain must wait
+// for.
 [[nodiscard]] bool is_in_use(const ServiceList& list, const Drain& drain, const ServersInUse& open);
-// Where connections through its service IP end, as far as they are waited for.
+// Returns the destinations of the service IP connections that the drain must wait for.
 [[nodiscard]] std::set<Peer> awaited_peers(const ServiceList& list, const Drain& drain,
                                            const Containers& containers);
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "workloads/spec/route_check.h"
+#include "workloads/spec/route_validation.h"
 
 namespace muster::discovery {
 namespace {
@@ -22,7 +22,7 @@ std::string in_milliseconds(Duration time) {
   return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count()) + "ms";
 }
 
-// A server is added at runtime only where the hash is consistent.
+// HAProxy can add a server at runtime only if the hash is consistent.
 std::string balance_text(Balance balance, const char* client) {
   switch (balance) {
     case Balance::RoundRobin: break;
@@ -32,23 +32,25 @@ std::string balance_text(Balance balance, const char* client) {
   return "  balance roundrobin\n";
 }
 
-std::string tls_words(const BackendTls& tls) {
-  std::string words = " ssl";
-  if (!tls.server_name.empty()) words += " sni str(" + tls.server_name + ")";
-  if (!tls.verify) return words + " verify none";
-  return words + " verify required verifyhost " + tls.server_name + " ca-file " +
+std::string tls_server_options(const BackendTls& tls) {
+  std::string options = " ssl";
+  if (!tls.server_name.empty()) options += " sni str(" + tls.server_name + ")";
+  if (!tls.verify) return options + " verify none";
+  return options + " verify required verifyhost " + tls.server_name + " ca-file " +
          (tls.ca.empty() ? "@system-ca" : ca_file_name(tls.ca));
 }
 
-// `add server` knows no default-server, nor in 2.6 HAProxy's own defaults: without a pool, each
-// request would have a new connection. That of HTTP/2 needs max-reuse too, which it refuses.
-std::string protocol_words(const ServiceTerms& terms, HttpVersion protocol) {
-  const std::string tls = terms.tls ? tls_words(*terms.tls) : "";
+// `add server` ignores default-server, and in 2.6 also HAProxy's own defaults. Without explicit
+// pool options, each request would open a new connection. An HTTP/2 pool also needs max-reuse,
+// which `add server` refuses.
+std::string protocol_server_options(const ServiceSettings& terms, HttpVersion protocol) {
+  const std::string tls = terms.tls ? tls_server_options(*terms.tls) : "";
   if (protocol == HttpVersion::Http1) return tls + " pool-max-conn -1 pool-purge-delay 5s";
   return tls + (terms.tls ? " alpn h2" : "") + " proto h2";
 }
 
-// HAProxy's own `cookie` cannot be given to a server that is added at runtime in 2.6.
+// Sticky sessions use explicit rules, because HAProxy 2.6 does not accept `cookie` for a server
+// that is added at runtime.
 std::string sticky_text(const std::string& cookie) {
   const std::string set =
       "  http-response add-header Set-Cookie \"" + cookie + "=%s; Path=/; HttpOnly; SameSite=Lax";
@@ -62,7 +64,7 @@ std::string sticky_text(const std::string& cookie) {
          "  http-response add-header Cache-Control private if !stays\n";
 }
 
-// Replaces as many segments as the route has, however the request spells them.
+// Replaces as many path segments as the route has, however the request encodes them.
 std::string rewrite_text(const HttpRoute& route) {
   const std::string canonical = HttpRoute{"", route.path}.canonical();
   const auto segments = canonical == "*/" ? 0 : std::ranges::count(canonical, '/');
@@ -111,16 +113,16 @@ std::string options_text(const HttpRoute& route, const std::string& id, const st
   return text;
 }
 
-HttpVersion protocol_of(const HttpRoute& route, const ServiceTerms& terms) {
+HttpVersion protocol_of(const HttpRoute& route, const ServiceSettings& terms) {
   if (route.options.protocol == RouteProtocol::OfService) return terms.protocol;
   return route.options.protocol == RouteProtocol::Http2 ? HttpVersion::Http2 : HttpVersion::Http1;
 }
 
 Pool http_pool(const std::string& service, const std::string& port, HttpVersion protocol,
-               const ServiceTerms& terms) {
+               const ServiceSettings& terms) {
   std::string suffix = port.empty() ? service : service + "_" + port;
   if (protocol != terms.protocol) suffix.append("__").append(to_text(protocol));
-  Pool pool{"service_" + suffix, port, false, "", protocol_words(terms, protocol)};
+  Pool pool{"service_" + suffix, port, false, "", protocol_server_options(terms, protocol)};
   pool.text = "backend " + pool.name + "\n" + balance_text(terms.balance, "hash var(txn.client)") +
               "  use-server %[var(sess.server)] if { var(sess.server) -m found }\n";
   pool.anonymous = terms.sticky == Sticky::Cookie;
@@ -130,9 +132,9 @@ Pool http_pool(const std::string& service, const std::string& port, HttpVersion 
     pool.text += "  timeout connect " + in_milliseconds(kTlsConnectTimeout) + "\n  retries " +
                  std::to_string(kTlsRetries) + "\n";
   }
-  // A server that is added at runtime can only name CAs that were loaded at the start.
+  // A server that is added at runtime can only use CAs that were loaded at startup.
   if (terms.tls && terms.tls->verify)
-    pool.text += "  server ca 127.0.0.1:1 disabled" + tls_words(*terms.tls) + "\n";
+    pool.text += "  server ca 127.0.0.1:1 disabled" + tls_server_options(*terms.tls) + "\n";
   return pool;
 }
 
@@ -147,9 +149,9 @@ std::string Pool::server_name(const Backend& server) const {
   return anonymous ? "i" + std::to_string(fnv1a64(plain, fnv1a64(name))) : plain;
 }
 
-ServiceLayout layout_of(const std::string& service, const ServiceTerms& terms) {
+ServiceLayout layout_of(const std::string& service, const ServiceSettings& terms) {
   ServiceLayout layout;
-  std::map<std::pair<std::string, HttpVersion>, Pool> by_port;  // and protocol
+  std::map<std::pair<std::string, HttpVersion>, Pool> by_port;  // by port name and protocol
   const bool tls_works = !terms.tls || workloads::tls_problems(*terms.tls).empty();
   for (const HttpRoute& route : terms.routes) {
     if (!tls_works || !workloads::route_problems(route).empty()) continue;
@@ -182,7 +184,7 @@ ServiceLayout layout_of(const std::string& service, const ServiceTerms& terms) {
   for (Pool& pool : layout.pools) {
     pool.numbered = terms.balance == Balance::IpHash;
     if (terms.slow_start > Duration{0})
-      pool.server_words += " slowstart " + in_milliseconds(terms.slow_start);
+      pool.server_options += " slowstart " + in_milliseconds(terms.slow_start);
   }
   return layout;
 }

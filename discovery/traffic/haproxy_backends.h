@@ -1,7 +1,7 @@
-// The HAProxy backends of one service: their rules, and the words of their servers.
+// Generates the HAProxy backends of one service: their rules and their server options.
 //
-// Pure; for HAProxy 2.6 and later. What a user wrote is validated again here. Header values appear
-// only in hexadecimal, so they can never become syntax.
+// Pure; for HAProxy 2.6 and later. User input is validated again here. Header values appear only in
+// hexadecimal, so they can never be parsed as configuration.
 #pragma once
 
 #include <cstdint>
@@ -13,21 +13,22 @@
 
 namespace muster::discovery {
 
-// HAProxy counts the handshake as a part of connecting, and a busy instance takes long for it.
+// HAProxy counts the TLS handshake as part of connecting, and a busy instance is slow to complete
+// it.
 inline constexpr Duration kTlsConnectTimeout = std::chrono::seconds(5);
 // With that timeout HAProxy pauses for a second before it tries the same instance again, so each
 // retry delays the 503 of a service whose only instance has a wrong certificate.
 inline constexpr int kTlsRetries = 5;
 
-// One backend. A change to any of this takes a reload.
+// One HAProxy backend. A change to any field needs a reload.
 struct Pool {
   std::string name;
-  std::string port;  // the name of the instances' port; empty: the main port
+  std::string port;  // the name of the instances' port; empty for the main port
   bool tcp = false;
-  std::string text;          // its section, without servers
-  std::string server_words;  // of each server, after its weight
-  bool numbered = false;     // servers need ids, for a consistent hash
-  bool anonymous = false;    // the names of servers are in cookies, and do not show addresses
+  std::string text;            // the backend's section, without servers
+  std::string server_options;  // follows the weight on each server line
+  bool numbered = false;       // servers need IDs, for a consistent hash
+  bool anonymous = false;      // server names appear in cookies, so they must not reveal addresses
   bool tls = false;
   bool operator==(const Pool&) const = default;
 
@@ -36,11 +37,11 @@ struct Pool {
 
 struct ServiceLayout {
   std::vector<Pool> pools;
-  std::uint16_t listen = 0;                   // of the last pool; 0: none
-  std::string ca;                             // what is in ca_file_name(); empty: there is none
+  std::uint16_t listen = 0;  // the TCP port of the last pool; 0 if there is none
+  std::string ca;            // the contents of the file ca_file_name(); may be empty
   std::map<std::string, std::string> routes;  // the entries of kRoutesFile
 };
-[[nodiscard]] ServiceLayout layout_of(const std::string& service, const ServiceTerms& terms);
+[[nodiscard]] ServiceLayout layout_of(const std::string& service, const ServiceSettings& terms);
 [[nodiscard]] std::string ca_file_name(const std::string& pem);
 
 }  // namespace muster::discovery

@@ -2,12 +2,12 @@
 
 #include <chrono>
 
-#include "workloads/spec/route_check.h"
+#include "workloads/spec/route_validation.h"
 
 namespace muster::discovery {
 namespace {
 
-// Free in each buffer for the headers that the load balancer and a route add.
+// The space in each buffer that is reserved for the headers that the load balancer and a route add.
 constexpr std::uint64_t kRewriteBytes = workloads::kAddedHeaderBytesMax + 2048;
 constexpr std::uint64_t kBytesPerHeaderLine = 128;
 constexpr int kResends = 2;
@@ -16,23 +16,24 @@ std::string millis(Duration time) {
   return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count()) + "ms";
 }
 
-// One socket for both kinds would name clients of IPv4 ::ffff:10.0.0.1.
-std::string bind_lines(const Address& at, const std::string& name, const std::string& words = "") {
+// Binds IPv4 and IPv6 separately. A dual-stack socket would show IPv4 clients as ::ffff:10.0.0.1.
+std::string bind_lines(const Address& at, const std::string& name,
+                       const std::string& bind_options = "") {
   const auto line = [&](const std::string& host, const char* only) {
-    return "  bind " + Address{host, at.port}.text() + " name " + name + only + words + "\n";
+    return "  bind " + Address{host, at.port}.text() + " name " + name + only + bind_options + "\n";
   };
   return at.host == "::" ? line("::", " v6only") + line("0.0.0.0", "") : line(at.host, "");
 }
 
 std::string buffers_text(std::uint64_t header_bytes) {
   const std::uint64_t lines = header_bytes / kBytesPerHeaderLine;
-  const std::uint64_t index_bytes = 8 * lines + 1024;  // HAProxy's own, in the same buffer
+  const std::uint64_t index_bytes = 8 * lines + 1024;  // HAProxy's header index shares the buffer
   return "  tune.bufsize " + std::to_string(header_bytes + index_bytes + kRewriteBytes) +
          "\n  tune.maxrewrite " + std::to_string(kRewriteBytes) + "\n  tune.http.maxhdr " +
          std::to_string(lines) + "\n";
 }
 
-// Without the query string, which may hold tokens.
+// The log formats leave out the query string, which may contain tokens.
 std::string log_text(const RouterOptions& options, const char* format) {
   if (!options.access_log) return "";
   return std::string(
@@ -44,8 +45,8 @@ constexpr const char* kHttpLog =
     "%ts";
 constexpr const char* kTcpLog = "%ci [%t] %fp TCP - - %B %Tt %b %si:%sp %ts";
 
-// After a reload an idle connection is ended with its next answer: else the client's next request
-// may cross the close.
+// After a reload, an idle connection is closed only with its next response. Otherwise the client's
+// next request could race with the close.
 std::string common_text(const RouterOptions& options, const RouterHost& host) {
   const std::uint16_t https_port = options.https.port;
   return "# Written by muster before every start and reload: a change here is lost.\nglobal\n" +
@@ -82,8 +83,9 @@ std::string trust_text(const RouterOptions& options) {
   return text;
 }
 
-// Only a trusted proxy says who the client is; `allow` and ip-hash go by txn.client. `peer` gives
-// the peer's address as a text: `option forwardfor` would format it for each request.
+// Only a trusted proxy may state the client's address, txn.client, which `allow` and ip-hash use.
+// `peer` is an expression for the peer's address as text; `option forwardfor` would format the
+// address again for each request.
 std::string forwarding_text(const RouterOptions& options, const std::string& scheme,
                             const char* peer) {
   const bool trusts = !options.trusted.empty();
@@ -94,17 +96,17 @@ std::string forwarding_text(const RouterOptions& options, const std::string& sch
                      "  http-request set-var(txn.client) src\n";
   if (trusts) text += "  http-request set-var(txn.client) req.hdr_ip(X-Forwarded-For,-1)\n";
   if (options.access_log) text += "  http-request set-var(txn.host) req.fhdr(host)\n";
-  const std::string unsaid = trusts ? " if !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
-  return text + "  http-request add-header X-Forwarded-Proto " + scheme + unsaid +
+  const std::string if_missing = trusts ? " if !{ req.hdr(X-Forwarded-Proto) -m found }\n" : "\n";
+  return text + "  http-request add-header X-Forwarded-Proto " + scheme + if_missing +
          "  http-request add-header X-Forwarded-For %[" + peer + "]\n";
 }
 
-// A key is the host and the path with a slash behind it, and the longest beginning wins: so /api/
-// takes /api and /api/x, and not /apix. Most hosts and paths come as their route has them: `allow`
-// spares those the rest.
+// A map key is the host and the path, followed by a slash, and the longest prefix wins. So /api/
+// matches /api and /api/x, but not /apix. Most requests spell host and path exactly as their route
+// does, and `allow` skips the remaining rules for them.
 //
-// Any other path is matched as HttpRoute::canonical() spells it, which is how the most lenient
-// server reads it. So //admin and /%61dmin get the rules of /admin. The request is not changed.
+// Any other path is normalized as in HttpRoute::canonical(), which is how the most lenient server
+// reads it. So //admin and /%61dmin get the rules of /admin. The request is not changed.
 std::string matching_text() {
   const std::string map = std::string(",map_beg(") + kRoutesFile + ")";
   const std::string find = ",concat(,req.path,/)" + map;
@@ -126,13 +128,15 @@ std::string matching_text() {
          "  use_backend %[var(txn.to),field(1,/)]\n";
 }
 
-// Where a copy's connection breaks under a request that is not the first of its client's, HAProxy
-// closes that one too, and browsers and curl send the request again, a POST as well. Handed on, it
-// is the first of a connection, and gets 502. gRPC's statuses do not pass there, and it repeats
-// none.
+// Passes some requests through a second, internal connection. If an instance's connection breaks
+// during a request that is not the first on the client's connection, HAProxy closes the client's
+// connection too. Browsers and curl then resend the request, even a POST. On the internal
+// connection the request is the first, and gets 502 instead. gRPC is exempt: its statuses would be
+// lost there, and it does not resend.
 //
-// A client that logs in for its connection (NTLM, Negotiate) must keep one connection to one
-// instance, so none of its requests is passed on. Nor is any after commands_before_stop().
+// A client that authenticates its connection (NTLM, Negotiate) must keep one connection to one
+// instance, so its requests are never passed on. No request is passed on after
+// commands_before_stop().
 std::string passing_text(const RouterOptions& options, const std::string& scheme) {
   const auto pass = [&](const char* backend, const char* condition) {
     return "  http-request allow if " + std::string(condition) + " { srv_is_up(handed_" + scheme +
@@ -149,10 +153,10 @@ std::string passing_text(const RouterOptions& options, const std::string& scheme
          (options.resend ? pass("resend_", "METH_GET !bound !{ req.hdr(upgrade) -m found }") : "");
 }
 
-// HAProxy has one count for failed connections and for requests that it sends again. Many of the
-// first are needed to get past a dead node, but a request that crashes its instance must not reach
-// many. So a GET passes two proxies: the inner one tries connections, the outer one sends again
-// when the inner one closes without a response.
+// HAProxy has one retry limit for failed connections and for resent requests. Getting past a dead
+// node needs many connection retries, but a request that crashes its instance must not reach many
+// instances. So a GET passes through two proxies. The inner one retries connections, and the outer
+// one resends the request when the inner one closes without a response.
 std::string resending_text(const RouterOptions& options, const std::string& scheme,
                            const std::string& socket) {
   return "backend resend_" + scheme + "\n  retries " + std::to_string(kResends) +
@@ -170,19 +174,19 @@ std::string resending_text(const RouterOptions& options, const std::string& sche
          matching_text();
 }
 
-// A worker from before a reload cannot be told of servers any more. So it hands the last request of
-// each kept connection to the present one, as it came. HTTP/2 is told to go away at once.
-std::string handing_text(const std::string& name, const std::string& socket) {
+// A worker from before a reload gets no more server updates. So it passes the last request of each
+// keep-alive connection, unchanged, to the current worker. HTTP/2 clients get a GOAWAY at once.
+std::string handover_text(const std::string& name, const std::string& socket) {
   return "backend handed_" + name + "\n  timeout server " +
          millis(2 * workloads::kRouteTimeoutMax) +
          "\n  http-request set-log-level silent\n  option http-server-close\n  server present " +
          socket + " send-proxy-v2\n";
 }
 
-// HAProxy cannot leave it to the peer whether a PROXY header comes. So a door looks at the first
-// bytes, and hands every connection on with one: a trusted peer's, or its own.
-std::string door_text(const RouterOptions& options, const std::string& name, const Address& at,
-                      const std::string& inner) {
+// HAProxy cannot treat the PROXY header as optional. So a TCP frontend inspects the first bytes,
+// and passes every connection on with a PROXY header: the trusted peer's, or its own.
+std::string proxy_header_text(const RouterOptions& options, const std::string& name,
+                              const Address& at, const std::string& inner) {
   return "frontend door_" + name + "\n  mode tcp\n" + bind_lines(at, name) + trust_text(options) +
          R"(  tcp-request inspect-delay 10s
   tcp-request content accept if !trusted || { req.len ge 12 }
@@ -195,17 +199,18 @@ std::string door_text(const RouterOptions& options, const std::string& name, con
          "\n  mode tcp\n  server inner " + inner + " send-proxy-v2\n";
 }
 
-std::string front_text(const RouterOptions& options, const RouterHost& host,
-                       const std::string& scheme, const Address& at, const std::string& words) {
+std::string frontend_text(const RouterOptions& options, const RouterHost& host,
+                          const std::string& scheme, const Address& at,
+                          const std::string& bind_options) {
   const std::string inner = "abns@muster-" + host.id + "-" + scheme;
   const std::string handed = inner + "-handed";
-  const bool door = !options.trusted.empty();
-  return handing_text(scheme, handed) +
+  const bool inspects_first = !options.trusted.empty();
+  return handover_text(scheme, handed) +
          (options.resend ? resending_text(options, scheme, inner + "-resent") : "") +
-         (door ? door_text(options, scheme, at, inner) : "") + "frontend routes_" + scheme +
-         "\n  bind " + handed + " accept-proxy\n" +
-         (door ? "  bind " + inner + " accept-proxy" + words + "\n"
-               : bind_lines(at, scheme, words)) +
+         (inspects_first ? proxy_header_text(options, scheme, at, inner) : "") +
+         "frontend routes_" + scheme + "\n  bind " + handed + " accept-proxy\n" +
+         (inspects_first ? "  bind " + inner + " accept-proxy" + bind_options + "\n"
+                         : bind_lines(at, scheme, bind_options)) +
          log_text(options, kHttpLog) + passing_text(options, scheme) +
          forwarding_text(options, scheme, "var(sess.peer)") + matching_text();
 }
@@ -231,16 +236,16 @@ std::string listener_text(const RouterOptions& options, const Address& at,
          log_text(options, kTcpLog) + "  default_backend " + backend + "\n";
 }
 
-std::string fronts_text(const RouterOptions& options, const RouterHost& host) {
+std::string frontends_text(const RouterOptions& options, const RouterHost& host) {
   std::string text = common_text(options, host);
-  if (options.http.port != 0) text += front_text(options, host, "http", options.http, "");
-  // Without strict-sni the first certificate is the default, and cannot come or go without a
+  if (options.http.port != 0) text += frontend_text(options, host, "http", options.http, "");
+  // Without strict-sni, the first certificate is the default, and adding or removing it needs a
   // reload.
   if (options.https.port != 0) {
-    text +=
-        front_text(options, host, "https", options.https,
-                   std::string(options.default_certificate.empty() ? " ssl strict-sni" : " ssl") +
-                       " alpn h2,http/1.1 crt-list " + kCertificateList);
+    text += frontend_text(
+        options, host, "https", options.https,
+        std::string(options.default_certificate.empty() ? " ssl strict-sni" : " ssl") +
+            " alpn h2,http/1.1 crt-list " + kCertificateList);
   }
   if (options.metrics.port == 0) return text;
   return text + "frontend exporter\n" + bind_lines(options.metrics, "exporter") +

@@ -1,6 +1,6 @@
-// What does the configuration of a router say, but for its services?
+// Generates the parts of the HAProxy configuration that do not depend on the services.
 //
-// Pure; for HAProxy 2.6 and later. Files are named as seen from the router's directory.
+// Pure; for HAProxy 2.6 and later. File names are relative to the load balancer's directory.
 #pragma once
 
 #include <cstdint>
@@ -14,24 +14,24 @@ namespace muster::discovery {
 
 inline constexpr const char* kRoutesFile = "routes.map";
 inline constexpr const char* kCertificateList = "certificates.list";
-// Of a connection to an instance. Each avoids only the server before it, and until a node is found
-// dead all of its copies are in turn.
+// Retries of a connection to an instance. Each retry avoids only the previous server, and all
+// instances of a dead node stay in rotation until its failure is detected.
 inline constexpr int kRouterRetries = 16;
 
 struct RouterHost {
-  std::string id;           // of its agent: no two on one machine have the same
-  std::string user;         // that workers become; empty: they stay who the master is
-  std::uint32_t group = 0;  // of that user
+  std::string id;           // the agent's ID, which is unique on a machine
+  std::string user;         // the workers' user; empty to keep the user of the master process
+  std::uint32_t group = 0;  // that user's group
 };
-[[nodiscard]] std::string fronts_text(const RouterOptions& options, const RouterHost& host);
-// Where the TCP port of a service is opened: at the address of HTTP, or else of HTTPS.
+[[nodiscard]] std::string frontends_text(const RouterOptions& options, const RouterHost& host);
+// The address for a service's TCP port. It has the host of the HTTP listener, or else of HTTPS.
 [[nodiscard]] Address listener_address(const RouterOptions& options, std::uint16_t port);
 [[nodiscard]] std::string listener_text(const RouterOptions& options, const Address& at,
                                         const std::string& backend);
-// For every worker of an HAProxy that is about to stop listening for good. It then serves the last
-// request of each kept connection itself.
+// Commands for every worker of an HAProxy that is about to stop listening permanently. The worker
+// then serves the last request of each keep-alive connection itself.
 [[nodiscard]] std::vector<std::string> commands_before_stop();
-// Of one that begins with fronts_text().
+// Pre: `configuration` begins with frontends_text().
 [[nodiscard]] bool binds_port(std::string_view configuration, std::uint16_t port);
 
 }  // namespace muster::discovery

@@ -8,10 +8,10 @@
 namespace muster::discovery {
 namespace {
 
-// HAProxy's `rtime` is the plain mean of a server's first so many responses. From then on each
-// response has this part in it.
+// HAProxy's `rtime` is the plain mean of a server's first 512 responses. After that it is a moving
+// average in which each new response has the weight 1/512.
 constexpr double kTimedResponses = 512;
-constexpr int kReadingsAfterUse = 3;  // until all that was open has been counted
+constexpr int kReadingsAfterUse = 3;  // until everything that was open has been counted
 
 // The columns of `show stat`. HAProxy only ever appends new ones.
 constexpr std::size_t kBackend = 0;
@@ -45,7 +45,7 @@ class Row {
     return std::string(cells_.size() > kAddress ? cells_[kAddress] : "");
   }
   [[nodiscard]] std::string_view text(std::size_t column) const { return cells_[column]; }
-  [[nodiscard]] std::uint64_t number(std::size_t column) const {  // 0: it has none
+  [[nodiscard]] std::uint64_t number(std::size_t column) const {  // 0 if the cell has no number
     std::uint64_t value = 0;
     std::from_chars(cells_[column].data(), cells_[column].data() + cells_[column].size(), value);
     return value;
@@ -82,8 +82,8 @@ RequestCounts totals_in(const Row& row) {
   return totals;
 }
 
-// The time of the responses between two readings of the mean. The mean has whole milliseconds, so
-// the result may be off by kTimedResponses ms. Such errors do not add up.
+// Returns the total time of the responses between two readings of the mean. The mean is in whole
+// milliseconds, so the result may be off by kTimedResponses ms. These errors do not accumulate.
 double time_between(double mean_before, double before, double mean, double responses) {
   if (responses <= kTimedResponses) return mean * responses - mean_before * before;
   const double added = responses - before;
@@ -127,7 +127,7 @@ std::vector<std::string> HaproxyCounters::commands_after(
   return commands;
 }
 
-// An attempt to connect has succeeded if it has not failed two readings later.
+// A connection attempt counts as successful if it has not failed two readings later.
 void HaproxyCounters::complete_tcp(Server& server, const RequestCounts& totals,
                                    RequestCounts& counts) {
   auto& [older, newer] = server.earlier_attempts;
@@ -150,7 +150,7 @@ void HaproxyCounters::add_time(Server& server, std::uint64_t responses, double m
 }
 
 std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::string_view servers) {
-  std::map<std::string, OfServers> news;
+  std::map<std::string, OfServers> by_backend;
   for_each_row(servers, [&](const Row& row) {
     const RequestCounts totals = totals_in(row);
     if (totals == RequestCounts{}) return;
@@ -160,13 +160,13 @@ std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::str
     const RequestCounts& before = server.totals;
     if (totals.requests < before.requests || totals.answers < before.answers ||
         totals.errors < before.errors || totals.failed_connections < before.failed_connections)
-      server = {};  // somebody has cleared the counters
+      server = {};  // the counters were cleared externally
     RequestCounts counts{totals.requests - before.requests, totals.answers - before.answers,
                          totals.errors - before.errors,
                          totals.failed_connections - before.failed_connections};
     const bool is_http = !row.text(kFirstStatusClass).empty();
     if (is_http) {
-      // HAProxy counts a response twice if it follows a 1xx one, or breaks off.
+      // HAProxy counts a response twice if it follows a 1xx response, or is cut short.
       counts.answers = std::min(counts.answers, counts.requests + server.open);
       counts.errors = std::min(counts.errors, counts.answers);
       add_time(server, responses_in(row), static_cast<double>(row.number(kResponseTime)), counts);
@@ -175,9 +175,10 @@ std::map<std::string, HaproxyCounters::OfServers> HaproxyCounters::take(std::str
     }
     server.totals = totals;
     server.open = is_http ? row.number(kOpenSessions) : 0;
-    if (counts != RequestCounts{} || server.open != 0) news[backend][name] = {counts, server.open};
+    if (counts != RequestCounts{} || server.open != 0)
+      by_backend[backend][name] = {counts, server.open};
   });
-  return news;
+  return by_backend;
 }
 
 }  // namespace muster::discovery

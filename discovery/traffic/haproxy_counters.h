@@ -1,6 +1,6 @@
-// Turns the statistics of HAProxy's servers into the requests of an interval.
+// Converts HAProxy's cumulative server statistics into request counts per interval.
 //
-// A core. It remembers the last figures of one worker.
+// A core. It remembers the last readings of one HAProxy worker.
 #pragma once
 
 #include <array>
@@ -16,26 +16,30 @@
 
 namespace muster::discovery {
 
-// Of answers to HaproxyCounters::kBackendsCommand: those with an open request or connection.
+// Returns the backends that have an open request or connection. `answers` is the output of
+// HaproxyCounters::kBackendsCommand.
 [[nodiscard]] std::set<std::string> backends_in_use(std::string_view answers);
 
-// By address, because a reload may have renamed a server, or removed its backend.
+// Servers are identified by address, because a reload may have renamed a server or removed its
+// backend.
 struct ServersInUse {
   std::set<std::string> http;
   std::set<std::string> tcp;
 };
-[[nodiscard]] ServersInUse servers_in_use(std::string_view answers);  // to `show stat`
+// `answers` is the output of `show stat`.
+[[nodiscard]] ServersInUse servers_in_use(std::string_view answers);
 
 class HaproxyCounters {
  public:
-  // One short line for each backend. Its answer says whose servers are worth reading.
+  // Prints one short line per backend, which shows whether its servers are worth reading.
   static constexpr const char* kBackendsCommand = "show stat -1 2 -1";
-  // The commands for the servers of the backends that are `wanted`, and in use.
+  // Returns the commands that read the servers of the backends that are `wanted` and in use.
   [[nodiscard]] std::vector<std::string> commands_after(
       std::string_view backends, const std::function<bool(std::string_view backend)>& wanted);
 
-  using OfServers = std::map<std::string, ServerCounts>;  // by server; only those in use
-  // By backend: what has happened since the last call. `servers`: the answers to the commands.
+  using OfServers = std::map<std::string, ServerCounts>;  // by server; only servers in use
+  // Returns the counts since the last call, by backend. `servers` is the output of the commands
+  // from commands_after().
   [[nodiscard]] std::map<std::string, OfServers> take(std::string_view servers);
   void on_deleted(const std::string& server) { servers_.erase(server); }  // "BACKEND/SERVER"
 
@@ -47,11 +51,12 @@ class HaproxyCounters {
   struct Server {
     RequestCounts totals;
     std::uint64_t open = 0;
-    std::array<std::uint64_t, 2> earlier_attempts{};  // TCP: their totals at the last readings
-    std::uint64_t connections = 0;                    // TCP: known to have been established
-    std::uint64_t responses = 0;                      // that HAProxy has timed
-    double mean_ms = 0;                               // HAProxy's
-    double unreported_ms = 0;  // negative after its rounding has led to too much
+    // TCP: total connection attempts at the last two readings
+    std::array<std::uint64_t, 2> earlier_attempts{};
+    std::uint64_t connections = 0;  // TCP: connections known to have been established
+    std::uint64_t responses = 0;    // responses that HAProxy has timed
+    double mean_ms = 0;             // the mean that HAProxy reports
+    double unreported_ms = 0;  // negative if HAProxy's rounding has caused too much to be reported
   };
   static void complete_tcp(Server& server, const RequestCounts& totals, RequestCounts& counts);
   static void add_time(Server& server, std::uint64_t responses, double mean_ms,

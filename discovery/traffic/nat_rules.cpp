@@ -19,7 +19,7 @@ std::vector<std::size_t> turns_of(std::vector<std::uint32_t> weights) {
   for (const std::uint32_t weight : weights) common = std::gcd(common, weight);
   std::uint64_t sum = 0;
   for (std::uint32_t& weight : weights) sum += weight /= common;
-  std::vector<std::pair<double, std::size_t>> turns;  // when in a round, and whose
+  std::vector<std::pair<double, std::size_t>> turns;  // position in the round, and index
   for (std::size_t i = 0; i < weights.size(); ++i) {
     const std::uint64_t share =
         sum <= kTurnsMax ? weights[i] : std::max<std::uint64_t>(1, weights[i] * kTurnsMax / sum);
@@ -28,17 +28,17 @@ std::vector<std::size_t> turns_of(std::vector<std::uint32_t> weights) {
     }
   }
   std::sort(turns.begin(), turns.end());
-  std::vector<std::size_t> whose(turns.size());
-  std::transform(turns.begin(), turns.end(), whose.begin(),
+  std::vector<std::size_t> indices(turns.size());
+  std::transform(turns.begin(), turns.end(), indices.begin(),
                  [](const auto& one) { return one.second; });
-  return whose;
+  return indices;
 }
 
-// With an empty key: there is none.
+// Returns a Chain with an empty key if the port needs no chain.
 NatRules::Chain NatRules::chain_of(const ServiceList& list, const Containers& containers,
                                    const std::string& name, const std::string& port_name) const {
   const Service* service = list.find(name);
-  const auto address = service != nullptr ? virtual_address(service->terms, naming_) : std::nullopt;
+  const auto address = service != nullptr ? service_ip(service->terms, naming_) : std::nullopt;
   if (!address) return {};
   const NamedPorts own_ports = address_ports(service->terms);
   const NamedPort* own = find_port(own_ports, port_name);
@@ -59,8 +59,8 @@ NatRules::Chain NatRules::chain_of(const ServiceList& list, const Containers& co
   const std::vector<std::size_t> turns = turns_of(std::move(weights));
   const std::string family = family_of(address->six);
   const std::string modulo = " mod " + std::to_string(turns.size());
-  // nft wants to know the protocol where a port is changed; each set makes all later changes
-  // dearer.
+  // The rule changes the port only if necessary. nft then requires a set of protocols, and each set
+  // makes all later updates slower.
   std::string rule = ports ? "meta l4proto { tcp, udp } dnat " + family + " to " : "dnat to ";
   rule += service->terms.balance == Balance::IpHash
               ? "jhash " + family + " saddr" + modulo + " seed 0x1"
@@ -93,52 +93,52 @@ std::string NatRules::whole(const ServiceList& list, const Containers& container
   const std::string refuse = bound + " meta l4proto tcp ct state new reject with tcp reset; " +
                              bound + " ct state new reject";
   add("nat", "output", "-100", choose);
-  add("nat", "prerouting", "-100", choose);  // of containers
-  // Else the answer of a container would go straight to its neighbour on the bridge.
+  add("nat", "prerouting", "-100", choose);  // traffic from containers
+  // Without this, a container's reply would go directly to its neighbour on the bridge.
   add("nat", "postrouting", "100", "ct original " + bound + " fib saddr type != local masquerade");
   add("filter", "output", "0", refuse);
   add("filter", "forward", "0", refuse);
-  told_ = {};
+  applied_ = {};
   return script + "}\n" + changes(list, containers);
 }
 
-// What goes comes first: another service may take its address in the same script.
+// Removals come first, because another service may take over the address in the same script.
 std::string NatRules::changes(const ServiceList& list, const Containers& containers) {
   const std::string table = table_of(naming_.range->ip.six);
-  std::string going;
-  std::string coming;
+  std::string removals;
+  std::string additions;
   const auto follow = [&](const std::string& service, const std::string& port) {
     const Chain now = chain_of(list, containers, service, port);
-    const Chain before = chain_of(told_, containers_, service, port);
+    const Chain before = chain_of(applied_, containers_, service, port);
     if (now == before) return;
     const std::string name = port.empty() ? service : service + "_" + port;
     const std::string chain = table + " service_" + name;
     const std::string element = " element " + table + " services { ";
-    if (!before.key.empty()) going += "flush chain " + chain + "\n";
+    if (!before.key.empty()) removals += "flush chain " + chain + "\n";
     if (!before.key.empty() && before.key != now.key)
-      going += "delete" + element + before.key + " }\n";
-    if (now.key.empty()) going += "delete chain " + chain + "\n";
+      removals += "delete" + element + before.key + " }\n";
+    if (now.key.empty()) removals += "delete chain " + chain + "\n";
     if (now.key.empty()) return;
-    if (before.key.empty()) coming += "add chain " + chain + "\n";
-    coming += "add rule " + chain + " " + now.rule + "\n";
+    if (before.key.empty()) additions += "add chain " + chain + "\n";
+    additions += "add rule " + chain + " " + now.rule + "\n";
     if (before.key != now.key)
-      coming += "add" + element + now.key + " : goto service_" + name + " }\n";
+      additions += "add" + element + now.key + " : goto service_" + name + " }\n";
   };
   std::set<std::string> names;
   const auto note = [&](const std::string& name) { names.insert(name); };
-  list.changes_since(told_, note);
+  list.changes_since(applied_, note);
   if (containers != containers_) list.changes_since({}, note);
   for (const std::string& name : names) {
     std::set<std::string> ports{""};
-    for (const Service* service : {told_.find(name), list.find(name)}) {
+    for (const Service* service : {applied_.find(name), list.find(name)}) {
       if (service == nullptr) continue;
       for (const NamedPort& one : service->terms.ports) ports.insert(one.name);
     }
     for (const std::string& port : ports) follow(name, port);
   }
-  told_ = list;
+  applied_ = list;
   containers_ = containers;
-  return going + coming;
+  return removals + additions;
 }
 
 }  // namespace muster::discovery

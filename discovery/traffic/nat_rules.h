@@ -1,8 +1,8 @@
-// What is `nft` told, so that virtual addresses lead to ready endpoints?
+// Generates the `nft` scripts that forward service IPs to ready endpoints.
 //
-// Core. One table: a map from address and port to a chain for each port of a service that has
-// endpoints, whose one rule picks among them. What is still bound for the range after that is
-// refused. Every script is one transaction.
+// Core. There is one table, with a map from address and port to a chain. Each port of a service
+// that has endpoints gets a chain, whose single rule picks an endpoint. All other traffic to the
+// range is refused. Every script is one transaction.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "discovery/service_list.h"
-#include "discovery/traffic/endings.h"
+#include "discovery/traffic/stale_peers.h"
 
 namespace muster::discovery {
 
@@ -18,19 +18,20 @@ inline constexpr const char* kNatTable = "muster";
 
 class NatRules {
  public:
-  // Pre: naming.range.
+  // Pre: naming.range is set.
   explicit NatRules(Naming naming) : naming_(std::move(naming)) {}
 
-  // In the place of whatever table there is.
+  // Returns a script that replaces the whole table.
   [[nodiscard]] std::string whole(const ServiceList& list, const Containers& containers = {});
-  // After the last script was carried out; costs what has changed. Empty: nothing is to be done.
+  // Returns a script with the changes since the previous script, or "" if there are none. The cost
+  // is proportional to the changes. Pre: the previous script was applied.
   [[nodiscard]] std::string changes(const ServiceList& list, const Containers& containers = {});
-  // Takes the table away, if it is there.
+  // Returns a script that removes the table, if it exists.
   [[nodiscard]] static std::string removal(bool six);
 
  private:
   struct Chain {
-    std::string key;  // in the map
+    std::string key;  // the chain's key in the map
     std::string rule;
     bool operator==(const Chain&) const = default;
   };
@@ -38,12 +39,13 @@ class NatRules {
                                const std::string& name, const std::string& port_name) const;
 
   Naming naming_;
-  ServiceList told_;  // the table has the chains of these two
+  ServiceList applied_;  // the table's chains reflect this list and containers_
   Containers containers_;
 };
 
-// Whose turn it is, as indices of `weights`: each as often as its weight says against the others,
-// and spread as evenly as can be. Where that takes more than 1,024 turns, weights are rounded.
+// Returns one round of weighted round robin, as indices into `weights`. Each index occurs in
+// proportion to its weight, spread as evenly as possible. Weights are rounded if the round would
+// need more than 1,024 turns.
 [[nodiscard]] std::vector<std::size_t> turns_of(std::vector<std::uint32_t> weights);
 
 }  // namespace muster::discovery

@@ -29,15 +29,15 @@ std::string key_file_of(const std::string& path) {
   return fs::path(path).replace_extension(".key");
 }
 
-// HAProxy takes NAME.crt for a part of NAME.
+// Stored files get this suffix, because HAProxy treats NAME.crt as a part of NAME.
 constexpr std::string_view kKeptEnding = ".pem";
 std::string kept_file(const std::string& name) {
   return (kKeptCertificates + ("/" + name)).append(kKeptEnding);
 }
 
-// No file of the directory has this ending.
+// No file name from the source directory has this suffix.
 constexpr std::string_view kSecretEnding = ".secret";
-std::string secret_named_by(const std::string& name) {  // empty: it is a file
+std::string secret_named_by(const std::string& name) {  // empty if `name` is a file
   return name.ends_with(kSecretEnding) ? name.substr(0, name.size() - kSecretEnding.size()) : "";
 }
 std::string source_text(const std::string& name) {
@@ -46,12 +46,12 @@ std::string source_text(const std::string& name) {
 }
 
 std::string stamp_of(const std::string& path) {
-  std::error_code missing;  // is a stamp too
+  std::error_code missing;  // a missing file also gives a stamp
   return std::to_string(fs::last_write_time(path, missing).time_since_epoch().count()) + " " +
          std::to_string(fs::file_size(path, missing)) + " " + fs::canonical(path, missing).string();
 }
 
-// It stands in a crt-list and in commands.
+// The name is used in a crt-list and in HAProxy commands, so only safe characters are allowed.
 bool is_plain(const std::string& name) {
   return std::all_of(name.begin(), name.end(), [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' ||
@@ -66,7 +66,8 @@ MemoryBio reading(const std::string& text) {
 
 int no_passphrase(char* /*into*/, int /*size*/, int /*writing*/, void* /*data*/) { return -1; }
 
-// Written anew: without comments, CR and empty lines, which would end a command.
+// Validates the PEM text and encodes it again, without comments, CRs and empty lines, which would
+// end an HAProxy command.
 Result<std::string> checked_pem(const std::string& text) {
   const auto refuse = [](const char* why) {
     ERR_clear_error();
@@ -86,13 +87,13 @@ Result<std::string> checked_pem(const std::string& text) {
     CHECK(PEM_write_bio_X509(out.get(), one) == 1);
   }
   if (ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE || count == 0) {
-    return refuse("it holds no whole certificate in PEM");
+    return refuse("it contains no complete PEM certificate");
   }
   const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
       PEM_read_bio_PrivateKey(reading(text).get(), nullptr, no_passphrase, nullptr), EVP_PKEY_free);
-  if (!key) return refuse("no key without a passphrase is in it, or in its .key");
+  if (!key) return refuse("neither it nor its .key file has a key without a passphrase");
   if (X509_check_private_key(SSL_CTX_get0_certificate(tried.get()), key.get()) != 1) {
-    return refuse("its key is not that of its first certificate");
+    return refuse("its key does not match its first certificate");
   }
   ERR_clear_error();
   CHECK(PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) == 1);
@@ -105,8 +106,8 @@ std::shared_ptr<X509> first_certificate(const std::string& checked) {
   return {PEM_read_bio_X509(reading(checked).get(), nullptr, no_passphrase, nullptr), X509_free};
 }
 
-// Those that it is not valid for, as a list for people. A wildcard route needs any one of its
-// names.
+// Returns the hosts for which the certificate is not valid, as a list for a message. A wildcard
+// host needs any one matching name in the certificate.
 std::string hosts_missing_in(const std::string& checked, const std::set<std::string>& hosts) {
   const std::shared_ptr<X509> certificate = first_certificate(checked);
   std::string missing;
@@ -122,7 +123,7 @@ bool has_expired(const std::shared_ptr<X509>& certificate) {
   return certificate && X509_cmp_current_time(X509_get0_notAfter(certificate.get())) < 0;
 }
 
-std::chrono::seconds time_between(const ASN1_TIME* from, const ASN1_TIME* to) {  // null: now
+std::chrono::seconds time_between(const ASN1_TIME* from, const ASN1_TIME* to) {  // null means now
   int days = 0;
   int seconds = 0;
   if (ASN1_TIME_diff(&days, &seconds, from, to) != 1) return {};
@@ -135,7 +136,8 @@ Result<std::string> read_pem(const std::string& path) {
   if (!read_file(path, kPemBytesMax, text)) return fail(Code::NotFound, "it cannot be read");
   if (text.find("PRIVATE KEY") == std::string::npos) {
     if (!read_file(key_file_of(path), kPemBytesMax, key)) {
-      return fail(Code::NotFound, "no key is in it, and " + key_file_of(path) + " cannot be read");
+      return fail(Code::NotFound,
+                  "it contains no key, and " + key_file_of(path) + " cannot be read");
     }
     if (key.starts_with("\xef\xbb\xbf")) key.erase(0, 3);
     text += "\n" + key;
@@ -178,8 +180,8 @@ OpensslCertificates::OpensslCertificates(std::string from, const std::string& ro
   }
 }
 
-// A directory that cannot be read takes nothing away: it may not be mounted yet.
-std::vector<OpensslCertificates::Change> OpensslCertificates::look() {
+// An unreadable directory removes no certificates, because it may not be mounted yet.
+std::vector<OpensslCertificates::Change> OpensslCertificates::refresh() {
   std::vector<Change> changes;
   const auto names = from_.empty() ? std::set<std::string>() : names_in(from_);
   unreadable_ = names ? "" : names.error().text;
@@ -195,7 +197,7 @@ std::vector<OpensslCertificates::Change> OpensslCertificates::look() {
     if (!one.second.kept) return true;
     std::error_code error;
     fs::remove(router_ + kept_file(one.first), error);
-    if (error) return false;  // tried again
+    if (error) return false;  // retried by the next call
     changes.push_back({kept_file(one.first), ""});
     return true;
   });
@@ -208,14 +210,14 @@ void OpensslCertificates::take_file(const std::string& name, std::vector<Change>
   if (std::exchange(seen_[name].stamp, stamp) == stamp) return;
   keep(name,
        is_plain(name) ? read_pem(path)
-                      : fail(Code::InvalidArgument, "name it with letters, digits and .-_ alone"),
+                      : fail(Code::InvalidArgument, "use only letters, digits and .-_ in its name"),
        changes);
 }
 
 void OpensslCertificates::take_secret(const std::string& secret,
                                       const RouteCertificate& certificate,
                                       std::vector<Change>& changes) {
-  if (certificate.exists && !certificate.pem) return;  // it is on its way
+  if (certificate.exists && !certificate.pem) return;  // the secret has not arrived yet
   const std::string name = secret + std::string(kSecretEnding);
   const std::set<std::string>& hosts = hosts_[secret];
   std::string stamp = certificate.pem ? std::to_string(fnv1a64(*certificate.pem)) : "none";
@@ -248,12 +250,12 @@ void OpensslCertificates::keep(const std::string& name, Result<std::string> pem,
   if (has_expired(certificate) && read_file(router_ + kept_file(name), 2 * kPemBytesMax, kept) &&
       kept != *pem) {
     pem = fail(Code::InvalidArgument, "it has expired");
-    seen.stamp.clear();  // the clock may be wrong
+    seen.stamp.clear();  // retry later: the clock may be wrong
   }
-  std::error_code ignored;  // shows when it is written
+  std::error_code ignored;  // an error shows up when the file is written
   fs::create_directory(router_ + kKeptCertificates, ignored);
   if (pem && !replace_file(router_ + kept_file(name), *pem)) {
-    pem = fail(Code::Internal, "it cannot be kept in " + router_);
+    pem = fail(Code::Internal, "it cannot be stored in " + router_);
     seen.stamp.clear();
   }
   seen.trouble = pem ? ""

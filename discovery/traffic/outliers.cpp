@@ -34,7 +34,7 @@ ServiceList Outliers::applied_to(const ServiceList& list) {
       if (weight == 0) endpoint.state = EndpointState::NotReady;
       if (weight != 0) endpoint.weight = weight;
     }
-    applied.changed.put(name, version_);  // no index of the list is so low
+    applied.changed.put(name, version_);  // differs from every real index, which is far higher
   }
   return applied;
 }

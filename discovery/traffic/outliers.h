@@ -1,4 +1,5 @@
-// The outliers of all services of one load balancer, and the list that it should route by.
+// Tracks the outliers of all services for one load balancer, and adjusts the service list by which
+// the load balancer routes.
 //
 // A core. A service without requests costs nothing.
 #pragma once
@@ -15,15 +16,15 @@ using CountsByService = std::map<std::string, CountsByEndpoint>;
 
 class Outliers {
  public:
-  // Judges by what has happened since the last call. Pre: `list` has all these endpoints.
+  // Evaluates the counts since the last call. Pre: `list` has all endpoints in `counts`.
   [[nodiscard]] TrafficReport on_counts(const ServiceList& list, CountsByService counts,
                                         Instant now);
-  // `list`, with less or no weight for suspects and outliers.
+  // Returns `list` with a reduced weight, or none, for suspects and outliers.
   [[nodiscard]] ServiceList applied_to(const ServiceList& list);
 
  private:
   std::map<std::string, SiblingComparison> services_;
-  std::uint64_t version_ = 0;  // of applied_to()
+  std::uint64_t version_ = 0;  // counts the calls of applied_to()
 };
 
 }  // namespace muster::discovery

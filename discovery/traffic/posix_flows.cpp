@@ -23,7 +23,8 @@ namespace muster::discovery {
 namespace {
 
 constexpr std::uint32_t kSynSentSeconds = 120;  // nf_conntrack_tcp_timeout_syn_sent's default
-constexpr auto kAnswerAwaited = std::chrono::milliseconds(50);  // beyond a region's round trip
+// more than a round trip within a region
+constexpr auto kAnswerAwaited = std::chrono::milliseconds(50);
 
 struct Entry {
   Flow flow;
@@ -75,7 +76,7 @@ Flow flow_of_tuple(std::string_view tuple, bool six) {
           peer(six ? CTA_IP_V6_DST : CTA_IP_V4_DST, CTA_PROTO_DST_PORT)};
 }
 
-// Nothing: the connection does not go to `range`.
+// Returns nothing if the connection does not go to `range`.
 std::optional<Entry> entry_of(std::string_view message, const IpPrefix& range) {
   const std::string_view original = attribute_in<nfgenmsg>(message, nested(CTA_TUPLE_ORIG));
   const Flow flow = flow_of_tuple(original, range.ip.six);
@@ -98,10 +99,12 @@ std::optional<Entry> entry_of(std::string_view message, const IpPrefix& range) {
                .key = std::move(key)};
 }
 
-// Has the kernel forget the flows to the range that are wanted; then() follows each at once.
+// Deletes the entries of the flows to `range` that `is_wanted` selects, and calls then() right
+// after each deletion.
 //
-// A SYN without an answer may just be under way, and a connection that is forgotten as its answer
-// comes hangs. So each is looked at again, after the time that a living copy takes.
+// An unanswered SYN may still be in transit, and a connection hangs if its entry is deleted just as
+// the answer arrives. So each entry is examined again after the time that a live instance needs to
+// answer.
 Status take_flows(const IpPrefix& range, const EntryFilter& is_wanted,
                   const std::function<Status(const Entry&)>& then) {
   const bool six = range.ip.six;
@@ -129,8 +132,9 @@ Status take_flows(const IpPrefix& range, const EntryFilter& is_wanted,
   return {};
 }
 
-// As if the rules had chosen `to`. EEXIST: the SYN has come again meanwhile.
-Status lead(const Flow& flow, const Peer& to) {
+// Creates an entry as if the NAT rules had chosen `to`. EEXIST means that the SYN was retransmitted
+// meanwhile.
+Status redirect_flow(const Flow& flow, const Peer& to) {
   const bool six = to.ip.six;
   const std::string state = netlink_attribute(CTA_PROTOINFO_TCP_STATE,
                                               netlink_bytes(std::uint8_t{TCP_CONNTRACK_SYN_SENT}));
@@ -153,13 +157,14 @@ Status lead(const Flow& flow, const Peer& to) {
 
 }  // namespace
 
-Result<std::set<Flow>> forget_flows(const IpPrefix& range, const Ending& ending) {
-  const auto is_doomed = [&](const Entry& one) {
-    const bool astray = ending.unlisted.contains(one.endpoint) || one.endpoint == one.flow.to;
-    return ending.dead.contains(one.endpoint) || (!one.connected && astray);
+Result<std::set<Flow>> forget_flows(const IpPrefix& range, const StalePeers& stale) {
+  const auto should_forget = [&](const Entry& one) {
+    const bool is_misdirected =
+        stale.unlisted.contains(one.endpoint) || one.endpoint == one.flow.to;
+    return stale.dead.contains(one.endpoint) || (!one.connected && is_misdirected);
   };
   std::set<Flow> connections;
-  const Status done = take_flows(range, is_doomed, [&](const Entry& one) {
+  const Status done = take_flows(range, should_forget, [&](const Entry& one) {
     if (one.connected) connections.insert(one.flow);
     return Status();
   });
@@ -187,15 +192,15 @@ Result<std::set<Peer>> connected_endpoints(const IpPrefix& range) {
 }
 
 Status divert_flows(const IpPrefix& range, const Detours& detours) {
-  const auto is_held = [&](const Entry& one) {
+  const auto is_stuck = [&](const Entry& one) {
     const auto detour = detours.find(one.flow.to);
     return one.tcp && !one.connected && !one.masqueraded && detour != detours.end() &&
            detour->second.from.contains(one.endpoint);
   };
   std::size_t turn = 0;
-  return take_flows(range, is_held, [&](const Entry& one) {
+  return take_flows(range, is_stuck, [&](const Entry& one) {
     const std::vector<Peer>& others = detours.at(one.flow.to).to;
-    return lead(one.flow, others[turn++ % others.size()]);
+    return redirect_flow(one.flow, others[turn++ % others.size()]);
   });
 }
 

@@ -1,26 +1,27 @@
-// How does the kernel forget where it has sent the connections of a virtual address?
+// Lists, deletes and redirects the kernel's conntrack entries for connections to service IPs.
 //
-// A driver (netlink), without state; any thread, which it blocks while it reads all that the
-// kernel tracks, and for 50 ms more where a SYN awaits its answer.
-// PermissionDenied: CAP_NET_ADMIN is missing.
+// A driver (netlink), without state; any thread. A call blocks while it reads the whole conntrack
+// table, and for another 50 ms if a SYN is unanswered. Calls fail with PermissionDenied without
+// CAP_NET_ADMIN.
 #pragma once
 
 #include <set>
 
 #include "base/error.h"
-#include "discovery/traffic/endings.h"
+#include "discovery/traffic/stale_peers.h"
 
 namespace muster::discovery {
 
-// Forgets those from `range` to what is dead, and those to what is unlisted, or to nothing, that
-// are of UDP or have had no answer. Returns the connections of TCP among the first.
-[[nodiscard]] Result<std::set<Flow>> forget_flows(const IpPrefix& range, const Ending& ending);
+// Deletes the entries of flows through `range` to dead peers, and returns the TCP connections among
+// them. Also deletes UDP flows and unanswered flows that go to an unlisted peer, or were never
+// forwarded.
+[[nodiscard]] Result<std::set<Flow>> forget_flows(const IpPrefix& range, const StalePeers& stale);
 
-// The instances to which a TCP connection through `range` is open.
+// Returns the endpoints that have an open TCP connection through `range`.
 [[nodiscard]] Result<std::set<Peer>> connected_endpoints(const IpPrefix& range);
 
-// Sends this node's own connections that have had no answer another way. Those of containers stay:
-// their source would have to change, too.
+// Redirects this node's own unanswered connections to other endpoints. Connections from containers
+// are left alone, because their source address would have to change too.
 [[nodiscard]] Status divert_flows(const IpPrefix& range, const Detours& detours);
 
 }  // namespace muster::discovery

@@ -21,7 +21,7 @@
 #include "workloads/logs/last_line.h"
 #include "workloads/logs/posix_logs.h"
 #include "workloads/process/posix_keeper.h"
-#include "workloads/process/posix_start_check.h"
+#include "workloads/process/posix_start_validation.h"
 
 namespace muster::discovery {
 namespace {
@@ -32,14 +32,15 @@ constexpr const char* kAccessLog = "access.log";
 constexpr std::size_t kAccessLogBytesMax = std::size_t{16} << 20;
 constexpr int kAccessLogsKept = 3;
 constexpr std::size_t kRouterLogBytesMax = std::size_t{1} << 20;
-constexpr std::size_t kCommandBytesMax = 8192;  // of one line: half of HAProxy's buffer
+constexpr std::size_t kCommandBytesMax = 8192;  // per line; half of HAProxy's buffer
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 20;  // statistics of 100,000 servers
-constexpr timeval kAnswerPatience{2, 0};
-constexpr auto kLoadPatience = std::chrono::seconds(30);
-constexpr auto kEndPatience = std::chrono::seconds(2);
-constexpr auto kLookEvery = std::chrono::milliseconds(10);  // 2.6 does not say when it is done
+constexpr timeval kAnswerTimeout{2, 0};
+constexpr auto kLoadTimeout = std::chrono::seconds(30);
+constexpr auto kExitTimeout = std::chrono::seconds(2);
+// HAProxy 2.6 does not report when it has finished loading.
+constexpr auto kPollInterval = std::chrono::milliseconds(10);
 
-// As few lines as may be. One with a payload ends its line.
+// Joins the commands into as few lines as possible. A command with a payload gets its own line.
 std::vector<std::string> lines_of(const std::vector<std::string>& commands, std::int64_t worker) {
   std::vector<std::string> lines;
   for (const std::string& command : commands) {
@@ -67,7 +68,7 @@ PosixHaproxy::PosixHaproxy(std::string directory, std::string agent_id,
 bool PosixHaproxy::runs() {
   if (!master_) return false;
   if (!workloads::has_ended(master_->pid, master_->start_time)) return true;
-  // Workers without a master would keep the ports. That there are none is as good.
+  // Workers without a master would keep the ports. It is no error if there are none.
   std::ignore = workloads::signal_group(master_->pid, master_->start_time, SIGKILL);
   if (!workloads::reap(master_->pid)) std::ignore = workloads::reap_kept(*master_);
   master_.reset();
@@ -89,10 +90,11 @@ Status PosixHaproxy::start() {
   launch.start.output_path = directory_ + kRouterLog;
   launch.group = "muster-" + agent_id_ + "-router";
   launch.workload = kRouterService;
-  launch.timeout = kEndPatience;
+  launch.timeout = kExitTimeout;
   if (Status cut = workloads::rotate_if_larger(launch.start.output_path, 0, 1); !cut) return cut;
   auto launched = launcher_->launch(launch);
-  // The agent's sweep of empty control groups may have taken the new one before it was entered.
+  // The agent's cleanup of empty control groups may have removed the new one before the process
+  // entered it.
   if (!launched) launched = launcher_->launch(launch);
   if (!launched) return tl::unexpected(launched.error());
   master_ = launched->process;
@@ -117,7 +119,7 @@ Status PosixHaproxy::rotate_access_log() {
   std::error_code missing;
   const std::uint64_t size = std::filesystem::file_size(path, missing);
   const std::uint64_t growth = missing ? 0 : size - std::min(size, access_log_bytes_);
-  // Before it is too large: by the next call it may have grown twice as much again.
+  // Rotate early: by the next call, the log may grow twice as much as since the last one.
   const std::uint64_t limit =
       kAccessLogBytesMax - std::min<std::uint64_t>(2 * growth, kAccessLogBytesMax * 3 / 4);
   access_log_bytes_ = missing || size > limit ? 0 : size;
@@ -128,8 +130,8 @@ Status PosixHaproxy::rotate_access_log() {
 }
 
 void PosixHaproxy::stop() {
-  const auto until = std::chrono::steady_clock::now() + kEndPatience;
-  for (int signal = SIGTERM; runs(); std::this_thread::sleep_for(kLookEvery)) {
+  const auto until = std::chrono::steady_clock::now() + kExitTimeout;
+  for (int signal = SIGTERM; runs(); std::this_thread::sleep_for(kPollInterval)) {
     const bool late = std::chrono::steady_clock::now() > until;
     if (late) signal = SIGKILL;
     if (signal != 0) ::kill(static_cast<pid_t>(master_->pid), std::exchange(signal, 0));
@@ -137,23 +139,23 @@ void PosixHaproxy::stop() {
   }
 }
 
-void PosixHaproxy::stop_softly() { ::kill(static_cast<pid_t>(master_->pid), SIGUSR1); }
+void PosixHaproxy::stop_gracefully() { ::kill(static_cast<pid_t>(master_->pid), SIGUSR1); }
 
 void PosixHaproxy::kill_if_hung() {
   constexpr int kUnansweredMax = 5;
-  // A reload by somebody else gives it another worker.
+  // An external reload gives HAProxy a different worker.
   const auto answers = [this](const Workers& now) { return worker_answers(now.present); };
   unanswered_ =
       worker_answers(worker_) || workers().map(answers).value_or(false) ? 0 : unanswered_ + 1;
   if (unanswered_ < kUnansweredMax || !runs()) return;
   unanswered_ = 0;
-  // If that fails, it has just ended by itself.
+  // If this fails, HAProxy has just exited on its own.
   std::ignore = workloads::signal_group(master_->pid, master_->start_time, SIGKILL);
 }
 
 Status PosixHaproxy::await_worker(const Workers& before) {
-  const auto until = std::chrono::steady_clock::now() + kLoadPatience;
-  for (; runs(); std::this_thread::sleep_for(kLookEvery)) {
+  const auto until = std::chrono::steady_clock::now() + kLoadTimeout;
+  for (; runs(); std::this_thread::sleep_for(kPollInterval)) {
     const auto now = workers();
     const bool has_new_worker = now && now->present != 0 && now->present != before.present;
     if (has_new_worker && worker_answers(now->present)) {
@@ -167,36 +169,38 @@ Status PosixHaproxy::await_worker(const Workers& before) {
   return fail(Code::Internal, "haproxy: " + first_alert());
 }
 
-// HAProxy 3.2 lists a worker before that has read the configuration, but its master passes no
-// command on until the worker is ready. The master's `reload` has no answer in 2.6, and would not
-// cover the first start.
+// HAProxy 3.2 lists a worker before the worker has read the configuration, but the master forwards
+// no command until the worker is ready. The master's `reload` command is no alternative: it has no
+// answer in 2.6, and would not cover the first start.
 bool PosixHaproxy::worker_answers(std::int64_t worker) const {
   const std::string pid = std::to_string(worker);
   const auto info = ask("@!" + pid + " show info");
   return info && info->find("\nPid: " + pid + "\n") != std::string::npos;
 }
 
-// The first one says why; its pid would make another text of every try.
+// The first alert in the log gives the cause. Its PID is removed, so that every attempt yields the
+// same text.
 std::string PosixHaproxy::first_alert() const {
   std::string log;
   const std::string path = directory_ + kRouterLog;
   const std::size_t at =
       read_file(path, kRouterLogBytesMax, log) ? log.find("[ALERT]") : std::string::npos;
-  if (at == std::string::npos) return "it has ended: see " + path;
+  if (at == std::string::npos) return "it has exited: see " + path;
   const std::string line = log.substr(at, log.find('\n', at) - at);
   const std::size_t words = line.find(": ");
   return workloads::last_line(words == std::string::npos ? line : line.substr(words + 2));
 }
 
-// Through the directory's descriptor: its path may be too long for a socket's.
+// Connects through the directory's descriptor, because the full path may be too long for a socket
+// address.
 Result<std::string> PosixHaproxy::ask(const std::string& line) const {
   const Descriptor directory(::open(directory_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   const Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   sockaddr_un to{AF_UNIX, {}};
   ("/proc/self/fd/" + std::to_string(directory.get()) + "/master.sock")
       .copy(to.sun_path, sizeof to.sun_path - 1);
-  for (const int way : {SO_RCVTIMEO, SO_SNDTIMEO}) {
-    ::setsockopt(socket.get(), SOL_SOCKET, way, &kAnswerPatience, sizeof kAnswerPatience);
+  for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO}) {
+    ::setsockopt(socket.get(), SOL_SOCKET, option, &kAnswerTimeout, sizeof kAnswerTimeout);
   }
   std::string answer;
   if (::connect(socket.get(), reinterpret_cast<sockaddr*>(&to), sizeof to) == 0 &&
@@ -208,7 +212,8 @@ Result<std::string> PosixHaproxy::ask(const std::string& line) const {
               "haproxy does not answer: " + std::generic_category().message(errno));
 }
 
-// "7 master 2 [failed: 0] 0d00h01m 2.6", "# workers", "9 worker 0 ...", "# old workers", ...
+// The output looks like: "7 master 2 [failed: 0] 0d00h01m 2.6", "# workers", "9 worker 0 ...", "#
+// old workers", ...
 Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
   const auto table = ask("show proc");
   if (!table) return tl::unexpected(table.error());
@@ -229,24 +234,24 @@ Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
   return found;
 }
 
-Result<std::string> PosixHaproxy::tell(const std::vector<std::string>& commands) {
-  return tell(worker_, commands);
+Result<std::string> PosixHaproxy::send_commands(const std::vector<std::string>& commands) {
+  return send_commands(worker_, commands);
 }
 
-Result<std::string> PosixHaproxy::tell_all(const std::vector<std::string>& commands) {
+Result<std::string> PosixHaproxy::send_to_all_workers(const std::vector<std::string>& commands) {
   const auto listed = workers();
   if (!listed) return tl::unexpected(listed.error());
   std::string answers;
   for (const std::int64_t worker : listed->all) {
-    auto answer = tell(worker, commands);
+    auto answer = send_commands(worker, commands);
     if (!answer) return answer;
     answers += *answer;
   }
   return answers;
 }
 
-Result<std::string> PosixHaproxy::tell(std::int64_t worker,
-                                       const std::vector<std::string>& commands) const {
+Result<std::string> PosixHaproxy::send_commands(std::int64_t worker,
+                                                const std::vector<std::string>& commands) const {
   std::string answers;
   for (const std::string& line : lines_of(commands, worker)) {
     auto answer = ask(line);

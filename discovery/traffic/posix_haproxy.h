@@ -1,7 +1,7 @@
-// How is HAProxy started, found again, spoken to and ended?
+// Starts, adopts, reloads and stops HAProxy, and sends it runtime commands.
 //
-// A driver (a process in master-worker mode, and its master's socket). One thread, which it blocks.
-// HAProxy outlives this object and its agent, as a workload does.
+// A driver (a process in master-worker mode, and its master socket). It blocks its one thread. Like
+// a workload, HAProxy outlives this object and the agent.
 #pragma once
 
 #include <cstdint>
@@ -20,39 +20,41 @@ inline constexpr const char* kRouterConfigFile = "haproxy.cfg";
 
 class PosixHaproxy {
  public:
-  // Adopts the one that runs for the agent of this id. It works in `directory`.
+  // Adopts the HAProxy that is running for the agent with this ID, if any. `directory` is HAProxy's
+  // working directory.
   PosixHaproxy(std::string directory, std::string agent_id,
                std::shared_ptr<workloads::Launcher> launcher, std::string program = "haproxy");
 
   [[nodiscard]] bool runs();
-  // Both return when a worker serves what the files say. NotFound: HAProxy is not installed. Else
-  // the error has its own words; after a reload that failed, the worker before serves on.
+  // Both return once a worker serves the configuration on disk. They fail with NotFound if HAProxy
+  // is not installed, and otherwise with HAProxy's own message. After a failed reload, the previous
+  // worker keeps serving.
   [[nodiscard]] Status start();
   [[nodiscard]] Status reload();
-  void stop();  // and its connections
-  // It stops listening, and ends by itself when its last connection has. Pre: runs().
-  void stop_softly();
-  // Kills it if its worker has not answered several times in a row. Pre: it was started or
-  // reloaded.
+  void stop();  // also closes all connections
+  // HAProxy stops listening, and exits when its last connection has closed. Pre: runs().
+  void stop_gracefully();
+  // Kills HAProxy if its worker has failed to answer several times in a row. Pre: start() or
+  // reload() was called.
   void kill_if_hung();
-  [[nodiscard]] Status rotate_access_log();  // to be called about every second
+  [[nodiscard]] Status rotate_access_log();  // call about once a second
 
-  // What the worker of the last start or reload answers to these commands of the runtime API.
-  [[nodiscard]] Result<std::string> tell(const std::vector<std::string>& commands);
-  // The same of all workers, also those that serve connections from before a reload.
-  [[nodiscard]] Result<std::string> tell_all(const std::vector<std::string>& commands);
+  // Sends runtime API commands to the worker of the last start or reload, and returns its output.
+  [[nodiscard]] Result<std::string> send_commands(const std::vector<std::string>& commands);
+  // The same for all workers, including those that still serve connections from before a reload.
+  [[nodiscard]] Result<std::string> send_to_all_workers(const std::vector<std::string>& commands);
 
  private:
   struct Workers {
-    std::int64_t present = 0;  // 0: none
-    bool failed = false;       // the last reload did
+    std::int64_t present = 0;  // the current worker's PID; 0 if there is none
+    bool failed = false;       // the last reload failed
     std::string reloads;
-    std::vector<std::int64_t> all{};  // with the old ones
+    std::vector<std::int64_t> all{};  // including the old workers
   };
   [[nodiscard]] Result<std::string> ask(const std::string& line) const;
   [[nodiscard]] Result<Workers> workers() const;
-  [[nodiscard]] Result<std::string> tell(std::int64_t worker,
-                                         const std::vector<std::string>& commands) const;
+  [[nodiscard]] Result<std::string> send_commands(std::int64_t worker,
+                                                  const std::vector<std::string>& commands) const;
   [[nodiscard]] bool worker_answers(std::int64_t worker) const;
   [[nodiscard]] Status await_worker(const Workers& before);
   [[nodiscard]] std::string first_alert() const;
@@ -63,7 +65,7 @@ class PosixHaproxy {
   std::string program_;
   std::optional<workloads::Process> master_;
   std::int64_t worker_ = 0;
-  int unanswered_ = 0;                  // questions of kill_if_hung()
+  int unanswered_ = 0;                  // consecutive calls of kill_if_hung() without an answer
   std::uint64_t access_log_bytes_ = 0;  // after the last rotate_access_log()
 };
 

@@ -16,7 +16,8 @@
 namespace muster::discovery {
 namespace {
 
-constexpr std::uint8_t kOwnRoutes = 109;  // rtm_protocol: none of /etc/iproute2/rt_protos
+// an rtm_protocol that /etc/iproute2/rt_protos does not list
+constexpr std::uint8_t kOwnRoutes = 109;
 constexpr const char* kPeerLink = "muster0-peer";
 constexpr IpAddress kLinkAddress{false, {169, 254, 86, 1}};
 constexpr int kLoopbackLink = 1;
@@ -36,7 +37,7 @@ int make_link() {
             netlink_attribute(IFLA_LINKINFO, netlink_attribute(IFLA_INFO_KIND, kind) + more));
   };
   const int error = make("dummy", "");
-  if (error != EOPNOTSUPP) return error;  // some kernels have none
+  if (error != EOPNOTSUPP) return error;  // some kernels have no dummy links
   return make("veth",
               netlink_attribute(IFLA_INFO_DATA,
                                 netlink_attribute(VETH_INFO_PEER, link_message(kPeerLink, 0))));
@@ -70,7 +71,8 @@ Result<std::vector<IpPrefix>> read_routes(bool six, bool own) {
   return found;
 }
 
-// With an address of IPv6 no route goes, only its source; and that does not come back with it.
+// When an IPv6 address is removed, its routes stay but lose their source address. The source is not
+// restored when the address returns.
 bool has_lost_its_source(const IpPrefix& range) {
   if (!range.ip.six) return false;
   bool lost = false;
@@ -88,7 +90,7 @@ bool has_lost_its_source(const IpPrefix& range) {
 
 }  // namespace
 
-Result<int> keep_link(bool addressed) {
+Result<int> ensure_link(bool addressed) {
   auto link = workloads::find_interface(kServiceLink);
   if (!link || !link->up) {
     int error = link ? 0 : make_link();
@@ -96,7 +98,7 @@ Result<int> keep_link(bool addressed) {
     if (error == 0 || error == ENODEV)
       error = ask_rtnetlink(RTM_SETLINK, 0, link_message(kServiceLink, IFF_UP));
     if (error != 0)
-      return netlink_failure(std::string("cannot make the link ") + kServiceLink, error);
+      return netlink_failure(std::string("cannot create the link ") + kServiceLink, error);
     link = workloads::find_interface(kServiceLink);
   }
   if (!link) return tl::unexpected(link.error());
@@ -109,9 +111,9 @@ Result<int> keep_link(bool addressed) {
   return netlink_failure(std::string("cannot give ") + kServiceLink + " an address", error);
 }
 
-Status keep_route(const IpPrefix& range, const IpAddress& source) {
-  // No other link takes an address of loopback for a source.
-  const Result<int> link = is_loopback(source.text()) ? kLoopbackLink : keep_link(false);
+Status ensure_route(const IpPrefix& range, const IpAddress& source) {
+  // Only the loopback link accepts a loopback address as the source.
+  const Result<int> link = is_loopback(source.text()) ? kLoopbackLink : ensure_link(false);
   if (!link) return tl::unexpected(link.error());
   const int error = ask_rtnetlink(
       RTM_NEWROUTE, NLM_F_CREATE | (has_lost_its_source(range) ? NLM_F_REPLACE : NLM_F_EXCL),
@@ -153,7 +155,7 @@ Status check_range_is_free(const IpPrefix& range) {
   const auto routes = read_routes(range.ip.six, false);
   if (!routes) return tl::unexpected(routes.error());
   for (const IpPrefix& to : *routes) {
-    // Tunnels write their default route as two halves.
+    // Tunnels split their default route into two halves.
     if (to.length > 1 && (network_has(range, to.ip) || network_has(to, range.ip))) {
       return refuse("route to " + to.text());
     }

@@ -1,9 +1,9 @@
-// Which link and which route does muster add to a node for its services?
+// Manages the network link and the route that muster adds to a node for its services.
 //
-// A driver (rtnetlink), without state; any thread. Nothing is ever sent over the link: it is there
-// for systemd-resolved, which keeps domains by link, and for the route to the virtual addresses,
-// without which a connection fails before its address is changed. PermissionDenied: CAP_NET_ADMIN
-// is missing.
+// A driver (rtnetlink), without state; any thread. No packet is ever sent over the link.
+// systemd-resolved needs it, because it configures domains per link. The route to the service IPs
+// needs it too: without a route, a connection fails before NAT rewrites its destination. Calls fail
+// with PermissionDenied without CAP_NET_ADMIN.
 #pragma once
 
 #include "base/error.h"
@@ -13,16 +13,17 @@ namespace muster::discovery {
 
 inline constexpr const char* kServiceLink = "muster0";
 
-// Makes it unless it is there, and returns its index. `addressed`: resolved uses no link without an
-// address.
-[[nodiscard]] Result<int> keep_link(bool addressed);
-// Likewise. Connections get the node's own `source`: answers to the link's would be lost.
-[[nodiscard]] Status keep_route(const IpPrefix& range, const IpAddress& source);
-// The link, and the routes of keep_route(). Success also where there are none.
+// Creates the link unless it exists, and returns its index. `addressed` also gives it an address,
+// because systemd-resolved ignores a link without one.
+[[nodiscard]] Result<int> ensure_link(bool addressed);
+// Adds the route unless it exists. Connections get the node's own address `source`, because replies
+// to the link's address would be lost.
+[[nodiscard]] Status ensure_route(const IpPrefix& range, const IpAddress& source);
+// Removes the link and the routes of ensure_route(). Also succeeds if they do not exist.
 [[nodiscard]] Status remove_link();
 
-// InvalidArgument, naming it: an address or a route of this node lies in the range, or covers it.
-// Default routes do not count.
+// Fails with InvalidArgument, naming the conflict, if an address or a route of this node overlaps
+// the range. Default routes are ignored.
 [[nodiscard]] Status check_range_is_free(const IpPrefix& range);
 
 }  // namespace muster::discovery

@@ -15,7 +15,7 @@
 namespace muster::discovery {
 namespace {
 
-constexpr Duration kNftPatience = std::chrono::seconds(60);
+constexpr Duration kNftTimeout = std::chrono::seconds(60);
 
 int ask_nftables(std::uint16_t what, int flags, bool six, const std::string& attributes,
                  const EachMessage& each) {
@@ -26,7 +26,7 @@ int ask_nftables(std::uint16_t what, int flags, bool six, const std::string& att
                      std::string(netlink_bytes(head)) + attributes, each);
 }
 
-// Another one whenever a table is made; 0: there is none.
+// The handle changes whenever the table is created again. 0 if there is no table.
 std::uint64_t table_handle(bool six) {
   std::uint64_t handle = 0;
   ask_nftables(
@@ -37,7 +37,7 @@ std::uint64_t table_handle(bool six) {
   return handle;
 }
 
-// `nft flush table` leaves the table and its chains.
+// Detects `nft flush table`, which removes the rules but leaves the table and its chains.
 bool has_rules(bool six) {
   bool any = false;
   ask_nftables(NFT_MSG_GETRULE, NLM_F_DUMP, six,
@@ -54,7 +54,7 @@ Status run_nft(const std::string& directory, const std::string& script) {
     return fail(Code::Internal, "cannot write " + path);
   workloads::ProcessStart start;
   start.command = {"nft", "-f", path};
-  const auto end = workloads::run_command(std::move(start), kNftPatience);
+  const auto end = workloads::run_command(std::move(start), kNftTimeout);
   if (!end && end.error().code == Code::NotFound) {
     return fail(Code::NotFound, "nft is not there: install nftables");
   }
@@ -71,14 +71,16 @@ PosixNat::PosixNat(const Naming& naming, std::string directory)
 Result<bool> PosixNat::follow(const ServiceList& list, const Containers& containers) {
   if (table_ != 0 && table_ == table_handle(six_) && has_rules(six_)) {
     const std::string script = rules_.changes(list, containers);
-    if (script.empty() || run_nft(directory_, script)) return false;  // else the whole says why
+    // If the script fails, the whole table is written below, which reports any error.
+    if (script.empty() || run_nft(directory_, script)) return false;
   }
   const Status done = run_nft(directory_, rules_.whole(list, containers));
   table_ = done ? table_handle(six_) : 0;
   return done.map([] { return true; });
 }
 
-// proc(5). fib_trie: "|-- 10.88.0.5", "/32 host LOCAL". if_inet6: 32 digits, index, length, scope.
+// See proc(5). fib_trie has lines such as "|-- 10.88.0.5" and "/32 host LOCAL". if_inet6 has 32 hex
+// digits, the index, the prefix length and the scope.
 std::optional<IpAddress> address_of_container(std::int64_t pid, bool six) {
   std::ifstream words("/proc/" + std::to_string(pid) + (six ? "/net/if_inet6" : "/net/fib_trie"));
   std::optional<IpAddress> last;

@@ -1,8 +1,8 @@
-// How do virtual addresses get into the kernel, and stay there?
+// Installs the nftables rules for service IPs, and restores them when they are lost.
 //
-// A driver (the program `nft`, netlink). One thread, which it blocks. `nft` runs for each change,
-// so that its crash harms nobody, and is never asked what there is: an older one crashes on what a
-// newer one has made. The table outlives this object.
+// A driver (the program `nft`, and netlink). It blocks its one thread. `nft` runs as a separate
+// process for each change, so a crash of it does no harm. It is never used to list rules, because
+// an older `nft` crashes on rules that a newer one has created. The table outlives this object.
 #pragma once
 
 #include <cstdint>
@@ -16,24 +16,26 @@ namespace muster::discovery {
 
 class PosixNat {
  public:
-  // `directory` is there, and this agent's alone. Pre: naming.range.
+  // `directory` must exist, and belong to this agent alone. Pre: naming.range is set.
   PosixNat(const Naming& naming, std::string directory);
 
-  // To be called with every change and from time to time: a table that somebody has flushed or
-  // replaced is made anew. True: it was. NotFound: nft is not installed.
+  // Call this on every change, and periodically. It recreates a table that another program has
+  // flushed or replaced. Returns true if it wrote the whole table. Fails with NotFound if nft is
+  // not installed.
   [[nodiscard]] Result<bool> follow(const ServiceList& list, const Containers& containers);
 
  private:
   bool six_;
   std::string directory_;
   NatRules rules_;
-  std::uint64_t table_ = 0;  // the kernel's handle of the one that was made here; 0: none
+  std::uint64_t table_ = 0;  // the kernel's handle of the table that this object created; 0 if none
 };
 
-// Of the network in which this process lives; nothing: it has none of this kind, or has ended.
+// Returns the address of the process's network namespace. Returns nothing if it has no address of
+// this family, or if the process has exited.
 [[nodiscard]] std::optional<IpAddress> address_of_container(std::int64_t pid, bool six);
 
-// Success also where there is no table.
+// Also succeeds if there is no table.
 [[nodiscard]] Status remove_nat(const std::string& directory);
 
 }  // namespace muster::discovery

@@ -22,18 +22,18 @@
 namespace muster::discovery {
 namespace {
 
-constexpr auto kRouterChoresEvery = std::chrono::seconds(1);
-// It is called every 250 ms, so this makes every second call.
+constexpr auto kRouterUpkeepInterval = std::chrono::seconds(1);
+// count_requests() is called every 250 ms, so every second call reads the counters.
 constexpr Duration kCountPauseMin = std::chrono::milliseconds(450);
 constexpr Duration kCountPauseMax = std::chrono::seconds(5);
 constexpr Duration kCountPausePerRow = std::chrono::milliseconds(1);
 constexpr auto kLoadAgain = std::chrono::seconds(2);
 constexpr auto kReloadPauseMax = std::chrono::seconds(60);
 constexpr std::uint32_t kNoGroup = 65534;
-constexpr std::size_t kFrontsBytesMax = std::size_t{4} << 20;  // with the TCP listeners
-constexpr std::size_t kDeletionsMax = 64;                      // at once: changes wait meanwhile
+constexpr std::size_t kFrontendsBytesMax = std::size_t{4} << 20;  // including the TCP listeners
+constexpr std::size_t kDeletionsMax = 64;  // per pass, because other changes wait meanwhile
 
-// The user of Debian's package, where the agent can become another at all.
+// Chooses the user of Debian's haproxy package, if the agent is able to switch users.
 RouterHost host_for(const std::string& agent_id) {
   if (::geteuid() != 0) return {agent_id, ""};
   const auto own = workloads::find_user("haproxy");
@@ -44,7 +44,7 @@ int bind_error(const Address& at) {
   return bound_socket(parse_ip(at.host).value(), at.port, SOCK_STREAM).good() ? 0 : errno;
 }
 
-bool obeyed(const Result<std::string>& answers) {
+bool all_succeeded(const Result<std::string>& answers) {
   std::istringstream lines(answers.value_or("?"));
   for (std::string line; std::getline(lines, line);) {
     if (!line.empty() && line != "New server registered.") return false;
@@ -75,21 +75,21 @@ PosixRouter::PosixRouter(RouterOptions options, const std::string& directory,
   if (options_.https.port != 0) certificates_.emplace(options_.certificates, directory);
 }
 
-// One that was adopted is reloaded: nobody knows what it was told last.
+// An adopted HAProxy is reloaded, because the runtime commands that it has received are unknown.
 Status PosixRouter::follow(const ServiceList& listed) {
   const ServiceList list = outliers_.applied_to(listed);
   const bool runs = haproxy_.runs();
   if (loaded_ && !runs) load_at_ = {};
   loaded_ = loaded_ && runs;
   if (loaded_ && !follow_services(list)) outdated_ = true;
-  if (Clock::now() >= chores_at_) {
+  if (Clock::now() >= upkeep_at_) {
     if (certificates_) certificates_->set_hosts(certified_hosts_in(list));
-    do_chores();
+    run_upkeep();
   }
   if ((!loaded_ || outdated_) && Clock::now() >= load_at_) {
     last_load_ = load(list);
-    malloc_trim(0);  // the text of 10,000 servers
-    // A reload that fails may have made the worker before pause.
+    malloc_trim(0);  // frees the configuration text, which may list 10,000 servers
+    // Back off further for reloads, because a failed reload may have paused the previous worker.
     const Clock::duration longest = runs ? kReloadPauseMax : kLoadAgain;
     load_pause_ = last_load_ ? Clock::duration{}
                              : std::clamp<Clock::duration>(2 * load_pause_, kLoadAgain, longest);
@@ -103,12 +103,13 @@ Status PosixRouter::follow(const ServiceList& listed) {
 std::optional<TrafficReport> PosixRouter::count_requests(const ServiceList& list, Instant now) {
   if (!loaded_ || now < count_at_) return std::nullopt;
   const Clock::time_point began = Clock::now();
-  const auto servers =
-      haproxy_.tell({HaproxyCounters::kBackendsCommand}).and_then([&](const std::string& backends) {
-        return haproxy_.tell(counters_.commands_after(backends, [&](std::string_view backend) {
-          return routing_.service_of(backend) != nullptr;
-        }));
-      });
+  const auto servers = haproxy_.send_commands({HaproxyCounters::kBackendsCommand})
+                           .and_then([&](const std::string& backends) {
+                             return haproxy_.send_commands(
+                                 counters_.commands_after(backends, [&](std::string_view backend) {
+                                   return routing_.service_of(backend) != nullptr;
+                                 }));
+                           });
   std::optional<TrafficReport> report;
   if (servers) {
     CountsByService counts;
@@ -124,7 +125,8 @@ std::optional<TrafficReport> PosixRouter::count_requests(const ServiceList& list
     }
     report = outliers_.on_counts(list, std::move(counts), now);
   }
-  // With many servers it is done less often, for this node's sake and for the coordinator's.
+  // With many servers the counters are read less often, to limit the load on this node and on the
+  // coordinator.
   const Duration for_rows = kCountPausePerRow * (report ? std::ssize(report->counts) : 0);
   count_at_ = now + std::clamp<Duration>(std::max<Duration>(20 * (Clock::now() - began), for_rows),
                                          kCountPauseMin, kCountPauseMax);
@@ -139,9 +141,9 @@ std::set<std::uint64_t> PosixRouter::open_drains(const std::vector<Drain>& drain
     std::vector<std::string> commands;
     for (const std::string& name : backends_in_use(backends))
       commands.push_back("show stat " + name + " 4 -1");
-    return haproxy_.tell_all(commands);
+    return haproxy_.send_to_all_workers(commands);
   };
-  const auto in_use = haproxy_.tell_all({HaproxyCounters::kBackendsCommand})
+  const auto in_use = haproxy_.send_to_all_workers({HaproxyCounters::kBackendsCommand})
                           .and_then(ask_servers)
                           .map(servers_in_use);
   for (const Drain& drain : drains) {
@@ -152,11 +154,11 @@ std::set<std::uint64_t> PosixRouter::open_drains(const std::vector<Drain>& drain
 }
 
 void PosixRouter::set_certificates(const std::shared_ptr<const RouteCertificates>& certificates) {
-  if (certificates_ && certificates_->set_secrets(certificates)) chores_at_ = {};
+  if (certificates_ && certificates_->set_secrets(certificates)) upkeep_at_ = {};
 }
 
-void PosixRouter::do_chores() {
-  chores_at_ = Clock::now() + kRouterChoresEvery;
+void PosixRouter::run_upkeep() {
+  upkeep_at_ = Clock::now() + kRouterUpkeepInterval;
   if (!follow_certificates() || has_default_certificate() != serves_default_) outdated_ = true;
   if (loaded_) delete_retired();
   if (loaded_) haproxy_.kill_if_hung();
@@ -171,11 +173,12 @@ bool PosixRouter::has_default_certificate() const {
   return certificates_ && certificates_->has(options_.default_certificate);
 }
 
-// To get a port that is taken, HAProxy would have its own worker give up all others for a while.
+// Tests each port first. To get a port that is in use, HAProxy would make its own worker give up
+// all other ports for a while.
 PosixRouter::Bindable PosixRouter::bindable() {
   std::string running;
   if (!haproxy_.runs() ||
-      !read_file(directory_ + "/" + kRouterConfigFile, kFrontsBytesMax, running))
+      !read_file(directory_ + "/" + kRouterConfigFile, kFrontendsBytesMax, running))
     running.clear();
   unbound_.clear();
   const auto refuse = [&](const Address& at, int error) {
@@ -201,7 +204,7 @@ PosixRouter::Bindable PosixRouter::bindable() {
   return usable;
 }
 
-// Nothing needs to be durable: all is written anew before it is read.
+// The files need not be durable, because they are always written again before HAProxy reads them.
 Status PosixRouter::load(const ServiceList& list) {
   Routing next;
   Routing::Files files = next.load(list, are_readable_certificates);
@@ -213,7 +216,7 @@ Status PosixRouter::load(const ServiceList& list) {
   if (!with_default) usable.options.default_certificate.clear();
   std::map<std::string, std::string> texts = std::move(files.cas);
   texts[kRouterConfigFile] =
-      fronts_text(usable.options, host_for(agent_id_)) + usable.listeners + files.backends;
+      frontends_text(usable.options, host_for(agent_id_)) + usable.listeners + files.backends;
   texts[kRoutesFile] = std::move(files.routes);
   texts[kCertificateList] =
       certificates_ ? certificates_->list_text(options_.default_certificate) : "";
@@ -240,36 +243,38 @@ Status PosixRouter::load(const ServiceList& list) {
 }
 
 bool PosixRouter::follow_services(const ServiceList& list) {
-  const Routing::Orders orders = routing_.follow(list);
+  const Routing::RuntimeChanges changes = routing_.follow(list);
   std::erase_if(retired_at_,
                 [&](const auto& one) { return !routing_.retired().contains(one.first); });
-  return (orders.commands.empty() || obeyed(haproxy_.tell(orders.commands))) && !orders.reload;
+  return (changes.commands.empty() || all_succeeded(haproxy_.send_commands(changes.commands))) &&
+         !changes.reload;
 }
 
 bool PosixRouter::follow_certificates() {
   if (!certificates_) return true;
   bool taken = true;
   const std::string list = std::string(" ssl crt-list ") + kCertificateList + " ";
-  for (const auto& [file, pem, fresh] : certificates_->look()) {
+  for (const auto& [file, pem, fresh] : certificates_->refresh()) {
     if (!loaded_ || !taken) continue;
-    const auto says = [&](const std::string& command, const char* word) {
-      return haproxy_.tell({command}).value_or("").find(word) != std::string::npos;
+    const auto output_has = [&](const std::string& command, const char* expected) {
+      return haproxy_.send_commands({command}).value_or("").find(expected) != std::string::npos;
     };
     if (pem.empty()) {
-      taken =
-          says(("del" + list).append(file), "deleted") && says("del ssl cert " + file, "deleted");
+      taken = output_has(("del" + list).append(file), "deleted") &&
+              output_has("del ssl cert " + file, "deleted");
       continue;
     }
-    taken = (!fresh || says("new ssl cert " + file, "New empty")) &&
-            says(("set ssl cert " + file).append(" <<\n").append(pem), "Transaction") &&
-            says("commit ssl cert " + file, "Success!") &&
-            (!fresh || says(("add" + list).append(file), "Success!"));
+    taken = (!fresh || output_has("new ssl cert " + file, "New empty")) &&
+            output_has(("set ssl cert " + file).append(" <<\n").append(pem), "Transaction") &&
+            output_has("commit ssl cert " + file, "Success!") &&
+            (!fresh || output_has(("add" + list).append(file), "Success!"));
   }
   return taken;
 }
 
-// HAProxy 2.6 frees a server although a request between two tries still points to it. A try and the
-// pause after it take one connect_timeout each at most.
+// Waits for all retries before it deletes a server, because HAProxy 2.6 frees a server even while a
+// request between two attempts still points to it. An attempt and the pause after it take at most
+// one connect_timeout each.
 void PosixRouter::delete_retired() {
   const Clock::time_point now = Clock::now();
   std::size_t left = kDeletionsMax;
@@ -278,7 +283,7 @@ void PosixRouter::delete_retired() {
         routing_.uses_tls(server) ? kTlsConnectTimeout : options_.connect_timeout;
     const Duration all_tries = 2 * (kRouterRetries + 1) * one_try;
     if (now - retired_at_.try_emplace(server, now).first->second < all_tries) continue;
-    const std::string answer = haproxy_.tell({"del server " + server}).value_or("");
+    const std::string answer = haproxy_.send_commands({"del server " + server}).value_or("");
     if (answer.find("Server deleted.") != std::string::npos) {
       routing_.deleted(server);
       counters_.on_deleted(server);

@@ -1,7 +1,7 @@
-// How does a node's HAProxy come to route what the list says, and keep doing so?
+// Keeps a node's HAProxy, the HTTP load balancer, running and in sync with the service list.
 //
-// A driver (files, and those of HAProxy and certificates). One thread, which it blocks. Whatever
-// HAProxy does not take at runtime is written out whole, and reloaded.
+// A driver (files, PosixHaproxy and OpensslCertificates). It blocks its one thread. For a change
+// that HAProxy does not accept at runtime, the whole configuration is written and reloaded.
 #pragma once
 
 #include <chrono>
@@ -25,28 +25,28 @@ namespace muster::discovery {
 
 class PosixRouter {
  public:
-  // `directory` is there, and is for this agent alone to see: it holds keys.
+  // `directory` must exist, and only this agent may read it, because it holds private keys.
   PosixRouter(RouterOptions options, const std::string& directory, const std::string& agent_id,
               std::shared_ptr<workloads::Launcher> launcher);
 
-  // To be called with every change, and several times a second: starts HAProxy when it does not
-  // run.
+  // Call this on every change, and several times a second. It starts HAProxy if that is not
+  // running.
   [[nodiscard]] Status follow(const ServiceList& listed);
 
-  // Reads HAProxy's counters if that is due; the next follow() acts on them. Nothing: it is not
-  // due, or HAProxy does not answer.
+  // Reads HAProxy's counters; the next follow() acts on them. Returns nothing if no reading is due,
+  // or if HAProxy does not answer.
   [[nodiscard]] std::optional<TrafficReport> count_requests(const ServiceList& list, Instant now);
 
-  // The ids of those that HAProxy may still send requests to, or that have one open. Pre: follow()
-  // was called with `list`.
+  // Returns the IDs of the drains whose instances have an open request, or may still get one from
+  // HAProxy. Pre: follow() was called with `list`.
   [[nodiscard]] std::set<std::uint64_t> open_drains(const std::vector<Drain>& drains,
                                                     const ServiceList& list);
-  // Those that routes take from secrets. A later follow() serves them.
+  // Sets the certificates that routes take from secrets. A later follow() serves them.
   void set_certificates(const std::shared_ptr<const RouteCertificates>& certificates);
 
   [[nodiscard]] bool up() { return haproxy_.runs(); }
   [[nodiscard]] std::uint64_t take_reloads();             // since the last call
-  [[nodiscard]] std::string certificate_trouble() const;  // empty: none
+  [[nodiscard]] std::string certificate_trouble() const;  // empty if there is none
   [[nodiscard]] std::string expiring_certificates() const {
     return certificates_ ? certificates_->expiring() : "";
   }
@@ -56,14 +56,14 @@ class PosixRouter {
   [[nodiscard]] Status load(const ServiceList& list);
   struct Bindable {
     RouterOptions options;
-    std::string listeners;  // their sections
+    std::string listeners;  // the frontend sections of the TCP ports
   };
-  // Without the addresses that HAProxy cannot have. Sets unbound_.
+  // Returns the listeners without the addresses that HAProxy cannot bind. Sets unbound_.
   [[nodiscard]] Bindable bindable();
   [[nodiscard]] bool has_default_certificate() const;
-  void do_chores();
-  [[nodiscard]] bool follow_services(const ServiceList& list);  // false: it takes a reload
-  [[nodiscard]] bool follow_certificates();                     // likewise
+  void run_upkeep();
+  [[nodiscard]] bool follow_services(const ServiceList& list);  // false if a reload is needed
+  [[nodiscard]] bool follow_certificates();                     // false if a reload is needed
   void delete_retired();
 
   RouterOptions options_;
@@ -72,21 +72,22 @@ class PosixRouter {
   PosixHaproxy haproxy_;
   std::optional<OpensslCertificates> certificates_;
   Routing routing_;
-  HaproxyCounters counters_;  // of the present worker
+  HaproxyCounters counters_;  // of the current worker
   Outliers outliers_;
   Instant count_at_{};
-  std::map<std::uint16_t, std::string> listeners_;       // Routing::Files::listeners
-  std::map<std::string, Clock::time_point> retired_at_;  // of its retired(), or a little later
-  bool loaded_ = false;    // its worker has what routing_ takes it to have, and can be told more
-  bool outdated_ = false;  // it lacks something that takes a reload
+  std::map<std::uint16_t, std::string> listeners_;  // Routing::Files::listeners
+  // When each server of Routing::retired() was retired, or slightly later.
+  std::map<std::string, Clock::time_point> retired_at_;
+  bool loaded_ = false;    // the worker matches routing_, and accepts runtime commands
+  bool outdated_ = false;  // a change is pending that needs a reload
   Status last_load_;
   Status rotated_;
   std::string service_trouble_;  // Routing::Files::trouble
-  bool serves_default_ = false;  // certificate
-  std::string unbound_;          // why it does not listen everywhere; empty: it does
-  Clock::time_point load_at_{};  // not before, after one that failed
+  bool serves_default_ = false;  // the default certificate is loaded
+  std::string unbound_;          // why some addresses are not bound; empty if all are
+  Clock::time_point load_at_{};  // the earliest retry after a failed load
   Clock::duration load_pause_{};
-  Clock::time_point chores_at_{};
+  Clock::time_point upkeep_at_{};
   std::uint64_t reloads_ = 0;
 };
 

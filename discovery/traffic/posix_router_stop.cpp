@@ -12,12 +12,12 @@
 namespace muster::discovery {
 namespace {
 
-Duration stop_grace_of(const ServiceTerms& terms) {
+Duration stop_grace_of(const ServiceSettings& terms) {
   return terms.stop_grace == Duration{0} ? kDefaultStopGrace : terms.stop_grace;
 }
 
-// A connection from one of these local ports has bytes that its client has not received. HAProxy
-// may then hold more of that response, although its instance has sent all of it.
+// True if a connection on one of these local ports has bytes that its client has not received.
+// HAProxy may then still hold more of that response, although the instance has sent all of it.
 bool has_unsent_bytes(const std::set<std::uint32_t>& ports) {
   constexpr std::uint32_t kEstablished = 1;
   for (const char* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
@@ -45,11 +45,13 @@ Duration longest_stop_grace(const ServiceList& list) {
   return longest;
 }
 
-// An idle connection would keep HAProxy for minutes, so its end is not waited for.
+// Does not wait for HAProxy to exit on its own, because an idle connection would keep it running
+// for minutes.
 void stop_after_requests(PosixHaproxy& haproxy, const RouterOptions& options,
                          const ServiceList& list) {
-  constexpr auto kStopLookEvery = std::chrono::milliseconds(200);
-  constexpr auto kQuietFor = std::chrono::seconds(1);  // busy clients have got their last answer
+  constexpr auto kStopPollInterval = std::chrono::milliseconds(200);
+  // Enough time for busy clients to get their last response.
+  constexpr auto kQuietFor = std::chrono::seconds(1);
   const auto began = std::chrono::steady_clock::now();
   const auto until = began + longest_stop_grace(list);
   std::map<std::string, Duration> graces;  // by backend
@@ -59,11 +61,13 @@ void stop_after_requests(PosixHaproxy& haproxy, const RouterOptions& options,
     for (const Pool& pool : layout_of(name, service.terms).pools)
       graces[pool.name] = stop_grace_of(service.terms);
   }
-  if (!haproxy.runs() || !haproxy.tell_all(commands_before_stop())) return haproxy.stop();
-  haproxy.stop_softly();
-  for (auto busy_at = began; haproxy.runs(); std::this_thread::sleep_for(kStopLookEvery)) {
+  if (!haproxy.runs() || !haproxy.send_to_all_workers(commands_before_stop()))
+    return haproxy.stop();
+  haproxy.stop_gracefully();
+  for (auto busy_at = began; haproxy.runs(); std::this_thread::sleep_for(kStopPollInterval)) {
     const auto now = std::chrono::steady_clock::now();
-    const auto in_use = haproxy.tell_all({HaproxyCounters::kBackendsCommand}).map(backends_in_use);
+    const auto in_use =
+        haproxy.send_to_all_workers({HaproxyCounters::kBackendsCommand}).map(backends_in_use);
     const bool has_requests = std::ranges::any_of(graces, [&](const auto& backend) {
       return now < began + backend.second && (!in_use || in_use->contains(backend.first));
     });

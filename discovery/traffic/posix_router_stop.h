@@ -1,4 +1,4 @@
-// Stops a load balancer for good, after its open requests.
+// Stops a load balancer permanently, after its open requests have finished.
 //
 // A driver (HAProxy, /proc/net). It blocks its thread.
 #pragma once
@@ -9,11 +9,11 @@
 
 namespace muster::discovery {
 
-// It refuses new connections at once. Open requests get the stopGracePeriod of their service in
-// `list`.
+// HAProxy refuses new connections at once. Open requests get the stopGracePeriod of their service
+// in `list`.
 void stop_after_requests(PosixHaproxy& haproxy, const RouterOptions& options,
                          const ServiceList& list);
-// The longest that this may wait.
+// The longest time that stop_after_requests() may wait.
 [[nodiscard]] Duration longest_stop_grace(const ServiceList& list);
 
 }  // namespace muster::discovery

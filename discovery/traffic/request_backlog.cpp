@@ -23,7 +23,8 @@ std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration tim
   const std::uint64_t unanswered =
       less(waiting_ + counts.requests, counts.answers + counts.failed_connections);
   const std::uint64_t given_up = less(unanswered, interval.open);
-  // Those had waited for long only if the backlog has lasted. The oldest were counted already.
+  // Abandoned requests count as timed out only if the backlog has lasted. The oldest ones were
+  // already counted as stuck.
   const std::uint64_t lasting = less(std::min(waiting_, waiting_before_), usual);
   const std::uint64_t timed_out = less(std::min(given_up, lasting), stuck_);
   waiting_before_ = std::exchange(waiting_, unanswered - given_up);

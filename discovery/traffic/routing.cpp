@@ -7,15 +7,15 @@
 namespace muster::discovery {
 namespace {
 
-// The ring of a consistent hash is made of the servers' numbers, of which 20 bits count. By their
-// addresses, it is the same after a reload and on every router.
+// The ring of a consistent hash is built from the servers' IDs, of which 20 bits count. The IDs are
+// derived from the addresses, so the ring is the same after a reload and on every load balancer.
 constexpr std::uint64_t kServerNumbers = (1 << 20) - 1;
 std::uint64_t number_of(const Backend& backend) {
   return 1 + fnv1a64(backend.ip.text() + "_" + std::to_string(backend.port)) % kServerNumbers;
 }
 
-std::string server_words(const Backend& backend, const Pool& pool, std::uint64_t number) {
-  return " " + backend.text() + " weight " + std::to_string(backend.weight) + pool.server_words +
+std::string server_options(const Backend& backend, const Pool& pool, std::uint64_t number) {
+  return " " + backend.text() + " weight " + std::to_string(backend.weight) + pool.server_options +
          (pool.numbered ? " id " + std::to_string(number) : "");
 }
 
@@ -28,7 +28,7 @@ std::vector<Backend> servers_of(const ServiceList& list, const std::string& name
 }
 
 // A backend that is no longer needed may stay, but a TCP port has to be closed.
-bool takes_reload(const ServiceLayout& loaded, const ServiceLayout& wanted) {
+bool needs_reload(const ServiceLayout& loaded, const ServiceLayout& wanted) {
   return loaded.listen != wanted.listen || std::ranges::any_of(wanted.pools, [&](const Pool& pool) {
            return std::ranges::find(loaded.pools, pool) == loaded.pools.end();
          });
@@ -40,7 +40,7 @@ ServiceLayout Routing::usable_layout(const std::string& name, const Service* ser
   if (service == nullptr) return {};
   if (!service->terms.tls || !unreadable_.contains(service->terms.tls->ca))
     return layout_of(name, service->terms);
-  ServiceTerms terms = service->terms;
+  ServiceSettings terms = service->terms;
   terms.routes.clear();
   return layout_of(name, terms);
 }
@@ -49,7 +49,7 @@ Routing::Files Routing::load(const ServiceList& list,
                              const std::function<bool(const std::string&)>& is_readable) {
   Files files;
   *this = {};
-  told_ = list;
+  applied_ = list;
   for (const auto& [name, service] : list.services) {
     const std::optional<BackendTls>& tls = service.terms.tls;
     if (tls && !tls->ca.empty() && is_readable && !is_readable(tls->ca)) {
@@ -62,12 +62,13 @@ Routing::Files Routing::load(const ServiceList& list,
       files.backends += pool.text;
       services_[pool.name] = name;
       if (pool.tls) tls_pools_.insert(pool.name);
-      std::set<std::uint64_t> numbers;  // one that is taken is refused at runtime, which leads here
+      // HAProxy refuses a duplicate ID at runtime. That causes a reload, which resolves it here.
+      std::set<std::uint64_t> numbers;
       for (const Backend& one : servers_of(list, name, pool)) {
         std::uint64_t number = number_of(one);
         while (!numbers.insert(number).second) ++number;
         files.backends +=
-            "  server " + pool.server_name(one) + server_words(one, pool, number) + "\n";
+            "  server " + pool.server_name(one) + server_options(one, pool, number) + "\n";
       }
     }
     for (const auto& [key, entry] : layout.routes)
@@ -79,40 +80,42 @@ Routing::Files Routing::load(const ServiceList& list,
   return files;
 }
 
-Routing::Orders Routing::follow(const ServiceList& list) {
-  Orders orders;
-  std::set<std::string> going;
-  std::map<std::string, std::string> coming;
-  list.changes_since(told_, [&](const std::string& name) {
+Routing::RuntimeChanges Routing::follow(const ServiceList& list) {
+  RuntimeChanges changes;
+  std::set<std::string> removed_routes;
+  std::map<std::string, std::string> added_routes;
+  list.changes_since(applied_, [&](const std::string& name) {
     ServiceLayout wanted = usable_layout(name, list.find(name));
     const auto found = loaded_.find(name);
     if (found == loaded_.end()) {
-      orders.reload = orders.reload || !wanted.pools.empty();
+      changes.reload = changes.reload || !wanted.pools.empty();
       return;
     }
     ServiceLayout& loaded = found->second;
-    for (const Pool& pool : loaded.pools) follow_servers(name, pool, list, orders.commands);
-    // A route must not come before its rules.
-    if (takes_reload(loaded, wanted)) {
-      orders.reload = true;
+    for (const Pool& pool : loaded.pools) follow_servers(name, pool, list, changes.commands);
+    // A route must not become active before its rules are loaded.
+    if (needs_reload(loaded, wanted)) {
+      changes.reload = true;
       return;
     }
     for (const auto& [key, entry] : loaded.routes) {
-      if (!wanted.routes.contains(key) || wanted.routes.at(key) != entry) going.insert(key);
+      if (!wanted.routes.contains(key) || wanted.routes.at(key) != entry)
+        removed_routes.insert(key);
     }
     for (const auto& [key, entry] : wanted.routes) {
-      if (!loaded.routes.contains(key) || loaded.routes.at(key) != entry) coming[key] = entry;
+      if (!loaded.routes.contains(key) || loaded.routes.at(key) != entry) added_routes[key] = entry;
     }
     loaded.routes = std::move(wanted.routes);
   });
   const std::string map = std::string(" map ") + kRoutesFile + " ";
-  for (const auto& [key, backend] : coming) {
-    std::string command = going.erase(key) != 0 ? "set" : "add";
-    orders.commands.push_back(command.append(map).append(key).append(" ").append(backend));
+  for (const auto& [key, backend] : added_routes) {
+    std::string command = removed_routes.erase(key) != 0 ? "set" : "add";
+    changes.commands.push_back(command.append(map).append(key).append(" ").append(backend));
   }
-  for (const std::string& key : going) orders.commands.push_back(("del" + map).append(key));
-  told_ = list;
-  return orders;
+  for (const std::string& key : removed_routes)
+    changes.commands.push_back(("del" + map).append(key));
+  applied_ = list;
+  return changes;
 }
 
 const std::string* Routing::service_of(std::string_view backend) const {
@@ -130,18 +133,18 @@ std::map<std::string, EndpointId> Routing::endpoints_of(const std::string& backe
   for (const auto& [id, endpoint] : service->endpoints) {
     const std::optional<IpAddress> ip = parse_ip(endpoint.address.host);
     if (!ip) continue;
-    // An instance that has ended may still be listed at the address of its successor.
+    // An instance that has exited may still be listed at the address of its successor.
     EndpointId& owner = endpoints[pool.server_name({*ip, endpoint.port_named(pool.port)})];
     if (owner == 0 || endpoint.state == EndpointState::Ready) owner = id;
   }
   return endpoints;
 }
 
-// The new ones first: a service is not without servers in between.
+// Adds servers before it disables any, so that the service is never left without servers.
 void Routing::follow_servers(const std::string& name, const Pool& pool, const ServiceList& list,
                              std::vector<std::string>& commands) {
   std::map<std::string, std::uint32_t> before;
-  for (const Backend& one : servers_of(told_, name, pool))
+  for (const Backend& one : servers_of(applied_, name, pool))
     before[pool.server_name(one)] = one.weight;
   const std::string backend = pool.name + "/";
   for (const Backend& one : servers_of(list, name, pool)) {
@@ -149,7 +152,7 @@ void Routing::follow_servers(const std::string& name, const Pool& pool, const Se
     const auto had = before.extract(pool.server_name(one));
     if (had && had.mapped() == one.weight) continue;
     const bool fresh = !had && retired_.erase(server) == 0;
-    commands.push_back(fresh ? "add server " + server + server_words(one, pool, number_of(one))
+    commands.push_back(fresh ? "add server " + server + server_options(one, pool, number_of(one))
                              : "set server " + server + " weight " + std::to_string(one.weight));
     if (!had) commands.push_back("enable server " + server);
   }

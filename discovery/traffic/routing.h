@@ -1,7 +1,7 @@
-// What is HAProxy told of services: in its configuration, and while it runs?
+// Translates the service list into HAProxy's configuration and runtime commands.
 //
-// Core. It remembers what a running HAProxy has, and goes from one list to the next at the cost of
-// the services that have changed. Only a backend cannot be added or changed without a reload.
+// Core. It remembers the state of the running HAProxy, so the cost of an update is proportional to
+// the services that have changed. Only adding or changing a backend needs a reload.
 #pragma once
 
 #include <cstdint>
@@ -19,31 +19,32 @@ namespace muster::discovery {
 class Routing {
  public:
   struct Files {
-    std::string backends;                            // the end of the configuration
-    std::string routes;                              // kRoutesFile
+    std::string backends;                            // the last part of the configuration
+    std::string routes;                              // the contents of kRoutesFile
     std::map<std::uint16_t, std::string> listeners;  // TCP ports, and the backend of each
-    std::map<std::string, std::string> cas;          // by the names of their files
-    std::string trouble;                             // for people; empty: none
+    std::map<std::string, std::string> cas;          // CA certificates by file name
+    std::string trouble;                             // an error message; empty if there is none
   };
-  // From now on HAProxy is taken to have these, and nothing else.
-  // A service whose CA `is_readable` refuses gets no routes, because HAProxy would not start.
+  // Returns the files for a start or reload, and assumes that HAProxy will have exactly these. A
+  // service whose CA fails `is_readable` gets no routes, because HAProxy would not start.
   [[nodiscard]] Files load(const ServiceList& list,
                            const std::function<bool(const std::string& pem)>& is_readable = {});
 
-  struct Orders {
+  struct RuntimeChanges {
     std::vector<std::string> commands;  // for the runtime API, in this order
-    bool reload = false;                // they do not suffice
+    bool reload = false;                // the commands are not enough
   };
-  // From now on HAProxy is taken to have obeyed.
-  [[nodiscard]] Orders follow(const ServiceList& list);
+  // Returns the changes since the previous list, and assumes that HAProxy will apply them.
+  [[nodiscard]] RuntimeChanges follow(const ServiceList& list);
 
-  // The service of a backend; null: it belongs to none.
+  // Returns the service of a backend, or null if the backend belongs to none.
   [[nodiscard]] const std::string* service_of(std::string_view backend) const;
-  // The endpoints of `list` behind the servers of a backend, by the names of these servers.
+  // Maps the server names of a backend to the endpoints in `list`.
   [[nodiscard]] std::map<std::string, EndpointId> endpoints_of(const std::string& backend,
                                                                const ServiceList& list) const;
 
-  // Servers that get nothing new, "BACKEND/SERVER". HAProxy deletes one only without connections.
+  // The disabled servers, as "BACKEND/SERVER". HAProxy deletes a server only when it has no
+  // connections.
   [[nodiscard]] const std::set<std::string>& retired() const { return retired_; }
   void deleted(const std::string& server) { retired_.erase(server); }
   [[nodiscard]] bool uses_tls(const std::string& server) const {
@@ -55,9 +56,9 @@ class Routing {
   void follow_servers(const std::string& name, const Pool& pool, const ServiceList& list,
                       std::vector<std::string>& commands);
 
-  ServiceList told_;                             // its backends are the servers that are enabled
-  std::map<std::string, ServiceLayout> loaded_;  // by service
-  std::set<std::string> unreadable_;             // CAs
+  ServiceList applied_;  // the ready endpoints of this list are the enabled servers
+  std::map<std::string, ServiceLayout> loaded_;               // by service
+  std::set<std::string> unreadable_;                          // CAs that cannot be read
   std::map<std::string, std::string, std::less<>> services_;  // by backend
   std::set<std::string> retired_;
   std::set<std::string> tls_pools_;

@@ -15,10 +15,10 @@ constexpr Duration kRecentMemory = 3s;
 constexpr Duration kUsualMemory = 30s;
 constexpr Duration kForgottenAfter = 10min;
 
-// The least evidence, as fails_more() takes it.
+// The minimum evidence for each decision, as passed to fails_more().
 constexpr double kToSuspect = 8;
 constexpr double kToConfirm = 16;
-constexpr double kToFailTrial = 6;
+constexpr double kToFailProbation = 6;
 constexpr double kToPutBack = 10;
 constexpr Duration kSuspectAtLeast = 1500ms;
 constexpr Duration kSuspectAtMost = 5min;
@@ -26,14 +26,14 @@ constexpr double kRequestsToClear = 10;
 
 // A few slow requests raise a mean a lot, so only a run of slow intervals counts.
 constexpr double kSlowFactor = 4;
-constexpr double kTypicalSecondsMin = 0.005;  // HAProxy measures less too coarsely
+constexpr double kTypicalSecondsMin = 0.005;  // HAProxy's timing is too coarse below this
 constexpr int kSlowToSuspect = 9;
 constexpr int kSlowToConfirm = 13;
-constexpr int kSlowToFailTrial = 4;
+constexpr int kSlowToFailProbation = 4;
 constexpr Duration kWarmUp = 1min;  // a new instance may be slow during this time
 constexpr Duration kSameAge = 10s;
 
-// Timeouts of a request. The first ones of a new process may have to wait for its caches and
+// Request timeouts. The first requests to a new process may have to wait for its caches and
 // connections.
 constexpr Duration kTimeoutMin = 1s;
 constexpr Duration kTimeoutMax = 5min;
@@ -42,17 +42,17 @@ constexpr Duration kColdFor = 15s;
 constexpr std::uint64_t kStuckToConfirm = 3;
 constexpr Duration kSilentToConfirm = 4s;
 
-constexpr double kTrialRequests = 20;
-constexpr double kTrialFailuresMin = 3;
-constexpr Duration kTrialAtMost = 1min;
-constexpr Duration kAftermath = 15s;
-constexpr double kRiseMin = 0.02;  // of the siblings' failed share, in that time
+constexpr double kProbationRequests = 20;
+constexpr double kProbationFailuresMin = 3;
+constexpr Duration kProbationAtMost = 1min;
+constexpr Duration kRemovalReviewTime = 15s;
+constexpr double kRiseMin = 0.02;  // the least rise of the siblings' failed share that counts
 
 Duration doubled(Duration first, std::uint32_t times, Duration most) {
   return std::min(first * (1U << std::min(times - 1, 10U)), most);
 }
 
-// The lower one of two.
+// For an even number of values, returns the lower of the middle two.
 double median(std::vector<double>& values) {
   const auto middle = values.begin() + (std::ssize(values) - 1) / 2;
   std::nth_element(values.begin(), middle, values.end());
@@ -86,7 +86,7 @@ std::ptrdiff_t SiblingComparison::room() const {
   std::ptrdiff_t serving = 0;
   std::ptrdiff_t out = 0;
   for (const auto& [id, member] : members_) {
-    const bool is_out = member.stage == Stage::Out || member.stage == Stage::OnTrial;
+    const bool is_out = member.stage == Stage::Out || member.stage == Stage::OnProbation;
     out += is_out;
     serving += !is_out && member.is_ready;
   }
@@ -101,7 +101,7 @@ void SiblingComparison::follow(const ServiceList& list, const Service& service) 
                                     ? EndpointState::Stopping
                                     : list.state_of(endpoint->second);
     member.is_ready = state == EndpointState::Ready;
-    // The coordinator makes an outlier not ready if it stays bad.
+    // The coordinator marks an outlier as not ready if it stays bad.
     const bool stays = member.is_ready || (state == EndpointState::NotReady && member.times != 0);
     entry = stays ? std::next(entry) : members_.erase(entry);
   }
@@ -163,13 +163,13 @@ SiblingComparison::Totals SiblingComparison::totals(const CountsByEndpoint& coun
   return all;
 }
 
-void SiblingComparison::weigh(Member& member, const RequestTally& own, const Totals& all,
-                              Instant now) {
+void SiblingComparison::add_evidence(Member& member, const RequestTally& own, const Totals& all,
+                                     Instant now) {
   Evidence& evidence = member.evidence;
   evidence.own += own;
   evidence.of_siblings += all.interval - own;
   if (own.answers == 0) return;
-  // Two intervals together, because HAProxy's mean moves in steps.
+  // Averages two intervals, because HAProxy's mean moves in steps.
   const double mean = (own + std::exchange(evidence.last_answered, own)).mean_seconds();
   const bool warms_up =
       now < member.first_seen + kWarmUp && member.first_seen > all.first_seen + kSameAge;
@@ -183,15 +183,15 @@ void SiblingComparison::take_out(Member& member, bool is_slow, const Totals& all
   const bool cannot_connect = !is_slow && mostly_fails_to_connect(evidence.own);
   if (std::exchange(member.cannot_connect, cannot_connect) != cannot_connect) {
     member.times = 0;
-    member.is_convicted = false;
+    member.is_known_bad = false;
   }
-  member.stays_bad = std::exchange(member.is_convicted, true);
+  member.stays_bad = std::exchange(member.is_known_bad, true);
   member.why = is_slow ? "it answers in " + value_text(evidence.own.mean_seconds(), "s") +
                              "; its siblings need at most " + value_text(all.typical_seconds, "s")
                        : failures_text(evidence.own, evidence.of_siblings);
   ++member.times;
-  // A failed connection is repeated at a sibling, so such a trial costs clients little.
-  member.trial_at =
+  // A failed connection is retried at a sibling, so an early probation costs clients little.
+  member.probation_at =
       now + (cannot_connect ? doubled(2s, member.times, 30s) : doubled(30s, member.times, 5min));
   enter(member, Stage::Out, now);
 }
@@ -201,22 +201,23 @@ void SiblingComparison::judge_suspect(EndpointId id, Member& member, const Total
   const Evidence& evidence = member.evidence;
   if (now < member.since + kSuspectAtLeast) return;
   const bool fails = fails_more(evidence.own, evidence.of_siblings, margin, kToConfirm);
-  // If all clients wait for it, no further request comes that could confirm the suspicion.
+  // If all clients are waiting for this endpoint, no further request arrives that could confirm the
+  // suspicion.
   const bool holds_all_clients = member.backlog.stuck() >= kStuckToConfirm &&
                                  all.with_stuck_requests == 1 &&
                                  now >= member.answered_at + kSilentToConfirm;
   const bool is_slow = !fails && !holds_all_clients && evidence.slow_intervals >= kSlowToConfirm;
   if (fails || holds_all_clients || is_slow) {
-    if (room() <= 0 || now < calm_until_) return enter(member, Stage::Serving, now);
+    if (room() <= 0 || now < no_removal_until_) return enter(member, Stage::Serving, now);
     if (!fails && holds_all_clients)
       member.evidence.own.overdue += static_cast<double>(member.backlog.stuck());
     const double share = (evidence.own + evidence.of_siblings).failure_share();
-    aftermath_ = {id,
-                  now + kAftermath,
-                  intervals_,
-                  evidence.of_siblings,
-                  std::max((share - evidence.of_siblings.failure_share()) / 2, kRiseMin),
-                  is_slow ? evidence.own.mean_seconds() : 0};
+    review_ = {id,
+               now + kRemovalReviewTime,
+               intervals_,
+               evidence.of_siblings,
+               std::max((share - evidence.of_siblings.failure_share()) / 2, kRiseMin),
+               is_slow ? evidence.own.mean_seconds() : 0};
     return take_out(member, is_slow, all, now);
   }
   const bool is_cleared = evidence.slow_intervals < kSlowToSuspect &&
@@ -225,18 +226,21 @@ void SiblingComparison::judge_suspect(EndpointId id, Member& member, const Total
   if (is_cleared || now >= member.since + kSuspectAtMost) enter(member, Stage::Serving, now);
 }
 
-void SiblingComparison::judge_trial(Member& member, const Totals& all, double margin, Instant now) {
+void SiblingComparison::judge_probation(Member& member, const Totals& all, double margin,
+                                        Instant now) {
   const Evidence& evidence = member.evidence;
-  if (!member.is_ready) return enter(member, Stage::OnTrial, now);  // it has not begun yet
-  const bool fails = evidence.own.failures() >= kTrialFailuresMin &&
-                     fails_more(evidence.own, evidence.of_siblings, margin, kToFailTrial);
-  if (fails || evidence.slow_intervals >= kSlowToFailTrial)
+  // probation starts once the endpoint is ready
+  if (!member.is_ready) return enter(member, Stage::OnProbation, now);
+  const bool fails = evidence.own.failures() >= kProbationFailuresMin &&
+                     fails_more(evidence.own, evidence.of_siblings, margin, kToFailProbation);
+  if (fails || evidence.slow_intervals >= kSlowToFailProbation)
     return take_out(member, !fails, all, now);
-  // One connection shows that its port is open.
-  const double needed = member.cannot_connect && evidence.own.failures() == 0 ? 1 : kTrialRequests;
+  // One successful connection shows that the port is open.
+  const double needed =
+      member.cannot_connect && evidence.own.failures() == 0 ? 1 : kProbationRequests;
   const bool has_passed = evidence.own.requests() >= needed && evidence.slow_intervals == 0;
-  if (has_passed) member.is_convicted = false;
-  if (has_passed || now >= member.since + kTrialAtMost) enter(member, Stage::Serving, now);
+  if (has_passed) member.is_known_bad = false;
+  if (has_passed || now >= member.since + kProbationAtMost) enter(member, Stage::Serving, now);
 }
 
 void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, double margin,
@@ -244,17 +248,17 @@ void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, 
   const Evidence& evidence = member.evidence;
   switch (member.stage) {
     case Stage::Suspect: return judge_suspect(id, member, all, margin, now);
-    case Stage::OnTrial: return judge_trial(member, all, margin, now);
+    case Stage::OnProbation: return judge_probation(member, all, margin, now);
     case Stage::Out:
-      if (now >= member.trial_at) enter(member, Stage::OnTrial, now);
+      if (now >= member.probation_at) enter(member, Stage::OnProbation, now);
       return;
     case Stage::Serving: break;
   }
   if (now >= member.since + kForgottenAfter) {
     member.times = 0;
-    member.is_convicted = false;
+    member.is_known_bad = false;
   }
-  if (!member.is_ready || now < calm_until_) return;
+  if (!member.is_ready || now < no_removal_until_) return;
   if (evidence.slow_intervals >= kSlowToSuspect ||
       fails_more(evidence.recent, all.recent - evidence.recent, margin, kToSuspect) ||
       fails_more(evidence.usual, all.usual - evidence.usual, margin, kToSuspect))
@@ -262,32 +266,32 @@ void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, 
 }
 
 bool SiblingComparison::has_trouble_moved(const Totals& all) const {
-  const Aftermath& after = *aftermath_;
+  const RemovalReview& after = *review_;
   if (fails_more(after.siblings_after, after.siblings_before, after.margin, kToPutBack))
     return true;
   const auto has_become_slow = [&](const auto& entry) {
     const auto slow = static_cast<std::uint64_t>(entry.second.evidence.slow_intervals);
-    return slow >= kSlowToFailTrial && slow <= intervals_ - after.interval;
+    return slow >= kSlowToFailProbation && slow <= intervals_ - after.interval;
   };
   return after.slow_seconds > 0 && (2 * all.typical_seconds >= after.slow_seconds ||
                                     std::ranges::any_of(members_, has_become_slow));
 }
 
-// If the siblings fail or are slow in its place, the cause is a client that was bound to it, their
-// load, or something that all instances share.
-void SiblingComparison::judge_aftermath(const Totals& all, Instant now) {
-  if (!aftermath_) return;
-  const auto member = members_.find(aftermath_->endpoint);
-  if (now >= aftermath_->until || member == members_.end() || member->second.stage != Stage::Out)
-    return aftermath_.reset();
-  aftermath_->siblings_after += all.interval;
+// Puts the endpoint back if its siblings fail or are slow in its place. The cause is then a client
+// that was bound to the endpoint, the load, or something that all instances share.
+void SiblingComparison::review_removal(const Totals& all, Instant now) {
+  if (!review_) return;
+  const auto member = members_.find(review_->endpoint);
+  if (now >= review_->until || member == members_.end() || member->second.stage != Stage::Out)
+    return review_.reset();
+  review_->siblings_after += all.interval;
   if (!has_trouble_moved(all)) return;
-  aftermath_.reset();
+  review_.reset();
   member->second.times = 0;
-  member->second.is_convicted = false;
+  member->second.is_known_bad = false;
   enter(member->second, Stage::Serving, now);
-  if (now >= calm_until_ + kForgottenAfter) vain_attempts_ = 0;
-  calm_until_ = now + doubled(1min, ++vain_attempts_, 30min);
+  if (now >= no_removal_until_ + kForgottenAfter) useless_removals_ = 0;
+  no_removal_until_ = now + doubled(1min, ++useless_removals_, 30min);
 }
 
 void SiblingComparison::on_counts(const ServiceList& list, const Service& service,
@@ -306,12 +310,13 @@ void SiblingComparison::on_counts(const ServiceList& list, const Service& servic
       service.terms.outlier_threshold.share(kDefaultOutlierPercent);
   if (!margin) return;
   const Totals all = totals(counts);
-  judge_aftermath(all, now);
+  review_removal(all, now);
   for (auto& [id, member] : members_) {
     if (member.gets_requests()) {
       const auto own = counts.find(id);
-      weigh(member, own == counts.end() ? RequestTally{} : RequestTally::of(own->second.counts),
-            all, now);
+      add_evidence(member,
+                   own == counts.end() ? RequestTally{} : RequestTally::of(own->second.counts), all,
+                   now);
     }
     judge(id, member, all, *margin, now);
     is_undisturbed_ = is_undisturbed_ && member.stage == Stage::Serving;
@@ -336,18 +341,18 @@ std::map<EndpointId, std::uint32_t> SiblingComparison::weights(const Service& se
 
 void SiblingComparison::add_outliers(const Service& service, std::vector<Outlier>& all) const {
   for (const auto& [id, member] : members_) {
-    if (member.stage != Stage::Out && member.stage != Stage::OnTrial) continue;
+    if (member.stage != Stage::Out && member.stage != Stage::OnProbation) continue;
     const Endpoint& endpoint = service.endpoints.at(id);
-    const std::string which = (id & kNoCopy) != 0
+    const std::string which = (id & kNotAnInstance) != 0
                                   ? "endpoint " + endpoint.address.text()
                                   : "instance " + std::to_string(id) + " on " + endpoint.node;
     all.push_back({endpoint.workload, id, which, member.why, member.times, member.cannot_connect,
-                   member.stage == Stage::OnTrial, member.stays_bad});
+                   member.stage == Stage::OnProbation, member.stays_bad});
   }
 }
 
 bool SiblingComparison::can_be_forgotten(Instant now) const {
-  return is_undisturbed_ && now >= std::max(last_request_ + kForgottenAfter, calm_until_);
+  return is_undisturbed_ && now >= std::max(last_request_ + kForgottenAfter, no_removal_until_);
 }
 
 }  // namespace muster::discovery

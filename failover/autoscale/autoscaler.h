@@ -1,6 +1,6 @@
-// How many instances does a workload need for what is measured of it?
+// Computes how many instances a workload needs from its measured load.
 //
-// Core; one for each workload with `scale`, at the coordinator. The rules are those of Kubernetes'
+// Core; the coordinator has one for each workload with `scale`. The rules are those of Kubernetes'
 // HorizontalPodAutoscaler with its default behaviour; docs/ROLLOUTS.md lists them.
 #pragma once
 
@@ -21,51 +21,54 @@ namespace muster::failover {
 inline constexpr Duration kScaleUpPeriod = std::chrono::seconds(15);
 inline constexpr Duration kScaleDownWindow = std::chrono::minutes(5);
 
-struct Observed {                         // of one ScaleTarget
-  std::map<InstanceId, double> values{};  // of ready instances; from Prometheus one for all
-  std::uint32_t silent = 0;               // ready, and without a value
-  std::uint32_t unready = 0;              // also those that are not placed yet
-  std::string problem{};                  // of the first whose measurement has failed
+struct Observed {                         // the measurements for one ScaleTarget
+  std::map<InstanceId, double> values{};  // of ready instances; Prometheus gives one in total
+  std::uint32_t silent = 0;               // ready instances without a value
+  std::uint32_t unready = 0;              // includes instances that are not placed yet
+  std::string problem{};                  // the error of the first failed measurement
   bool operator==(const Observed&) const = default;
 };
 
-struct Wish {  // by one ScaleTarget
+struct Recommendation {  // the instance count that one ScaleTarget asks for
   ScaleTarget of;
   Observed seen{};
-  std::optional<std::uint32_t> copies{};  // nothing: there is no value
-  std::string formula{};                  // for people
+  std::optional<std::uint32_t> replicas{};  // nullopt if the metric has no value
+  std::string formula{};                    // human-readable
 };
 
 struct Scaling {
-  std::uint32_t copies = 0;  // from now on
-  std::vector<Wish> wishes{};
-  std::string why{};      // the formula of the highest wish
-  std::string held{};     // why that is not the count; empty: it is
-  std::string problem{};  // that keeps it from going down
+  std::uint32_t replicas = 0;  // the new instance count
+  std::vector<Recommendation> recommendations{};
+  std::string why{};      // the formula of the highest recommendation
+  std::string held{};     // why the count differs from that recommendation; empty if it does not
+  std::string problem{};  // a measurement error, which prevents scaling down
 };
 using Scalings = std::map<std::string, Scaling>;  // by workload
 
 class Autoscaler {
  public:
-  // It knows nothing of the time before: nothing goes down for kScaleDownWindow.
-  Autoscaler(std::uint32_t copies, Instant now) : copies_(copies), wishes_{{now, copies}} {}
+  // A new autoscaler has no history, so it does not scale down during its first kScaleDownWindow.
+  Autoscaler(std::uint32_t replicas, Instant now)
+      : replicas_(replicas), recommendations_{{now, replicas}} {}
 
   struct Situation {
-    std::uint32_t copies = 0;      // the count now
+    std::uint32_t replicas = 0;    // the current instance count
     std::vector<Observed> seen{};  // one for each of ScaleSpec::metrics
-    bool rolls = false;            // nothing goes down
-    bool no_room = false;          // nothing goes up
+    bool rolls = false;            // a rollout is open: do not scale down
+    bool no_room = false;          // no node has room: do not scale up
   };
-  [[nodiscard]] Scaling decide(const ScaleSpec& spec, Situation now_there, Instant now);
+  [[nodiscard]] Scaling decide(const ScaleSpec& spec, Situation situation, Instant now);
 
  private:
-  [[nodiscard]] std::uint32_t highest_lately(std::uint32_t wish, Instant now);
-  [[nodiscard]] std::uint32_t most_for_now(std::uint32_t copies, Instant now);
+  [[nodiscard]] std::uint32_t highest_in_window(std::uint32_t recommendation, Instant now);
+  [[nodiscard]] std::uint32_t scale_up_limit(std::uint32_t replicas, Instant now);
 
-  std::uint32_t copies_;  // at the last look
-  Instant looked_{};
-  std::deque<std::pair<Instant, std::uint32_t>> wishes_;  // falling; the last time of each
-  std::deque<std::pair<Instant, std::int64_t>> changes_;  // of the count, within kScaleUpPeriod
+  std::uint32_t replicas_;  // the instance count at the last decision
+  Instant evaluated_at_{};
+  // Recent recommendations in descending order, each with the last time that it was made.
+  std::deque<std::pair<Instant, std::uint32_t>> recommendations_;
+  // Changes of the instance count within kScaleUpPeriod.
+  std::deque<std::pair<Instant, std::int64_t>> changes_;
 };
 
 }  // namespace muster::failover

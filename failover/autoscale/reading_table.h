@@ -1,6 +1,6 @@
-// What was last measured of each instance?
+// Stores the latest measurements of each instance.
 //
-// Core; the coordinator's alone. failover/autoscale/sampling.h fills it.
+// Core; used only by the coordinator. failover/autoscale/sampling.h fills the table.
 #pragma once
 
 #include <map>
@@ -17,17 +17,18 @@ class ReadingTable {
     all_[{reading.instance, reading.measure}] = {reading, now};
   }
   void expire(Instant now) {
-    std::erase_if(all_, [&](const auto& one) { return now - one.second.second > kReadingLasts; });
+    std::erase_if(all_,
+                  [&](const auto& one) { return now - one.second.second > kReadingLifetime; });
   }
 
-  // What an instance is asked for, where its workload says `measure`.
-  [[nodiscard]] static Measure asked_of(const Placement& copy, Measure measure) {
-    if (measure.kind == MeasureKind::Metric && measure.port == 0) measure.port = copy.port;
+  // Returns the workload's `measure` as it is requested from this instance, with its port.
+  [[nodiscard]] static Measure asked_of(const Placement& placement, Measure measure) {
+    if (measure.kind == MeasureKind::Metric && measure.port == 0) measure.port = placement.port;
     return measure;
   }
-  // Null: none has come, or too long ago.
-  [[nodiscard]] const Reading* of(const Placement& copy, const Measure& measure) const {
-    const auto found = all_.find({copy.instance, asked_of(copy, measure)});
+  // Returns null if no reading has arrived, or if the last one has expired.
+  [[nodiscard]] const Reading* of(const Placement& placement, const Measure& measure) const {
+    const auto found = all_.find({placement.instance, asked_of(placement, measure)});
     return found == all_.end() ? nullptr : &found->second.first;
   }
 

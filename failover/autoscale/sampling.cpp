@@ -10,13 +10,13 @@
 namespace muster::failover {
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::milliseconds(500);  // at most
+constexpr Duration kEvaluateEvery = std::chrono::milliseconds(500);  // the minimum interval
 
-// One that has been ready may be unready for its load.
-bool is_measured(const Placement& copy) {
-  const InstanceStatus& status = copy.status;
+// An instance that has been ready is still measured, because its load may have made it unready.
+bool is_measured(const Placement& placement) {
+  const InstanceStatus& status = placement.status;
   return (status.phase == Phase::Ready || (status.phase == Phase::Running && status.was_ready)) &&
-         copy.wanted == Wanted::Run && !copy.lost;
+         placement.wanted == Wanted::Run && !placement.lost;
 }
 
 }  // namespace
@@ -28,10 +28,10 @@ const SamplesWanted& Sampling::wanted_of(const NodeName& node) const {
 }
 
 void Sampling::on_readings(const NodeName& node, const Readings& readings, Instant now) {
-  const std::vector<SampleAsk>& asks = wanted_of(node).asks;
+  const std::vector<SampleRequest>& asks = wanted_of(node).asks;
   for (const Reading& one : readings.all) {
     const auto ask =
-        std::lower_bound(asks.begin(), asks.end(), SampleAsk{one.instance, one.measure});
+        std::lower_bound(asks.begin(), asks.end(), SampleRequest{one.instance, one.measure});
     if (ask == asks.end() || ask->instance != one.instance || ask->measure != one.measure) continue;
     readings_.put(one, now);
     changed_ = true;
@@ -40,7 +40,7 @@ void Sampling::on_readings(const NodeName& node, const Readings& readings, Insta
 
 Instant Sampling::deadline() const {
   if (is_idle()) return kNever;
-  return looked_ + (changed_ ? kLookEvery : kSampleEvery);
+  return evaluated_at_ + (changed_ ? kEvaluateEvery : kSampleEvery);
 }
 
 void Sampling::set_rule_measures(RuleMeasures measures) {
@@ -64,28 +64,28 @@ void Sampling::read_traffic(const Placement& instance, const Measure& measure,
                             const MeasureTraffic& traffic) {
   if (!traffic) return;
   const Result<double> value = traffic(instance, measure);
-  if (!value && value.error().code == Code::Unavailable) return;  // not yet
+  if (!value && value.error().code == Code::Unavailable) return;  // no value yet
   readings_.put({instance.instance, measure, millionths_of(value.value_or(0)).value_or(0),
                  value ? "" : value.error().text},
-                looked_);
+                evaluated_at_);
 }
 
 void Sampling::ask(const ClusterState& state, const WorkloadRecord& record, const Measure& measure,
                    bool only_new, const MeasureTraffic& traffic) {
-  for (const Placement* copy : placements_of(state_, record.spec.name)) {
-    if (!is_measured(*copy) || (only_new && !is_new(record, *copy))) continue;
+  for (const Placement* placement : placements_of(state_, record.spec.name)) {
+    if (!is_measured(*placement) || (only_new && !is_new(record, *placement))) continue;
     if (measure.kind == MeasureKind::Traffic) {
-      read_traffic(*copy, measure, traffic);
+      read_traffic(*placement, measure, traffic);
       continue;
     }
-    const auto node = state.nodes.find(copy->node);
+    const auto node = state.nodes.find(placement->node);
     if (node == state.nodes.end() || node->second.cut_off ||
         node->second.info.state_version < kRolloutsSince)
       continue;
-    const Measure asked = ReadingTable::asked_of(*copy, measure);
-    wanted_[copy->node].asks.push_back(
-        {copy->instance, asked, copy->resources,
-         workloads::served_at(spec_of(record, copy->revision), asked.port,
+    const Measure asked = ReadingTable::asked_of(*placement, measure);
+    wanted_[placement->node].asks.push_back(
+        {placement->instance, asked, placement->resources,
+         workloads::served_at(spec_of(record, placement->revision), asked.port,
                               node->second.info.rpc.host)});
     if (measure.kind == MeasureKind::Prometheus) return;
   }
@@ -96,52 +96,53 @@ Observed Sampling::observed(const WorkloadRecord& record, const ScaleTarget& tar
   const bool for_all = measure.kind == MeasureKind::Prometheus;
   Observed seen;
   std::uint32_t ready = 0;
-  for (const Placement* copy : placements_of(state_, record.spec.name)) {
-    if (!is_measured(*copy)) continue;
-    const Reading* read = readings_.of(*copy, measure);
-    // One that is not ready counts only for scaling up.
+  for (const Placement* placement : placements_of(state_, record.spec.name)) {
+    if (!is_measured(*placement)) continue;
+    const Reading* read = readings_.of(*placement, measure);
+    // An instance that is not ready counts only for scaling up.
     const bool overloaded = read != nullptr && read->problem.empty() && read->value > target.target;
-    if (copy->status.phase != Phase::Ready && !overloaded && !for_all) continue;
+    if (placement->status.phase != Phase::Ready && !overloaded && !for_all) continue;
     ++ready;
     if (read != nullptr && read->problem.empty()) {
       if (!for_all || seen.values.empty())
-        seen.values[copy->instance] = from_millionths(read->value);
+        seen.values[placement->instance] = from_millionths(read->value);
       continue;
     }
     seen.silent += !for_all;
     if (read != nullptr && seen.problem.empty())
-      seen.problem =
-          "instance " + std::to_string(copy->instance) + " on " + copy->node + ": " + read->problem;
+      seen.problem = "instance " + std::to_string(placement->instance) + " on " + placement->node +
+                     ": " + read->problem;
   }
   seen.unready = record.replicas() - std::min(ready, record.replicas());
   return seen;
 }
 
-Scaling Sampling::scale(const WorkloadRecord& record, bool no_room, Instant now, Look& out) {
+Scaling Sampling::scale(const WorkloadRecord& record, bool no_room, Instant now, Evaluation& out) {
   const std::string& name = record.spec.name;
-  const std::uint32_t copies = record.replicas();
-  Scaled& scaled = scaled_.try_emplace(name, Scaled{{copies, now}}).first->second;
-  Autoscaler::Situation there{copies, {}, record.roll.open(), no_room};
+  const std::uint32_t replicas = record.replicas();
+  Scaled& scaled = scaled_.try_emplace(name, Scaled{{replicas, now}}).first->second;
+  Autoscaler::Situation situation{replicas, {}, record.roll.open(), no_room};
   for (const ScaleTarget& one : record.spec.scale->metrics)
-    there.seen.push_back(observed(record, one));
-  Scaling scaling = scaled.autoscaler.decide(*record.spec.scale, std::move(there), now);
+    situation.seen.push_back(observed(record, one));
+  Scaling scaling = scaled.autoscaler.decide(*record.spec.scale, std::move(situation), now);
   if (record.unmanaged || (record.count && record.count->pinned)) {
-    scaling.copies = copies;
+    scaling.replicas = replicas;
     scaling.held = record.unmanaged
                        ? "it is not managed"
                        : "an operator has set it, until `muster scale " + name + " auto`";
-  } else if (scaling.copies != copies) {
+  } else if (scaling.replicas != replicas) {
     out.commands.emplace_back(
-        Autoscale{name, copies, scaling.copies,
+        Autoscale{name, replicas, scaling.replicas,
                   scaling.why + (scaling.held.empty() ? "" : "; " + scaling.held)});
-  } else if (!scaling.problem.empty() && std::exchange(scaled.told, now) < now - kScaleDownWindow) {
-    out.commands.emplace_back(Autoscale{name, copies, copies, scaling.problem});
+  } else if (!scaling.problem.empty() &&
+             std::exchange(scaled.problem_seen_at, now) < now - kScaleDownWindow) {
+    out.commands.emplace_back(Autoscale{name, replicas, replicas, scaling.problem});
   }
   return scaling;
 }
 
-std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant now,
-                                             const MeasureTraffic& traffic) {
+std::optional<Sampling::Evaluation> Sampling::evaluate(const ClusterState& state, Instant now,
+                                                       const MeasureTraffic& traffic) {
   if (is_idle() ? !changed_ : now < deadline()) return std::nullopt;
   changed_ = false;
   const bool was_idle = watched_.empty() && wanted_.empty();
@@ -153,12 +154,12 @@ std::optional<Sampling::Look> Sampling::look(const ClusterState& state, Instant 
   });
   state_.workloads = state.workloads;
   if (was_idle && is_idle()) return std::nullopt;
-  looked_ = now;
+  evaluated_at_ = now;
   state_.instance_index = state.instance_index;
   state_.placements = state.placements;
   readings_.expire(now);
   wanted_.clear();
-  Look out;
+  Evaluation out;
   auto scalings = std::make_shared<Scalings>();
   for (const std::string& name : watched_) {
     const WorkloadRecord& record = state.workloads.at(name);

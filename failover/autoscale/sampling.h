@@ -1,7 +1,7 @@
-// Which instances are to be measured, and what do autoscalers make of it?
+// Decides which instances are measured, and runs the autoscalers on the readings.
 //
-// Core; the coordinator has one for a term. Without a workload that has an autoscaler or an open
-// rollout with gates, or that an alert rule reads, it costs nothing.
+// Core; the coordinator has one for each term. It costs nothing unless a workload has an
+// autoscaler, has an open rollout with gates, or is read by an alert rule.
 #pragma once
 
 #include <functional>
@@ -22,26 +22,26 @@ namespace muster::failover {
 
 class Sampling {
  public:
-  // What the node was not asked for is dropped.
+  // Drops readings that were not requested from this node.
   void on_readings(const NodeName& node, const Readings& readings, Instant now);
-  void on_change() { changed_ = true; }                           // of the state
+  void on_change() { changed_ = true; }                           // the cluster state has changed
   using RuleMeasures = std::map<std::string, std::set<Measure>>;  // by workload
   void set_rule_measures(RuleMeasures measures);
 
-  struct Look {
-    std::vector<CommandBody> commands;  // Autoscale
-    bool gated = false;                 // a plan may depend on what was read
+  struct Evaluation {
+    std::vector<CommandBody> commands;  // Autoscale commands
+    bool gated = false;                 // a rollout has gates, so a plan may depend on the readings
   };
   using MeasureTraffic = std::function<Result<double>(const Placement&, const Measure&)>;
-  // Nothing: it is not the time.
-  [[nodiscard]] std::optional<Look> look(const ClusterState& state, Instant now,
-                                         const MeasureTraffic& traffic = {});
+  // Returns nullopt if no evaluation is due.
+  [[nodiscard]] std::optional<Evaluation> evaluate(const ClusterState& state, Instant now,
+                                                   const MeasureTraffic& traffic = {});
   [[nodiscard]] Instant deadline() const;
 
-  // All as of the last look.
+  // The following accessors return the results of the last evaluation.
   [[nodiscard]] const SamplesWanted& wanted_of(const NodeName& node) const;
-  // Of one of the rule measures, over the instances that have a value. Unavailable: none has been
-  // read yet. NotFound: with what an instance has said instead.
+  // Sums one of the rule measures over the instances that have a value. Fails with Unavailable if
+  // no instance has been read yet, and with NotFound if the instances reported only errors.
   [[nodiscard]] Result<double> sum_of(const std::string& workload, const Measure& measure) const;
   [[nodiscard]] const ReadingTable& readings() const { return readings_; }
   [[nodiscard]] const std::shared_ptr<const Scalings>& scalings() const { return scalings_; }
@@ -49,7 +49,7 @@ class Sampling {
  private:
   struct Scaled {
     Autoscaler autoscaler;
-    Instant told = Instant::min();  // when a problem was last there
+    Instant problem_seen_at = Instant::min();  // when a measurement problem was last seen
   };
   [[nodiscard]] bool is_idle() const { return watched_.empty() && rule_measures_.empty(); }
   void ask(const ClusterState& state, const WorkloadRecord& record, const Measure& measure,
@@ -57,17 +57,18 @@ class Sampling {
   void read_traffic(const Placement& instance, const Measure& measure,
                     const MeasureTraffic& traffic);
   [[nodiscard]] Observed observed(const WorkloadRecord& record, const ScaleTarget& target) const;
-  [[nodiscard]] Scaling scale(const WorkloadRecord& record, bool no_room, Instant now, Look& out);
+  [[nodiscard]] Scaling scale(const WorkloadRecord& record, bool no_room, Instant now,
+                              Evaluation& out);
 
-  ClusterState state_;  // its workloads and placements, with their index
+  ClusterState state_;  // only the workloads, the placements and the instance index
   std::set<std::string> watched_;
   RuleMeasures rule_measures_;
-  std::map<NodeName, SamplesWanted> wanted_;  // each sorted
+  std::map<NodeName, SamplesWanted> wanted_;  // each list is sorted
   ReadingTable readings_;
   std::map<std::string, Scaled> scaled_;
   std::shared_ptr<const Scalings> scalings_;
   bool changed_ = true;
-  Instant looked_{};
+  Instant evaluated_at_{};
 };
 
 }  // namespace muster::failover

@@ -6,7 +6,8 @@ namespace muster::failover {
 namespace {
 
 constexpr std::size_t kRepeatedBytesMax = std::size_t{16} << 10;
-constexpr std::size_t kSearchBytesMax = std::size_t{64} << 10;  // they may be refused
+// small, because the entries may be refused
+constexpr std::size_t kSearchBytesMax = std::size_t{64} << 10;
 
 }  // namespace
 

@@ -9,10 +9,11 @@
 namespace muster::failover {
 namespace {
 
-// No encoded command begins with a zero byte. The size of the command and the offset follow.
+// No encoded command begins with a zero byte. The mark is followed by the command's size and the
+// piece's offset.
 constexpr std::string_view kPieceMark{"\0piece\0\1", 8};
 constexpr std::size_t kPieceHeadBytes = kPieceMark.size() + 2 * sizeof(std::uint32_t);
-// With a round trip of 50 ms these fill a link of 25 Mbit/s.
+// With a round trip of 50 ms, this many pieces fill a link of 25 Mbit/s.
 constexpr std::size_t kUnappliedPiecesMax = 3;
 
 }  // namespace
@@ -23,7 +24,8 @@ void CommandSplitter::add(std::uint64_t proposal, std::string command) {
 
 CommandSplitter::Piece CommandSplitter::next(raft::Index applied) {
   while (!unapplied_.empty() && unapplied_.front() <= applied) unapplied_.pop_front();
-  // Between two commands the state is whole for a moment, so that snapshots can be taken.
+  // A command starts only after the previous one is applied, so that a snapshot can be taken in
+  // between.
   if (waiting_.empty() || unapplied_.size() >= (offset_ == 0 ? 1 : kUnappliedPiecesMax)) return {};
   const auto& [proposal, command] = waiting_.front();
   std::string data(kPieceMark);
@@ -57,7 +59,7 @@ raft::Blob CommandJoiner::take(const raft::Entry& entry) {
   piece.remove_prefix(kPieceMark.size());
   const auto total = take_big_endian<std::uint32_t>(piece);
   const auto offset = take_big_endian<std::uint32_t>(piece);
-  // No leader writes that. Whoever applies it finds that it cannot be read, and stops.
+  // No leader writes such a piece. The master that applies it cannot decode it, and stops.
   if (offset != bytes_.size() || offset + piece.size() > total) return entry.data;
   bytes_ += piece;
   if (bytes_.size() < total) return nullptr;

@@ -1,9 +1,9 @@
-// A large command as several entries of the log.
+// Splits a large command into several log entries, and joins them again.
 //
-// Cores, used by raft_engine. Only a few pieces are uncommitted at a time, so other commands wait
-// for those and not for the whole, and a follower that reconnects goes on where it was. The command
-// takes effect with its last piece. The pieces of one command are all of one term, and no other
-// command's pieces lie between them.
+// Cores, used by raft_engine. Only a few pieces are uncommitted at a time. Other commands therefore
+// wait only for those pieces, and a follower that reconnects continues where it stopped. The
+// command takes effect with its last piece. All pieces of one command have the same term, and are
+// not interleaved with the pieces of another command.
 #pragma once
 
 #include <cstddef>
@@ -16,21 +16,21 @@
 
 namespace muster::failover {
 
-inline constexpr std::uint32_t kCommandPiecesSince = 12;  // kStateVersion
+inline constexpr std::uint32_t kCommandPiecesSince = 12;  // a kStateVersion
 inline constexpr std::size_t kCommandPieceBytes = std::size_t{64} << 10;
 
-// The leader's part.
+// Used by the leader.
 class CommandSplitter {
  public:
   struct Piece {
-    raft::Blob data;             // null: none is due
-    std::uint64_t proposal = 0;  // of the last piece; else 0
+    raft::Blob data;             // null if no piece is due
+    std::uint64_t proposal = 0;  // set for the last piece; otherwise 0
   };
 
   void add(std::uint64_t proposal, std::string command);
   [[nodiscard]] Piece next(raft::Index applied);
-  void on_submitted(raft::Index index);  // the piece that next() has returned
-  // Those whose last piece was not submitted.
+  void on_submitted(raft::Index index);  // for the piece that next() has returned
+  // The proposals whose last piece has not been submitted.
   [[nodiscard]] std::vector<std::uint64_t> unfinished() const;
 
  private:
@@ -39,16 +39,16 @@ class CommandSplitter {
     std::string command;
   };
   std::deque<Waiting> waiting_;
-  std::size_t offset_ = 0;  // into the first one
+  std::size_t offset_ = 0;  // into the first waiting command
   std::deque<raft::Index> unapplied_;
 };
 
-// The part of everybody who applies the log.
+// Used by every master that applies the log.
 class CommandJoiner {
  public:
-  // For each entry in order. Returns the command that is to be applied now, or null.
+  // Call this for each entry in order. Returns the command to apply now, or null.
   [[nodiscard]] raft::Blob take(const raft::Entry& entry);
-  // A snapshot of the state would lack these pieces.
+  // True while a command is incomplete. A snapshot of the state would lack its pieces.
   [[nodiscard]] bool has_pieces() const { return !bytes_.empty(); }
 
  private:

@@ -10,7 +10,7 @@
 #include "base/model/rpc.h"
 #include "failover/consensus/command_pieces.h"
 #include "failover/consensus/raft_check.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 #include "failover/state/commands.h"
 #include "failover/state/event_writer.h"
 #include "failover/state/revisions.h"

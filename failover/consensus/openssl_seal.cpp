@@ -125,7 +125,7 @@ Result<std::string> seal(std::string_view plain, std::string_view passphrase) {
     const std::string_view piece = plain.substr(0, kPieceBytes);
     plain.remove_prefix(piece.size());
     last = plain.empty();
-    if (!gcm_seal(derived->key(), nonce(number++, last), head, piece, out)) {
+    if (!gcm_encrypt(derived->key(), nonce(number++, last), head, piece, out)) {
       return fail(Code::Internal, "AES-256-GCM failed");
     }
   }
@@ -151,7 +151,7 @@ Result<std::string> unseal(std::string_view sealed, std::string_view passphrase)
     const std::string_view piece = sealed.substr(0, kPieceBytes + kGcmTagBytes);
     sealed.remove_prefix(piece.size());
     last = sealed.empty();
-    if (!gcm_open(derived->key(), nonce(number, last), head, piece, out)) {
+    if (!gcm_decrypt(derived->key(), nonce(number, last), head, piece, out)) {
       return wrong("the passphrase is right, but piece " + std::to_string(number) +
                    " of it was damaged or the end is missing");
     }

@@ -1,4 +1,5 @@
-// The part of raft_engine that keeps a leader and its followers together while they are busy.
+// The part of raft_engine that replicates large commands, and prevents needless elections while the
+// leader or its followers are busy.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +10,7 @@ namespace muster::failover {
 
 void RaftEngine::propose_in_pieces(std::uint64_t id, std::string command, Instant now) {
   if (!running() || !leading_ || library_.transferring())
-    return propose({{id, std::move(command)}}, now);  // which refuses it
+    return propose({{id, std::move(command)}}, now);  // propose() refuses it
   advance(now);
   leading_->splitter.add(id, std::move(command));
   finish();
@@ -22,7 +23,7 @@ void RaftEngine::submit_pieces() {
     const raft::Index index = last_index() + 1;
     Result<LibraryUpdate> step =
         library_.submit(now_ms_, {{term(), raft::EntryType::Command, piece.data}});
-    if (!step) return;  // no room for it: it is tried again after the next event
+    if (!step) return;  // no room; retried after the next event
     leading_->splitter.on_submitted(index);
     if (piece.proposal != 0) leading_->proposals.emplace(index, Proposal{term(), piece.proposal});
     carry_out(std::move(*step));
@@ -30,7 +31,8 @@ void RaftEngine::submit_pieces() {
   }
 }
 
-// Unknown, so that they are proposed to the next leader like those that may have been agreed on.
+// They fail with Code::Unknown, so that they are proposed to the next leader, like commands that
+// may have been committed.
 void RaftEngine::fail_unfinished_commands() {
   for (const std::uint64_t id : std::exchange(leading_->splitter, {}).unfinished()) {
     effects_.emplace_back(ProposalFailed{
@@ -44,8 +46,8 @@ bool RaftEngine::is_busy_with(MasterId follower) const {
          (flow != leading_->flows.end() && flow->second.is_busy());
 }
 
-// The library's heartbeats must stay behind the entries that were sent before them. A probe that
-// belongs to no read may overtake those.
+// The library's heartbeats must queue behind the entries that were sent before them. A ReadProbe
+// that belongs to no read may overtake those entries, so it serves as the keep-alive.
 void RaftEngine::keep_followers_alive() {
   if (!leading_ || now_ms_ < leading_->keep_alive_ms) return;
   leading_->keep_alive_ms = now_ms_ + to_ms(options_.heartbeat_interval) / 2;
@@ -63,7 +65,7 @@ void RaftEngine::note_leader_heard(MasterId leader) {
   followed_ = {leader, term(), now_ms_};
 }
 
-// Before the library looks at its timers.
+// Call this before the library examines its timers.
 void RaftEngine::allow_for_slowness() {
   if (role() == raft::Role::Follower && leader() != 0)
     library_.heard_leader(std::min(now_ms_, followed_.heard_ms + extension_.extra(now_ms_)));

@@ -16,7 +16,7 @@ constexpr std::size_t kAppendBytesMax = std::size_t{256} << 10;
 constexpr std::uint16_t kFeatures = 1;       // as the library says in this version
 constexpr std::uint16_t kCapacity = 0xffff;  // the store reports a full disk by itself
 // Beyond that a follower that is far behind learns a little later that it is not any more.
-constexpr std::size_t kToldMax = 256;
+constexpr std::size_t kPendingCommitsMax = 256;
 
 }  // namespace
 
@@ -217,7 +217,7 @@ void RaftEngine::receive_append(MasterId from, const std::string& address,
   const bool told = running() && role() == raft::Role::Follower && leader() == from;
   if (!told || append.leader_commit == 0) return;
   if (!told_.empty() && told_.back().commit == append.leader_commit) told_.pop_back();
-  if (told_.size() >= kToldMax) told_.pop_back();
+  if (told_.size() >= kPendingCommitsMax) told_.pop_back();
   told_.push_back({append.leader_commit, append.term, now_ms_});
 }
 

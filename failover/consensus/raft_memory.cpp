@@ -6,7 +6,7 @@
 namespace muster::failover {
 namespace {
 
-// Elections are rare. What is forgotten is only missing as a proof.
+// Elections are rare, and a forgotten term only means that it cannot serve as proof.
 constexpr std::size_t kTermsMax = 1024;
 
 }  // namespace
@@ -19,10 +19,10 @@ void RaftMemory::reach(raft::Term term, raft::Index last) {
   if (own_.size() > kTermsMax) own_.erase(own_.begin());
 }
 
-bool RaftMemory::is_set_back(const raft::Reached& said) const {
-  if (own_.empty() || said.term < own_.begin()->first) return false;
-  const auto then = own_.find(said.term);
-  return then == own_.end() || then->second < said.index;
+bool RaftMemory::is_set_back(const raft::Reached& reported) const {
+  if (own_.empty() || reported.term < own_.begin()->first) return false;
+  const auto then = own_.find(reported.term);
+  return then == own_.end() || then->second < reported.index;
 }
 
 void RaftMemory::note(const raft::Reached& reached) {

@@ -1,9 +1,10 @@
-// How far was each master once, and is this disk older than that?
+// Remembers how far each master's log has reached, to detect a disk that was set back to an older
+// state.
 //
-// A core; owned by raft_engine. A disk that was set back, with the whole machine or by copying old
-// files, is sound in itself: only others can know that there was more on it. So masters remember
-// how far each one was and say so in their messages. Nothing of this is kept on a disk: a cluster
-// whose machines are all set back to about the same time begins again from what they have.
+// A core; owned by raft_engine. A disk that was restored from a machine snapshot or from old files
+// is consistent in itself. Only the other masters can know that it once had more. So masters
+// remember each other's progress, and report it in their messages. None of this is stored on disk:
+// if all machines are set back to about the same time, the cluster continues from what they have.
 #pragma once
 
 #include <map>
@@ -16,23 +17,24 @@ namespace muster::failover {
 class RaftMemory {
  public:
   // --- this master ---
-  // What its disk holds when it starts.
+  // Records what the disk holds at startup.
   void begin(raft::Term term, raft::Index last);
-  // Where it is now: after each step, so that no term is missed in which anything was said.
+  // Records the current position. Call this after each step, so that no term is missed in which
+  // this master has sent a message.
   void reach(raft::Term term, raft::Index last);
-  // Whether this disk must have been set back if `said` of this master is true. Terms never fall on
-  // a disk, nor does what a follower has confirmed in a term, or its leader stored, disappear
-  // before a later term begins. Of the time before the start the disk's own term is all that is
-  // known: what was said of an earlier one proves nothing.
-  [[nodiscard]] bool is_set_back(const raft::Reached& said) const;
+  // True if `reported`, another master's report about this one, proves that this disk was set back.
+  // The term on a disk never decreases. Entries that a follower has confirmed in a term, or that
+  // its leader has stored, do not disappear before a later term begins. From before startup only
+  // the disk's own term is known, so a report about an earlier term proves nothing.
+  [[nodiscard]] bool is_set_back(const raft::Reached& reported) const;
 
-  // --- the others ---
-  void note(const raft::Reached& reached);  // what is older than what is known changes nothing
+  // --- the other masters ---
+  void note(const raft::Reached& reached);  // ignores a report that is older than the known one
   void forget_all_but(const std::vector<raft::Server>& masters);
   [[nodiscard]] std::vector<raft::Reached> others() const;
 
  private:
-  std::map<raft::Term, raft::Index> own_;  // the furthest in each term since the start
+  std::map<raft::Term, raft::Index> own_;  // the highest index in each term since startup
   std::map<MasterId, raft::Reached> others_;
 };
 

@@ -1,7 +1,9 @@
-// How much longer than the election timeout a follower waits for a leader that has been slow.
+// Computes how much longer than the election timeout a follower waits for a leader that has been
+// slow.
 //
-// A core, used by raft_engine. Replacing an overloaded leader gives the next one the same work, and
-// all agents on top of it. A leader whose process has ended is not waited for.
+// A core, used by raft_engine. Replacing an overloaded leader does not help: the next leader gets
+// the same work, and all agents must register with it too. A follower does not wait for a leader
+// whose process has exited.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +16,7 @@ class TimeoutExtension {
   using Millis = std::uint64_t;
   static constexpr Millis kMax = 1000;
 
-  // The leader was heard so much later than a heartbeat was due.
+  // A message from the leader arrived `late` milliseconds after a heartbeat was due.
   void on_late(Millis late, Millis now) {
     const Millis wanted = std::min(kMax, kPerLateness * late);
     if (wanted < extra(now)) return;

@@ -13,22 +13,22 @@
 namespace muster::failover {
 namespace {
 
-// A try that began so shortly before an instance failed may have had the same cause.
+// A try that began at most this long before an instance failed may have had the same cause.
 constexpr std::chrono::minutes kSameCauseWithin{1};
 
 template <class Test>
 std::vector<InstanceId> instances_that(const Placements& all, const Test& test) {
   std::vector<InstanceId> found;
-  for (const Placement* copy : all) {
-    if (test(*copy)) found.push_back(copy->instance);
+  for (const Placement* placement : all) {
+    if (test(*placement)) found.push_back(placement->instance);
   }
   return found;
 }
 
-// Of an exclusive instance that has taken its turn: when the trouble of the first one began.
-WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placement& copy) {
-  WallTime began = unready_since(copy);
-  for (auto one = tries.find(copy.instance);
+// For an exclusive second instance, returns when the trouble of the first instance began.
+WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placement& placement) {
+  WallTime began = unready_since(placement);
+  for (auto one = tries.find(placement.instance);
        one != tries.end() && one->second.outcome != SecondTry::Outcome::Won;
        one = tries.find(one->second.first)) {
     began = std::min(began, one->second.at);
@@ -39,60 +39,61 @@ WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placeme
 }  // namespace
 
 bool Healer::is_enabled() const {
-  return std::min(draft_.state().version, draft_.circumstances().version) >= kHealingSince;
+  return std::min(draft_.state().version, draft_.context().version) >= kHealingSince;
 }
 
 const Placement* Healer::find(InstanceId instance) const {
-  const Placements& all = draft_.occupancy().copies_of(record_.spec.name);
+  const Placements& all = draft_.occupancy().instances_of(record_.spec.name);
   const auto found = std::ranges::find(all, instance, &Placement::instance);
   return found == all.end() ? nullptr : *found;
 }
 
-// No other rule is about to replace it.
-bool Healer::stays(const Placement& copy) const {
-  const Unusual& nodes = draft_.nodes();
-  return copy.wanted == Wanted::Run && !done(copy) && !nodes.has_lost(copy) && !nodes.moves(copy);
+// Whether no other rule is about to replace the instance.
+bool Healer::stays(const Placement& placement) const {
+  const SpecialCases& nodes = draft_.nodes();
+  return placement.wanted == Wanted::Run && !done(placement) && !nodes.has_lost(placement) &&
+         !nodes.moves(placement);
 }
 
-bool Healer::serves(const Placement& copy) {
-  const WorkloadSpec& spec = spec_of(record_, copy.revision);
-  if (copy.status.phase != Phase::Ready) return false;
-  if (counts_as_ready(spec, copy, draft_.now())) return true;
-  draft_.look_again(ready_counts_at(spec, copy));
+bool Healer::serves(const Placement& placement) {
+  const WorkloadSpec& spec = spec_of(record_, placement.revision);
+  if (placement.status.phase != Phase::Ready) return false;
+  if (counts_as_ready(spec, placement, draft_.now())) return true;
+  draft_.replan_at(ready_counts_at(spec, placement));
   return false;
 }
 
 const StartHistory& Healer::history(std::uint64_t revision) {
   const auto [entry, is_new] = histories_.try_emplace(revision);
   if (is_new) {
-    const Placements& all = draft_.occupancy().copies_of(record_.spec.name);
+    const Placements& all = draft_.occupancy().instances_of(record_.spec.name);
     entry->second = history_of(record_, all, revision, draft_.now());
   }
   return entry->second;
 }
 
-bool Healer::is_late(const Placement& copy, WallTime not_before, Duration at_least) {
-  // New files, such as those of a rollback, may be the cure.
-  if (is_new(record_, copy) && took_change_in_place(record_, copy))
+bool Healer::is_late(const Placement& placement, WallTime not_before, Duration at_least) {
+  // New files, such as those of a rollback, may fix the instance, so the time limit starts again.
+  if (is_new(record_, placement) && took_change_in_place(record_, placement))
     not_before = std::max(not_before, draft_.since(record_.applied_at));
   const WallTime since =
-      std::max({draft_.since(unready_since(copy)), draft_.circumstances().began, not_before});
+      std::max({draft_.since(unready_since(placement)), draft_.context().began, not_before});
   const Duration bound =
-      bound_of(spec_of(record_, copy.revision), copy, history(revision_for(copy)));
+      bound_of(spec_of(record_, placement.revision), placement, history(revision_for(placement)));
   const WallTime due = since + in_ms(std::max(bound, at_least));
-  draft_.look_again(due);
+  draft_.replan_at(due);
   return draft_.now() >= due;
 }
 
-// --- second instances that are on record ---
+// --- existing second instances ---
 
 void Healer::settle(bool spares_standbys) {
   if (!is_enabled()) return;
-  const auto is_open = [](const Placement& copy) {
-    return copy.is_second && copy.wanted == Wanted::Run;
+  const auto is_open = [](const Placement& placement) {
+    return placement.is_second && placement.wanted == Wanted::Run;
   };
   for (const InstanceId id :
-       instances_that(draft_.occupancy().copies_of(record_.spec.name), is_open))
+       instances_that(draft_.occupancy().instances_of(record_.spec.name), is_open))
     settle(*find(id), spares_standbys);
 }
 
@@ -100,7 +101,8 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   const InstanceId id = second.instance;
   draft_.keep_on_agenda();
   if (second.exclusive) {
-    // What has made an instance that was ready fail may have ended for all nodes.
+    // If the first instance had been ready, the cause may have ended everywhere: do not blame its
+    // node.
     const auto tried = draft_.second_tries().find(id);
     const bool blames =
         tried != draft_.second_tries().end() && tried->second.kind != SecondTry::Kind::Instance;
@@ -128,12 +130,12 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   if (serves(second)) finish_won(*first, second, spares_standbys);
 }
 
-// If the cause has gone for both, the first one notices that only with its next probe. The second
-// one serves meanwhile.
+// If the cause has ended for both instances, the first one notices that only with its next probe.
+// The second instance serves meanwhile.
 void Healer::finish_won(const Placement& first, const Placement& second, bool spares_standbys) {
   if (first.was_ready) {
     const WallTime until = draft_.since(second.ready_at) + in_ms(recovery_time_of(record_.spec));
-    draft_.look_again(until);
+    draft_.replan_at(until);
     if (draft_.now() < until) return;
   }
   if (first.active || spares_standbys) return;
@@ -143,30 +145,35 @@ void Healer::finish_won(const Placement& first, const Placement& second, bool sp
   draft_.stop(*find(loser), std::move(why));
 }
 
-// --- new ones ---
+// --- new second instances ---
 
-// 0: the rollout replaces it. An instance that waits for its turn still has the stable files.
+// Returns 0 if the rollout replaces the instance. An instance that waits for its turn to get new
+// files still has those of the stable revision.
 std::uint64_t Healer::revision_for(const Placement& first) const {
-  const Roll& roll = record_.roll;
+  const WorkloadRollout& roll = record_.roll;
   if (first.revision == record_.revision)
     return roll.open() && !is_new(record_, first) ? roll.stable : first.revision;
   return roll.open() && first.revision == roll.stable ? roll.stable : 0;
 }
 
-bool Healer::is_candidate(const Placement& copy) {
-  if (copy.status.phase == Phase::Ready || !stays(copy) || cannot_start(copy.status)) return false;
-  if (revision_for(copy) == 0) return false;
-  if (record_.spec.restart.attempts != 0 && going_nowhere(copy)) return false;  // that decides
-  if (draft_.nodes().seconds.contains(copy.instance) || draft_.nodes().has_second(copy))
+bool Healer::is_candidate(const Placement& placement) {
+  if (placement.status.phase == Phase::Ready || !stays(placement) || cannot_start(placement.status))
     return false;
-  if (history(revision_for(copy)).proven) return true;
-  if (took_change_in_place(record_, copy)) return false;
-  // It may be the first start of a slow program, which a turn would end.
-  const bool may_be_slow = copy.status.phase != Phase::Pending && !has_failed_at_once(copy);
-  return record_.roll.pause == Pause::No && !(copy.exclusive && may_be_slow);
+  if (revision_for(placement) == 0) return false;
+  // Such an instance is handled by `restart.attempts`.
+  if (record_.spec.restart.attempts != 0 && is_failing(placement)) return false;
+  if (draft_.nodes().seconds.contains(placement.instance) || draft_.nodes().has_second(placement))
+    return false;
+  if (history(revision_for(placement)).proven) return true;
+  if (took_change_in_place(record_, placement)) return false;
+  // This may be the first start of a slow program. An exclusive second instance would abort it.
+  const bool may_be_slow =
+      placement.status.phase != Phase::Pending && !has_failed_at_once(placement);
+  return record_.roll.pause == Pause::No && !(placement.exclusive && may_be_slow);
 }
 
-// One that is down on `node` too may be down because of that node, or because of this workload.
+// A dependency that is also down on `node` is not awaited: that node, or this workload, may be the
+// cause.
 std::optional<WallTime> Healer::up_since(const std::string& workload, const NodeName& node) const {
   const auto found = draft_.state().workloads.find(workload);
   if (found == draft_.state().workloads.end() || workload == record_.spec.name) return WallTime{};
@@ -174,10 +181,10 @@ std::optional<WallTime> Healer::up_since(const std::string& workload, const Node
   if (!spec.external.empty() || spec.restart.when != RestartWhen::Always) return WallTime{};
   std::optional<WallTime> since;
   bool is_awaited = found->second.replicas() != 0;
-  for (const Placement* copy : draft_.occupancy().copies_of(workload)) {
-    is_awaited = is_awaited && copy->node != node;
-    if (works(*copy) && (copy->active || !has_active(spec)))
-      since = std::min(since.value_or(WallTime::max()), draft_.since(copy->ready_at));
+  for (const Placement* placement : draft_.occupancy().instances_of(workload)) {
+    is_awaited = is_awaited && placement->node != node;
+    if (works(*placement) && (placement->active || !has_active(spec)))
+      since = std::min(since.value_or(WallTime::max()), draft_.since(placement->ready_at));
   }
   return since || is_awaited ? since : WallTime{};
 }
@@ -192,7 +199,7 @@ std::optional<WallTime> Healer::dependencies_up_since(const NodeName& node) {
     }
     latest = std::max(latest, first.value_or(latest));
     if (!first && !workloads.empty())
-      remark("it gets no second instance while " + name + " is down");
+      add_wait_reason("it gets no second instance while " + name + " is down");
     return first || workloads.empty();
   };
   for (const std::string& workload : record_.spec.after) {
@@ -204,7 +211,8 @@ std::optional<WallTime> Healer::dependencies_up_since(const NodeName& node) {
   return latest;
 }
 
-// The clients of a database that is down all fail together, and so do their second instances.
+// The clients of a database that is down all fail together, and so do their second instances. So
+// the tries of other workloads count too.
 Healer::Tries Healer::tries_against(const Placement& first) {
   using Kind = SecondTry::Kind;
   const auto turn = draft_.second_tries().find(first.instance);
@@ -226,15 +234,15 @@ std::string Healer::why_backs_off(const Placement& first) {
   auto [own, all] = tries_against(first);
   if (!history(revision_for(first)).proven && own.open + own.failed != 0)
     return "its revision is not ready on two nodes";
-  // What keeps others from being ready does not affect a workload that has stayed ready elsewhere.
+  // The failures of other workloads do not hold back a workload that has stayed ready elsewhere.
   const auto has_stayed_ready = [&](const Placement* other) {
     return works(*other) && other->ready_at <= unready_since(first);
   };
-  if (std::ranges::any_of(draft_.copies_of(record_).current, has_stayed_ready)) all = {};
+  if (std::ranges::any_of(draft_.instances_of(record_).current, has_stayed_ready)) all = {};
   const WallTime by_workload = next_try_of_workload(own);
   const WallTime until = std::max(by_workload, next_try_of_cluster(all));
   if (until <= draft_.now()) return "";
-  draft_.look_again(until);
+  draft_.replan_at(until);
   if (by_workload > draft_.now() && own.failed != 0)
     return "a second instance has not helped, so the next one waits";
   return all.failed != 0 ? "second instances have not helped other workloads, so this one waits"
@@ -250,12 +258,13 @@ Choice Healer::choose(const Placement& first) const {
     request.excluded = {record_.roll.refused_on};
   for (const auto& [second, one] : draft_.second_tries()) {
     if (one.workload != first.workload || one.outcome == SecondTry::Outcome::Won ||
-        draft_.now() - one.at > kStartFailureCounts)
+        draft_.now() - one.at > kStartFailureLifetime)
       continue;
     request.given_up_on.insert(request.given_up_on.end(), {one.from, one.to});
   }
   Choice choice = draft_.occupancy().choose_for(spec, request);
-  // A process that hangs may be the only fault. One that crashes is restarted there anyway.
+  // A hung process may be the only fault, so its own node is tried too. A crashed process is
+  // restarted there anyway.
   if (!choice.node.empty() || !first.status.was_ready ||
       first.status.excluded == Excluded::Unreachable)
     return choice;
@@ -266,7 +275,7 @@ Choice Healer::choose(const Placement& first) const {
 bool Healer::place_second(const Placement& first) {
   Choice choice = choose(first);
   std::string why = why_backs_off(first);
-  // A drain whose successors fail goes back.
+  // If the replacements of a drained instance fail, the instance returns to the draining node.
   const NodeName& former = first.drained_from;
   if (!first.was_ready && (choice.node.empty() || first.is_second || !why.empty()) &&
       former != first.node && takes_back(draft_, record_, former)) {
@@ -274,52 +283,54 @@ bool Healer::place_second(const Placement& first) {
     why.clear();
   }
   if (choice.node.empty()) {
-    if (first.was_ready) remark("no node has room for a second instance");
+    if (first.was_ready) add_wait_reason("no node has room for a second instance");
     return false;
   }
   if (why.empty()) why = holds_.why_no_move(first);
   if (!why.empty()) {
-    remark(why);
+    add_wait_reason(why);
     return false;
   }
-  choice.reason += "; " + how_it_is(first);
+  choice.reason += "; " + instance_status_text(first);
   const InstanceId replaced = first.instance;
   placer_.place_second(record_, std::move(choice), first, revision_for(first),
                        history(revision_for(first)).proven);
-  const Placement& newest = *draft_.occupancy().copies_of(record_.spec.name).back();
+  const Placement& newest = *draft_.occupancy().instances_of(record_.spec.name).back();
   if (newest.replaces == replaced && !newest.exclusive) draft_.set_aside(newest);
   return true;
 }
 
 void Healer::place_seconds() {
-  if (!is_enabled() || !draft_.circumstances().heals || !may_heal(record_.spec)) return;
+  if (!is_enabled() || !draft_.context().heals || !may_heal(record_.spec)) return;
   const std::vector<InstanceId> candidates =
-      instances_that(draft_.occupancy().copies_of(record_.spec.name),
-                     [&](const Placement& copy) { return is_candidate(copy); });
+      instances_that(draft_.occupancy().instances_of(record_.spec.name),
+                     [&](const Placement& placement) { return is_candidate(placement); });
   if (candidates.empty()) return;
   draft_.keep_on_agenda();
-  const auto has_lease = [](const Placement* copy) { return copy->status.pid != 0; };
-  if (record_.spec.exclusive && std::ranges::any_of(draft_.copies_of(record_).stopping, has_lease))
+  const auto has_lease = [](const Placement* placement) { return placement->status.pid != 0; };
+  if (record_.spec.exclusive &&
+      std::ranges::any_of(draft_.instances_of(record_).stopping, has_lease))
     return;
-  if (Copies::ready(draft_.copies_of(record_).current) >= record_.replicas() ||
+  if (InstanceSets::ready(draft_.instances_of(record_).current) >= record_.replicas() ||
       !what_is_missing(draft_.state(), record_.pins).empty())
     return;
   std::map<NodeName, std::optional<WallTime>> dependencies_up;
-  const Placements all = draft_.occupancy().copies_of(record_.spec.name);
-  for (const Placement* copy : all) {
-    if (!std::ranges::binary_search(candidates, copy->instance) || !is_late(*copy)) continue;
-    const auto [up, is_new] = dependencies_up.try_emplace(copy->node);
-    if (is_new) up->second = dependencies_up_since(copy->node);
-    if (!up->second || !is_late(*copy, *up->second)) continue;
-    if (stays_with_its_data(record_, *copy)) {
-      remark("it stays on its node, where it keeps data");
-    } else if (!place_second(*copy) || record_.spec.exclusive) {
+  const Placements all = draft_.occupancy().instances_of(record_.spec.name);
+  for (const Placement* placement : all) {
+    if (!std::ranges::binary_search(candidates, placement->instance) || !is_late(*placement))
+      continue;
+    const auto [up, is_new] = dependencies_up.try_emplace(placement->node);
+    if (is_new) up->second = dependencies_up_since(placement->node);
+    if (!up->second || !is_late(*placement, *up->second)) continue;
+    if (stays_with_its_data(record_, *placement)) {
+      add_wait_reason("it stays on its node, where it keeps data");
+    } else if (!place_second(*placement) || record_.spec.exclusive) {
       return;
     }
   }
 }
 
-void Healer::remark(const std::string& text) {
+void Healer::add_wait_reason(const std::string& text) {
   std::string& why = draft_.plan().waits[record_.spec.name];
   if (why.find(text) == std::string::npos) why += (why.empty() ? "" : "; ") + text;
 }

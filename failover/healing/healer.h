@@ -1,8 +1,9 @@
-// Gives an instance that is not ready in time a second one on another node, whatever the cause.
-// The first of the two to be ready stays. Exclusive instances take turns instead.
+// Starts a second instance on another node for an instance that is not ready in time, whatever the
+// cause. Whichever of the two becomes ready first stays. An exclusive instance is stopped for its
+// second instance instead.
 //
 // Core; lives while its workload is planned. The other planners do not see a second instance until
-// it is kept. rules.h has the time limits, and how often this is tried.
+// it is kept. rules.h has the time limits and the limits on retries.
 #pragma once
 
 #include <optional>
@@ -15,43 +16,47 @@ namespace muster::failover {
 
 class Healer {
  public:
-  // Pre: all of them outlive it.
+  // Pre: all arguments outlive this object.
   Healer(PlanDraft& draft, PlacementHolds& holds, Placer& placer, const WorkloadRecord& record)
       : draft_(draft), holds_(holds), placer_(placer), record_(record) {}
 
-  // Before the other planners: keeps or stops the second instances whose outcome is known.
-  // `spares_standbys`: an active instance that is out of reach may need their promises.
+  // Keeps or stops the second instances whose outcome is known. Call before the other planners.
+  // `spares_standbys`: an unreachable active instance may need the promises of its standbys.
   void settle(bool spares_standbys);
-  void place_seconds();  // after the other planners
+  void place_seconds();  // call after the other planners
 
  private:
   [[nodiscard]] bool is_enabled() const;
-  [[nodiscard]] const Placement* find(InstanceId instance) const;  // null: it is gone
-  [[nodiscard]] bool stays(const Placement& copy) const;
-  [[nodiscard]] bool serves(const Placement& copy);
+  [[nodiscard]] const Placement* find(InstanceId instance) const;  // null if it is gone
+  [[nodiscard]] bool stays(const Placement& placement) const;
+  [[nodiscard]] bool serves(const Placement& placement);
   [[nodiscard]] const StartHistory& history(std::uint64_t revision);
-  // Wakes the planner when that changes.
-  [[nodiscard]] bool is_late(const Placement& copy, WallTime not_before = {},
+  // Also requests a new plan for the time at which the instance becomes late.
+  [[nodiscard]] bool is_late(const Placement& placement, WallTime not_before = {},
                              Duration at_least = {});
 
   void settle(const Placement& second, bool spares_standbys);
   void finish_won(const Placement& first, const Placement& second, bool spares_standbys);
 
-  [[nodiscard]] std::uint64_t revision_for(const Placement& first) const;  // of its second one
-  [[nodiscard]] bool is_candidate(const Placement& copy);
+  // The revision that the second instance of `first` gets.
+  [[nodiscard]] std::uint64_t revision_for(const Placement& first) const;
+  [[nodiscard]] bool is_candidate(const Placement& placement);
   struct Tries {
     TryCount own;
     TryCount all;
   };
   [[nodiscard]] Tries tries_against(const Placement& first);
-  // Since when everything that it starts after or uses has been available; nothing: it is not.
+  // Returns since when all dependencies (`after`, `uses`) have been available; nullopt if one is
+  // down.
   [[nodiscard]] std::optional<WallTime> dependencies_up_since(const NodeName& node);
   [[nodiscard]] std::optional<WallTime> up_since(const std::string& workload,
                                                  const NodeName& node) const;
-  [[nodiscard]] std::string why_backs_off(const Placement& first);  // empty: it does not
+  // Returns why `first` must wait for a second instance; empty if it need not wait.
+  [[nodiscard]] std::string why_backs_off(const Placement& first);
   [[nodiscard]] Choice choose(const Placement& first) const;
-  bool place_second(const Placement& first);  // false: no further one in this plan
-  void remark(const std::string& text);
+  // Returns false if this plan must place no further second instance.
+  bool place_second(const Placement& first);
+  void add_wait_reason(const std::string& text);
 
   PlanDraft& draft_;
   PlacementHolds& holds_;

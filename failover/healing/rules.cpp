@@ -13,16 +13,16 @@ namespace {
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr Duration kMargin = seconds(8);  // beyond twice the time that a start has needed
+constexpr Duration kMargin = seconds(8);  // added to twice the time that a start has needed
 constexpr Duration kAfterCrash = seconds(1);
 constexpr Duration kRecoveryAfterCrash = seconds(40);
 constexpr Duration kFirstDelay = seconds(30);
 constexpr Duration kDelayMax = minutes(30);
 
-// So many tries are free. After them each one waits twice as long as the one before.
+// The first `free` tries have no delay. Each later try waits twice as long as the one before.
 WallTime next_try(const TryCount& tries, std::uint32_t free, Duration first_delay) {
   const std::uint32_t unsuccessful = tries.open + tries.failed;
-  // Tries that win show that a node is at fault, which may have much more to heal.
+  // Successful tries show that a node is at fault, and many more of its instances may need healing.
   const std::uint32_t earned = tries.failed < free ? 2 * tries.won : 0;
   if (unsuccessful < free + earned) return {};
   const std::uint32_t doublings = std::min(unsuccessful - free - earned, 8U);
@@ -38,39 +38,43 @@ bool may_heal(const WorkloadSpec& spec) {
 
 StartHistory history_of(const WorkloadRecord& record, const Placements& placed,
                         std::uint64_t revision, WallTime now) {
-  const Roll& roll = record.roll;
-  const bool was_whole = revision == record.revision ? roll.stage == Stage::Done || roll.like != 0
-                                                     : revision == roll.stable;
-  // A revision of new files takes over the instances that are ready, and their history.
-  const bool is_on_trial = roll.open() && revision == record.revision;
-  bool proven = was_whole || (record.start_time.revision == revision && !is_on_trial);
+  const WorkloadRollout& roll = record.roll;
+  const bool was_whole = revision == record.revision
+                             ? roll.stage == Stage::Done || roll.rollback_to != 0
+                             : revision == roll.stable;
+  // A revision that changes only files inherits the ready instances and their history.
+  const bool is_rolling_out = roll.open() && revision == record.revision;
+  bool proven = was_whole || (record.start_time.revision == revision && !is_rolling_out);
   std::uint32_t ms = record.start_time.ms;
-  for (const Placement* copy : placed) {
-    if (!copy->was_ready && !counts_as_ready(spec_of(record, copy->revision), *copy, now)) continue;
-    const bool has_shown =
-        !is_on_trial || (is_new(record, *copy) &&
-                         (copy->proof != Proof::None || !took_change_in_place(record, *copy)));
-    proven = proven || (copy->revision == revision && has_shown);
-    ms = std::max(ms, start_ms_of(*copy));
+  for (const Placement* placement : placed) {
+    if (!placement->was_ready &&
+        !counts_as_ready(spec_of(record, placement->revision), *placement, now))
+      continue;
+    const bool has_shown = !is_rolling_out || (is_new(record, *placement) &&
+                                               (placement->rollout_health != RolloutHealth::None ||
+                                                !took_change_in_place(record, *placement)));
+    proven = proven || (placement->revision == revision && has_shown);
+    ms = std::max(ms, start_ms_of(*placement));
   }
   return {proven, std::chrono::milliseconds(ms)};
 }
 
-bool has_failed_at_once(const Placement& copy) {
-  return !copy.was_ready && (going_nowhere(copy) || copy.status.restarts != 0);
+bool has_failed_at_once(const Placement& placement) {
+  return !placement.was_ready && (is_failing(placement) || placement.status.restarts != 0);
 }
 
-Duration bound_of(const WorkloadSpec& spec, const Placement& copy, const StartHistory& history) {
-  if (copy.status.phase == Phase::Pending) return kMargin;
-  // A delay that the operator has asked for is no fault.
+Duration bound_of(const WorkloadSpec& spec, const Placement& placement,
+                  const StartHistory& history) {
+  if (placement.status.phase == Phase::Pending) return kMargin;
+  // A restart delay that the operator has configured is not a fault.
   const Duration delay = spec.restart.is_immediate() ? Duration{0} : spec.restart.initial;
-  if (!copy.was_ready && going_nowhere(copy)) return kAfterCrash + delay;
-  Duration bound = 2 * history.took + kMargin + (going_nowhere(copy) ? delay : Duration{0});
-  if (!history.proven && !has_failed_at_once(copy))
+  if (!placement.was_ready && is_failing(placement)) return kAfterCrash + delay;
+  Duration bound = 2 * history.took + kMargin + (is_failing(placement) ? delay : Duration{0});
+  if (!history.proven && !has_failed_at_once(placement))
     bound = std::max(2 * history.took, update_of(spec).deadline / 2);
-  const bool starts = !going_nowhere(copy) && !copy.status.was_ready;
-  // A turn would end a program that is repairing what its crash has left.
-  if (starts && copy.exclusive && copy.was_ready && copy.status.pid != 0)
+  const bool starts = !is_failing(placement) && !placement.status.was_ready;
+  // An exclusive second instance would stop a program that is still recovering from its crash.
+  if (starts && placement.exclusive && placement.was_ready && placement.status.pid != 0)
     bound = std::max(bound, kRecoveryAfterCrash);
   return starts && spec.startup ? std::max(bound, longest_start(*spec.startup)) : bound;
 }
@@ -79,7 +83,7 @@ Duration least_bound_of_second(std::uint32_t failed) {
   return std::min(kFirstDelay * (1U << std::min(failed, 8U)), kDelayMax);
 }
 
-// In the same time, a second instance without a probe shows that it does not exit either.
+// During the same time, a second instance without a probe shows that it does not exit too.
 Duration recovery_time_of(const WorkloadSpec& spec) {
   const Duration probing = spec.readiness
                                ? spec.readiness->period * spec.readiness->success_threshold

@@ -10,12 +10,12 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::size_t kTimesAtOnce = 1000;  // of one plan; the next follows at once
+constexpr std::size_t kTimesAtOnce = 1000;  // per plan; the next plan follows immediately
 constexpr milliseconds kAskAgain{250};
-// A clock that goes back by more was wrong, as for cron(8): the times since then come again.
+// A clock that goes back by more than this was wrong, as in cron(8), so the scheduled times repeat.
 constexpr std::chrono::hours kCorrection{3};
 
-struct Passed {  // the scheduled times in a stretch
+struct Passed {  // the scheduled times within an interval
   std::uint32_t count = 0;
   WallTime latest{};
   WallTime before_latest{};
@@ -34,7 +34,7 @@ Passed passed_between(const Crontab& line, const Zone& zone, WallTime after, Wal
   };
   passed.count = walk(after, kMissedCountedMax);
   if (passed.next > at) return passed;
-  // Years may lie between: the last two are looked for from the end.
+  // The interval may span years, so the last two times are searched from its end.
   for (milliseconds back = std::chrono::hours(1); walk(std::max(after, at - back), UINT32_MAX) < 2;)
     back *= 2;
   ++passed.count;
@@ -82,7 +82,7 @@ std::optional<KeepSchedule> CronScheduler::plan_for(const WorkloadRecord& record
   if (passed.count != 0) {
     const WallTime too_late =
         passed.latest + std::chrono::ceil<milliseconds>(spec.starting_deadline);
-    // A restore that is dated far ahead was made by a wrong clock.
+    // A restore time that lies far in the future came from a wrong clock.
     const bool may_have_run = passed.latest <= restored_at && restored_at <= at + kCorrection;
     const bool late = may_have_run || (spec.starting_deadline != Duration{0} && at > too_late);
     const std::size_t most = spec.overlap == Overlap::Forbid ? 1 : kRunningMax;

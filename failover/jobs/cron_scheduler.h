@@ -1,8 +1,8 @@
-// Which jobs are due?
+// Decides which scheduled jobs are due.
 //
-// Core; the coordinator's. It goes from one state to the next at the cost of what has changed or
-// is due. Of the times that have passed the latest begins a run, unless JobSpec's starting deadline
-// is over, and the others are missed; while a run forbids another, the latest waits.
+// Core; owned by the coordinator. Each plan costs only as much as has changed or is due. If several
+// scheduled times have passed, the latest starts a run unless the job's starting deadline is over,
+// and the others are missed. While a running run forbids another, the latest time waits.
 #pragma once
 
 #include <map>
@@ -18,14 +18,15 @@
 
 namespace muster::failover {
 
-inline constexpr std::uint32_t kMissedCountedMax = 10'000;  // more are said to be as many
+// higher counts are capped at this value
+inline constexpr std::uint32_t kMissedCountedMax = 10'000;
 
 class CronScheduler {
  public:
-  explicit CronScheduler(Zones zones) : zones_(std::move(zones)) {}  // none: there is only UTC
+  explicit CronScheduler(Zones zones) : zones_(std::move(zones)) {}  // without `zones`, only UTC
 
-  // Its commands are KeepSchedule. After the clock was set, ask a new CronScheduler.
-  // `doubt`: why none is to begin, for people; empty: they are.
+  // Returns KeepSchedule commands. After the clock was set, use a new CronScheduler. `doubt` is a
+  // human-readable reason why no run may start; empty if runs may start.
   [[nodiscard]] Plan plan(const ClusterState& state, WallTime at, const std::string& doubt = {});
 
  private:

@@ -11,9 +11,9 @@
 namespace muster::failover {
 namespace {
 
-constexpr Portion kParallelUsual{10, true};
-constexpr std::uint32_t kUnknownEndsMax = 2;      // that use no retry up
-constexpr std::chrono::minutes kNodePatience{1};  // before a lost attempt is repeated
+constexpr Portion kDefaultParallel{10, true};
+constexpr std::uint32_t kUnknownEndsMax = 2;         // unknown outcomes that do not use up a retry
+constexpr std::chrono::minutes kLostNodeTimeout{1};  // before a lost attempt is repeated
 
 }  // namespace
 
@@ -21,14 +21,14 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
   const std::string& name = record.spec.name;
   const JobRecord& job = draft_.state().jobs.at(name);
   std::map<std::uint64_t, Attempts> attempts;
-  for (const Placement* copy : Placements(draft_.occupancy().copies_of(name))) {
-    if (copy->wanted == Wanted::Stop) continue;
-    const JobRun* run = job.find(copy->run);
+  for (const Placement* placement : Placements(draft_.occupancy().instances_of(name))) {
+    if (placement->wanted == Wanted::Stop) continue;
+    const JobRun* run = job.find(placement->run);
     if (run == nullptr || run->state != RunState::Running) {
-      draft_.stop(*copy, copy->run == 0 ? "it is a job now" : "its run is over");
+      draft_.stop(*placement, placement->run == 0 ? "it is a job now" : "its run is over");
     } else {
       const bool anywhere = !run->tasks.empty() && run->tasks.front().node.empty();
-      attempts[run->number][anywhere ? "" : copy->node] = copy;
+      attempts[run->number][anywhere ? "" : placement->node] = placement;
     }
   }
   for (const JobRun& run : job.runs) {
@@ -36,10 +36,10 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
     draft_.keep_on_agenda();
     if (!advance(record, run, attempts[run.number])) attempt(record, run, attempts[run.number]);
   }
-  // Between a run that found no node and the next one, its alert goes on.
+  // The job's alert keeps firing between a run that found no node and the next run.
   const bool still = draft_.is_unplaceable(name) && !record.spec.on_every_node && !job.suspended &&
                      !record.spec.job->schedule.empty() &&
-                     draft_.occupancy().copies_of(name).empty() &&
+                     draft_.occupancy().instances_of(name).empty() &&
                      draft_.occupancy().choose(record.spec).node.empty();
   if (still) draft_.keep_on_agenda();
   if (!draft_.is_stuck() && !still) draft_.placeable(name);
@@ -48,43 +48,43 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
 bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& task,
                                   const Placement& attempt) const {
   if (!task.node.empty() || task.failed_on.size() >= kFailedOnMax ||
-      draft_.circumstances().version < kConditionsSince)
+      draft_.context().version < kConditionsSince)
     return false;
   const Choice other = draft_.occupancy().choose(record.spec, task.failed_on, attempt.node);
   return !other.node.empty() && !other.last_resort;
 }
 
-// The attempt may run on there, and be further than a new one.
+// The attempt may still be running on the failed node, and be further along than a new attempt.
 bool JobPlanner::waits_for_node(const WorkloadRecord& record, const Placement& lost) {
   const auto node = draft_.state().nodes.find(lost.node);
   if (node == draft_.state().nodes.end() || node->second.state != NodeState::Failed) return false;
-  const WallTime until = draft_.since(node->second.since) + kNodePatience;
+  const WallTime until = draft_.since(node->second.since) + kLostNodeTimeout;
   if (draft_.now() >= until) return false;
-  draft_.look_again(until);
+  draft_.replan_at(until);
   draft_.wait(record, instance_text(lost) + " is out of reach: its node is awaited for a minute");
   return true;
 }
 
 bool JobPlanner::is_next_run_due(const WorkloadRecord& record, const JobRun& run) {
   const JobRecord& job = draft_.state().jobs.at(record.spec.name);
-  if (record.spec.job->schedule.empty() || draft_.circumstances().clock_doubted) return false;
+  if (record.spec.job->schedule.empty() || draft_.context().clock_doubted) return false;
   if (job.last > run.scheduled) return true;
   if (job.suspended || job.next == WallTime{}) return false;
-  draft_.look_again(job.next);
+  draft_.replan_at(job.next);
   return draft_.now() >= job.next;
 }
 
 std::string JobPlanner::why_too_late(const WorkloadRecord& record, const JobRun& run) {
   const Duration deadline = record.spec.job->starting_deadline;
-  if (deadline == Duration{0} || draft_.circumstances().clock_doubted) return "";
+  if (deadline == Duration{0} || draft_.context().clock_doubted) return "";
   const WallTime until = run.scheduled + in_ms(deadline);
-  draft_.look_again(until + std::chrono::milliseconds(1));
+  draft_.replan_at(until + std::chrono::milliseconds(1));
   if (draft_.now() <= until) return "";
   return "it could not start within its startingDeadline of " + duration_text(deadline);
 }
 
-std::optional<TaskNews> JobPlanner::news_of(const WorkloadRecord& record, const RunTask& task,
-                                            const Placement* attempt) {
+std::optional<TaskResult> JobPlanner::result_of(const WorkloadRecord& record, const RunTask& task,
+                                                const Placement* attempt) {
   const auto found = draft_.state().nodes.find(attempt != nullptr ? attempt->node : task.node);
   const bool gone = found == draft_.state().nodes.end() ||
                     found->second.state != NodeState::Alive || found->second.cut_off;
@@ -92,94 +92,97 @@ std::optional<TaskNews> JobPlanner::news_of(const WorkloadRecord& record, const 
     if (task.node.empty()) return std::nullopt;
     auto why = found == draft_.state().nodes.end() ? std::nullopt
                                                    : why_unsuited(found->second, record.spec);
-    if (!why && gone) return TaskNews{task.node, 0, TaskEnd::Abandoned, task.node + " is gone"};
+    if (!why && gone) return TaskResult{task.node, 0, TaskEnd::Abandoned, task.node + " is gone"};
     if (!why) why = why_closed(found->second);
     if (!why) return std::nullopt;
     const NodeInfo& node = found->second.info;
     const bool meant = node.takes_workloads && unmet_constraint(node, record.spec) == nullptr;
-    return TaskNews{task.node, 0, TaskEnd::Skipped,
-                    meant ? "not on " + task.node + ": " + *why : ""};
+    return TaskResult{task.node, 0, TaskEnd::Skipped,
+                      meant ? "not on " + task.node + ": " + *why : ""};
   }
-  const Placement& copy = *attempt;
-  const auto news = [&](TaskEnd end, std::string why) {
-    return TaskNews{task.node, copy.instance, end, std::move(why)};
+  const Placement& placement = *attempt;
+  const auto make_result = [&](TaskEnd end, std::string why) {
+    return TaskResult{task.node, placement.instance, end, std::move(why)};
   };
-  const bool unknown = done(copy) && copy.status.why == kUnwatched;
-  if (succeeded(copy) && !unknown) return news(TaskEnd::Succeeded, "");
-  if (copy.unconfirmed && (done(copy) || gone || draft_.nodes().has_lost(copy))) {
-    return news(TaskEnd::Abandoned, instance_text(copy) + ": " +
-                                        (done(copy) ? copy.status.why : kOutcomeLostInRestore));
+  const bool unknown = done(placement) && placement.status.why == kUnwatched;
+  if (succeeded(placement) && !unknown) return make_result(TaskEnd::Succeeded, "");
+  if (placement.unconfirmed && (done(placement) || gone || draft_.nodes().has_lost(placement))) {
+    return make_result(TaskEnd::Abandoned,
+                       instance_text(placement) + ": " +
+                           (done(placement) ? placement.status.why : kOutcomeLostInRestore));
   }
-  if (cannot_start(copy.status) && has_another_node(record, task, copy))
-    return news(TaskEnd::Moved, instance_text(copy) + ": " + copy.status.why);
-  if (going_nowhere(copy) && !unknown) {
-    const std::string words(copy.status.failures ? copy.status.failures->last_words() : "");
-    return news(TaskEnd::Failed,
-                instance_text(copy) + ": " + copy.status.why + (words.empty() ? "" : ": " + words));
+  if (cannot_start(placement.status) && has_another_node(record, task, placement))
+    return make_result(TaskEnd::Moved, instance_text(placement) + ": " + placement.status.why);
+  if (is_failing(placement) && !unknown) {
+    const std::string words(placement.status.failures ? placement.status.failures->last_message()
+                                                      : "");
+    return make_result(TaskEnd::Failed, instance_text(placement) + ": " + placement.status.why +
+                                            (words.empty() ? "" : ": " + words));
   }
   std::string why;
   if (unknown) {
     why = kUnwatched;
-  } else if (draft_.nodes().has_lost(copy) || (gone && copy.status.phase == Phase::Pending)) {
-    if (waits_for_node(record, copy)) return std::nullopt;
+  } else if (draft_.nodes().has_lost(placement) ||
+             (gone && placement.status.phase == Phase::Pending)) {
+    if (waits_for_node(record, placement)) return std::nullopt;
     why = "is lost with its node";
-  } else if (draft_.nodes().ousted.contains(copy.instance)) {
-    why = "was ended, for " + draft_.nodes().ousted.at(copy.instance);
+  } else if (draft_.nodes().displaced.contains(placement.instance)) {
+    why = "was ended, for " + draft_.nodes().displaced.at(placement.instance);
   } else if (!gone && found->second.maintenance == Maintenance::Draining) {
-    draft_.look_again(found->second.drain_by);  // until then it may finish
-    if (draft_.now() >= found->second.drain_by && !draft_.circumstances().clock_doubted)
+    draft_.replan_at(found->second.drain_by);  // the attempt may finish until then
+    if (draft_.now() >= found->second.drain_by && !draft_.context().clock_doubted)
       why = "was ended at the deadline of a drain";
   }
   if (why.empty()) return std::nullopt;
-  why = instance_text(copy) + " " + why;
-  if (!task.node.empty() && !unknown) return news(TaskEnd::Abandoned, std::move(why));
-  // It may be what takes its node down, or restarts its agent.
-  if ((unknown || copy.lost) && task.losses >= kUnknownEndsMax)
-    return news(TaskEnd::Abandoned, why + ", for the third time");
+  why = instance_text(placement) + " " + why;
+  if (!task.node.empty() && !unknown) return make_result(TaskEnd::Abandoned, std::move(why));
+  // The job itself may be what takes its node down or restarts its agent.
+  if ((unknown || placement.lost) && task.losses >= kUnknownEndsMax)
+    return make_result(TaskEnd::Abandoned, why + ", for the third time");
   if (unknown && draft_.state().version < kConditionsSince &&
       task.failed_on.size() >= std::min<std::size_t>(task.failures + kUnknownEndsMax, kFailedOnMax))
-    return news(TaskEnd::Failed, why + ", again and again");
-  std::string held = holds_.why_not_replaced(record, copy);
-  const bool by_order = !unknown && !gone && draft_.circumstances().version >= kConditionsSince;
-  if (held.empty()) return news(by_order ? TaskEnd::Moved : TaskEnd::Lost, std::move(why));
+    return make_result(TaskEnd::Failed, why + ", again and again");
+  std::string held = holds_.why_not_replaced(record, placement);
+  const bool by_order = !unknown && !gone && draft_.context().version >= kConditionsSince;
+  if (held.empty()) return make_result(by_order ? TaskEnd::Moved : TaskEnd::Lost, std::move(why));
   draft_.wait(record, std::move(held));
   return std::nullopt;
 }
 
-// True: the run has changed, and the rest waits for the next plan.
+// Returns true if the run has changed. Further steps then wait for the next plan.
 bool JobPlanner::advance(const WorkloadRecord& record, const JobRun& run,
                          const Attempts& attempts) {
   AdvanceRun command{record.spec.name, run.number};
   Placements ended;
   for (const RunTask& task : run.tasks) {
     const auto found = attempts.find(task.node);
-    const Placement* copy = found == attempts.end() ? nullptr : found->second;
-    std::optional<TaskNews> news = news_of(record, task, copy);
-    if (!news) continue;
-    command.news.push_back(std::move(*news));
-    if (copy != nullptr) ended.push_back(copy);
+    const Placement* placement = found == attempts.end() ? nullptr : found->second;
+    std::optional<TaskResult> result = result_of(record, task, placement);
+    if (!result) continue;
+    command.results.push_back(std::move(*result));
+    if (placement != nullptr) ended.push_back(placement);
   }
   if (const Duration timeout = record.spec.job->timeout; timeout != Duration{0}) {
     const WallTime due = draft_.since(run.began) + in_ms(timeout);
-    draft_.look_again(due);
-    if (draft_.now() >= due && draft_.circumstances().clock_doubted)
-      draft_.look_again(draft_.now() + std::chrono::seconds(1));
-    if (draft_.now() >= due && !draft_.circumstances().clock_doubted)
+    draft_.replan_at(due);
+    if (draft_.now() >= due && draft_.context().clock_doubted)
+      draft_.replan_at(draft_.now() + std::chrono::seconds(1));
+    if (draft_.now() >= due && !draft_.context().clock_doubted)
       command.failure = "it has not ended within its timeout of " + duration_text(timeout);
   }
   const bool unstarted = !run.placed && run.attempts == 0 && attempts.empty() &&
-                         command.news.empty() && !run.tasks.empty() &&
-                         draft_.circumstances().version >= kConditionsSince;
+                         command.results.empty() && !run.tasks.empty() &&
+                         draft_.context().version >= kConditionsSince;
   if (unstarted && command.failure.empty()) {
     command.failure = why_too_late(record, run);
     command.missed = !command.failure.empty();
   }
-  for (const auto& [node, copy] : command.failure.empty() ? Attempts() : attempts) {
-    if (std::count(ended.begin(), ended.end(), copy) != 0) continue;
-    command.news.push_back({node, copy->instance, TaskEnd::Abandoned, command.failure});
-    ended.push_back(copy);
+  for (const auto& [node, placement] : command.failure.empty() ? Attempts() : attempts) {
+    if (std::count(ended.begin(), ended.end(), placement) != 0) continue;
+    command.results.push_back({node, placement->instance, TaskEnd::Abandoned, command.failure});
+    ended.push_back(placement);
   }
-  if (command.news.empty() && command.failure.empty() && !run.tasks.empty()) return false;
+  if (command.results.empty() && command.failure.empty() && !run.tasks.empty()) return false;
   draft_.decide(std::move(command), ended);
   return true;
 }
@@ -190,29 +193,28 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
   const std::string which = "run " + std::to_string(run.number);
   if (std::string why = holds_.why_not_yet(record); !why.empty())
     return draft_.wait(record, std::move(why));
-  std::set<NodeName> ending;  // what was replaced, or ran out of time, ends first
-  for (const Placement* copy : draft_.copies_of(record).stopping) {
-    if (!done(*copy) && spec.job->overlap != Overlap::Allow) ending.insert(copy->node);
+  std::set<NodeName> ending;  // nodes whose replaced or timed-out attempts must exit first
+  for (const Placement* placement : draft_.instances_of(record).stopping) {
+    if (!done(*placement) && spec.job->overlap != Overlap::Allow) ending.insert(placement->node);
   }
   const std::size_t most =
-      std::max(1U, spec.job->parallel.value_or(kParallelUsual)
+      std::max(1U, spec.job->parallel.value_or(kDefaultParallel)
                        .rounded_down(run.tasks.size() + run.succeeded + run.failed));
-  // What waits for a node holds up no other run.
+  // A task that waits for a node must not hold up the next run.
   const auto gives_way = [&](const RunTask& task, const std::string& why) {
-    if (draft_.circumstances().version < kConditionsSince || !is_next_run_due(record, run))
-      return false;
+    if (draft_.context().version < kConditionsSince || !is_next_run_due(record, run)) return false;
     AdvanceRun command{spec.name, run.number};
     const std::string until = why + " until the next run was due";
     command.missed = task.node.empty() && !run.placed && run.attempts == 0;
     if (command.missed) command.failure = until;
-    if (!command.missed) command.news.push_back({task.node, 0, TaskEnd::Abandoned, until});
+    if (!command.missed) command.results.push_back({task.node, 0, TaskEnd::Abandoned, until});
     return draft_.decide(std::move(command));
   };
   std::size_t running = attempts.size();
   for (auto task = run.tasks.begin(); task != run.tasks.end() && running < most; ++task) {
     if (attempts.contains(task->node)) continue;
     if (task->not_before > draft_.now() && task->not_before <= draft_.now() + kRetryMax) {
-      draft_.look_again(task->not_before);
+      draft_.replan_at(task->not_before);
       draft_.wait(record, which + " is tried again at " + utc_text(task->not_before) +
                               (task->node.empty() ? ", after " + run.why : " on " + task->node));
       continue;
@@ -242,7 +244,7 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
                                 .reason = which + "; " + choice.reason,
                                 .grounds = std::move(choice.grounds),
                                 .run = run.number},
-                  spec.exclusive ? draft_.occupancy().copies_of(spec.name) : Placements());
+                  spec.exclusive ? draft_.occupancy().instances_of(spec.name) : Placements());
     ++running;
   }
 }

@@ -1,6 +1,4 @@
-// Plans the runs of a job: an instance for each task, and a record of how each has ended.
-//
-// Core; lives while that job is planned.
+// Plans the runs of a job: places an instance for each task, and records how each task has ended.
 #pragma once
 
 #include <map>
@@ -21,9 +19,9 @@ class JobPlanner {
   using Attempts = std::map<NodeName, const Placement*>;  // by RunTask::node
   [[nodiscard]] bool advance(const WorkloadRecord& record, const JobRun& run,
                              const Attempts& attempts);
-  [[nodiscard]] std::optional<TaskNews> news_of(const WorkloadRecord& record, const RunTask& task,
-                                                const Placement* attempt);
-  // Why the run has waited too long for its first start; empty: it has not.
+  [[nodiscard]] std::optional<TaskResult> result_of(const WorkloadRecord& record,
+                                                    const RunTask& task, const Placement* attempt);
+  // Returns why the run has waited too long for its first start; empty if it has not.
   [[nodiscard]] std::string why_too_late(const WorkloadRecord& record, const JobRun& run);
   [[nodiscard]] bool is_next_run_due(const WorkloadRecord& record, const JobRun& run);
   [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const RunTask& task,

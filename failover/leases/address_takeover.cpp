@@ -5,7 +5,8 @@
 namespace muster::failover {
 namespace {
 
-// Between the attempts of two instances: more than the check for a duplicate address takes.
+// The delay between the takeover attempts of two instances. It is longer than duplicate address
+// detection takes.
 constexpr Duration kStagger = std::chrono::milliseconds(400);
 
 }  // namespace
@@ -34,16 +35,16 @@ void AddressTakeover::renew(const Situation& situation, const std::vector<rpc::L
   due_ = std::max(lease.overdue_at(), now + times_.renew_every());
 }
 
-std::vector<TellPeer> AddressTakeover::step(const Situation& situation,
-                                            const std::vector<rpc::LeasePeer>& peers,
-                                            WorkloadLease& lease, Instant now) {
+std::vector<SendLeaseMessage> AddressTakeover::step(const Situation& situation,
+                                                    const std::vector<rpc::LeasePeer>& peers,
+                                                    WorkloadLease& lease, Instant now) {
   renew(situation, peers, lease, now);
   const bool holds = situation.ready && lease.held(now) && lease.has_address();
   if (!holds) advertise_at_ = kNever;
   if (!holds || (advertise_at_ != kNever && now < advertise_at_)) return {};
   advertise_at_ = now + times_.renew_every();
   const std::uint64_t token = lease.rests_on_coordinator() ? lease.token() : 0;
-  std::vector<TellPeer> advertisements;
+  std::vector<SendLeaseMessage> advertisements;
   advertisements.reserve(peers.size());
   for (const rpc::LeasePeer& peer : peers) {
     advertisements.push_back(

@@ -1,10 +1,11 @@
-// `withoutQuorum: takeover`: the instances of a workload keep its floating IP among themselves
-// while they hear no coordinator, as VRRP routers do.
+// Implements `withoutQuorum: takeover`: while no coordinator is reachable, the instances of a
+// workload decide among themselves which one holds the floating IP, as VRRP routers do.
 //
 // A core; owned by an Instance. The holder renews its own lease if no coordinator does, and always
-// advertises itself to the others. One that hears no advertisement for a lease takes over, after
-// the check for a duplicate address. Of two holders that hear each other, the one with a
-// coordinator's lease stays, or else the one with the lower number.
+// sends advertisements to the other instances. An instance that receives no advertisement for the
+// length of a lease takes over, after duplicate address detection. If two holders receive each
+// other's advertisements, the one with a coordinator's lease stays, or else the one with the lower
+// instance ID.
 #pragma once
 
 #include <algorithm>
@@ -22,16 +23,17 @@ class AddressTakeover {
   AddressTakeover(InstanceId instance, Duration lease) : instance_(instance), times_{lease} {}
 
   struct Situation {
-    bool ready = false;     // it could serve
-    bool chosen = false;    // by the coordinator, to be the active one
-    Instant alone_since{};  // its agent has heard no coordinator; kNever: it is registered
+    bool ready = false;     // the instance could serve
+    bool chosen = false;    // the coordinator has chosen it as the active instance
+    Instant alone_since{};  // since when its agent has had no coordinator; kNever if registered
   };
   // Renews the lease if that is up to this instance. Returns the advertisements that are due.
-  [[nodiscard]] std::vector<TellPeer> step(const Situation& situation,
-                                           const std::vector<rpc::LeasePeer>& peers,
-                                           WorkloadLease& lease, Instant now);
-  // After each step(). `has`: the address, or its onAcquire runs. True: it has just given up what
-  // it had without a coordinator's lease.
+  [[nodiscard]] std::vector<SendLeaseMessage> step(const Situation& situation,
+                                                   const std::vector<rpc::LeasePeer>& peers,
+                                                   WorkloadLease& lease, Instant now);
+  // Call this after each step(). `has` is true while the instance has the address, or its onAcquire
+  // hook is running. Returns true if the instance has just given up an address that it had without
+  // a coordinator's lease.
   [[nodiscard]] bool has_given_up(bool has, const WorkloadLease& lease) {
     return std::exchange(has_alone_, has && !lease.rests_on_coordinator()) && !has;
   }
@@ -52,10 +54,10 @@ class AddressTakeover {
   InstanceId instance_;
   LeaseTimes times_;
   Claim claim_ = Claim::None;
-  Instant advertised_ = Instant::min();  // by another instance
+  Instant advertised_ = Instant::min();  // when another instance last advertised
   Instant renewed_ = Instant::min();
   Instant due_ = kNever;
-  bool has_alone_ = false;  // the address, without a coordinator's lease
+  bool has_alone_ = false;  // has the address without a coordinator's lease
   Instant advertise_at_ = kNever;
 };
 

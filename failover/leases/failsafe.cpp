@@ -23,17 +23,18 @@ void Failsafe::on_assignment(const rpc::Assignment& assignment) {
       peers_, [&](const rpc::LeasePeer& peer) { return peer.instance <= assignment.newest_peer; });
 }
 
-std::optional<TellPeer> Failsafe::promise(const LeaseMessage& request, Instant now) {
+std::optional<SendLeaseMessage> Failsafe::promise(const LeaseMessage& request, Instant now) {
   const auto peer = std::ranges::find(peers_, request.from, &rpc::LeasePeer::instance);
   if (peer == peers_.end() || now < quiet_until_) return std::nullopt;
   if (request.token != follows_ || request.lease > times_.lease) return std::nullopt;
   promised_until_ = now + times_.wait();
-  return TellPeer{peer->gossip,
-                  {LeaseMessageKind::Promise, instance_, request.from, request.token,
-                   request.sent_at_ns, request.lease}};
+  return SendLeaseMessage{peer->gossip,
+                          {LeaseMessageKind::Promise, instance_, request.from, request.token,
+                           request.sent_at_ns, request.lease}};
 }
 
-std::vector<TellPeer> Failsafe::request(bool active, const WorkloadLease& lease, Instant now) {
+std::vector<SendLeaseMessage> Failsafe::request(bool active, const WorkloadLease& lease,
+                                                Instant now) {
   request_at_ = kNever;
   const bool lasts = lease.held(now) || (lease.paused() && peer_list_ != 0);
   if (!active || !enabled_ || !lasts || lease.token() == 0) {
@@ -44,7 +45,7 @@ std::vector<TellPeer> Failsafe::request(bool active, const WorkloadLease& lease,
   if (now < request_at_) return {};
   requested_ = now;
   request_at_ = now + times_.renew_every();
-  std::vector<TellPeer> requests;
+  std::vector<SendLeaseMessage> requests;
   requests.reserve(peers_.size());
   for (const rpc::LeasePeer& peer : peers_) {
     requests.push_back({peer.gossip,
@@ -67,7 +68,8 @@ void Failsafe::on_promise(const LeaseMessage& promise, WorkloadLease& lease, Ins
   lease.renew_by_promises(oldest->second, now);
 }
 
-// A lease that rests on promises may lack that of a peer which has come since.
+// New peers are reported only under a coordinator's lease. A lease that is based on promises may
+// lack the promise of a peer that was added since.
 InstanceId Failsafe::newest_peer(InstanceId before, const WorkloadLease& lease) const {
   if (!assigned_ || !lease.rests_on_coordinator()) return before;
   const auto newest = std::ranges::max_element(peers_, {}, &rpc::LeasePeer::instance);

@@ -1,10 +1,10 @@
 // Failsafe mode: the active instance stays active without a coordinator, as long as all other
 // instances of its workload promise not to take over.
 //
-// A core; owned by an Instance, which is both sides at different times. A promise counts like a
-// lease (failover/leases/lease.h). It extends one that has not run out, or ends a pause.
-// failover/leases/failsafe_gate.h is the coordinator's part; docs/reference/leases.md has the
-// proof.
+// A core; owned by an Instance, which may be the active instance or a standby at different times. A
+// promise is timed like a lease (failover/leases/lease.h). It extends a lease that has not expired,
+// or ends a pause. failover/leases/failsafe_gate.h is the coordinator's part, and
+// docs/reference/leases.md has the proof.
 #pragma once
 
 #include <cstdint>
@@ -18,30 +18,35 @@
 
 namespace muster::failover {
 
-struct TellPeer {  // one datagram; may be lost
+struct SendLeaseMessage {  // one datagram; may be lost
   Address to;
   gossip::LeaseMessage message;
 };
 
 class Failsafe {
  public:
-  // `agent_started`: an earlier agent may have given promises until then.
+  // `agent_started` is when this agent started. An earlier agent may have given promises until
+  // then.
   Failsafe(InstanceId instance, Duration lease, Instant agent_started);
 
-  void on_assignment(const rpc::Assignment& assignment);  // from a coordinator, not a stored one
+  // Only for an assignment from a coordinator, not for one that was stored on disk.
+  void on_assignment(const rpc::Assignment& assignment);
 
   // --- as a standby ---
-  [[nodiscard]] std::optional<TellPeer> promise(const gossip::LeaseMessage& request, Instant now);
+  [[nodiscard]] std::optional<SendLeaseMessage> promise(const gossip::LeaseMessage& request,
+                                                        Instant now);
   [[nodiscard]] Instant promised_until() const { return promised_until_; }
   [[nodiscard]] std::uint64_t follows() const { return follows_; }  // as in InstanceStatus
 
   // --- as the active instance ---
-  // The requests that are due. `active`: it is, and has not been told to step down.
-  [[nodiscard]] std::vector<TellPeer> request(bool active, const WorkloadLease& lease, Instant now);
+  // Returns the requests that are due. `active` is true if the instance is active, and has not been
+  // ordered to step down.
+  [[nodiscard]] std::vector<SendLeaseMessage> request(bool active, const WorkloadLease& lease,
+                                                      Instant now);
   void on_promise(const gossip::LeaseMessage& promise, WorkloadLease& lease, Instant now);
-  // InstanceStatus::newest_peer of an instance that is promoted, and has said `before`.
+  // The new InstanceStatus::newest_peer of a promoted instance that has last reported `before`.
   [[nodiscard]] InstanceId newest_peer(InstanceId before, const WorkloadLease& lease) const;
-  // InstanceStatus::peer_list likewise.
+  // The same for InstanceStatus::peer_list.
   [[nodiscard]] std::uint64_t peer_list(std::uint64_t before, const WorkloadLease& lease) const {
     return lease.rests_on_coordinator() ? peer_list_ : before;
   }
@@ -50,14 +55,17 @@ class Failsafe {
  private:
   InstanceId instance_;
   LeaseTimes times_;
-  Instant quiet_until_;  // it promises nothing before: that ends what an earlier agent kept up
+  // No promise is given before this time, so that a lease that an earlier agent's promises kept
+  // alive expires.
+  Instant quiet_until_;
   Instant promised_until_;
   std::uint64_t follows_ = 0;
   std::vector<rpc::LeasePeer> peers_;
-  std::uint64_t peer_list_ = 0;  // 0: the masters do not expect it back from a pause
+  std::uint64_t peer_list_ = 0;  // 0 if the masters do not expect promises to end a pause
   bool assigned_ = false;
-  bool enabled_ = false;                    // the masters know that it may use promises
-  std::map<InstanceId, Instant> promises_;  // by peer: when the request was sent that it answered
+  bool enabled_ = false;  // the masters know that this instance may use promises
+  // by peer: the send time of the last request that it answered
+  std::map<InstanceId, Instant> promises_;
   Instant requested_ = Instant::min();
   Instant request_at_ = kNever;
 };

@@ -12,7 +12,7 @@
 namespace muster::failover {
 namespace {
 
-constexpr int kWaitsForConfirmation = 5;  // each of about one lease
+constexpr int kWaitsForConfirmation = 5;  // each lasts about one lease
 
 }  // namespace
 
@@ -27,7 +27,8 @@ void FailsafeGate::follow(const Placement* was, const Placement* is) {
   for (const std::string& ip : is->promisers->addresses) holders_[ip].insert(is->instance);
 }
 
-// No lease excludes an instance that takes the address over by itself, or one of another workload.
+// True if another instance may have the address. The lease excludes neither an instance that takes
+// the address over on its own, nor an instance of another workload.
 bool FailsafeGate::is_address_in_doubt(const ClusterState& state, const Placement& successor,
                                        const WorkloadSpec& spec) const {
   if (spec.without_quorum == WithoutQuorum::Takeover &&
@@ -46,7 +47,7 @@ bool FailsafeGate::is_address_in_doubt(const ClusterState& state, const Placemen
 }
 
 FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Placement& successor,
-                                          const rpc::LeaseAsk& ask, Instant now) {
+                                          const rpc::LeaseRequest& ask, Instant now) {
   using Kind = HolderFence::Kind;
   const auto record = state.workloads.find(successor.workload);
   if (record == state.workloads.end()) return {};
@@ -62,7 +63,7 @@ FailsafeGate::Verdict FailsafeGate::check(const ClusterState& state, const Place
       return now >= since.try_emplace(holder->token, now).first->second +
                         times * LeaseTimes{holder->lease}.wait();
     };
-    // A node that never confirms what it is told is as good as out of reach.
+    // A node that never confirms its assignments is treated as out of reach.
     const bool is_unfenced =
         fence == Kind::None || (fence == Kind::Reachable && is_out_of_reach(state, *holder) &&
                                 has_waited(unconfirmed_, kWaitsForConfirmation));

@@ -1,8 +1,9 @@
-// May an instance take a free lease, although an earlier holder may be active in failsafe mode?
+// Decides whether an instance may take a free lease, although an earlier holder may still be active
+// in failsafe mode.
 //
-// A core; owned by LeaseTable. That holder needs the promises of all instances on its list
-// (failover/leases/promisers.h). So one of those has to stop promising, and its last promise has to
-// run out. An instance on the list sees to that itself.
+// A core; owned by LeaseTable. The earlier holder needs the promises of all instances on its list
+// (failover/leases/promisers.h). So one of them must stop promising, and its last promise must
+// expire. A successor that is on the list ensures this itself.
 #pragma once
 
 #include <map>
@@ -18,22 +19,23 @@ namespace muster::failover {
 class FailsafeGate {
  public:
   struct Verdict {
-    std::string refusal{};  // for people; empty: it may
+    std::string refusal{};  // the reason as a message; empty if the instance may take the lease
     bool unproven = false;  // as in rpc::LeaseAnswer
   };
   [[nodiscard]] Verdict check(const ClusterState& state, const Placement& successor,
-                              const rpc::LeaseAsk& ask, Instant now);
-  // For each change of a placement. Null: it did not exist, or does not any more.
+                              const rpc::LeaseRequest& ask, Instant now);
+  // Call this for each change of a placement. `was` is null for a new placement, and `is` for a
+  // deleted one.
   void follow(const Placement* was, const Placement* is);
 
  private:
   [[nodiscard]] bool is_address_in_doubt(const ClusterState& state, const Placement& successor,
                                          const WorkloadSpec& spec) const;
 
-  using SinceByToken = std::map<std::uint64_t, Instant>;  // the fencing token of a holder
-  SinceByToken withheld_;     // one of its promises is known to be withheld
-  SinceByToken unconfirmed_;  // its node has not confirmed that it is to stop
-  std::map<std::string, std::set<InstanceId>> holders_;  // by each of Promisers::addresses
+  using SinceByToken = std::map<std::uint64_t, Instant>;  // keyed by a holder's fencing token
+  SinceByToken withheld_;     // since when a promise to the holder is known to be withheld
+  SinceByToken unconfirmed_;  // since when the order to stop has not been confirmed
+  std::map<std::string, std::set<InstanceId>> holders_;  // by each address in Promisers::addresses
 };
 
 }  // namespace muster::failover

@@ -11,7 +11,7 @@
 
 namespace muster::failover {
 
-inline constexpr Duration kLease = kLeaseUsual;
+inline constexpr Duration kLease = kDefaultLeaseDuration;
 // Bound on how much faster one clock may run than another, in thousandths.
 inline constexpr int kDriftPerMille = 10;
 

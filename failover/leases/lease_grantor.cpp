@@ -23,22 +23,22 @@ void LeaseGrantor::on_heard(const NodeName& node, Instant now) {
   if (std::exchange(heard_[node], now) == kNever) lapse_check_ = now;
 }
 
-bool LeaseGrantor::on_heartbeat(StreamId stream, const Asker& asker, const rpc::Heartbeat& beat,
-                                Instant now) {
-  on_heard(asker.node, now + rpc::slack_of(beat.slack_ms));
+bool LeaseGrantor::on_heartbeat(StreamId stream, const Requester& requester,
+                                const rpc::Heartbeat& beat, Instant now) {
+  on_heard(requester.node, now + rpc::slack_of(beat.slack_ms));
   refused_.erase(stream);
   waiting_.erase(stream);
-  if (!beat.leases.empty()) waiting_[stream] = {asker, beat, now};
-  // What it has given back since is not to be granted because an earlier heartbeat asked.
+  if (!beat.leases.empty()) waiting_[stream] = {requester, beat, now};
+  // A lease that the agent has released since must not be granted because of an earlier heartbeat.
   std::set<InstanceId> wanted;
-  for (const rpc::LeaseAsk& ask : beat.leases) wanted.insert(ask.instance);
+  for (const rpc::LeaseRequest& ask : beat.leases) wanted.insert(ask.instance);
   for (Asks* earlier : {&confirming_, &confirmed_}) {
     const auto found = earlier->find(stream);
     if (found == earlier->end()) continue;
     std::erase_if(found->second.beat.leases,
                   [&](const auto& ask) { return !wanted.contains(ask.instance); });
   }
-  if (!table_.keep_only(asker, beat.leases)) return false;
+  if (!table_.keep_only(requester, beat.leases)) return false;
   if (!refused_.empty()) retry_at_ = now;
   return true;
 }
@@ -49,9 +49,9 @@ void LeaseGrantor::on_closed(StreamId stream) {
 
 void LeaseGrantor::on_state(const ClusterState& state) {
   if (state.placements.shares_all_with(seen_)) return;
-  const auto needs_lease = [&](const Placement& copy) {
-    return copy.leased() && copy.wanted == Wanted::Run && !copy.lost &&
-           copy.status.phase != Phase::Done && copy.node != self_;
+  const auto needs_lease = [&](const Placement& placement) {
+    return placement.leased() && placement.wanted == Wanted::Run && !placement.lost &&
+           placement.status.phase != Phase::Done && placement.node != self_;
   };
   state.placements.changes_since(seen_, [&](const auto* was, const auto* is) {
     table_.follow(was != nullptr ? &was->second : nullptr, is != nullptr ? &is->second : nullptr);
@@ -74,36 +74,36 @@ void LeaseGrantor::on_state(const ClusterState& state) {
   if (!refused_.empty()) retry_at_ = began_;
 }
 
-bool LeaseGrantor::take_question() {
-  if (question_open_ || waiting_.empty()) return false;
+bool LeaseGrantor::take_confirmation_request() {
+  if (confirmation_pending_ || waiting_.empty()) return false;
   confirming_ = std::exchange(waiting_, {});
-  question_open_ = true;
+  confirmation_pending_ = true;
   return true;
 }
 
 void LeaseGrantor::on_confirmed(bool leads) {
-  question_open_ = false;
+  confirmation_pending_ = false;
   for (auto& [stream, asked] : std::exchange(confirming_, {})) {
-    if (leads) confirmed_[stream] = std::move(asked);  // else the next heartbeat asks again
+    if (leads) confirmed_[stream] = std::move(asked);  // otherwise the next heartbeat asks again
   }
 }
 
 rpc::HeartbeatAck LeaseGrantor::answer(const ClusterState& state, Asked& asked, bool again,
                                        Instant now) {
   rpc::HeartbeatAck ack{asked.beat.sequence, asked.beat.sent_at_ns, term_, 0};
-  std::erase_if(asked.beat.leases, [&](const rpc::LeaseAsk& ask) {
-    rpc::LeaseAnswer said{ask.instance, ""};
+  std::erase_if(asked.beat.leases, [&](const rpc::LeaseRequest& ask) {
+    rpc::LeaseAnswer reply{ask.instance, ""};
     Instant free_at = own_free_at_;
     if (ask.instance != 0) {
-      said = table_.answer(state, asked.asker, ask, asked.received, now);
-      const auto copy = state.placements.find(ask.instance);
-      free_at = copy == state.placements.end() ? now : table_.free_at(copy->second);
-    } else if (asked.asker.node != self_ || now < own_free_at_) {
-      said.refusal = "an earlier coordinator may have it";
+      reply = table_.answer(state, asked.requester, ask, asked.received, now);
+      const auto placement = state.placements.find(ask.instance);
+      free_at = placement == state.placements.end() ? now : table_.free_at(placement->second);
+    } else if (asked.requester.node != self_ || now < own_free_at_) {
+      reply.refusal = "an earlier coordinator may have it";
     }
-    const bool granted = said.refusal.empty();
+    const bool granted = reply.refusal.empty();
     if (!granted && free_at > now) retry_at_ = std::min(retry_at_, free_at);
-    if (granted || !again) ack.leases.push_back(std::move(said));
+    if (granted || !again) ack.leases.push_back(std::move(reply));
     return granted;
   });
   return ack;

@@ -1,9 +1,10 @@
-// How does the coordinator answer the instances that ask for leases?
+// Answers the lease requests in the agents' heartbeats.
 //
-// A core; owned by Coordinator for one term. Nothing is granted before a quorum of the masters has
-// confirmed, after the heartbeat arrived, that this one still leads. Heartbeats that arrive while
-// one confirmation is under way share the next. Who is refused is answered again as soon as the
-// lease is free. failover/leases/lease_table.h decides.
+// A core; owned by Coordinator for one term. A lease is granted only after a quorum of the masters
+// has confirmed that this coordinator still leads, and that confirmation must start after the
+// heartbeat arrived. Heartbeats that arrive during one confirmation share the next. A refused
+// request is answered again as soon as the lease is free. failover/leases/lease_table.h makes the
+// decisions.
 #pragma once
 
 #include <algorithm>
@@ -20,42 +21,48 @@ namespace muster::failover {
 
 class LeaseGrantor {
  public:
-  // `own_lease`: of the coordinator's address, which `self` alone may have.
+  // `own_lease` is the length of the lease on the coordinator's floating IP, which only `self` may
+  // hold.
   LeaseGrantor(const ClusterState& state, NodeName self, std::uint64_t term, Duration own_lease,
                Instant now);
 
-  // Of a registered agent. True: it has given a lease back.
-  bool on_heartbeat(StreamId stream, const Asker& asker, const rpc::Heartbeat& beat, Instant now);
-  void on_heard(const NodeName& node, Instant now);  // its agent has registered
+  // For a heartbeat of a registered agent. Returns true if the agent has released a lease.
+  bool on_heartbeat(StreamId stream, const Requester& requester, const rpc::Heartbeat& beat,
+                    Instant now);
+  void on_heard(const NodeName& node, Instant now);  // the node's agent has registered
   void on_closed(StreamId stream);
   void on_state(const ClusterState& state);
-  // A node that needs its first lease from now on may not have been asked to hurry: until then its
-  // silence does not count.
+  // A node that needs its first lease from now on may not have been asked to register quickly. Its
+  // silence before `time` does not count.
   void expect_others_by(Instant time) { others_by_ = time; }
 
   using Answers = std::vector<std::pair<StreamId, rpc::HeartbeatAck>>;
-  // True: a quorum is to be asked now, and on_confirmed() follows once.
-  [[nodiscard]] bool take_question();
+  // Returns true if the caller must ask a quorum for confirmation now, and then call on_confirmed()
+  // once.
+  [[nodiscard]] bool take_confirmation_request();
   void on_confirmed(bool leads);
 
   [[nodiscard]] Answers take_answers(const ClusterState& state, Instant now);
-  // Nodes that have not been heard for as long as one of their leases lasts; each once.
+  // Returns the nodes that have sent nothing for the length of their shortest lease. Each lapse is
+  // returned once.
   [[nodiscard]] std::vector<NodeName> take_lapsed(Instant now, Instant not_before = {});
   [[nodiscard]] Instant deadline() const { return std::min(retry_at_, lapse_check_); }
 
-  // Also one with only a standby, which acts when it has not heard of a coordinator for a lease.
+  // Also true for a node with only a standby, because a standby acts after one lease without a
+  // coordinator.
   [[nodiscard]] bool needs_leases(const NodeName& node) const { return with_lease_.contains(node); }
   [[nodiscard]] const LeaseTable& table() const { return table_; }
 
  private:
   struct Asked {
-    Asker asker;
+    Requester requester;
     rpc::Heartbeat beat;
     Instant received{};
   };
   using Asks = std::map<StreamId, Asked>;
 
-  // Leaves in `asked` what was refused. `again`: that was said before.
+  // Leaves only the refused requests in `asked`. With `again`, the refusals were already sent, and
+  // are not repeated.
   [[nodiscard]] rpc::HeartbeatAck answer(const ClusterState& state, Asked& asked, bool again,
                                          Instant now);
 
@@ -64,16 +71,17 @@ class LeaseGrantor {
   Instant began_;
   Instant own_free_at_;
   LeaseTable table_;
-  Asks waiting_;     // for the next confirmation
-  Asks confirming_;  // for the one that is under way
+  Asks waiting_;     // waiting for the next confirmation
+  Asks confirming_;  // waiting for the confirmation in progress
   Asks confirmed_;
   Asks refused_;
-  bool question_open_ = false;
-  Instant retry_at_ = kNever;  // of refused_
+  bool confirmation_pending_ = false;
+  Instant retry_at_ = kNever;  // when refused_ is tried again
   CowMap<InstanceId, Placement> seen_;
-  std::map<NodeName, std::multiset<Duration>> needed_;  // the leases of each node's instances
-  std::map<NodeName, Instant> heard_;                   // kNever: it has lapsed
-  std::map<NodeName, std::size_t> with_lease_;  // how many instances with a lease each node has
+  // the lease lengths of each node's instances
+  std::map<NodeName, std::multiset<Duration>> needed_;
+  std::map<NodeName, Instant> heard_;  // the last contact with each node; kNever once it has lapsed
+  std::map<NodeName, std::size_t> with_lease_;  // the number of instances with a lease on each node
   Instant others_by_ = Instant::min();
   Instant lapse_check_ = kNever;
 };

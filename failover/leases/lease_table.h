@@ -1,9 +1,11 @@
-// Which instance has each workload's lease, and may another one have it?
+// Records which instance holds each workload's lease, and decides whether another instance may take
+// it.
 //
-// Core; owned by the coordinator, control thread, for one term. It is all that keeps two exclusive
-// instances, or two active ones, apart: no plan has to. It counts from when a heartbeat arrived,
-// the holder from before it was sent (failover/leases/lease.h). Nothing of it is replicated: a new
-// coordinator takes every lease for just granted, to an instance that it does not know yet.
+// Core; owned by the coordinator for one term; control thread. This table alone keeps two exclusive
+// instances, or two active ones, from acting at once; safety does not depend on the planner. The
+// table times a lease from the heartbeat's arrival, and the holder from before it was sent
+// (failover/leases/lease.h). The table is not replicated: a new coordinator assumes that every
+// lease was just granted, to an instance that it does not know yet.
 #pragma once
 
 #include <map>
@@ -19,38 +21,42 @@
 
 namespace muster::failover {
 
-struct Asker {
+struct Requester {
   NodeName node;
-  std::string boot;  // of its agent: another one, or a clone of the machine, has not its leases
-  bool operator==(const Asker&) const = default;
+  // Identifies the agent process. A restarted agent, or a clone of the machine, does not own the
+  // same leases.
+  std::string boot;
+  bool operator==(const Requester&) const = default;
 };
 
 class LeaseTable {
  public:
-  // `state`: with all that earlier coordinators had agreed on.
+  // `state` must include everything that earlier coordinators have committed.
   LeaseTable(const ClusterState& state, Instant now);
 
   // Pre: a quorum has confirmed this coordinator since the heartbeat was `received`.
-  [[nodiscard]] rpc::LeaseAnswer answer(const ClusterState& state, const Asker& asker,
-                                        const rpc::LeaseAsk& ask, Instant received, Instant now);
-  // Its newest heartbeat has these: what else it had is free. False: it had nothing else.
-  bool keep_only(const Asker& asker, const std::vector<rpc::LeaseAsk>& asks);
+  [[nodiscard]] rpc::LeaseAnswer answer(const ClusterState& state, const Requester& requester,
+                                        const rpc::LeaseRequest& ask, Instant received,
+                                        Instant now);
+  // `asks` are the requests in the agent's newest heartbeat. Releases the agent's other leases, and
+  // returns false if it had none.
+  bool keep_only(const Requester& requester, const std::vector<rpc::LeaseRequest>& asks);
 
-  // As FailsafeGate::follow().
+  // See FailsafeGate::follow().
   void follow(const Placement* was, const Placement* is) { failsafe_.follow(was, is); }
 
-  // After a restore, the nodes that may have a lease have registered by then, or their extensions
-  // are over. A lease whose holder is unknown is free one lease later.
+  // After a restore, the time by which all nodes that may hold a lease have registered, or their
+  // extensions have expired. A lease whose holder is unknown becomes free one lease later.
   [[nodiscard]] Instant reports_by() const { return reports_by_; }
   void on_registered(const NodeName& node, Instant now);
 
-  // Until when the lease that this instance wants is another's, or nobody knows whose; the past:
-  // free.
-  [[nodiscard]] Instant free_at(const Placement& copy) const;
-  // Until when this instance may have it. For so long it must stay on record, or the next
-  // coordinator would not wait for it.
-  [[nodiscard]] Instant held_until(const Placement& copy) const;
-  // Until when the leases of this node need no renewal, because its agent restarts.
+  // The time until which the lease that this instance wants belongs to another or an unknown
+  // instance. It is in the past if the lease is free.
+  [[nodiscard]] Instant free_at(const Placement& placement) const;
+  // The time until which this instance may hold the lease. Its record must stay in the state until
+  // then, or the next coordinator would not wait for it.
+  [[nodiscard]] Instant held_until(const Placement& placement) const;
+  // The time until which this node's leases need no renewal, because its agent is restarting.
   [[nodiscard]] Instant extended_until(const NodeName& node) const;
 
  private:
@@ -59,28 +65,30 @@ class LeaseTable {
     Instant until{};
   };
   struct Grant {
-    InstanceId instance = 0;  // 0: not known
-    Asker holder{};           // without `instance`: the agent that was on record for the holder
+    InstanceId instance = 0;  // 0 if unknown
+    Requester holder{};       // if `instance` is 0, the agent that the state had for the holder
     Instant until{};
-    std::set<IpAddress> addresses{};  // that its holders may have
-    Instant any_address_until{};      // so long it is not known which one an instance has
+    std::set<IpAddress> addresses{};  // the floating IPs that the lease's holders may have
+    Instant any_address_until{};      // until then, an instance may have any address
     bool extended = false;
     bool unproven = false;  // as in rpc::LeaseAnswer
   };
-  // Another workload whose instance may still have this address; empty: none.
+  // Returns another workload whose instance may still have this address; empty if there is none.
   [[nodiscard]] std::string other_with(const IpAddress& ip, const std::string& workload,
                                        Instant now) const;
-  // For an instance that does not have the lease now; empty: only the gate may still refuse it.
-  [[nodiscard]] std::string why_not_taken(const ClusterState& state, const Placement& copy,
-                                          const Asker& asker, const rpc::LeaseAsk& ask,
+  // Returns why an instance that does not hold the lease may not take it. If the result is empty,
+  // only the FailsafeGate may still refuse.
+  [[nodiscard]] std::string why_not_taken(const ClusterState& state, const Placement& placement,
+                                          const Requester& requester, const rpc::LeaseRequest& ask,
                                           Instant now);
 
   FailsafeGate failsafe_;
   Instant reports_by_{};
-  std::set<NodeName> unreported_;  // that it waits for
+  std::set<NodeName> unreported_;  // nodes that have not registered since a restore
   std::map<NodeName, Extension> extensions_;
-  std::map<std::string, Grant> grants_;                              // by workload
-  std::map<NodeName, std::map<InstanceId, std::string>> workloads_;  // that each node was granted
+  std::map<std::string, Grant> grants_;  // by workload
+  // the leases granted to each node
+  std::map<NodeName, std::map<InstanceId, std::string>> workloads_;
 };
 
 }  // namespace muster::failover

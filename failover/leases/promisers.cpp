@@ -47,7 +47,7 @@ bool counts_for(const Placement& holder, const Promiser& one) {
   return one.is_required() && one.node != holder.node;
 }
 
-// The holder has the whole list, and its lease rests on the coordinator.
+// True if the holder has received the whole list, and its lease comes from the coordinator.
 bool has_confirmed(const ClusterState& state, const Placement& holder, const Promisers& list) {
   if (!holder.active || holder.status.newest_peer == 0 || is_out_of_reach(state, holder))
     return false;
@@ -57,7 +57,7 @@ bool has_confirmed(const ClusterState& state, const Placement& holder, const Pro
       list.members, [&](const Promiser& one) { return one.instance <= holder.status.newest_peer; });
 }
 
-// An instance leaves the list only for one that can promise in its place. Until then it is the
+// An instance leaves the list only if another one can promise in its place. Until then it is the
 // only way to fence a holder that is out of reach.
 void take_confirmation(const ClusterState& state, const Placement& holder, const Placements& all,
                        std::vector<Promiser>& members) {
@@ -97,16 +97,16 @@ void follow_instances(const ClusterState& state, const Placement& holder, const 
   }
 }
 
-// After a restore the list is supposed, and the holder may have dropped an instance from it since.
-// It has not dropped one that has gone on running.
-bool is_only_supposed(const ClusterState& state, const Placement& holder, const Placement* peer) {
+// After a restore the list is only a guess, because the holder may have dropped an instance from it
+// since. The holder cannot have dropped an instance that has kept running.
+bool is_only_assumed(const ClusterState& state, const Placement& holder, const Placement* peer) {
   const auto record = state.workloads.find(holder.workload);
   return record != state.workloads.end() && record->second.holder_unknown &&
          (peer == nullptr || peer->status.follows == 0);
 }
 
-// The holder has to confirm the list again.
-bool has_news(const std::vector<Promiser>& before, const std::vector<Promiser>& now) {
+// True if the holder has to confirm the list again.
+bool needs_confirmation(const std::vector<Promiser>& before, const std::vector<Promiser>& now) {
   return std::ranges::any_of(now, [&](const Promiser& one) {
     return one.state != State::Asked && std::ranges::find(before, one) == before.end();
   });
@@ -114,9 +114,9 @@ bool has_news(const std::vector<Promiser>& before, const std::vector<Promiser>& 
 
 }  // namespace
 
-bool is_out_of_reach(const ClusterState& state, const Placement& copy) {
-  const auto node = state.nodes.find(copy.node);
-  return copy.lost || node == state.nodes.end() || node->second.cut_off;
+bool is_out_of_reach(const ClusterState& state, const Placement& placement) {
+  const auto node = state.nodes.find(placement.node);
+  return placement.lost || node == state.nodes.end() || node->second.cut_off;
 }
 
 bool may_stay_active(const ClusterState& state, const Placement& holder) {
@@ -142,7 +142,7 @@ std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& h
   std::vector<Promiser> members;
   if (has_list(state, holder)) {
     members = holder.promisers->members;
-  } else {  // it was sent all other instances, and has reported the newest
+  } else {  // the holder was sent all other instances, and has reported the newest
     for (const Placement* other : all) {
       if (other->instance != holder.instance && other->instance <= holder.status.newest_peer)
         members.push_back(promiser_of(state, *other, State::Asked));
@@ -165,7 +165,7 @@ HolderFence fence_of(const ClusterState& state, const Placement& holder, const P
   if (!is_out_of_reach(state, holder)) fence = {Kind::Reachable, holder.node};
   for (const Promiser& one : promisers_of(state, holder, all)) {
     const Placement* peer = find_instance(all, one.instance);
-    if (!one.is_required() || is_only_supposed(state, holder, peer)) continue;
+    if (!one.is_required() || is_only_assumed(state, holder, peer)) continue;
     if (one.instance == successor.instance) return {Kind::Successor};
     if (one.state == State::Withheld || is_older(state, one.node, kPausesSince))
       fence = {Kind::Withheld, is_in_reach(state, one.node) ? one.node : ""};
@@ -199,7 +199,7 @@ BoxedOptional<Promisers> next_promisers(const ClusterState& state, const Placeme
         std::ranges::count(next.members, other->instance, &Promiser::instance) == 0)
       next.members.push_back(promiser_of(state, *other, State::Added));
   }
-  if (before.version == 0 || has_news(before.members, next.members))
+  if (before.version == 0 || needs_confirmation(before.members, next.members))
     next.version = std::max(before.version, state.index) + 1;
   if (next.addresses.empty()) {
     for (const IpAddress& ip : floating_ips(spec)) next.addresses.push_back(ip.text());

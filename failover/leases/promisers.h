@@ -1,7 +1,8 @@
-// Which instances must promise an active instance not to take over, and what that proves.
+// Maintains the list of instances that must promise an active instance not to take over, and
+// derives from it how that holder can be fenced.
 //
-// Pure. The list is part of the holder's own record, so it outlives the records of the instances
-// on it. docs/reference/leases.md has the proof (rule 7).
+// Pure. The list is part of the holder's own record, so it outlives the records of the instances on
+// it. docs/reference/leases.md has the proof (rule 7).
 #pragma once
 
 #include <functional>
@@ -12,16 +13,16 @@
 
 namespace muster::failover {
 
-// In all of these, `all` is every instance of the holder's workload.
+// In all functions below, `all` is every instance of the holder's workload.
 
-// It may be active without a coordinator, now or after a pause.
+// True if the holder may be active without a coordinator, now or after a pause.
 [[nodiscard]] bool may_stay_active(const ClusterState& state, const Placement& holder);
 
-// Such an instance is on this node. Only an operator can know that it has
-// ended, so the node is not forgotten by itself.
+// True if an instance on this node may_stay_active(). Only an operator can know that the instance
+// has exited, so the node is not forgotten automatically.
 [[nodiscard]] bool has_possible_holder(const ClusterState& state, const NodeName& node);
 
-// `peer` as an entry of a list.
+// Returns the list entry for `peer`.
 [[nodiscard]] Promiser promiser_of(const ClusterState& state, const Placement& peer,
                                    Promiser::State as);
 
@@ -29,29 +30,31 @@ namespace muster::failover {
 [[nodiscard]] std::vector<Promiser> promisers_of(const ClusterState& state, const Placement& holder,
                                                  const Placements& all);
 
-// Its node is down, or its agent does not reach the coordinator.
-[[nodiscard]] bool is_out_of_reach(const ClusterState& state, const Placement& copy);
+// True if the instance's node is down, or its agent cannot reach the coordinator.
+[[nodiscard]] bool is_out_of_reach(const ClusterState& state, const Placement& placement);
 
-// What keeps an earlier holder from staying active when `successor` is chosen.
+// What prevents an earlier holder from staying active when `successor` is chosen.
 struct HolderFence {
   enum class Kind {
     Successor,  // the holder needs the successor's promise
-    Withheld,   // another instance has stopped promising for good
-    Reachable,  // the holder, or an instance whose promise it needs, can be told
+    Withheld,   // another instance has stopped promising permanently
+    Reachable,  // the holder, or an instance whose promise it needs, can be notified
     None,
   };
   Kind kind = Kind::None;
-  NodeName node{};  // of the instance that withholds or can be told; empty: it is out of reach
+  // The node of the instance that withholds its promise or can be notified. Empty if that node is
+  // out of reach.
+  NodeName node{};
 };
 [[nodiscard]] HolderFence fence_of(const ClusterState& state, const Placement& holder,
                                    const Placement& successor, const Placements& all);
 
-// For people: the holder has HolderFence::Kind::None.
+// The message for a holder with HolderFence::Kind::None.
 [[nodiscard]] std::string unfenced_text(const Placement& holder);
 
-// The agent of that node has said that it does not run the instance.
+// True if the node's agent has reported that it does not run the instance.
 using IsGone = std::function<bool(const NodeName&, InstanceId)>;
-// What Placement::promisers of `holder` has to be now.
+// Returns the new value of Placement::promisers for `holder`.
 [[nodiscard]] BoxedOptional<Promisers> next_promisers(const ClusterState& state,
                                                       const Placement& holder,
                                                       const Placements& all, const IsGone& is_gone);

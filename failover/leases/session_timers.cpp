@@ -10,7 +10,7 @@ namespace {
 
 constexpr Duration kExpiryRetry = std::chrono::seconds(1);
 
-// It has passed by then on a client's clock that runs slow, too.
+// Adds the maximum clock drift, so that `time` has passed even on a client whose clock runs slow.
 Instant passed_for_certain(Instant from, Duration time) {
   return from + time + time * kDriftPerMille / 1000;
 }
@@ -62,9 +62,10 @@ void SessionTimers::on_state(const ClusterState& state, Instant now) {
   for (const auto& [id, session] : sessions_) judge(id, session);
 }
 
-// A recovery counts only while it can save a session.
+// Returns true if the sessions must be evaluated again, because a node or a check has failed. A
+// recovery counts only while it can save a session.
 bool SessionTimers::take_failures(const ClusterState& state) {
-  if (sessions_.empty()) {  // holding the maps would make every change of them a copy
+  if (sessions_.empty()) {  // holding the maps would force a copy-on-write with every change
     nodes_.clear();
     checks_.clear();
     return false;

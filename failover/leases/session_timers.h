@@ -1,8 +1,8 @@
-// Which sessions and lock delays are over.
+// Decides when sessions and lock delays expire.
 //
-// Core; owned by the coordinator, control thread. It counts on the monotonic clock from when it saw
-// a command applied, which is after the client sent it. A new coordinator starts every count again.
-// A session ends after twice its TTL, as in Consul: Patroni asks for half of the time that it
+// Core; owned by the coordinator; control thread. Timers run on the monotonic clock from the moment
+// a command is applied, which is after the client sent it. A new coordinator restarts all timers. A
+// session expires after twice its TTL, as in Consul: Patroni requests half of the time that it
 // needs.
 #pragma once
 
@@ -19,27 +19,29 @@
 
 namespace muster::failover {
 
-// muster finds a failed node within a second, and Consul's clients expect to survive several.
-// `consul lock` gives up about 11 s after a cut, and then allows its program 5 s to end. This
-// counts from the verdict, which comes about a second after the cut.
+// How long a session survives the failure of its node. muster detects a failure within a second,
+// but Consul's clients expect to survive several. `consul lock` gives up about 11 s after a network
+// cut, and then allows its program 5 s to exit. This time counts from when the node is declared
+// failed, about a second after the cut.
 inline constexpr Duration kFailedNodeGrace = std::chrono::seconds(15);
 
 class SessionTimers {
  public:
-  // This node is the coordinator from now on, and as long as this lives.
+  // This node must be the coordinator from now on, for the whole lifetime of the object.
   SessionTimers(const ClusterState& state, Instant now) { on_state(state, now); }
-  // After every change of the state. The cost grows with what has changed; it looks at every
-  // session only when a node or a check has failed or gone.
+  // Call this after every change of the state. The cost is proportional to the changes. All
+  // sessions are examined only when a node or a check has failed or was removed.
   void on_state(const ClusterState& state, Instant now);
 
-  // To be proposed. What the state still has a second later is due again.
+  // Returns the command to propose. Anything that is still in the state a second later is due
+  // again.
   [[nodiscard]] std::optional<ExpireSessions> take_due(Instant now);
-  [[nodiscard]] Instant deadline() const;  // nothing is due before it
+  [[nodiscard]] Instant deadline() const;  // nothing is due before this time
 
  private:
   class Deadlines {
    public:
-    void set(const std::string& name, Instant at);  // kNever: it has none
+    void set(const std::string& name, Instant at);  // kNever removes the deadline
     [[nodiscard]] std::vector<std::string> take_due(Instant now);
     [[nodiscard]] Instant of(const std::string& name) const {
       const auto found = by_name_.find(name);
@@ -54,7 +56,7 @@ class SessionTimers {
 
   [[nodiscard]] bool take_failures(const ClusterState& state);
 
-  // As they were last seen.
+  // These maps as they were in the last on_state().
   CowMap<std::string, SessionRecord> sessions_;
   CowMap<std::string, LockDelay> lock_delays_;
   CowMap<NodeName, NodeRecord> nodes_;

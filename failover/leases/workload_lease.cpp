@@ -7,18 +7,19 @@ namespace muster::failover {
 
 void WorkloadLease::resume(const ResumedGuard& guard) {
   renewed_ = guard.until - times_.guard();
-  source_ = Source::Promises;  // or it may have been
+  source_ = Source::Promises;  // the source is unknown, and may have been promises
   granted_ = *renewed_;
   token_ = guard.token;
   guarded_ = Guarded{guard.until, true, -1};
-  holding_ = Instant::min();  // the address may be there
+  holding_ = Instant::min();  // the address may still be on the interface
 }
 
 void WorkloadLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   if (!wanted_ || lapses_ || sent_at <= void_until_) return;
   refusal_ = answer.refusal;
   const bool granted = answer.refusal.empty();
-  // Each turn has a token of its own: with another one, somebody else may have had a turn.
+  // Each activation has its own token. With a different token, another instance may have had the
+  // lease in between.
   if (paused() && (answer.taken || (granted && answer.token != token_))) {
     token_ = 0;
     return;
@@ -34,7 +35,7 @@ void WorkloadLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, I
     unproven_ = answer.unproven;
     if (held(now)) paused_until_.reset();
   }
-  // Only where a clock has stood still: it has been over for long.
+  // This happens only if the clock has stood still. The lease expired long ago.
   if (answer.taken && held(now) && sent_at > *renewed_) {
     renewed_ = now - times_.kill();
     token_ = 0;
@@ -148,8 +149,9 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
     for (FloatingAddress& one : floating_addresses(spec))
       out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.check, port});
   }
-  // Last: whoever hears that it is given back may start at once. An instance that only tries to
-  // take the address over must not push its holder out of the coordinator's table.
+  // WantLease comes last, because a successor may start as soon as the lease is released. An
+  // instance that is only trying to take the address over must not push the holder out of the
+  // coordinator's table.
   const bool claims = source_ != Source::Itself || has_address();
   const WantLease want{instance_,
                        is_wanted,

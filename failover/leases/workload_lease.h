@@ -1,8 +1,9 @@
-// Does an instance have its workload's lease, until when, and does it have its address?
+// The holder's side of a lease: tracks whether an instance holds its workload's lease and until
+// when, and whether it has its floating IP.
 //
-// A core; owned by an Instance, or by Node for the coordinator's address. It counts from before the
-// heartbeat was sent that the coordinator answered (failover/leases/lease.h). Its owner decides
-// when the lease is wanted and ends what must not outlast it.
+// A core; owned by an Instance, or by Node for the coordinator's floating IP. The lease is timed
+// from just before the granted heartbeat was sent (failover/leases/lease.h). The owner decides when
+// the lease is wanted, and stops everything that must not outlast it.
 #pragma once
 
 #include <cstdint>
@@ -19,71 +20,76 @@
 
 namespace muster::failover {
 
-struct WantLease {  // for the session: heartbeats ask for it from now on, or no more
+struct WantLease {  // Makes the Session start or stop requesting the lease in its heartbeats.
   InstanceId instance = 0;
   bool wanted = false;
-  Instant held_until{};  // rpc::LeaseAsk::held
+  Instant held_until{};  // for rpc::LeaseRequest::held
   Duration renew_every{};
-  std::uint64_t paused_token = 0;  // as in rpc::LeaseAsk
-  Instant promised_until{};        // rpc::LeaseAsk::promised
+  std::uint64_t paused_token = 0;  // as in rpc::LeaseRequest
+  Instant promised_until{};        // for rpc::LeaseRequest::promised
   bool operator==(const WantLease&) const = default;
 };
-// For the second fencer, which outlives this agent: unless it is told again, it pauses or ends the
-// instance at `until` and takes its address away. Said before the instance is started or promoted,
-// and at every renewal. Answered only by PauseFailed.
+// An order for the lease keeper, which outlives this agent. Unless a later Guard arrives, the
+// keeper pauses or kills the instance at `until`, and removes its address. Sent before the instance
+// is started or promoted, and at every renewal. The only reply is PauseFailed.
 struct Guard {
-  InstanceId instance = 0;  // 0: the coordinator's address
+  InstanceId instance = 0;  // 0 for the coordinator's floating IP
   Instant until{};
-  bool processes = false;  // false: only the address goes
-  std::int64_t pid = 0;    // 0: not known, or it is being started
+  bool processes = false;  // if false, only the address is removed
+  std::int64_t pid = 0;    // 0 if unknown, or while the process is being started
   std::uint64_t start_time = 0;
   WorkloadSpec spec{};
-  Duration pause{};           // how long it stays frozen after `until` before it is killed
-  bool paused = false;        // it is frozen now, and thawed by a later Guard without this
-  std::uint64_t token = 0;    // with which it has the lease
-  bool stays_frozen = false;  // it has its lease again, and is not thawed yet
+  Duration pause{};         // how long the instance stays frozen after `until` before it is killed
+  bool paused = false;      // frozen now; a later Guard without this flag thaws it
+  std::uint64_t token = 0;  // the fencing token of its lease
+  bool stays_frozen = false;  // it holds its lease again, but is not thawed yet
 };
-struct PauseFailed {  // it could not be frozen, and runs on
+struct PauseFailed {  // the instance could not be frozen, and is still running
   InstanceId instance = 0;
   std::string why;
 };
 struct ResumedGuard {  // the last Guard of an earlier agent
   Instant until{};
-  std::uint64_t token = 0;  // 0: it may not be paused
+  std::uint64_t token = 0;  // 0 if the instance must not be paused
 };
-struct Unguard {  // nothing of it has to be ended any more; not answered
+struct Unguard {  // Cancels a Guard, because nothing is left to fence. There is no reply.
   InstanceId instance = 0;
 };
-// Said again at every renewal. The first one checks for a duplicate, adds the address and announces
-// it; it is never added after `until`. Answered by AddressChanged whenever that has news.
+// An order to hold a floating IP, repeated at every renewal. The first order runs duplicate address
+// detection, adds the address and announces it. The address is never added after `until`. Every
+// change of its state is reported by AddressChanged.
 struct HoldAddress {
-  enum class Check {  // what it means when another host answers for the address
-    Delays,           // it is added after a bounded time all the same: no former holder has it
-    Decides,          // it is not added
-    Only,             // it is never added. The answer is Free once no host seems to have it
+  enum class Check {  // what happens if another host answers for the address
+    Delays,           // the address is added after a bounded delay: no former holder can have it
+    Decides,          // the address is not added
+    Only,             // it is never added; reports Free once no host seems to have it
   };
   InstanceId instance = 0;  // as in Guard
   FloatingAddress address;
   Instant until{};
   Check check = Check::Delays;
-  std::uint16_t port =
-      0;  // for Check::Only: an answer counts while this port answers too; 0: always
+  // For Check::Only: another host's answer counts only while this port answers too. With 0, it
+  // always counts.
+  std::uint16_t port = 0;
 };
-struct DropAddress {  // it is gone before the next effect is carried out; not answered
+// Removes the address before the next effect is carried out. There is no reply.
+struct DropAddress {
   InstanceId instance = 0;
   FloatingAddress address;
-  bool resets = true;  // its connections first; false: it may be back after a pause
+  bool resets = true;  // reset its connections first; false if it may return after a pause
 };
-struct AddressChanged {  // of a HoldAddress, until its DropAddress; repeats do nothing
+// Reports the state of an address between HoldAddress and DropAddress. Repeats have no effect.
+struct AddressChanged {
   enum class State {
-    Held,        // it is on its interface, and the neighbours are told
-    Free,        // as HoldAddress::Check::Only says
-    Waiting,     // another host answers it, or the link is down: the driver tries on
-    Impossible,  // no such interface, or this agent may not: likewise, but less often
+    Held,        // the address is on its interface, and was announced
+    Free,        // see HoldAddress::Check::Only
+    Waiting,     // another host answers for it, or the link is down; the driver retries
+    Impossible,  // no such interface, or no permission; the driver retries less often
   };
   InstanceId instance = 0;
   State state = State::Held;
-  // For people; the same words for the same cause. With Held: another host answers for it too.
+  // A message, which is always the same for the same cause. With Held, it means that another host
+  // answers for the address too.
   std::string why{};
   std::string ip{};  // FloatingAddress::ip
 };
@@ -96,67 +102,73 @@ class WorkloadLease {
   void resume(const ResumedGuard& guard);
   void on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void on(const AddressChanged& event);
-  // The machine may have stood still: the lease ends soon, unless it is renewed.
+  // The machine may have been suspended, so the lease expires soon unless it is renewed.
   void doubt(Instant now);
-  // Before this agent registers: the masters forget then that the lease was extended for a restart.
+  // Call this before the agent registers, because the masters then forget that the lease was
+  // extended for a restart.
   void end_extension(Instant now);
 
-  // What runs under it does not end when it is told to. With true, nothing renews the lease: it
-  // runs out as if the node were cut off, and is given back only then.
+  // For processes under the lease that do not exit when they are stopped. With true, nothing renews
+  // the lease. It expires as if the node were cut off, and is released only then.
   void let_lapse(bool lapses) { lapses_ = lapses; }
 
   // --- without a coordinator ---
-  // All others have promised not to take over, in answer to what was sent at `sent_at`. That ends a
-  // pause too, but it is too late for a lease that has run out otherwise.
+  // All other instances have promised not to take over, in answer to the request sent at `sent_at`.
+  // This also ends a pause, but cannot revive a lease that has expired without a pause.
   void renew_by_promises(Instant sent_at, Instant now);
   void renew_alone(Instant now);  // withoutQuorum: takeover
   [[nodiscard]] bool rests_on_coordinator() const { return source_ == Source::Coordinator; }
-  // No other instance can have the floating IPs of `spec`.
+  // True if no other instance can have the floating IPs of `spec`.
   [[nodiscard]] bool is_proven(const WorkloadSpec& spec) const {
     return !unproven_ && (rests_on_coordinator() || !only_shares_address(spec));
   }
-  // From then on the coordinator's renewal is overdue.
+  // The time from which the coordinator's renewal is overdue.
   [[nodiscard]] Instant overdue_at() const { return granted_ + times_.overdue(); }
-  [[nodiscard]] std::uint64_t token() const { return token_; }  // 0: not known
+  [[nodiscard]] std::uint64_t token() const { return token_; }  // 0 if unknown
 
   // --- the pause ---
-  // The lease has run out. It is held again only if the coordinator, or the promises of all other
-  // instances, confirm that nobody else has had it. False: that cannot be, or `limit` is over.
+  // Call this when the lease has expired. The lease is held again only if the coordinator, or the
+  // promises of all other instances, confirm that no other instance has had it. Returns false if
+  // such a confirmation is impossible, or `limit` has passed.
   [[nodiscard]] bool pause(Duration limit, Instant now);
-  void end_pause();  // nothing that ran under it goes on
+  void end_pause();  // nothing that ran under the lease will continue
   [[nodiscard]] bool paused() const { return paused_until_.has_value(); }
 
   struct Needs {
-    bool lease = false;      // without it, it is given back
-    bool address = false;    // for as long as the lease is held
-    bool processes = false;  // run under it, or may: also after it has run out
+    bool lease = false;      // if false, the lease is released
+    bool address = false;    // wanted for as long as the lease is held
+    bool processes = false;  // processes may be running under the lease, even after it has expired
     std::int64_t pid = 0;
     std::uint64_t start_time = 0;
-    Duration pause{};          // for how long they may be paused as they are now
+    Duration pause{};          // how long the processes may be paused in their current state
     Instant promised_until{};  // as in WantLease
-    bool hook = false;         // one runs that must not outlast the lease
-    bool frozen = false;       // as Guard::stays_frozen
+    bool hook = false;         // a hook is running that must not outlast the lease
+    bool frozen = false;       // as in Guard::stays_frozen
     HoldAddress::Check check = HoldAddress::Check::Delays;
   };
-  // What has to be said so that the world is as `needs` has it; after every change of either.
+  // Returns the effects that bring the node in line with `needs`. Call this after every change of
+  // the lease or of `needs`.
   [[nodiscard]] std::vector<LeaseEffect> align(const Needs& needs, const WorkloadSpec& spec,
                                                Instant now);
 
   [[nodiscard]] bool held(Instant now) const { return now < ends(); }
-  // Then the pause or SIGTERM, and SIGKILL; the past: it was never held.
+  // The time of the pause or of SIGTERM; kill_at() is that of SIGKILL. Both are in the past if the
+  // lease was never held.
   [[nodiscard]] Instant ends() const {
     return renewed_ ? *renewed_ + times_.terminate() : Instant::min();
   }
   [[nodiscard]] Instant kill_at() const {
     return renewed_ ? *renewed_ + times_.kill() : Instant::min();
   }
-  // When align() or pause() has something to say although nothing has happened.
+  // The time at which align() or pause() must be called, even if no event has occurred.
   [[nodiscard]] Instant deadline() const {
     if (lapses_ && !aligned_held_ && renewed_) return *renewed_ + times_.wait();
     return paused_until_.value_or(aligned_held_ ? ends() : kNever);
   }
-  [[nodiscard]] const std::string& refusal() const { return refusal_; }  // the coordinator's last
-  // Of all its addresses the one that is worst off; nothing: some are still being added.
+  // The reason for the coordinator's last refusal.
+  [[nodiscard]] const std::string& refusal() const { return refusal_; }
+  // Returns the worst state among the instance's addresses, or nothing while some are still being
+  // added.
   [[nodiscard]] std::optional<AddressChanged> address() const;
   [[nodiscard]] bool has_address() const { return is_address(AddressChanged::State::Held); }
   [[nodiscard]] bool is_address(AddressChanged::State state) const;
@@ -182,13 +194,13 @@ class WorkloadLease {
   Source source_ = Source::Coordinator;
   Instant granted_{};  // the last renewal by a coordinator
   std::uint64_t token_ = 0;
-  bool unproven_ = false;  // by the last grant
+  bool unproven_ = false;  // as the last grant reported
   std::optional<Instant> paused_until_;
-  Instant void_until_ = Instant::min();  // heartbeats that were sent until then renew nothing
+  Instant void_until_ = Instant::min();  // heartbeats sent up to this time renew nothing
   std::string refusal_;
-  std::map<std::string, AddressChanged> addresses_;  // by their IPs
+  std::map<std::string, AddressChanged> addresses_;  // by IP address
   std::size_t address_count_ = 0;
-  // As the world was last told:
+  // The effects that were emitted last:
   std::optional<WantLease> wanted_;
   std::optional<Guarded> guarded_;
   std::optional<Instant> holding_;  // HoldAddress::until

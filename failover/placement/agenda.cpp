@@ -22,7 +22,8 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
     if (is->second.spec.on_every_node && !is->second.spec.job) everywhere_.insert(is->first);
     changed_.push_back(&is->second);
   });
-  const bool all = changed_.size() == state.workloads.size();  // then no name need be kept
+  // If all workloads have changed, no names need to be collected.
+  const bool all = changed_.size() == state.workloads.size();
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was != nullptr) note(was->second, false);
     if (is != nullptr) note(is->second, true);
@@ -32,7 +33,7 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* /*was*/, const auto* is) {
     if (all || is == nullptr) return;
-    for (const Placement* copy : occupancy.copies_on(is->first)) keep(copy->workload);
+    for (const Placement* placement : occupancy.instances_on(is->first)) keep(placement->workload);
   });
   for (const std::string& name : everywhere_) {
     const bool waits = !state.workloads.at(name).spec.after.empty();
@@ -51,14 +52,14 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
   state_.nodes = state.nodes;
 }
 
-void Agenda::note(const Placement& copy, bool there) {
+void Agenda::note(const Placement& placement, bool there) {
   if (!there) {
-    departing_.erase(copy.instance);
-    if (copy.replaces != 0) moves_.erase(moves_.find(copy.placed_at));
+    departing_.erase(placement.instance);
+    if (placement.replaces != 0) moves_.erase(moves_.find(placement.placed_at));
     return;
   }
-  if (copy.lost || copy.wanted == Wanted::Stop) departing_.insert(copy.instance);
-  if (copy.replaces != 0) moves_.insert(copy.placed_at);
+  if (placement.lost || placement.wanted == Wanted::Stop) departing_.insert(placement.instance);
+  if (placement.replaces != 0) moves_.insert(placement.placed_at);
 }
 
 void Agenda::park(const std::string& workload, const std::string& why) {
@@ -83,7 +84,7 @@ std::vector<const WorkloadRecord*> Agenda::take(const Occupancy& occupancy, std:
     std::size_t idle = 0;
     std::erase_if(changed, [&](const WorkloadRecord* record) {
       const std::string& name = record->spec.name;
-      if (!occupancy.copies_of(name).empty() || ++idle <= most) return false;
+      if (!occupancy.instances_of(name).empty() || ++idle <= most) return false;
       if (!parked_.contains(name)) parked_.put(name, "it has not been planned yet");
       return true;
     });

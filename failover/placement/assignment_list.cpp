@@ -11,11 +11,12 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::uint64_t kItemBytes = 512;  // of an assignment without its spec and pins
-// Up to here a node has room for any spec, and that need not be measured.
+constexpr std::uint64_t kItemBytes = 512;  // the size of an assignment without its spec and pins
+// Up to this size a node has room for any spec, so the spec need not be measured.
 constexpr std::uint64_t kSurelyFitsBytes = kAssignmentBytesMax / 4;
 
-// What a decoder takes (base/wire/protobuf_stream.cpp), less a margin for the rest of the frame.
+// The limits of the decoder (base/wire/protobuf_stream.cpp), less a margin for the rest of the
+// frame.
 constexpr std::uint64_t kPackedBytesMax = rpc::kFrameBytesMax - (4 << 20);
 constexpr std::uint64_t kFreeElements = 190'000;
 constexpr std::uint64_t kTextBytesPerElement = 16;
@@ -44,7 +45,7 @@ WorkloadSpec with_differences(WorkloadSpec shared, const WorkloadSpec& differenc
   return shared;
 }
 
-// Nothing: `spec` differs from `shared` in more than with_differences() restores.
+// Returns nullopt if `spec` differs from `shared` in more than with_differences() restores.
 std::optional<WorkloadSpec> differences_of(const WorkloadSpec& spec, const WorkloadSpec& shared) {
   WorkloadSpec differences;
   differences.name = spec.name;
@@ -118,7 +119,7 @@ std::vector<rpc::Assignment> pack_assignments(const std::vector<rpc::Assignment>
     }
     if (add(std::move(sent), shared_bytes)) {
       if (agent_version >= kLimitsSince) complete.emplace(revision, &item);
-    } else if (item.wanted == Wanted::Stop) {  // its name is enough to stop it
+    } else if (item.wanted == Wanted::Stop) {  // the name is enough to stop the instance
       rpc::Assignment stop{item.instance, item.token, item.revision, item.wanted, {}};
       stop.spec.name = item.spec.name;
       add(std::move(stop), 0);

@@ -17,11 +17,11 @@ constexpr const char* kEngaged =
 // After an election in a large cluster, most agents are silent for several seconds.
 constexpr std::size_t kMovedUnheldOneIn = 500;
 
-struct Toll {
+struct FailureCount {
   std::vector<NodeName> failed;
   std::set<NodeName> older;
   std::size_t alive = 0;
-  WallTime first = WallTime::max();  // of the failures
+  WallTime first = WallTime::max();  // the time of the earliest failure
 
   [[nodiscard]] bool is_over(const Brakes& brakes, std::size_t more = 0) const {
     const std::size_t down = failed.size() + more;
@@ -34,13 +34,13 @@ struct Toll {
 };
 
 bool has_movable_work(const ClusterState& state, const NodeName& node) {
-  const auto is_movable = [&](const Placement* copy) {
-    const auto record = state.workloads.find(copy->workload);
-    return copy->wanted == Wanted::Run && copy->status.phase != Phase::Done &&
+  const auto is_movable = [&](const Placement* placement) {
+    const auto record = state.workloads.find(placement->workload);
+    return placement->wanted == Wanted::Run && placement->status.phase != Phase::Done &&
            record != state.workloads.end() &&
            (!record->second.spec.on_every_node || has_active(record->second.spec));
   };
-  // Each plan asks this about thousands of nodes, and their newest instance mostly answers it.
+  // Each plan calls this for thousands of nodes, and the newest instance usually decides.
   const auto known = state.instance_index.on_node.find(node);
   if (known != state.instance_index.on_node.end() && !known->second.empty() &&
       is_movable(&state.placements.at(known->second.back())))
@@ -48,91 +48,95 @@ bool has_movable_work(const ClusterState& state, const NodeName& node) {
   return std::ranges::any_of(placements_on(state, node), is_movable);
 }
 
-// The nodes that may have gone down with those that have failed. Gossip suspects them one after
-// another, but their heartbeats all stop at once. A node that is on record as cut off has been
+// Counts the nodes that may have gone down together with the failed nodes. Gossip suspects them one
+// after another, but their heartbeats all stop at once. A node that is recorded as cut off has been
 // silent for much longer.
-std::size_t doubtful_nodes(const ClusterState& state, const Circumstances& beside) {
-  std::set<NodeName> names = beside.suspected;
-  names.insert(beside.silent.begin(), beside.silent.end());
+std::size_t doubtful_nodes(const ClusterState& state, const PlanContext& context) {
+  std::set<NodeName> names = context.suspected;
+  names.insert(context.silent.begin(), context.silent.end());
   return static_cast<std::size_t>(std::ranges::count_if(names, [&](const NodeName& name) {
     const auto found = state.nodes.find(name);
     if (found == state.nodes.end()) return false;
     const NodeRecord& node = found->second;
     return node.state == NodeState::Alive && node.maintenance == Maintenance::None &&
-           !node.parting && (!node.cut_off || beside.suspected.contains(name)) &&
+           !node.shutdown_notice && (!node.cut_off || context.suspected.contains(name)) &&
            has_movable_work(state, name);
   }));
 }
 
-// With an engaged brake: what has failed since counts, however long ago. Without: what has failed
-// lately. Times that a wrong clock has put far ahead are not recent, and release nothing.
-Toll toll_of(const ClusterState& state, const Occupancy& occupancy, WallTime at,
-             const Circumstances& beside, const std::optional<Brake>& brake) {
-  const auto within = std::chrono::ceil<std::chrono::milliseconds>(beside.brakes.within);
+// With an engaged brake, all failures since it engaged count, however old. Otherwise only recent
+// failures count. Times that a wrong clock has put far ahead are not recent, and release nothing.
+FailureCount count_failures(const ClusterState& state, const Occupancy& occupancy, WallTime at,
+                            const PlanContext& context, const std::optional<Brake>& brake) {
+  const auto within = std::chrono::ceil<std::chrono::milliseconds>(context.brakes.within);
   const WallTime released = state.brake_released < at + within ? state.brake_released : WallTime{};
   std::set<NodeName> first;
   if (brake) first.insert(brake->nodes.begin(), brake->nodes.end());
-  Toll toll;
+  FailureCount failures;
   const std::vector<const NodeRecord*> closed = occupancy.closed();
-  toll.alive = state.nodes.size() - closed.size();
+  failures.alive = state.nodes.size() - closed.size();
   for (const NodeRecord* record : closed) {
     const NodeRecord& node = *record;
     const NodeName& name = node.info.name;
     const bool counts = node.maintenance == Maintenance::None && node.info.takes_workloads;
     if (node.state == NodeState::Alive) {
-      if (counts) ++toll.alive;
+      if (counts) ++failures.alive;
       continue;
     }
     const bool past = node.since < at + within;
     const bool recent = past && node.since > released && node.since > at - within;
     const bool braked = brake && ((past && node.since >= brake->since) || first.contains(name));
     if (node.state == NodeState::Left || !(recent || braked)) {
-      toll.older.insert(name);
+      failures.older.insert(name);
     } else if (counts && has_movable_work(state, name)) {
-      toll.failed.push_back(name);
-      toll.first = std::min(toll.first, node.since);
+      failures.failed.push_back(name);
+      failures.first = std::min(failures.first, node.since);
     }
   }
-  return toll;
+  return failures;
 }
 
-// Until when more of its nodes may be about to come back.
-WallTime lingers_until(const ClusterState& state, const Brake& brake, WallTime at) {
+// Returns until when the brake waits for more of its nodes to return.
+WallTime release_time(const ClusterState& state, const Brake& brake, WallTime at) {
   WallTime until{};
   for (const NodeName& name : brake.nodes) {
     const auto node = state.nodes.find(name);
     if (node == state.nodes.end() || node->second.state != NodeState::Alive) continue;
-    if (node->second.since <= at) until = std::max(until, node->second.since + kBrakeLingers);
+    if (node->second.since <= at) until = std::max(until, node->second.since + kBrakeReleaseDelay);
   }
   return until;
 }
 
 }  // namespace
 
-Braking braking(const ClusterState& state, const Occupancy& occupancy, WallTime at,
-                const Circumstances& beside) {
-  Braking out;
-  if (beside.version < SetBrake::kKind.since) return out;  // nobody could release it
-  const Brakes& brakes = beside.brakes;
+BrakeDecision decide_brake(const ClusterState& state, const Occupancy& occupancy, WallTime at,
+                           const PlanContext& context) {
+  BrakeDecision out;
+  // older masters could not release the brake
+  if (context.version < SetBrake::kKind.since) return out;
+  const Brakes& brakes = context.brakes;
   if (state.brake) {
-    Toll toll = toll_of(state, occupancy, at, beside, state.brake);
-    if (toll.is_over(brakes)) return {{}, kEngaged, std::move(toll.older)};
-    const WallTime until = lingers_until(state, *state.brake, at);
-    if (!toll.failed.empty() && at < until) return {{}, kEngaged, std::move(toll.older), until};
-    out.change = SetBrake{{},
-                          toll.failed.empty() ? "no node is missing any more"
-                                              : "only " + toll.text() + " are still missing"};
+    FailureCount failures = count_failures(state, occupancy, at, context, state.brake);
+    if (failures.is_over(brakes)) return {{}, kEngaged, std::move(failures.older)};
+    const WallTime until = release_time(state, *state.brake, at);
+    if (!failures.failed.empty() && at < until)
+      return {{}, kEngaged, std::move(failures.older), until};
+    out.change =
+        SetBrake{{},
+                 failures.failed.empty() ? "no node is missing any more"
+                                         : "only " + failures.text() + " are still missing"};
   }
-  Toll toll = toll_of(state, occupancy, at, beside, std::nullopt);
-  if (toll.is_over(brakes)) {
-    std::string reason = toll.text() + " have failed within " + duration_text(brakes.within);
-    return {SetBrake{std::move(toll.failed), std::move(reason)}, kEngaged, std::move(toll.older)};
+  FailureCount failures = count_failures(state, occupancy, at, context, std::nullopt);
+  if (failures.is_over(brakes)) {
+    std::string reason = failures.text() + " have failed within " + duration_text(brakes.within);
+    return {SetBrake{std::move(failures.failed), std::move(reason)}, kEngaged,
+            std::move(failures.older)};
   }
-  if (toll.failed.size() > state.nodes.size() / kMovedUnheldOneIn &&
-      toll.is_over(brakes, doubtful_nodes(state, beside))) {
+  if (failures.failed.size() > state.nodes.size() / kMovedUnheldOneIn &&
+      failures.is_over(brakes, doubtful_nodes(state, context))) {
     out.why = "more nodes are suspected, and the brake engages if they fail too";
-    out.older = std::move(toll.older);
-    out.again = toll.first + std::chrono::ceil<std::chrono::milliseconds>(brakes.within);
+    out.older = std::move(failures.older);
+    out.again = failures.first + std::chrono::ceil<std::chrono::milliseconds>(brakes.within);
   }
   return out;
 }

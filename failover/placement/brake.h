@@ -1,8 +1,9 @@
-// Have so many nodes failed at once that their work stays where it is?
+// The mass-failure brake: decides whether so many nodes have failed at once that their instances
+// are not replaced.
 //
-// A pure function; the rule is that of base/model/brakes.h. Nodes that left, were dead long before,
-// take no workloads, are in maintenance, or have failed with nothing that could be moved, count on
-// neither side of the share.
+// A pure function; base/model/brakes.h defines the rule. The share of failed nodes ignores nodes
+// that have left, failed long ago, take no workloads, are in maintenance, or failed without movable
+// instances.
 #pragma once
 
 #include <chrono>
@@ -15,22 +16,25 @@
 
 namespace muster::failover {
 
-// Nodes come back one by one, as they went: the brake waits so long for the next before it lifts.
-inline constexpr std::chrono::seconds kBrakeLingers{5};
+// Nodes return one by one, as they failed. The brake waits this long for the next node before it is
+// released.
+inline constexpr std::chrono::seconds kBrakeReleaseDelay{5};
 
-struct Braking {
+struct BrakeDecision {
   std::optional<SetBrake> change{};
-  std::string why{};           // lost instances are not replaced, for people; empty: they are
-  std::set<NodeName> older{};  // with `why`: failures that have nothing to do with it
-  WallTime again{};            // as Plan::again
+  // a human-readable reason why lost instances are not replaced; empty if they are
+  std::string why{};
+  std::set<NodeName> older{};  // set with `why`: nodes whose failure is unrelated
+  WallTime again{};            // see Plan::again
   [[nodiscard]] bool holds(const NodeName& node) const {
     return !why.empty() && !older.contains(node);
   }
 };
 
-// The verdicts on one dead switch take a while: as long as the suspected nodes would engage the
-// brake by failing, it holds without being engaged. Pre: `occupancy` is of `state`.
-[[nodiscard]] Braking braking(const ClusterState& state, const Occupancy& occupancy, WallTime at,
-                              const Circumstances& beside);
+// The nodes behind one dead switch are declared failed over some time. So the brake already holds,
+// without being engaged, while the failure of the suspected nodes would engage it. Pre: `occupancy`
+// indexes `state`.
+[[nodiscard]] BrakeDecision decide_brake(const ClusterState& state, const Occupancy& occupancy,
+                                         WallTime at, const PlanContext& context);
 
 }  // namespace muster::failover

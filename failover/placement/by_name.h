@@ -1,7 +1,7 @@
-// How is one of ten thousand names found without comparing it with a dozen others?
+// A hash table keyed by name, which finds one of ten thousand names with few string comparisons.
 //
-// Core. A hash table that cannot be gone through, so that no order but that of the names decides
-// anything. Values stay where they are.
+// Core. The table cannot be iterated, so that no decision depends on the order of hashes. Values
+// have stable addresses.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +19,9 @@ namespace muster::failover {
 template <class Value>
 class ByName {
  public:
-  // Null: there is none.
+  // Returns null if the name is not in the table.
   [[nodiscard]] const Value* find(std::string_view name) const {
-    const Slot& slot = slots_[place_of(name, hash_of(name))];
+    const Slot& slot = slots_[slot_index(name, hash_of(name))];
     return slot.entry ? &slot.entry->value : nullptr;
   }
   [[nodiscard]] const Value& at(std::string_view name) const {
@@ -32,7 +32,7 @@ class ByName {
   Value& operator[](std::string_view name) {
     if (2 * size_ >= slots_.size()) grow();
     const std::size_t hash = hash_of(name);
-    Slot& slot = slots_[place_of(name, hash)];
+    Slot& slot = slots_[slot_index(name, hash)];
     if (!slot.entry) {
       slot = {hash, std::make_unique<Entry>(Entry{std::string(name)})};
       ++size_;
@@ -40,12 +40,13 @@ class ByName {
     return slot.entry->value;
   }
   void erase(std::string_view name) {
-    std::size_t at = place_of(name, hash_of(name));
+    std::size_t at = slot_index(name, hash_of(name));
     if (!slots_[at].entry) return;
     slots_[at] = {};
     --size_;
     for (at = wrapped(at + 1); slots_[at].entry; at = wrapped(at + 1)) {
-      seat(std::exchange(slots_[at], {}));  // it may have had to go past the one that is gone
+      insert_slot(
+          std::exchange(slots_[at], {}));  // This entry may have been displaced by the erased one.
     }
   }
 
@@ -54,34 +55,35 @@ class ByName {
     std::string name;
     Value value{};
   };
-  // With its hash, so that neither a search nor growing reads the entries of other names.
+  // A slot stores the hash, so that neither a search nor growing reads the entries of other names.
   struct Slot {
     std::size_t hash = 0;
-    std::unique_ptr<Entry> entry;  // null: it is free
+    std::unique_ptr<Entry> entry;  // null if the slot is free
   };
 
   static std::size_t hash_of(std::string_view name) { return std::hash<std::string_view>()(name); }
   [[nodiscard]] std::size_t wrapped(std::size_t at) const { return at & (slots_.size() - 1); }
-  // Where it is, or else the free slot that it would get: linear probing (Knuth, 6.4, L).
-  [[nodiscard]] std::size_t place_of(std::string_view name, std::size_t hash) const {
+  // Returns the slot of `name`, or the free slot that it would get: linear probing (Knuth, 6.4, L).
+  [[nodiscard]] std::size_t slot_index(std::string_view name, std::size_t hash) const {
     std::size_t at = wrapped(hash);
     while (slots_[at].entry && (slots_[at].hash != hash || slots_[at].entry->name != name)) {
       at = wrapped(at + 1);
     }
     return at;
   }
-  void seat(Slot slot) {
+  void insert_slot(Slot slot) {
     std::size_t at = wrapped(slot.hash);
     while (slots_[at].entry) at = wrapped(at + 1);
     slots_[at] = std::move(slot);
   }
   void grow() {
     for (Slot& old : std::exchange(slots_, std::vector<Slot>(2 * slots_.size()))) {
-      if (old.entry) seat(std::move(old));
+      if (old.entry) insert_slot(std::move(old));
     }
   }
 
-  std::vector<Slot> slots_ = std::vector<Slot>(16);  // a power of 2; half of them at least are free
+  // The size is a power of 2, and at least half of the slots are free.
+  std::vector<Slot> slots_ = std::vector<Slot>(16);
   std::size_t size_ = 0;
 };
 

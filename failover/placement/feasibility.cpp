@@ -9,7 +9,7 @@
 namespace muster::failover {
 namespace {
 
-// As far as can be told here: what number a name has is known on the node alone.
+// An approximation: only the node knows which UID a user name has.
 bool runs_as_root(const WorkloadSpec& spec) {
   const bool runs_program = (spec.readiness && spec.readiness->kind == ProbeKind::Exec) ||
                             !spec.on_acquire.empty() || !spec.on_release.empty();
@@ -18,7 +18,7 @@ bool runs_as_root(const WorkloadSpec& spec) {
   return spec.user.empty() || spec.user == "root" || workloads::user_number(spec.user) == 0U;
 }
 
-// What its driver would need and is not there.
+// Returns what the node lacks for the workload's driver.
 std::optional<std::string> cannot_run(const NodeInfo& node, const WorkloadSpec& spec) {
   const std::vector<std::string>& drivers = node.drivers;
   if (spec.driver != "process" && spec.driver != kNoDriver &&
@@ -26,9 +26,9 @@ std::optional<std::string> cannot_run(const NodeInfo& node, const WorkloadSpec& 
     return "it does not have the driver " + spec.driver;
   }
   for (const char* const limit : workloads::kLimitNames) {
-    // systemd and podman see to those of their instances themselves.
+    // systemd and podman enforce the limits of their instances themselves.
     if (spec.driver != "process" || !workloads::sets_limit(spec.limits, limit)) continue;
-    const std::optional<std::string> why = workloads::why_unkept(node, limit);
+    const std::optional<std::string> why = workloads::why_unenforced(node, limit);
     if (why) return "it cannot keep limits." + std::string(limit) + ": " + *why;
   }
   return std::nullopt;
@@ -82,7 +82,7 @@ const std::string* missing_volume(const NodeInfo& node, const WorkloadSpec& spec
   return nullptr;
 }
 
-std::optional<std::string> why_ousted(const NodeRecord& node, const WorkloadSpec& spec) {
+std::optional<std::string> why_displaced(const NodeRecord& node, const WorkloadSpec& spec) {
   return why_forbidden(node, spec, TaintEffect::NoExecute);
 }
 

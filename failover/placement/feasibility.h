@@ -1,6 +1,7 @@
-// May a node run a workload at all, whatever runs there already?
+// Decides whether a node may run a workload at all, regardless of what already runs there.
 //
-// Pure functions. Reasons are for people; none means yes.
+// Pure functions. They return a human-readable reason, or nullopt if nothing speaks against the
+// node.
 #pragma once
 
 #include <optional>
@@ -10,24 +11,25 @@
 
 namespace muster::failover {
 
-// Why it gets no new instance of any workload now.
+// Why the node currently takes no new instance of any workload.
 [[nodiscard]] std::optional<std::string> why_closed(const NodeRecord& node);
 
-// Why never one of this: user, version, driver, limits, constraints, taints, volumes.
+// Why the node cannot run this workload: user, version, driver, limits, constraints, taints or
+// volumes.
 [[nodiscard]] std::optional<std::string> why_unsuited(const NodeRecord& record,
                                                       const WorkloadSpec& spec);
-// Why one that runs there is to go: constraints, and taints with NoExecute.
-[[nodiscard]] std::optional<std::string> why_ousted(const NodeRecord& node,
-                                                    const WorkloadSpec& spec);
+// Why a running instance must leave the node: a constraint, or a taint with NoExecute.
+[[nodiscard]] std::optional<std::string> why_displaced(const NodeRecord& node,
+                                                       const WorkloadSpec& spec);
 
 [[nodiscard]] bool meets(const NodeInfo& node, const Constraint& constraint);
 
-// The first; null: there is none.
+// These two return the first unmet constraint or missing volume; null if there is none.
 [[nodiscard]] const Constraint* unmet_constraint(const NodeInfo& node, const WorkloadSpec& spec);
 [[nodiscard]] const std::string* missing_volume(const NodeInfo& node, const WorkloadSpec& spec);
 
-// Whether a node is alive and may have an instance when there is room. One that is leaving,
-// maintained or cut off counts: an instance that runs there is wanted still.
+// Whether the node is alive and could run an instance if it had room. A node that is leaving, in
+// maintenance or cut off counts too, because an instance that runs there is still wanted.
 [[nodiscard]] bool ever_fits(const NodeRecord& node, const WorkloadSpec& spec);
 
 }  // namespace muster::failover

@@ -12,72 +12,77 @@ constexpr std::chrono::minutes kMinute{1};
 
 }  // namespace
 
-// Lost instances stay on record when they are replaced: no more count than are missing.
-PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record, const Copies& copies) {
+// Lost instances stay in the state after they are replaced, so only as many count as are missing.
+PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record,
+                                               const InstanceSets& instances) {
   Held held;
-  const auto count = [&](const Placement& copy) {
-    std::string why = why_not_replaced(record, copy);
+  const auto count = [&](const Placement& placement) {
+    std::string why = why_not_replaced(record, placement);
     if (why.empty()) return;
-    ++held.copies;
+    ++held.instances;
     held.why = std::move(why);
   };
-  const std::size_t there = copies.current.size() + copies.old.size() + copies.moving.size();
-  for (const Placement* copy : copies.lost) {
-    if (there + held.copies >= record.replicas()) break;
-    if (!copies.replaced.contains(copy->instance)) count(*copy);
+  const std::size_t there =
+      instances.current.size() + instances.old.size() + instances.moving.size();
+  for (const Placement* placement : instances.lost) {
+    if (there + held.instances >= record.replicas()) break;
+    if (!instances.replaced.contains(placement->instance)) count(*placement);
   }
-  for (const Placement* copy : copies.moving) count(*copy);
+  for (const Placement* placement : instances.moving) count(*placement);
   return held;
 }
 
-// No successor could start before, and until then the holder may be back.
-bool PlacementHolds::is_lease_honoured(const Placement& copy) {
-  const auto& lease_ends = draft_.circumstances().lease_ends;
-  if (!lease_ends || !copy.leased() || !draft_.nodes().has_lost(copy) || done(copy)) return false;
-  const WallTime until = lease_ends(copy) - kSuccessorLead;
+// No successor could start before the lease expires, and the holder may return until then.
+bool PlacementHolds::is_lease_honoured(const Placement& placement) {
+  const auto& lease_ends = draft_.context().lease_ends;
+  if (!lease_ends || !placement.leased() || !draft_.nodes().has_lost(placement) || done(placement))
+    return false;
+  const WallTime until = lease_ends(placement) - kSuccessorLead;
   if (until <= draft_.now()) return false;
-  draft_.look_again(until);
+  draft_.replan_at(until);
   return true;
 }
 
-// `copy` has failed, or is lost.
-std::string PlacementHolds::why_not_given_up(const WorkloadRecord& record, const Placement& copy) {
-  if (draft_.nodes().has_lost(copy) && !done(copy) && braking_.holds(copy.node))
-    return braking_.why;
-  if (is_lease_honoured(copy))
-    return instance_text(copy) + " is out of reach, but its lease has not run out";
-  if (copy.unconfirmed && !record.spec.job)
-    return instance_text(copy) + ": " + kOutcomeLostInRestore;
+// Pre: `placement` has failed or is lost.
+std::string PlacementHolds::why_not_given_up(const WorkloadRecord& record,
+                                             const Placement& placement) {
+  if (draft_.nodes().has_lost(placement) && !done(placement) && brake_.holds(placement.node))
+    return brake_.why;
+  if (is_lease_honoured(placement))
+    return instance_text(placement) + " is out of reach, but its lease has not run out";
+  if (placement.unconfirmed && !record.spec.job)
+    return instance_text(placement) + ": " + kOutcomeLostInRestore;
   return "";
 }
 
 std::string PlacementHolds::why_no_failover(const WorkloadRecord& record, const Placement& active,
                                             const NodeName& standby) {
-  const auto within = in_ms(draft_.circumstances().brakes.flaps_within);
+  const auto within = in_ms(draft_.context().brakes.flaps_within);
   const bool to_blame = std::ranges::any_of(record.setbacks, [&](const Setback& one) {
     return draft_.now() < one.at + within && (one.moved_off == standby || one.moved_off.empty());
   });
   return to_blame ? why_not_replaced(record, active) : why_not_given_up(record, active);
 }
 
-std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record, const Placement& copy) {
-  if (std::string why = why_not_given_up(record, copy); !why.empty()) return why;
-  const Brakes& brakes = draft_.circumstances().brakes;
+std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record,
+                                             const Placement& placement) {
+  if (std::string why = why_not_given_up(record, placement); !why.empty()) return why;
+  const Brakes& brakes = draft_.context().brakes;
   const WallTime until = flapping_until(record.setbacks, brakes, draft_.now());
   if (until <= draft_.now()) return "";
-  draft_.look_again(until);
+  draft_.replan_at(until);
   return "its flap budget of " + std::to_string(brakes.flaps) + " within " +
          duration_text(brakes.flaps_within) +
          " is spent: it is not moved until that time is over, or `muster acknowledge workload " +
          record.spec.name + "`";
 }
 
-// The cut that has kept `node` away may have kept the holder away too.
+// The partition that has cut off `node` may have cut off the lease holder too.
 bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait) {
-  const auto& registered_at = draft_.circumstances().registered_at;
+  const auto& registered_at = draft_.context().registered_at;
   if (!registered_at) return false;
   WallTime reported = registered_at(node);
-  // It may be back on the stream that it had, or have left since.
+  // The node may have returned on its old stream, or may have left since.
   if (const auto record = draft_.state().nodes.find(node); record != draft_.state().nodes.end()) {
     const WallTime since = record->second.since;
     if (record->second.state == NodeState::Left) reported = {};
@@ -85,13 +90,13 @@ bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait)
   }
   const WallTime until = reported + in_ms(wait);
   if (until <= draft_.now()) return false;
-  draft_.look_again(until);
+  draft_.replan_at(until);
   return true;
 }
 
 std::string PlacementHolds::why_not_succeeded(const Placement& holder, const NodeName& successor) {
   if (!draft_.nodes().has_lost(holder)) return "";
-  if (draft_.circumstances().silent.contains(successor))
+  if (draft_.context().silent.contains(successor))
     return instance_text(holder) + " is out of reach, and so is " + successor;
   const ClusterState& state = draft_.state();
   const auto node = state.nodes.find(holder.node);
@@ -106,17 +111,17 @@ std::string PlacementHolds::why_not_succeeded(const Placement& holder, const Nod
 std::string PlacementHolds::why_holder_is_awaited(const WorkloadRecord& record,
                                                   const Placement& successor) {
   if (!record.holder_unknown) return "";
-  const WallTime until = draft_.circumstances().reports_by + in_ms(successor.lease);
-  if (until > draft_.now()) draft_.look_again(until);
+  const WallTime until = draft_.context().reports_by + in_ms(successor.lease);
+  if (until > draft_.now()) draft_.replan_at(until);
   if (until <= draft_.now() && !has_only_just_reported(successor.node, successor.lease)) return "";
   return "the instance that was active before the restore may still report";
 }
 
-// What a wrong clock dated ahead does not count.
+// Moves that a wrong clock has dated in the future do not count.
 PlacementHolds::PlacementHolds(PlanDraft& draft, const std::multiset<WallTime>& moves)
     : draft_(draft),
-      braking_(braking(draft.state(), draft.occupancy(), draft.now(), draft.circumstances())) {
-  if (draft_.circumstances().brakes.moves_per_minute == 0) return;
+      brake_(decide_brake(draft.state(), draft.occupancy(), draft.now(), draft.context())) {
+  if (draft_.context().brakes.moves_per_minute == 0) return;
   std::for_each(moves.upper_bound(draft_.now() - kMinute), moves.upper_bound(draft_.now()),
                 [this](WallTime at) { count_move(at); });
 }
@@ -126,18 +131,18 @@ void PlacementHolds::count_move(WallTime at) {
   first_move_ = std::min(first_move_, at);
 }
 
-// A node that leaves would not wait.
+// The rate limit does not apply to a node that is leaving, because that node would not wait.
 std::string PlacementHolds::why_no_move(const Placement& replaced) {
-  const std::uint32_t most = draft_.circumstances().brakes.moves_per_minute;
+  const std::uint32_t most = draft_.context().brakes.moves_per_minute;
   if (most == 0 || moves_ < most) return "";
   const auto node = draft_.state().nodes.find(replaced.node);
   if (node != draft_.state().nodes.end() && node->second.leaves()) return "";
-  draft_.look_again(first_move_ + kMinute);
+  draft_.replan_at(first_move_ + kMinute);
   return instance_text(replaced) +
          " waits for its turn to be moved: failover.moves_per_minute is " + std::to_string(most);
 }
 
-// A job that only runs has not done what others wait for.
+// Whether workloads that start after this one may start. A job must have succeeded.
 bool PlacementHolds::serves(const WorkloadRecord& record) const {
   if (record.spec.job) {
     const JobRecord& runs = draft_.state().jobs.at(record.spec.name);
@@ -147,14 +152,16 @@ bool PlacementHolds::serves(const WorkloadRecord& record) const {
   }
   const bool job = record.spec.restart.when != RestartWhen::Always;
   bool any = false;
-  for (const Placement* copy : draft_.occupancy().copies_of(record.spec.name)) {
-    if (copy->wanted == Wanted::Stop || (draft_.nodes().has_lost(*copy) && !done(*copy))) continue;
+  for (const Placement* placement : draft_.occupancy().instances_of(record.spec.name)) {
+    if (placement->wanted == Wanted::Stop ||
+        (draft_.nodes().has_lost(*placement) && !done(*placement)))
+      continue;
     if (job) {
-      if (copy->revision != record.revision || !succeeded(*copy)) return false;
+      if (placement->revision != record.revision || !succeeded(*placement)) return false;
       any = true;
-    } else if (copy->status.phase == Phase::Ready || succeeded(*copy)) {
+    } else if (placement->status.phase == Phase::Ready || succeeded(*placement)) {
       if (!has_active(record.spec)) return true;
-      if (copy->active && copy->status.standing == Standing::Active) return true;
+      if (placement->active && placement->status.standing == Standing::Active) return true;
     }
   }
   return any;
@@ -162,11 +169,13 @@ bool PlacementHolds::serves(const WorkloadRecord& record) const {
 
 std::string PlacementHolds::why_not_yet(const WorkloadRecord& record) {
   if (record.spec.after.empty()) return "";
-  // An older master has not kept after_met.
-  const auto is_of_it = [&](const Placement* copy) { return copy->revision == record.revision; };
+  // An older master has not recorded after_met.
+  const auto is_of_it = [&](const Placement* placement) {
+    return placement->revision == record.revision;
+  };
   const bool has_run =
       record.after_met ||
-      std::ranges::any_of(draft_.occupancy().copies_of(record.spec.name), is_of_it);
+      std::ranges::any_of(draft_.occupancy().instances_of(record.spec.name), is_of_it);
   return why_not_yet(record.spec, has_run && !record.spec.job);
 }
 
@@ -186,17 +195,19 @@ std::string PlacementHolds::why_not_yet(const WorkloadSpec& spec, bool has_run) 
   return "";
 }
 
-// Until the next one is active, the one before may be needed again.
-std::string why_spared(const WorkloadRecord& record, const Copies& copies, const Placement& copy) {
+// The previously active instance may be needed again until the next one is active.
+std::string why_spared(const WorkloadRecord& record, const InstanceSets& instances,
+                       const Placement& placement) {
   const WorkloadSpec& spec = record.spec;
   if (!has_active(spec) || (record.replicas() == 0 && !spec.on_every_node)) return "";
-  if (copy.active) return instance_text(copy) + " is the active one until a standby takes over";
-  const bool turns = std::any_of(copies.current.begin(), copies.current.end(), [](const auto* one) {
-    return one->active && one->status.standing != Standing::Active;
-  });
-  // The next one waits for the lease of an exclusive instance, from before this became a group.
-  if (!turns || going_nowhere(copy) || copy.exclusive) return "";
-  return instance_text(copy) + " goes on until another is active";
+  if (placement.active)
+    return instance_text(placement) + " is the active one until a standby takes over";
+  const bool turns = std::any_of(
+      instances.current.begin(), instances.current.end(),
+      [](const auto* one) { return one->active && one->status.standing != Standing::Active; });
+  // The next member waits for the lease of an exclusive instance from before this became a group.
+  if (!turns || is_failing(placement) || placement.exclusive) return "";
+  return instance_text(placement) + " goes on until another is active";
 }
 
 }  // namespace muster::failover

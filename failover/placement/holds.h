@@ -1,7 +1,8 @@
-// Why an instance is not placed, replaced or stopped, although it could be.
+// Decides whether placing, replacing or stopping an instance must wait although it is possible.
 //
-// Core; lives for one plan. It has leases that still run, the mass-failure brake, flap budgets, the
-// rate limit of moves and `after`. Reasons are for people, and empty when nothing is held back.
+// Core; lives for one plan. It covers unexpired leases, the mass-failure brake, flap budgets, the
+// rate limit of moves and `after`. The why_*() functions return a human-readable reason, which is
+// empty if nothing must wait.
 #pragma once
 
 #include <cstddef>
@@ -15,46 +16,49 @@ namespace muster::failover {
 
 class PlacementHolds {
  public:
-  // `moves`: when each instance that replaces another was placed.
+  // `moves` has the placement time of each instance that replaces another.
   PlacementHolds(PlanDraft& draft, const std::multiset<WallTime>& moves);
 
-  [[nodiscard]] const Braking& brake() const { return braking_; }
+  [[nodiscard]] const BrakeDecision& brake() const { return brake_; }
   struct Held {
-    std::size_t copies = 0;  // of those that are missing
+    std::size_t instances = 0;  // how many of the missing instances are held back
     std::string why{};
   };
-  [[nodiscard]] Held held_back(const WorkloadRecord& record, const Copies& copies);
-  [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record, const Placement& copy);
-  // Likewise for the active instance. A spent flap budget does not keep it from a standby on a node
-  // that has caused none of the failovers.
+  [[nodiscard]] Held held_back(const WorkloadRecord& record, const InstanceSets& instances);
+  [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record,
+                                             const Placement& placement);
+  // Like why_not_replaced(), for the active instance. An exhausted flap budget does not prevent a
+  // failover to a standby whose node has caused none of the earlier failovers.
   [[nodiscard]] std::string why_no_failover(const WorkloadRecord& record, const Placement& active,
                                             const NodeName& standby);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
-  // WorkloadSpec::after. What has run once does not wait again for a job, or for what was removed.
+  // Applies WorkloadSpec::after. A workload that has run once does not wait again for a job or for
+  // a removed workload.
   [[nodiscard]] std::string why_not_yet(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec, bool has_run);
-  // `holder` may be well, and only cut off together with `successor`. It has one lease to report
-  // after that node has.
+  // `holder` may be healthy, and may only have been cut off together with the node `successor`.
+  // After that node has reported, the holder gets one lease period to report too.
   [[nodiscard]] std::string why_not_succeeded(const Placement& holder, const NodeName& successor);
-  // Likewise after a restore, when nobody knows which instance is the holder.
+  // Like why_not_succeeded(), after a restore, when it is unknown which instance holds the lease.
   [[nodiscard]] std::string why_holder_is_awaited(const WorkloadRecord& record,
                                                   const Placement& successor);
   void count_move(WallTime at);
 
  private:
-  [[nodiscard]] std::string why_not_given_up(const WorkloadRecord& record, const Placement& copy);
-  [[nodiscard]] bool is_lease_honoured(const Placement& copy);
+  [[nodiscard]] std::string why_not_given_up(const WorkloadRecord& record,
+                                             const Placement& placement);
+  [[nodiscard]] bool is_lease_honoured(const Placement& placement);
   [[nodiscard]] bool has_only_just_reported(const NodeName& node, Duration wait);
   [[nodiscard]] bool serves(const WorkloadRecord& record) const;
 
   PlanDraft& draft_;
-  Braking braking_;
+  BrakeDecision brake_;
   std::size_t moves_ = 0;                  // within the last minute
-  WallTime first_move_ = WallTime::max();  // of those
+  WallTime first_move_ = WallTime::max();  // the earliest of those moves
 };
 
-// Why a member of a group is not stopped yet.
-[[nodiscard]] std::string why_spared(const WorkloadRecord& record, const Copies& copies,
-                                     const Placement& copy);
+// Returns why a member of a group is not stopped yet.
+[[nodiscard]] std::string why_spared(const WorkloadRecord& record, const InstanceSets& instances,
+                                     const Placement& placement);
 
 }  // namespace muster::failover

@@ -11,7 +11,7 @@
 namespace muster::failover {
 namespace {
 
-// Oldest first. Instances that are ready are not yet in the record's list.
+// Returns the oldest first. Ready instances are added, because the record does not list them yet.
 std::vector<IndexHome> homes_of(const WorkloadRecord& record, const Placements& placed) {
   if (!keeps_data(record.spec)) return {};
   std::vector<IndexHome> homes = record.homes;
@@ -66,16 +66,17 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
 void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Placement* replaces,
                   PlacementRequest& request) {
   const WorkloadSpec& spec = record.spec;
-  const Placements& placed = nodes.copies_of(spec.name);
+  const Placements& placed = nodes.instances_of(spec.name);
   const std::vector<IndexHome> homes = homes_of(record, placed);
-  std::map<std::uint32_t, NodeName> newest;  // of each index, among the nodes that could take it
+  // The newest home of each index, among the nodes that could take the instance.
+  std::map<std::uint32_t, NodeName> newest;
   for (const IndexHome& home : homes) {
     const NodeRecord* node = nodes.node(home.node);
     if (node != nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
         home.node != request.gone && std::ranges::count(request.given_up_on, home.node) == 0)
       newest[home.index] = home.node;
   }
-  // A spare node would take an index away from its volume, so each one is replaced where it is.
+  // A spare node would separate an index from its volume, so each instance is replaced on its node.
   request.only_at_home = record.roll.open() && !spec.host_volumes.empty() && !spec.exclusive &&
                          !has_active(spec) && update_of(spec).make_room && replaces == nullptr &&
                          newest.size() == record.replicas();
@@ -97,16 +98,17 @@ void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Pl
   }
 }
 
-bool stays_with_its_data(const WorkloadRecord& record, const Placement& copy) {
-  if (!keeps_data(spec_of(record, copy.revision))) return false;
-  return copy.was_ready ||
-         (copy.index && std::ranges::count(record.homes, IndexHome{copy.node, *copy.index}) != 0);
+bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement) {
+  if (!keeps_data(spec_of(record, placement.revision))) return false;
+  return placement.was_ready ||
+         (placement.index &&
+          std::ranges::count(record.homes, IndexHome{placement.node, *placement.index}) != 0);
 }
 
 Placements sharing_an_index(const Placements& current) {
   std::vector<bool> seen(current.size());
   for (const Placement* one : current) {
-    if (!one->index || *one->index >= kCopiesMax) continue;
+    if (!one->index || *one->index >= kWorkloadInstancesMax) continue;
     seen.resize(std::max<std::size_t>(seen.size(), *one->index + 1));
     if (!seen[*one->index]) {
       seen[*one->index] = true;

@@ -14,7 +14,7 @@
 
 namespace muster::failover {
 
-// `placed`: all instances of the workload. Nothing: it is a job, or runs on every node.
+// `placed` has all instances of the workload. Returns nullopt for a job and for `on: every node`.
 [[nodiscard]] std::optional<std::uint32_t> next_index(const WorkloadRecord& record,
                                                       const Placements& placed,
                                                       const PlaceInstance& next);
@@ -22,13 +22,14 @@ namespace muster::failover {
 // Fills in PlacementRequest::homes for the next instance. Pre: the workload keeps_data().
 void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Placement* replaces,
                   PlacementRequest& request);
-// Its index has been ready on its node, and may have data there: no fault moves it away.
-[[nodiscard]] bool stays_with_its_data(const WorkloadRecord& record, const Placement& copy);
+// Whether the instance's index has been ready on its node and may have data there. No fault moves
+// such an instance to another node.
+[[nodiscard]] bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement);
 
-// Some of `current` that have the same index; empty: none have.
+// Returns one group of instances in `current` that share an index; empty if all are unique.
 [[nodiscard]] Placements sharing_an_index(const Placements& current);
-// Those of `current` whose end leaves the indexes unique and without gaps: instances that share an
-// index, or else the one with the highest index.
+// Returns the instances of `current` whose removal leaves the indexes unique and without gaps:
+// instances that share an index, or else the instance with the highest index.
 [[nodiscard]] Placements surplus_by_index(const Placements& current);
 
 }  // namespace muster::failover

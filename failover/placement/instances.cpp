@@ -5,59 +5,61 @@
 #include <tuple>
 
 #include "base/model/fitness.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
 
-bool going_nowhere(const Placement& copy) {
-  return copy.status.phase == Phase::Backoff || cannot_start(copy.status) ||
-         (done(copy) && copy.status.failed);
+bool is_failing(const Placement& placement) {
+  return placement.status.phase == Phase::Backoff || cannot_start(placement.status) ||
+         (done(placement) && placement.status.failed);
 }
 
-bool Unusual::has_second(const Placement& first) const {
+bool SpecialCases::has_second(const Placement& first) const {
   return std::ranges::any_of(seconds,
                              [&](const auto& one) { return one.second == first.instance; });
 }
 
-std::uint32_t Copies::ready(const Placements& copies) {
+std::uint32_t InstanceSets::ready(const Placements& instances) {
   return static_cast<std::uint32_t>(
-      std::count_if(copies.begin(), copies.end(),
+      std::count_if(instances.begin(), instances.end(),
                     [](const Placement* p) { return p->status.phase == Phase::Ready; }));
 }
 
-std::uint32_t Copies::proven() const {
+std::uint32_t InstanceSets::proven() const {
   return ready(current) +
          static_cast<std::uint32_t>(std::count_if(
              current.begin(), current.end(), [](const Placement* p) { return succeeded(*p); }));
 }
 
-void sort_into(Copies& copies, const Placement& copy, const WorkloadRecord& record,
-               const Unusual& nodes) {
-  const bool runs = copy.wanted == Wanted::Run;
-  if (runs && copy.is_second && nodes.seconds.contains(copy.instance)) return;
-  // An instance that has done its work stays done wherever its node went.
-  if (nodes.has_lost(copy) && !done(copy)) {
-    if (runs) copies.lost.push_back(&copy);
+void classify_into(InstanceSets& instances, const Placement& placement,
+                   const WorkloadRecord& record, const SpecialCases& nodes) {
+  const bool runs = placement.wanted == Wanted::Run;
+  if (runs && placement.is_second && nodes.seconds.contains(placement.instance)) return;
+  // An instance that has finished stays done, whatever happens to its node.
+  if (nodes.has_lost(placement) && !done(placement)) {
+    if (runs) instances.lost.push_back(&placement);
     return;
   }
-  if (runs && copy.replaces != 0) copies.replaced.insert(copy.replaces);
+  if (runs && placement.replaces != 0) instances.replaced.insert(placement.replaces);
   if (!runs) {
-    if (done(copy) || !nodes.cut_off.contains(copy.node)) copies.stopping.push_back(&copy);
-  } else if (given_up(record, copy) == GivenUp::There) {
-    copies.moving.push_back(&copy);
-  } else if (copy.revision == record.revision &&
-             (done(copy) || record.spec.on_every_node || !nodes.moves(copy))) {
-    copies.current.push_back(&copy);
+    if (done(placement) || !nodes.cut_off.contains(placement.node))
+      instances.stopping.push_back(&placement);
+  } else if (given_up(record, placement) == GivenUp::There) {
+    instances.moving.push_back(&placement);
+  } else if (placement.revision == record.revision &&
+             (done(placement) || record.spec.on_every_node || !nodes.moves(placement))) {
+    instances.current.push_back(&placement);
   } else {
-    copies.old.push_back(&copy);
+    instances.old.push_back(&placement);
   }
 }
 
-Copies sorted(const Placements& placed, const WorkloadRecord& record, const Unusual& nodes) {
-  Copies copies;
-  for (const Placement* copy : placed) sort_into(copies, *copy, record, nodes);
-  return copies;
+InstanceSets classify(const Placements& placed, const WorkloadRecord& record,
+                      const SpecialCases& nodes) {
+  InstanceSets instances;
+  for (const Placement* placement : placed) classify_into(instances, *placement, record, nodes);
+  return instances;
 }
 
 Budget budget_of(const WorkloadSpec& spec, std::uint32_t wanted) {
@@ -70,69 +72,74 @@ Budget budget_of(const WorkloadSpec& spec, std::uint32_t wanted) {
   return budget;
 }
 
-bool is_available(const WorkloadRecord& record, const Placement& copy) {
-  // Of a revision that has not come through, only what has shown itself counts. An active member
-  // does: it cannot go before a new one is there, for which a standby must make room.
-  const Roll& roll = record.roll;
+bool is_available(const WorkloadRecord& record, const Placement& placement) {
+  // In a revision whose rollout did not finish, only healthy instances count. An active member
+  // counts too: it cannot stop before a new member exists, and a standby must make room for that.
+  const WorkloadRollout& roll = record.roll;
   const bool half_done =
-      roll.stable != 0 && copy.revision > roll.stable && copy.revision != record.revision;
-  const bool ready = copy.status.phase == Phase::Ready;
+      roll.stable != 0 && placement.revision > roll.stable && placement.revision != record.revision;
+  const bool ready = placement.status.phase == Phase::Ready;
   if (half_done)
-    return ready && (copy.proof == Proof::Healthy || copy.status.standing == Standing::Active);
-  return is_new(record, copy) ? copy.proof == Proof::Healthy : ready;
+    return ready && (placement.rollout_health == RolloutHealth::Healthy ||
+                     placement.status.standing == Standing::Active);
+  return is_new(record, placement) ? placement.rollout_health == RolloutHealth::Healthy : ready;
 }
 
 bool is_gated(const WorkloadRecord& record) {
-  return record.roll.open() && record.roll.like == 0 && !update_of(record.spec).gates.empty();
+  return record.roll.open() && record.roll.rollback_to == 0 &&
+         !update_of(record.spec).gates.empty();
 }
 
-bool stands_in(const WorkloadRecord& record, const Placement& copy) {
-  return copy.revision == record.roll.stable && copy.placed_at > record.applied_at &&
-         !going_nowhere(copy);
+bool stands_in(const WorkloadRecord& record, const Placement& placement) {
+  return placement.revision == record.roll.stable && placement.placed_at > record.applied_at &&
+         !is_failing(placement);
 }
 
-Tally tally_of(const WorkloadRecord& record, const Copies& copies, const Unusual& nodes) {
+Tally tally_of(const WorkloadRecord& record, const InstanceSets& instances,
+               const SpecialCases& nodes) {
   Tally tally;
-  for (const Placements* some : {&copies.current, &copies.old, &copies.stopping}) {
-    for (const Placement* copy : *some) {
-      const bool fresh = is_new(record, *copy);
-      const bool ends = copy->wanted == Wanted::Stop;
+  for (const Placements* some : {&instances.current, &instances.old, &instances.stopping}) {
+    for (const Placement* placement : *some) {
+      const bool fresh = is_new(record, *placement);
+      const bool ends = placement->wanted == Wanted::Stop;
       tally.fresh += fresh;
-      tally.available += !ends && is_available(record, *copy);
-      const bool moves = some != &copies.current && nodes.moves(*copy);
-      // One that cannot start has nothing to hand over, so it needs no successor beside it.
-      if (!moves || cannot_start(copy->status)) ++tally.all;
+      tally.available += !ends && is_available(record, *placement);
+      const bool moves = some != &instances.current && nodes.moves(*placement);
+      // An instance that cannot start has nothing to hand over, so its successor need not overlap
+      // it.
+      if (!moves || cannot_start(placement->status)) ++tally.all;
       if (moves || ends) continue;
       ++tally.staying;
-      if (fresh) ++(copy->proof == Proof::Healthy ? tally.healthy : tally.unproven);
+      if (fresh)
+        ++(placement->rollout_health == RolloutHealth::Healthy ? tally.healthy : tally.unproven);
     }
   }
   return tally;
 }
 
-const Placement* given_up_first(const Placements& among, const std::set<InstanceId>& yielding) {
+const Placement* first_to_stop(const Placements& among, const std::set<InstanceId>& yielding) {
   const auto rank = [&](const Placement* p) {
-    return std::tuple(p->active, !going_nowhere(*p), !yielding.contains(p->instance),
+    return std::tuple(p->active, !is_failing(*p), !yielding.contains(p->instance),
                       p->status.phase == Phase::Ready, ~p->instance);
   };
   return *std::min_element(among.begin(), among.end(),
                            [&](const auto* a, const auto* b) { return rank(a) < rank(b); });
 }
 
-const Placement* first_too_many(const ClusterState& state, const Placements& among,
-                                const std::set<InstanceId>& yielding) {
-  const auto zone_of = [&](const Placement* copy) {
-    const auto node = state.nodes.find(copy->node);
+const Placement* first_to_scale_down(const ClusterState& state, const Placements& among,
+                                     const std::set<InstanceId>& yielding) {
+  const auto zone_of = [&](const Placement* placement) {
+    const auto node = state.nodes.find(placement->node);
     return node == state.nodes.end() ? std::string_view() : node->second.info.zone;
   };
   std::map<std::string_view, std::size_t> in_zone;
   std::map<std::string_view, std::size_t> on_node;
-  for (const Placement* copy : among) {
-    ++in_zone[zone_of(copy)];
-    ++on_node[copy->node];
+  for (const Placement* placement : among) {
+    ++in_zone[zone_of(placement)];
+    ++on_node[placement->node];
   }
   return *std::ranges::min_element(among, {}, [&](const Placement* p) {
-    return std::tuple(p->active, !going_nowhere(*p), !yielding.contains(p->instance),
+    return std::tuple(p->active, !is_failing(*p), !yielding.contains(p->instance),
                       p->status.phase == Phase::Ready, ~in_zone[zone_of(p)], ~on_node[p->node],
                       ~p->instance);
   });
@@ -140,28 +147,28 @@ const Placement* first_too_many(const ClusterState& state, const Placements& amo
 
 Placements crowded_standbys(const Placements& among) {
   std::map<std::string_view, std::size_t> on_node;
-  for (const Placement* copy : among) ++on_node[copy->node];
+  for (const Placement* placement : among) ++on_node[placement->node];
   Placements crowded;
-  std::ranges::copy_if(among, std::back_inserter(crowded), [&](const Placement* copy) {
-    return !copy->active && on_node[copy->node] > 1;
+  std::ranges::copy_if(among, std::back_inserter(crowded), [&](const Placement* placement) {
+    return !placement->active && on_node[placement->node] > 1;
   });
   return crowded;
 }
 
-std::string instance_text(const Placement& copy) {
-  return "instance " + std::to_string(copy.instance) + " on " + copy.node;
+std::string instance_text(const Placement& placement) {
+  return "instance " + std::to_string(placement.instance) + " on " + placement.node;
 }
 
-std::string how_it_is(const Placement& copy) {
-  const InstanceStatus& status = copy.status;
-  const std::string_view phase = copy.wanted == Wanted::Stop      ? "ending"
-                                 : done(copy) && status.failed    ? "failed"
-                                 : status.phase == Phase::Running ? "running, not ready"
-                                 : status.phase == Phase::Backoff ? "in backoff"
-                                                                  : to_text(status.phase);
-  std::string text = instance_text(copy) + " is " + std::string(phase);
+std::string instance_status_text(const Placement& placement) {
+  const InstanceStatus& status = placement.status;
+  const std::string_view phase = placement.wanted == Wanted::Stop   ? "ending"
+                                 : done(placement) && status.failed ? "failed"
+                                 : status.phase == Phase::Running   ? "running, not ready"
+                                 : status.phase == Phase::Backoff   ? "in backoff"
+                                                                    : to_text(status.phase);
+  std::string text = instance_text(placement) + " is " + std::string(phase);
   const std::string& why = status.probe.empty() ? status.why : status.probe;
-  if (copy.wanted == Wanted::Run && !why.empty()) text += ": " + why;
+  if (placement.wanted == Wanted::Run && !why.empty()) text += ": " + why;
   return text;
 }
 

@@ -1,6 +1,6 @@
-// What may happen to each instance of a workload?
+// Classifies and counts the instances of a workload for the planners.
 //
-// Pure functions; internal to failover/placement_*.cpp.
+// Pure functions; internal to the planner.
 #pragma once
 
 #include <cstdint>
@@ -13,55 +13,62 @@
 
 namespace muster::failover {
 
-[[nodiscard]] inline bool done(const Placement& copy) { return copy.status.phase == Phase::Done; }
-[[nodiscard]] inline bool succeeded(const Placement& copy) {
-  return done(copy) && !copy.status.failed;
+[[nodiscard]] inline bool done(const Placement& placement) {
+  return placement.status.phase == Phase::Done;
 }
-[[nodiscard]] bool going_nowhere(const Placement& copy);
-// Clients get something from it, as far as the masters know.
-[[nodiscard]] inline bool works(const Placement& copy) {
-  return copy.wanted == Wanted::Run && !copy.lost && copy.status.phase == Phase::Ready;
+[[nodiscard]] inline bool succeeded(const Placement& placement) {
+  return done(placement) && !placement.status.failed;
+}
+[[nodiscard]] bool is_failing(const Placement& placement);
+// Whether the instance serves clients, as far as the masters know.
+[[nodiscard]] inline bool works(const Placement& placement) {
+  return placement.wanted == Wanted::Run && !placement.lost &&
+         placement.status.phase == Phase::Ready;
 }
 
-// The few nodes that are alive and not as usual.
-struct Unusual {
+// The few live nodes, and the instances, that the planners must treat specially.
+struct SpecialCases {
   std::set<NodeName> vacated;
   std::set<NodeName> cut_off;
-  // Of the workload in hand: instances that are to leave a node that is not vacated, and why.
-  std::map<InstanceId, std::string> ousted;
-  NodeName returns_to;  // likewise: a draining node, where no other can start the instance
-  std::map<InstanceId, InstanceId> seconds;  // likewise: those set aside, and their first ones
-  // An exclusive instance that has gone back to a draining node gets its chance there first.
-  [[nodiscard]] bool moves(const Placement& copy) const {
-    return (vacated.contains(copy.node) && !(copy.is_second && copy.node == copy.drained_from)) ||
-           ousted.contains(copy.instance);
+  // The following members describe the workload that is being planned.
+  //
+  // Instances that must leave a node that is not vacated, with the reason.
+  std::map<InstanceId, std::string> displaced;
+  NodeName returns_to;  // a draining node to go back to, if no other can start the instance
+  std::map<InstanceId, InstanceId> seconds;  // second instance that is set aside -> first instance
+  // Whether the instance must move. An exclusive instance that has returned to a draining node
+  // first gets a chance to start there.
+  [[nodiscard]] bool moves(const Placement& placement) const {
+    return (vacated.contains(placement.node) &&
+            !(placement.is_second && placement.node == placement.drained_from)) ||
+           displaced.contains(placement.instance);
   }
   [[nodiscard]] bool has_second(const Placement& first) const;
-  // An instance that cannot renew its lease is as good as lost.
-  [[nodiscard]] bool has_lost(const Placement& copy) const {
-    return copy.lost || (copy.leased() && cut_off.contains(copy.node));
+  // An instance that cannot renew its lease counts as lost.
+  [[nodiscard]] bool has_lost(const Placement& placement) const {
+    return placement.lost || (placement.leased() && cut_off.contains(placement.node));
   }
 };
 
-// Instances of one workload. Pointers into the state.
-struct Copies {
-  Placements current;             // of the wanted revision
-  Placements old;                 // of an earlier one, or one that moves
-  Placements stopping;            // still on their way out, and their node can say when they are
-  Placements moving;              // given up where they were, to be placed elsewhere
-  Placements lost;                // and not done, nor told to stop
-  std::set<InstanceId> replaced;  // whose work others have taken over
-  [[nodiscard]] static std::uint32_t ready(const Placements& copies);
-  // Instances of the wanted revision that have shown that it works.
+// The instances of one workload, classified by their role in a plan. Points into the state.
+struct InstanceSets {
+  Placements current;   // of the wanted revision
+  Placements old;       // of an earlier revision, or about to move
+  Placements stopping;  // still stopping, on a node that can report when they have stopped
+  Placements moving;    // given up by their node, to be placed elsewhere
+  Placements lost;      // lost, but neither done nor ordered to stop
+  std::set<InstanceId> replaced;  // instances whose work others have taken over
+  [[nodiscard]] static std::uint32_t ready(const Placements& instances);
+  // Counts the instances of the wanted revision that are ready or have succeeded.
   [[nodiscard]] std::uint32_t proven() const;
 };
-[[nodiscard]] Copies sorted(const Placements& placed, const WorkloadRecord& record,
-                            const Unusual& nodes);
-// One more, newer than all in `copies`.
-void sort_into(Copies& copies, const Placement& copy, const WorkloadRecord& record,
-               const Unusual& nodes);
+[[nodiscard]] InstanceSets classify(const Placements& placed, const WorkloadRecord& record,
+                                    const SpecialCases& nodes);
+// Adds one placement, which must be newer than all in `instances`.
+void classify_into(InstanceSets& instances, const Placement& placement,
+                   const WorkloadRecord& record, const SpecialCases& nodes);
 
-// What an open Roll may do, in instances; as a Deployment's maxSurge and maxUnavailable.
+// The limits of an open rollout, in instances, like maxSurge and maxUnavailable in Kubernetes.
 struct Budget {
   std::uint32_t wanted = 0;
   std::uint32_t surge = 0;
@@ -70,41 +77,45 @@ struct Budget {
 };
 [[nodiscard]] Budget budget_of(const WorkloadSpec& spec, std::uint32_t wanted);
 
-// How the instances of an open Roll stand.
+// Instance counts of an open rollout.
 struct Tally {
-  std::uint32_t all = 0;        // also those that end, but none that moves
-  std::uint32_t staying = 0;    // ... and none that ends
-  std::uint32_t fresh = 0;      // of the new revision with its files, wherever they are going
-  std::uint32_t healthy = 0;    // of those, the ones that stay
-  std::uint32_t unproven = 0;   // the others that stay
+  std::uint32_t all = 0;        // includes stopping instances, but not moving ones
+  std::uint32_t staying = 0;    // neither moving nor stopping
+  std::uint32_t fresh = 0;      // with the new revision and its files, even if moving or stopping
+  std::uint32_t healthy = 0;    // fresh, staying and healthy
+  std::uint32_t unproven = 0;   // fresh and staying, but not healthy
   std::uint32_t available = 0;  // healthy, or ready and not new
 };
-[[nodiscard]] Tally tally_of(const WorkloadRecord& record, const Copies& copies,
-                             const Unusual& nodes);
-[[nodiscard]] bool is_available(const WorkloadRecord& record, const Placement& copy);
-// Its gates count now: the way back is held up by none.
+[[nodiscard]] Tally tally_of(const WorkloadRecord& record, const InstanceSets& instances,
+                             const SpecialCases& nodes);
+[[nodiscard]] bool is_available(const WorkloadRecord& record, const Placement& placement);
+// Whether the rollout's gates apply now. Gates never hold up a rollback.
 [[nodiscard]] bool is_gated(const WorkloadRecord& record);
-// It ran on its node before the open rollout began, so a failure now is not that node's.
+// Whether the instance ran on its node before the open rollout began. If so, a failure now is not
+// the node's fault.
 [[nodiscard]] inline bool took_change_in_place(const WorkloadRecord& record,
-                                               const Placement& copy) {
-  return record.roll.open() && copy.placed_at < record.applied_at;
+                                               const Placement& placement) {
+  return record.roll.open() && placement.placed_at < record.applied_at;
 }
-// Of the stable revision, placed during the rollout, and ready or on its way.
-[[nodiscard]] bool stands_in(const WorkloadRecord& record, const Placement& copy);
+// Whether the instance has the stable revision, was placed during the rollout, and is ready or
+// starting.
+[[nodiscard]] bool stands_in(const WorkloadRecord& record, const Placement& placement);
 
-// Which of `among` is given up first: the active one last; one that cannot run, then one of
-// `yielding`, then one that is not ready, then the youngest. Pre: there is one.
-[[nodiscard]] const Placement* given_up_first(const Placements& among,
-                                              const std::set<InstanceId>& yielding);
+// Returns the instance of `among` to stop first: one that is failing, then one of `yielding`, then
+// one that is not ready, then the youngest. The active instance is last. Pre: `among` is not empty.
+[[nodiscard]] const Placement* first_to_stop(const Placements& among,
+                                             const std::set<InstanceId>& yielding);
 
-// Likewise to scale down: before the youngest, one of the fullest zone and node.
-[[nodiscard]] const Placement* first_too_many(const ClusterState& state, const Placements& among,
-                                              const std::set<InstanceId>& yielding);
-// Of a workload with an active instance: the standbys that share a node with another instance.
+// Like first_to_stop(), for scaling down: the fullest zone and node come before the youngest.
+[[nodiscard]] const Placement* first_to_scale_down(const ClusterState& state,
+                                                   const Placements& among,
+                                                   const std::set<InstanceId>& yielding);
+// For a workload with an active instance, returns the standbys that share a node with another
+// instance.
 [[nodiscard]] Placements crowded_standbys(const Placements& among);
 
-[[nodiscard]] std::string instance_text(const Placement& copy);  // "instance 7 on n2"
-// "instance 7 on n2 is starting", with what its probe or its agent says of it.
-[[nodiscard]] std::string how_it_is(const Placement& copy);
+[[nodiscard]] std::string instance_text(const Placement& placement);  // "instance 7 on n2"
+// "instance 7 on n2 is starting", followed by the message of its probe or its agent.
+[[nodiscard]] std::string instance_status_text(const Placement& placement);
 
 }  // namespace muster::failover

@@ -13,20 +13,20 @@
 namespace muster::failover {
 namespace {
 
-constexpr InstanceId kFirstPromised = InstanceId{1} << 63;  // numbers of instances that are to come
+constexpr InstanceId kFirstPromised = InstanceId{1} << 63;  // the first ID for promised instances
 
 std::uint64_t per_mille(std::uint64_t part, std::uint64_t whole) {
   return whole == 0 ? 0 : part * 1000 / whole;
 }
 
-// Which of a node's instances is the unit that `spec` names; null: none.
-const Placement* unit_owner(const ClusterState& state, const Placements& copies,
+// Returns the instance on a node that runs the systemd unit of `spec`; null if there is none.
+const Placement* unit_owner(const ClusterState& state, const Placements& placements,
                             const WorkloadSpec& spec) {
   if (spec.unit.empty() || workloads::is_template(spec.unit)) return nullptr;
-  for (const Placement* copy : copies) {
-    const auto workload = state.workloads.find(copy->workload);
+  for (const Placement* placement : placements) {
+    const auto workload = state.workloads.find(placement->workload);
     if (workload == state.workloads.end()) continue;
-    if (spec_of(workload->second, copy->revision).unit == spec.unit) return copy;
+    if (spec_of(workload->second, placement->revision).unit == spec.unit) return placement;
   }
   return nullptr;
 }
@@ -34,35 +34,39 @@ const Placement* unit_owner(const ClusterState& state, const Placements& copies,
 constexpr std::size_t kAutoPorts = kAutoPortLast - kAutoPortFirst + 1;
 
 template <class Visit>
-void each_port(const Placement& copy, const Visit& visit) {
-  if (copy.port != 0) visit(copy.port);
-  for (const NamedPort& one : copy.ports) {
-    if (one.port != 0 && one.port != copy.port) visit(one.port);
+void each_port(const Placement& placement, const Visit& visit) {
+  if (placement.port != 0) visit(placement.port);
+  for (const NamedPort& one : placement.ports) {
+    if (one.port != 0 && one.port != placement.port) visit(one.port);
   }
 }
 
-const Placement* port_owner(const Placements& copies, std::uint16_t port) {
-  const auto found = std::find_if(copies.begin(), copies.end(), [&](const Placement* copy) {
-    return copy->port == port || std::ranges::count(copy->ports, port, &NamedPort::port) != 0;
-  });
-  return found == copies.end() ? nullptr : *found;
+const Placement* port_owner(const Placements& placements, std::uint16_t port) {
+  const auto found =
+      std::find_if(placements.begin(), placements.end(), [&](const Placement* placement) {
+        return placement->port == port ||
+               std::ranges::count(placement->ports, port, &NamedPort::port) != 0;
+      });
+  return found == placements.end() ? nullptr : *found;
 }
 
-const Placement* copy_of(const Placements& copies, std::string_view workload) {
-  const auto found = std::find_if(copies.begin(), copies.end(), [&](const Placement* copy) {
-    return copy->workload == workload;
-  });
-  return found == copies.end() ? nullptr : *found;
+const Placement* instance_of_workload(const Placements& placements, std::string_view workload) {
+  const auto found =
+      std::find_if(placements.begin(), placements.end(),
+                   [&](const Placement* placement) { return placement->workload == workload; });
+  return found == placements.end() ? nullptr : *found;
 }
 
-std::string holder_text(const Placement& copy) {
-  return (copy.instance >= kFirstPromised ? "the next instance"
-                                          : "instance " + std::to_string(copy.instance)) +
-         " of " + copy.workload;
+std::string holder_text(const Placement& placement) {
+  return (placement.instance >= kFirstPromised ? "the next instance"
+                                               : "instance " + std::to_string(placement.instance)) +
+         " of " + placement.workload;
 }
 
-// An instance that has done its work holds neither its port nor its resources any more.
-bool holds_room(const Placement& copy) { return !copy.lost && copy.status.phase != Phase::Done; }
+// An instance that has finished no longer occupies its port or its resources.
+bool holds_room(const Placement& placement) {
+  return !placement.lost && placement.status.phase != Phase::Done;
+}
 
 }  // namespace
 
@@ -73,7 +77,7 @@ bool Occupancy::ByRank::operator()(const Load* one, const Load* other) const {
 void Occupancy::follow(const ClusterState& state) {
   spread_.workload.clear();
   considered_ = 0;
-  take_back();
+  undo_tentative();
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was != nullptr) remove(was->second);
     if (is != nullptr) add(is->second);
@@ -91,9 +95,9 @@ void Occupancy::follow(const ClusterState& state) {
   state_.workloads = state.workloads;
 }
 
-void Occupancy::take_back() {
-  for (const Placement& copy : promised_) {
-    change_load(copy.node, [&](Load& load) { release(load, copy); });
+void Occupancy::undo_tentative() {
+  for (const Placement& placement : promised_) {
+    change_load(placement.node, [&](Load& load) { release(load, placement); });
   }
   for (; !swapped_.empty(); swapped_.pop_back()) {
     const auto [was, is] = swapped_.back();
@@ -120,13 +124,13 @@ void Occupancy::follow_node(const NodeName& name, const NodeRecord* record) {
   load.unmet = 0;
   load.open = record != nullptr && !why_closed(*record);
   if (load.open) {
-    load.place = open_.emplace(Rank{reserved(load), load.copies.size(), name}, &load).first;
+    load.place = open_.emplace(Rank{reserved(load), load.placements.size(), name}, &load).first;
     load.zone = &zones_[record->info.zone];
     load.zone->open.insert(&load);
     load.zone->unmet = 0;
   } else if (record != nullptr) {
     closed_.emplace(record->info.name, &load);
-  } else if (load.copies.empty()) {
+  } else if (load.placements.empty()) {
     loads_.erase(name);
   }
 }
@@ -162,22 +166,23 @@ std::uint64_t Occupancy::reserved(const Load& load) {
                   per_mille(load.memory_bytes, capacity.memory_bytes));
 }
 
-void Occupancy::hold(Load& load, const Placement& copy) {
-  load.cpu_millis += copy.resources.cpu_millis;
-  load.memory_bytes += copy.resources.memory_bytes;
-  load.assignment_bytes += expanded_assignment_bytes(copy);
+void Occupancy::hold(Load& load, const Placement& placement) {
+  load.cpu_millis += placement.resources.cpu_millis;
+  load.memory_bytes += placement.resources.memory_bytes;
+  load.assignment_bytes += expanded_assignment_bytes(placement);
   const bool last =
-      std::exchange(load.highest, std::max(load.highest, copy.instance)) < copy.instance;
-  load.copies.insert(last ? load.copies.end() : place_in(load.copies, copy), &copy);
-  each_port(copy, [&](std::uint16_t port) { load.ports.push_back(port); });
+      std::exchange(load.highest, std::max(load.highest, placement.instance)) < placement.instance;
+  load.placements.insert(last ? load.placements.end() : place_in(load.placements, placement),
+                         &placement);
+  each_port(placement, [&](std::uint16_t port) { load.ports.push_back(port); });
 }
 
-void Occupancy::release(Load& load, const Placement& copy) {
-  load.cpu_millis -= copy.resources.cpu_millis;
-  load.memory_bytes -= copy.resources.memory_bytes;
-  load.assignment_bytes -= expanded_assignment_bytes(copy);
-  load.copies.erase(place_in(load.copies, copy));
-  each_port(copy,
+void Occupancy::release(Load& load, const Placement& placement) {
+  load.cpu_millis -= placement.resources.cpu_millis;
+  load.memory_bytes -= placement.resources.memory_bytes;
+  load.assignment_bytes -= expanded_assignment_bytes(placement);
+  load.placements.erase(place_in(load.placements, placement));
+  each_port(placement,
             [&](std::uint16_t port) { load.ports.erase(std::ranges::find(load.ports, port)); });
 }
 
@@ -186,14 +191,14 @@ void Occupancy::change_load(const NodeName& node, const Change& change) {
   Load& load = loads_[node];
   if (!load.open) {
     change(load);
-    if (load.node == nullptr && load.copies.empty()) loads_.erase(node);
+    if (load.node == nullptr && load.placements.empty()) loads_.erase(node);
     return;
   }
   auto in_zone = load.zone->open.extract(&load);
   auto entry = open_.extract(load.place);
   change(load);
   std::get<0>(entry.key()) = reserved(load);
-  std::get<1>(entry.key()) = load.copies.size();
+  std::get<1>(entry.key()) = load.placements.size();
   load.place = open_.insert(std::move(entry)).position;
   load.zone->open.insert(std::move(in_zone));
 }
@@ -201,62 +206,64 @@ void Occupancy::change_load(const NodeName& node, const Change& change) {
 void Occupancy::follow_spread(const std::string& workload, std::uint64_t revision) const {
   if (spread_.workload == workload && spread_.revision == revision && !workload.empty()) return;
   spread_ = {workload, revision, spread_.stamp + 1, {}};
-  for (const Placement* copy : copies_of(workload)) count_in_spread(*copy, true);
+  for (const Placement* placement : instances_of(workload)) count_in_spread(*placement, true);
 }
 
-void Occupancy::count_in_spread(const Placement& copy, bool there) const {
-  if (copy.lost || copy.workload != spread_.workload) return;
-  const Load* load = loads_.find(copy.node);
+void Occupancy::count_in_spread(const Placement& placement, bool there) const {
+  if (placement.lost || placement.workload != spread_.workload) return;
+  const Load* load = loads_.find(placement.node);
   if (load == nullptr || load->node == nullptr) return;
   if (std::exchange(load->spread_stamp, spread_.stamp) != spread_.stamp) load->spread = {};
-  const bool wanted = spread_.revision == 0 || copy.revision == spread_.revision;
+  const bool wanted = spread_.revision == 0 || placement.revision == spread_.revision;
   for (Count* count : {&load->spread, &spread_.zones[load->node->info.zone]}) {
     there ? ++count->all : --count->all;
     if (wanted) there ? ++count->present : --count->present;
   }
 }
 
-void Occupancy::add(const Placement& copy) {
-  by_workload_.add(copy);
-  count_in_spread(copy, true);
-  if (holds_room(copy)) change_load(copy.node, [&](Load& load) { hold(load, copy); });
+void Occupancy::add(const Placement& placement) {
+  by_workload_.add(placement);
+  count_in_spread(placement, true);
+  if (holds_room(placement))
+    change_load(placement.node, [&](Load& load) { hold(load, placement); });
 }
 
-void Occupancy::remove(const Placement& copy) {
-  by_workload_.remove(copy);
-  count_in_spread(copy, false);
-  if (holds_room(copy)) change_load(copy.node, [&](Load& load) { release(load, copy); });
+void Occupancy::remove(const Placement& placement) {
+  by_workload_.remove(placement);
+  count_in_spread(placement, false);
+  if (holds_room(placement))
+    change_load(placement.node, [&](Load& load) { release(load, placement); });
 }
 
-void Occupancy::suppose(Placement copy) {
-  suppose_gone(copy);
-  if (copy.instance >= next_instance_) {
+void Occupancy::suppose(Placement placement) {
+  suppose_gone(placement);
+  if (placement.instance >= next_instance_) {
     ++added_;
-    next_instance_ = copy.instance + 1;
+    next_instance_ = placement.instance + 1;
   }
-  const Placement& is = supposed_.emplace_back(std::move(copy));
+  const Placement& is = supposed_.emplace_back(std::move(placement));
   add(is);
   swapped_.emplace_back(nullptr, &is);
 }
 
-void Occupancy::suppose_gone(const Placement& copy) {
-  const Placements& copies = copies_of(copy.workload);
-  const auto was = place_in(copies, copy);
-  if (was == copies.end() || (*was)->instance != copy.instance) return;
+void Occupancy::suppose_gone(const Placement& placement) {
+  const Placements& placements = instances_of(placement.workload);
+  const auto was = place_in(placements, placement);
+  if (was == placements.end() || (*was)->instance != placement.instance) return;
   swapped_.emplace_back(*was, nullptr);
   remove(**was);
 }
 
 void Occupancy::promise(const WorkloadSpec& spec, const NodeName& node) {
-  Placement& copy = promised_.emplace_back();
-  copy.instance = kFirstPromised + promised_.size();
-  copy.workload = spec.name;
-  copy.node = node;
-  copy.revision = 0;  // no former one: spec_of() gives the wanted spec
-  copy.port = spec.port;
-  copy.ports = spec.named_ports;
-  copy.resources = spec.resources;
-  change_load(node, [&](Load& load) { hold(load, copy); });
+  Placement& placement = promised_.emplace_back();
+  placement.instance = kFirstPromised + promised_.size();
+  placement.workload = spec.name;
+  placement.node = node;
+  placement.revision = 0;  // matches no former revision, so spec_of() returns the wanted spec
+  placement.port = spec.port;
+  placement.ports = spec.named_ports;
+  placement.resources = spec.resources;
+  change_load(node, [&](Load& load) { hold(load, placement); });
 }
 
 void Occupancy::distrust_flapping(const Brakes& brakes, WallTime at) {
@@ -288,27 +295,29 @@ std::vector<const NodeRecord*> Occupancy::closed() const {
 const Placement* Occupancy::bad_neighbour(const Load& load, const WorkloadSpec& spec) const {
   const auto apart = apart_.find(spec.name);
   if (apart == apart_.end()) return nullptr;
-  for (const Placement* copy : load.copies) {
-    if (apart->second.contains(copy->workload)) return copy;
+  for (const Placement* placement : load.placements) {
+    if (apart->second.contains(placement->workload)) return placement;
   }
   return nullptr;
 }
 
 Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& spec) const {
   using Kind = Obstacle::Kind;
-  if (const Placement* owner = unit_owner(state_, load.copies, spec)) return {Kind::Unit, owner};
+  if (const Placement* owner = unit_owner(state_, load.placements, spec))
+    return {Kind::Unit, owner};
   if (spec.port != 0 || !spec.named_ports.empty()) {
     const auto taken = spec.named_ports.empty()
                            ? std::ranges::find(load.ports, spec.port)
                            : std::ranges::find_if(load.ports, [&](std::uint16_t port) {
                                return has_fixed_port(spec, port);
                              });
-    if (taken != load.ports.end()) return {Kind::Port, port_owner(load.copies, *taken), *taken};
+    if (taken != load.ports.end()) return {Kind::Port, port_owner(load.placements, *taken), *taken};
   }
   if (load.ports.size() + std::max<std::size_t>(spec.named_ports.size(), spec.auto_port) >
       kAutoPorts)
     return {Kind::AutoPorts};
-  if (const Placement* member = spec.group ? copy_of(load.copies, spec.name) : nullptr) {
+  if (const Placement* member =
+          spec.group ? instance_of_workload(load.placements, spec.name) : nullptr) {
     return {Kind::Member, member};
   }
   if (const Placement* other = bad_neighbour(load, spec)) return {Kind::Neighbour, other};
@@ -318,8 +327,8 @@ Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& sp
       load.memory_bytes > capacity.memory_bytes - spec.resources.memory_bytes) {
     return {Kind::Memory};
   }
-  if (load.copies.size() >= kNodeInstancesMax) return {Kind::Instances};
-  if (!assignment_fits(load.node->info, load.copies, load.assignment_bytes, spec, state_))
+  if (load.placements.size() >= kNodeInstancesMax) return {Kind::Instances};
+  if (!assignment_fits(load.node->info, load.placements, load.assignment_bytes, spec, state_))
     return {Kind::Assignments};
   if (placement_count() >= placement_records_max(version_)) return {Kind::Cluster};
   return {};
@@ -329,7 +338,7 @@ std::optional<std::string> Occupancy::why_no_room(const Load& load,
                                                   const WorkloadSpec& spec) const {
   const Resources& capacity = load.node->info.capacity;
   const Obstacle found = obstacle(load, spec);
-  const std::string holder = found.copy == nullptr ? "" : holder_text(*found.copy);
+  const std::string holder = found.placement == nullptr ? "" : holder_text(*found.placement);
   switch (found.kind) {
     case Obstacle::Kind::None: break;
     case Obstacle::Kind::Unit:

@@ -1,9 +1,8 @@
-// What does each node hold, and which one takes the next instance?
+// Tracks what each node runs, and chooses the node for the next instance.
 //
-// Core; the rules are those of failover/placement.h. An index of a state for whoever chooses many
-// times; it goes from one state to the next at the cost of what has changed. Nodes are kept in the
-// order of their load, in all and by zone, so a choice looks at few of them unless constraints or
-// ports rule out most.
+// Core; failover/placement.h has the rules. This is an index of a state for callers that choose
+// many times. Updating it costs only as much as has changed. Nodes are sorted by load, overall and
+// in each zone, so a choice examines few nodes unless constraints or ports rule out most.
 #pragma once
 
 #include <cstdint>
@@ -31,39 +30,41 @@ struct Rejection {
   bool operator==(const Rejection&) const = default;
 };
 
-// What counts for one instance beside its spec.
+// The inputs for placing one instance, apart from its spec.
 struct PlacementRequest {
-  // It goes back to one of these only when no other node can take it, and then to the rarest.
+  // Nodes that gave the instance up. They are the last choice, and the least often listed is
+  // preferred.
   std::vector<NodeName> given_up_on{};
-  NodeName gone{};  // is taken for a node that has failed
-  NodeName
-      last{};  // where the instance before it was: of nodes that only their load tells apart, this
+  NodeName gone{};  // treat this node as failed
+  // The node of the previous instance. It is preferred among nodes that differ only in load.
+  NodeName last{};
   bool with_grounds = false;
-  std::uint64_t revision = 0;  // whose instances are spread first; 0: the newest
-  bool after_loss = false;     // it replaces one whose node has failed: see distrust_silent()
+  std::uint64_t revision = 0;  // the revision whose instances are spread first; 0: the newest
+  bool after_loss = false;     // replaces an instance of a failed node: see distrust_silent()
   std::vector<NodeName> excluded{};
-  bool forgets_no_failure = false;  // a StartFailure counts however old it is
-  // Nodes that have the data of an index which is wanted now (true), or only of others (false).
+  bool forgets_no_failure = false;  // a StartFailure counts regardless of its age
+  // Nodes with data: true if it belongs to an index that is needed now, false if only to others.
   std::map<NodeName, bool> homes{};
-  bool only_at_home = false;  // no other node is taken
+  bool only_at_home = false;  // choose only a node that has the needed data
 };
 
 struct Choice {
-  NodeName node;                       // empty: no node can take it
-  std::string reason;                  // why this one
-  std::vector<std::string> grounds{};  // why not the others: kOthersTold of them, and their number
-  bool last_resort = false;            // it could not be started there, or its interface is down
+  NodeName node;       // empty if no node can take the instance
+  std::string reason;  // why this node was chosen
+  // Why other nodes were not chosen: at most kGroundsMax nodes, and the number of the rest.
+  std::vector<std::string> grounds{};
+  bool last_resort = false;  // the node failed to start the instance, or its interface is down
 };
-inline constexpr std::size_t kOthersTold = 8;
+inline constexpr std::size_t kGroundsMax = 8;
 
-// What has to end on a node before an instance fits there.
+// The instances that must stop on a node before another instance fits there.
 struct Eviction {
   NodeName node;
-  Placements victims;  // empty: only what is ending already
+  Placements victims;  // empty if the instances that are already stopping free enough room
 };
 
 struct Move {
-  const Placement* copy = nullptr;
+  const Placement* placement = nullptr;
   NodeName to;
   std::string reason;
 };
@@ -75,48 +76,52 @@ class Occupancy {
   Occupancy(const Occupancy&) = delete;
   Occupancy& operator=(const Occupancy&) = delete;
 
-  // It is the index of `state` from now on, and nothing else.
+  // Updates the index to `state`, and discards all tentative changes.
   void follow(const ClusterState& state);
 
-  // These hold until the next follow().
-  // In the place of the instance with its number, if there is one. That stays where it is in
-  // memory.
-  void suppose(Placement copy);
-  void suppose_gone(const Placement& copy);
-  // Keeps room for an instance that is to come: nothing else is placed in it.
+  // The following changes are tentative, and last until the next follow().
+  //
+  // Adds a placement, or replaces the one with the same instance ID. The replaced placement keeps
+  // its address in memory.
+  void suppose(Placement placement);
+  void suppose_gone(const Placement& placement);
+  // Reserves room for a future instance, so that nothing else is placed there.
   void promise(const WorkloadSpec& spec, const NodeName& node);
-  // A node that is_avoided() `at` that time gets an instance only when no other can take that.
+  // A node for which is_avoided() holds at time `at` gets an instance only if no other node can
+  // take it.
   void distrust_flapping(const Brakes& brakes, WallTime at);
-  // So do these, of instances that come after a loss: they may have gone with that node.
+  // These nodes are the last choice for replacing a lost instance, because they may have failed
+  // too.
   void distrust_silent(const std::set<NodeName>& nodes);
 
-  // Of the commands that all masters read: it says how many placements the state may have.
+  // Sets the command version that all masters support, which limits the number of placements.
   void set_version(std::uint32_t version) { version_ = version; }
 
-  // What `look` returns while these instances are not there.
-  template <class Look>
-  [[nodiscard]] auto without(const Placements& copies, const Look& look) {
-    for (const Placement* copy : copies) remove(*copy);
-    auto seen = look();
-    for (const Placement* copy : copies) add(*copy);
+  // Returns the result of `query`, called while these instances are temporarily removed.
+  template <class Query>
+  [[nodiscard]] auto without(const Placements& placements, const Query& query) {
+    for (const Placement* placement : placements) remove(*placement);
+    auto seen = query();
+    for (const Placement* placement : placements) add(*placement);
     return seen;
   }
 
-  // Both until the next change. Of a node: those that hold something there.
-  [[nodiscard]] const Placements& copies_of(const std::string& workload) const {
+  // Both lists are valid until the next change. A node lists only instances that occupy room there.
+  [[nodiscard]] const Placements& instances_of(const std::string& workload) const {
     return by_workload_.of(workload);
   }
-  [[nodiscard]] const Placements& copies_on(const NodeName& node) const {
-    return loads_.at(node).copies;
+  [[nodiscard]] const Placements& instances_on(const NodeName& node) const {
+    return loads_.at(node).placements;
   }
-  [[nodiscard]] const NodeRecord* node(const NodeName& name) const {  // null: it is not on record
+  [[nodiscard]] const NodeRecord* node(const NodeName& name) const {  // null if the node is unknown
     const Load* load = loads_.find(name);
     return load == nullptr ? nullptr : load->node;
   }
-  // The nodes that take no instances at all, by name. All others are alive and as usual.
+  // The nodes that take no instances at all, sorted by name. All other nodes are alive and normal.
   [[nodiscard]] std::vector<const NodeRecord*> closed() const;
 
-  // Why a node of the state cannot take one more instance; nothing: it can. And that of all nodes.
+  // Returns why a node of the state cannot take one more instance; nullopt if it can. rejections()
+  // returns the reasons of all nodes.
   [[nodiscard]] std::optional<std::string> why_not(const NodeRecord& node,
                                                    const WorkloadSpec& spec) const;
   [[nodiscard]] bool has_room_on(const NodeName& node, const WorkloadSpec& spec) const {
@@ -124,46 +129,45 @@ class Occupancy {
   }
   [[nodiscard]] std::vector<Rejection> rejections(const WorkloadSpec& spec,
                                                   std::size_t most = SIZE_MAX) const;
-  // For `port: auto`: one that no instance there has. Each `turn` begins to look at another, so
-  // that the port of an instance that has just ended is not given out again at once.
+  // For `port: auto`: returns a port that no instance on the node has. Each `turn` starts the
+  // search at a different port, so that the port of an instance that has just stopped is not reused
+  // at once.
   [[nodiscard]] std::uint16_t free_port(const NodeName& node, std::uint64_t turn,
                                         const NamedPorts& taken = {}) const;
 
-  // occupancy_choice.cpp
-  // Where the next instance goes.
+  // Chooses the node for the next instance. Implemented in occupancy_choice.cpp.
   [[nodiscard]] Choice choose_for(const WorkloadSpec& spec, const PlacementRequest& request) const;
   [[nodiscard]] Choice choose(const WorkloadSpec& spec,
                               const std::vector<NodeName>& given_up_on = {},
                               std::string_view gone = {}) const {
     return choose_for(spec, {given_up_on, NodeName(gone)});
   }
-  // How many nodes all choices since follow() have looked at.
+  // How many nodes the choices since follow() have examined in total.
   [[nodiscard]] std::size_t considered() const { return considered_; }
-  // Whether the next instance would rather go to `one` than to `other`, but for their names.
+  // Whether `one` is a better node for the next instance than `other`, ignoring their names.
   [[nodiscard]] bool is_better(const WorkloadSpec& spec, const NodeName& one,
                                const NodeName& other) const;
 
-  // occupancy_eviction.cpp
-  // Where instances of a lower priority can make room: the lowest ones, then the fewest. Nothing:
-  // nowhere. `only`: no other node is looked at; empty: all are. Nothing is ended where it is known
-  // that the instance cannot run.
+  // Finds a node where instances of a lower priority can make room, preferring the lowest priority
+  // and then the fewest instances. Returns nullopt if there is none. If `only` is not empty, only
+  // that node is examined. Nodes where the instance is known not to run are skipped. Implemented in
+  // occupancy_eviction.cpp.
   [[nodiscard]] std::optional<Eviction> eviction_for(
       const WorkloadSpec& spec, std::string_view only = {},
       const std::vector<NodeName>& excluded = {}) const;
 
-  // occupancy_balance.cpp
-  // Of the fullest node that has one, the move that helps most; nothing: none helps. One does when
-  // both nodes have a lower share reserved after it than the fuller had before, so there is an end;
-  // an instance that reserves nothing, when they differ less in their numbers of instances. None
-  // makes a workload's spread or affinity worse, or moves an instance that has a lease or data on
-  // its node.
+  // Returns the most useful move off the fullest node that has one; nullopt if no move helps. A
+  // move helps if both nodes end up with a lower reserved share than the fuller node had, so
+  // rebalancing terminates. An instance that reserves nothing helps if it evens out the instance
+  // counts. No move worsens a workload's spread or affinity, or moves an instance that has a lease
+  // or data on its node. Implemented in occupancy_balance.cpp.
   [[nodiscard]] std::optional<Move> best_move() const;
 
  private:
   class Choosing;
   class Balancing;
   struct Load;
-  // Thousandths reserved of what is scarcer, instances, name.
+  // The reserved thousandths of the scarcer resource, the number of instances, and the name.
   using Rank = std::tuple<std::uint64_t, std::size_t, std::string>;
   using Ranking = std::map<Rank, const Load*>;
   struct ByRank {
@@ -171,38 +175,42 @@ class Occupancy {
   };
   struct Zone {
     std::set<const Load*, ByRank> open;
-    // As Load::unmet: each of its nodes was found not to meet one of these. 0: that is not known.
+    // Bits as in Load::unmet: each node of the zone violates one of these constraints. 0 if
+    // unknown.
     mutable std::uint64_t unmet = 0;
   };
   struct Count {                // instances of one workload
-    std::uint32_t present = 0;  // of the wanted revision: those that a rollout leaves
+    std::uint32_t present = 0;  // of the wanted revision, which remain after a rollout
     std::uint32_t all = 0;
   };
-  // Where the instances of the workload are that was last chosen for. A workload gets many
-  // instances in a row, so this follows them.
+  // The distribution of the instances of the workload that the last choice was for. A workload gets
+  // many instances in a row, so this cache is updated as they are added.
   struct Spread {
-    std::string workload;        // empty: none
-    std::uint64_t revision = 0;  // 0: all are wanted
+    std::string workload;        // empty if there is none
+    std::uint64_t revision = 0;  // 0: all revisions count as wanted
     std::uint64_t stamp = 0;
     std::map<std::string_view, Count> zones;
   };
-  struct Load {  // 64 bits for both: a sum of what outsiders wrote must not wrap
-    const NodeRecord* node = nullptr;  // null: it is not on record, and instances name it
+  struct Load {  // both sums have 64 bits, so that values from users cannot overflow them
+    const NodeRecord* node = nullptr;  // null if the node is unknown, but instances refer to it
     std::uint64_t cpu_millis = 0;
     std::uint64_t memory_bytes = 0;
-    Placements copies{};
-    std::uint64_t assignment_bytes = 0;  // of its instances, with a spec for each
-    InstanceId highest = 0;  // no instance here has had a higher number: a new one need read none
-    bool open = false;       // it takes instances at all
+    Placements placements{};
+    std::uint64_t assignment_bytes = 0;  // the size of its assignments if none shares a spec
+    // The highest instance ID that has been here. A higher ID is appended without a search.
+    InstanceId highest = 0;
+    bool open = false;  // the node accepts new instances
     mutable bool silent = false;
-    std::vector<std::uint16_t> ports{};  // of its instances, which a choice then need not read
-    mutable std::uint64_t unmet = 0;  // bits: those of constraints_ that it was found not to meet
-    Ranking::iterator place{};        // while it is open
-    Zone* zone = nullptr;             // likewise
-    mutable std::uint64_t spread_stamp = 0;  // `spread` counts if this is Spread::stamp
+    // The ports of its instances, so that a choice need not read the instances.
+    std::vector<std::uint16_t> ports{};
+    // one bit for each of constraints_ that it is known to violate
+    mutable std::uint64_t unmet = 0;
+    Ranking::iterator place{};               // valid while the node is open
+    Zone* zone = nullptr;                    // valid while the node is open
+    mutable std::uint64_t spread_stamp = 0;  // `spread` is valid if this equals Spread::stamp
     mutable Count spread{};
   };
-  // The first thing that keeps an instance off a node, without words.
+  // The first reason why an instance does not fit on a node, not yet formatted as text.
   struct Obstacle {
     enum class Kind {
       None,
@@ -218,26 +226,26 @@ class Occupancy {
       Cluster
     };
     Kind kind = Kind::None;
-    const Placement* copy = nullptr;  // with Unit, Port, Member and Neighbour
-    std::uint16_t port = 0;           // with Port
+    const Placement* placement = nullptr;  // set for Unit, Port, Member and Neighbour
+    std::uint16_t port = 0;                // set for Port
   };
 
   [[nodiscard]] static std::uint64_t reserved(const Load& load);  // as in Rank
-  [[nodiscard]] static bool fulfils(const Load& load, const Constraint& wish);
-  [[nodiscard]] static std::ptrdiff_t unmet_wishes(const Load& load, const WorkloadSpec& spec);
+  [[nodiscard]] static bool fulfils(const Load& load, const Constraint& preference);
+  [[nodiscard]] static std::ptrdiff_t unmet_preferences(const Load& load, const WorkloadSpec& spec);
   [[nodiscard]] std::size_t placement_count() const { return state_.placements.size() + added_; }
   [[nodiscard]] bool flaps(const Load& load) const;
-  void take_back();  // what was supposed
+  void undo_tentative();  // undoes the tentative changes
   void follow_node(const NodeName& name, const NodeRecord* record);
   void note_rules(const WorkloadRecord& record, bool holds);
   void follow_spread(const std::string& workload, std::uint64_t revision) const;
-  void count_in_spread(const Placement& copy, bool there) const;
-  void add(const Placement& copy);
-  void remove(const Placement& copy);
+  void count_in_spread(const Placement& placement, bool there) const;
+  void add(const Placement& placement);
+  void remove(const Placement& placement);
   template <class Change>
   void change_load(const NodeName& node, const Change& change);
-  static void hold(Load& load, const Placement& copy);
-  static void release(Load& load, const Placement& copy);
+  static void hold(Load& load, const Placement& placement);
+  static void release(Load& load, const Placement& placement);
   [[nodiscard]] const Placement* bad_neighbour(const Load& load, const WorkloadSpec& spec) const;
   [[nodiscard]] Obstacle obstacle(const Load& load, const WorkloadSpec& spec) const;
   [[nodiscard]] bool has_room(const Load& load, const WorkloadSpec& spec) const {
@@ -245,36 +253,37 @@ class Occupancy {
   }
   [[nodiscard]] std::optional<std::string> why_no_room(const Load& load,
                                                        const WorkloadSpec& spec) const;
-  [[nodiscard]] std::uint32_t priority_of(const Placement& copy) const;
+  [[nodiscard]] std::uint32_t priority_of(const Placement& placement) const;
   [[nodiscard]] std::optional<Placements> victims_on(const Load& load,
                                                      const WorkloadSpec& spec) const;
 
-  ClusterState state_;  // its nodes, workloads and placements, into which all below points
+  ClusterState state_;  // only the nodes, workloads and placements; the members below point into it
   SupposedInstances by_workload_;
   ByName<Load> loads_;
-  Ranking open_;                                    // nodes that take instances at all
-  std::map<std::string_view, const Load*> closed_;  // the others
-  std::map<std::string, Zone> zones_;               // that have open ones
+  Ranking open_;                                    // nodes that accept new instances
+  std::map<std::string_view, const Load*> closed_;  // all other nodes
+  std::map<std::string, Zone> zones_;               // only zones that have open nodes
   mutable Spread spread_;
-  // Of the few workloads that have them:
+  // Only the few workloads that have these properties are listed:
   std::map<std::string, std::uint32_t> priorities_;
-  std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, both ways
+  std::map<std::string, std::multiset<std::string>> apart_;  // anti-affinity, in both directions
   std::set<std::string> unmanaged_;
   std::map<std::string, const WorkloadRecord*> with_start_failures_;
   std::uint32_t version_ = kStateVersion;
-  // The first 64 that a choice has asked for. Nodes that they rule out stay the emptiest, so each
-  // choice would read their labels again.
+  // The first 64 constraints that choices have used. Nodes that violate them stay the emptiest, so
+  // without this cache each choice would read their labels again.
   mutable std::vector<Constraint> constraints_;
-  // Since follow():
+  // The following members are reset by follow().
   std::deque<Placement> supposed_;
   mutable std::size_t considered_ = 0;
-  std::size_t added_ = 0;         // of those, the new placements
-  InstanceId next_instance_ = 0;  // after them
-  std::vector<std::pair<const Placement*, const Placement*>> swapped_;  // was, is; null: none
+  std::size_t added_ = 0;         // how many of supposed_ are new placements
+  InstanceId next_instance_ = 0;  // the next ID after the tentative placements
+  // Pairs of the old and the new placement; null if there is none.
+  std::vector<std::pair<const Placement*, const Placement*>> swapped_;
   std::deque<Placement> promised_;
-  std::optional<Brakes> brakes_;  // by which nodes are distrusted
+  std::optional<Brakes> brakes_;  // decides which nodes count as flapping
   std::vector<const Load*> silent_;
-  std::map<std::string_view, std::size_t> silent_in_;  // how many of them each zone has
+  std::map<std::string_view, std::size_t> silent_in_;  // the number of silent nodes in each zone
   WallTime at_{};
 };
 

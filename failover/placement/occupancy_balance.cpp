@@ -1,4 +1,4 @@
-// The part of Occupancy that finds the instance whose move evens the nodes out.
+// The part of Occupancy that finds the instance whose move evens out the load of the nodes.
 #include <algorithm>
 
 #include "base/model/fitness.h"
@@ -15,44 +15,49 @@ class Occupancy::Balancing {
     std::optional<Move> best;
     double lowest = 0;
     std::set<std::string_view> tried;
-    for (auto copy = full.copies.rbegin(); copy != full.copies.rend(); ++copy) {
-      if (!tried.insert((*copy)->workload).second) continue;
-      const Load* to = target_for(**copy, full);
+    for (auto placement = full.placements.rbegin(); placement != full.placements.rend();
+         ++placement) {
+      if (!tried.insert((*placement)->workload).second) continue;
+      const Load* to = target_for(**placement, full);
       if (to == nullptr) continue;
-      const double higher = std::max(share(full, **copy, -1), share(*to, **copy, 1));
+      const double higher = std::max(share(full, **placement, -1), share(*to, **placement, 1));
       if (best && higher >= lowest) continue;
       lowest = higher;
-      best = Move{*copy, to->node->info.name, told(full) + ", " + told(*to)};
+      best = Move{*placement, to->node->info.name, load_text(full) + ", " + load_text(*to)};
     }
     return best;
   }
 
  private:
   struct Workload {
-    const WorkloadSpec* spec = nullptr;  // null: its instances stay
+    const WorkloadSpec* spec = nullptr;  // null if the workload's instances must not move
     std::map<std::string_view, std::size_t> in_zone{};
     std::map<std::string_view, std::size_t> on_node{};
   };
 
-  // Of what is scarcer, with so many more of `copy`.
-  static double share(const Load& load, const Placement& copy, double more) {
+  // Returns the reserved share of the scarcer resource, with `more` instances like `placement`
+  // added.
+  static double share(const Load& load, const Placement& placement, double more) {
     const auto part = [&](std::uint64_t held, std::uint64_t each, std::uint64_t whole) {
       return whole == 0 ? 0 : (double(held) + more * double(each)) / double(whole);
     };
     const Resources& capacity = load.node->info.capacity;
-    return std::max(part(load.cpu_millis, copy.resources.cpu_millis, capacity.cpu_millis),
-                    part(load.memory_bytes, copy.resources.memory_bytes, capacity.memory_bytes));
+    return std::max(
+        part(load.cpu_millis, placement.resources.cpu_millis, capacity.cpu_millis),
+        part(load.memory_bytes, placement.resources.memory_bytes, capacity.memory_bytes));
   }
 
-  static std::string told(const Load& load) {
+  static std::string load_text(const Load& load) {
     return load.node->info.name + " has " + std::to_string(reserved(load) / 10) + "% reserved by " +
-           std::to_string(load.copies.size());
+           std::to_string(load.placements.size());
   }
 
-  static bool helps(const Placement& copy, const Load& from, const Load& to) {
-    if (copy.resources == Resources{}) return to.copies.size() + 1 < from.copies.size();
+  static bool helps(const Placement& placement, const Load& from, const Load& to) {
+    if (placement.resources == Resources{})
+      return to.placements.size() + 1 < from.placements.size();
     constexpr double kNoticed = 1e-9;
-    return std::max(share(from, copy, -1), share(to, copy, 1)) < share(from, copy, 0) - kNoticed;
+    return std::max(share(from, placement, -1), share(to, placement, 1)) <
+           share(from, placement, 0) - kNoticed;
   }
 
   Workload& workload_of(const Placement& one) {
@@ -68,38 +73,39 @@ class Occupancy::Balancing {
       return out;
     }
     std::size_t ready = 0;
-    for (const Placement* copy : nodes_.copies_of(spec.name)) {
-      if (copy->lost) continue;
-      const Load* load = nodes_.loads_.find(copy->node);
-      if (copy->status.phase != Phase::Ready || copy->wanted == Wanted::Stop ||
-          copy->revision != record.revision || load == nullptr || load->node == nullptr)
+    for (const Placement* placement : nodes_.instances_of(spec.name)) {
+      if (placement->lost) continue;
+      const Load* load = nodes_.loads_.find(placement->node);
+      if (placement->status.phase != Phase::Ready || placement->wanted == Wanted::Stop ||
+          placement->revision != record.revision || load == nullptr || load->node == nullptr)
         return out;
       ++ready;
       ++out.in_zone[load->node->info.zone];
-      ++out.on_node[copy->node];
+      ++out.on_node[placement->node];
     }
     if (ready == record.replicas()) out.spec = &spec;
     return out;
   }
 
-  const Load* target_for(const Placement& copy, const Load& full) {
-    Workload& workload = workload_of(copy);
+  const Load* target_for(const Placement& placement, const Load& full) {
+    Workload& workload = workload_of(placement);
     if (workload.spec == nullptr) return nullptr;
     const WorkloadSpec& spec = *workload.spec;
     const NodeInfo& here = full.node->info;
     for (auto next = nodes_.open_.begin(); next->second != &full; ++next) {
       const Load& load = *next->second;
       const NodeInfo& there = load.node->info;
-      if (!helps(copy, full, load) || workload.on_node[there.name] >= workload.on_node[here.name])
+      if (!helps(placement, full, load) ||
+          workload.on_node[there.name] >= workload.on_node[here.name])
         continue;
       if (there.zone != here.zone && workload.in_zone[there.zone] >= workload.in_zone[here.zone])
         continue;
       if (nodes_.flaps(load) || !nodes_.has_room(load, spec) || why_unsuited(*load.node, spec))
         continue;
-      if (is_sick(*load.node) || start_failure(nodes_.state_.workloads.at(spec.name), copy.revision,
-                                               *load.node) != nullptr)
+      if (is_unhealthy(*load.node) || start_failure(nodes_.state_.workloads.at(spec.name),
+                                                    placement.revision, *load.node) != nullptr)
         continue;
-      if (unmet_wishes(load, spec) <= unmet_wishes(full, spec)) return &load;
+      if (unmet_preferences(load, spec) <= unmet_preferences(full, spec)) return &load;
     }
     return nullptr;
   }

@@ -1,4 +1,4 @@
-// The part of Occupancy that ranks the nodes for one instance, and says why.
+// The part of Occupancy that ranks the nodes for one instance, and explains the choice.
 #include <algorithm>
 #include <compare>
 #include <limits>
@@ -11,24 +11,25 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::size_t kClosedGroundsMin = 2;  // of kOthersTold, however many nodes are open
+// This many of kGroundsMax are kept for closed nodes, however many nodes are open.
+constexpr std::size_t kClosedGroundsMin = 2;
 
-// So many of the emptiest nodes are looked at before the search goes on zone by zone.
-constexpr std::size_t kLookedAtFirst = 8;
+// This many of the emptiest nodes are examined before the search continues zone by zone.
+constexpr std::size_t kExaminedFirst = 8;
 
-using Neighbours =
-    std::pair<std::uint32_t, std::uint32_t>;  // instances in a node's zone, and on it
+// The number of instances in a node's zone, and on the node.
+using Neighbours = std::pair<std::uint32_t, std::uint32_t>;
 
-// What counts before the load, in whose order nodes come. The lower, the better.
+// The criteria that rank above the load, by which the nodes are already sorted. Lower is better.
 struct Score {
-  bool hopeless = false;  // Choice::last_resort
+  bool last_resort = false;  // see Choice::last_resort
   bool silent = false;
-  int from_home = 0;  // 1: it has no data of the workload; 2: only that of other indexes
+  int from_home = 0;  // 1: the node has no data of the workload; 2: only data of other indexes
   bool sick = false;
   std::ptrdiff_t given_up = 0;
   bool flaps = false;
-  std::ptrdiff_t unmet_wishes = 0;
-  Neighbours present{};  // of the wanted revision: those that a rollout leaves
+  std::ptrdiff_t unmet_preferences = 0;
+  Neighbours present{};  // of the wanted revision, which remain after a rollout
   Neighbours all{};
   bool must_download = false;
   auto operator<=>(const Score&) const = default;
@@ -36,16 +37,17 @@ struct Score {
 
 }  // namespace
 
-bool Occupancy::fulfils(const Load& load, const Constraint& wish) {
-  if (wish.label != "workload") return meets(load.node->info, wish);
-  return wish.equal == std::any_of(load.copies.begin(), load.copies.end(), [&](const auto* copy) {
-           return copy->workload == wish.value && copy->wanted == Wanted::Run;
+bool Occupancy::fulfils(const Load& load, const Constraint& preference) {
+  if (preference.label != "workload") return meets(load.node->info, preference);
+  return preference.equal ==
+         std::any_of(load.placements.begin(), load.placements.end(), [&](const auto* placement) {
+           return placement->workload == preference.value && placement->wanted == Wanted::Run;
          });
 }
 
-std::ptrdiff_t Occupancy::unmet_wishes(const Load& load, const WorkloadSpec& spec) {
+std::ptrdiff_t Occupancy::unmet_preferences(const Load& load, const WorkloadSpec& spec) {
   return std::count_if(spec.affinity.begin(), spec.affinity.end(),
-                       [&](const Constraint& wish) { return !fulfils(load, wish); });
+                       [&](const Constraint& preference) { return !fulfils(load, preference); });
 }
 
 class Occupancy::Choosing {
@@ -53,14 +55,14 @@ class Occupancy::Choosing {
   Choosing(const Occupancy& nodes, const WorkloadSpec& spec, const PlacementRequest& request)
       : nodes_(nodes),
         spec_(spec),
-        errand_(request),
+        request_(request),
         packs_(spec.strategy == Strategy::Binpack),
-        shuns_silent_(request.after_loss && !nodes.silent_.empty() &&
-                      nodes.silent_.size() < nodes.open_.size()) {
+        avoids_silent_(request.after_loss && !nodes.silent_.empty() &&
+                       nodes.silent_.size() < nodes.open_.size()) {
     for (const Constraint& one : spec.constraints) constraints_ |= bit_of(one);
     if (const auto found = nodes.with_start_failures_.find(spec.name);
         found != nodes.with_start_failures_.end())
-      has_failed_ = found->second;
+      failed_record_ = found->second;
     const auto record = nodes.state_.workloads.find(spec.name);
     const bool known = record != nodes.state_.workloads.end();
     nodes.follow_spread(spec.name, !known                  ? 0
@@ -75,27 +77,27 @@ class Occupancy::Choosing {
 
   Choice run() {
     if (!takes_preferred()) {
-      consider(errand_.last);
+      consider(request_.last);
       wins_ties_ = chosen_;
       if (!search_emptiest()) search_zones();
     }
     if (chosen_ == nullptr) return {};
     return {chosen_->node->info.name, reason(),
-            errand_.with_grounds ? grounds() : std::vector<std::string>(), best_.hopeless};
+            request_.with_grounds ? grounds() : std::vector<std::string>(), best_.last_resort};
   }
 
   [[nodiscard]] bool is_better(const Load& one, const Load& other) const {
     const auto worth = [&](const Load& load) {
       const bool unfit = !load.open || why_unsuited(*load.node, spec_);
-      const std::size_t copies = load.copies.size();
+      const std::size_t count = load.placements.size();
       return std::tuple(unfit, score_of(load), packs_ ? ~reserved(load) : reserved(load),
-                        packs_ ? ~copies : copies);
+                        packs_ ? ~count : count);
     };
     return worth(one) < worth(other);
   }
 
  private:
-  // These two leave out the instances of the node that is taken for gone.
+  // These two functions leave out the instances on the node that is treated as failed.
   [[nodiscard]] Count count_on(const Load& load) const {
     return &load != gone_ && load.spread_stamp == nodes_.spread_.stamp ? load.spread : Count{};
   }
@@ -111,17 +113,18 @@ class Occupancy::Choosing {
     return count;
   }
 
-  // No node of the zone has a better score. Nothing: the constraints rule all of them out.
+  // Returns the best score that a node of the zone can have; nullopt if the constraints rule out
+  // all of its nodes.
   [[nodiscard]] std::optional<Score> bound_of(const std::string& name, const Zone& zone) const {
     if (zone.unmet != 0 && (zone.unmet & ~constraints_) == 0) return std::nullopt;
     const Count count = count_in(name);
-    const auto silent = shuns_silent_ ? nodes_.silent_in_.find(name) : nodes_.silent_in_.end();
+    const auto silent = avoids_silent_ ? nodes_.silent_in_.find(name) : nodes_.silent_in_.end();
     return Score{.silent = silent != nodes_.silent_in_.end() && silent->second == zone.open.size(),
                  .present = {count.present, 0},
                  .all = {count.all, 0}};
   }
 
-  // True: no other node is better than the one that is chosen now.
+  // Returns true if no other node can be better than the chosen one.
   bool search_emptiest() {
     std::optional<Score> ideal;
     if (packs_) ideal.emplace();
@@ -130,14 +133,14 @@ class Occupancy::Choosing {
       const std::optional<Score> bound = bound_of(zone->first, zone->second);
       if (bound && (!ideal || *bound < *ideal)) ideal = bound;
     }
-    std::size_t looked = 0;
+    std::size_t examined = 0;
     bool found = false;
     in_order([&](const Load& load) {
       consider(load);
       found = chosen_ != nullptr && best_ == ideal;
-      return !found && (++looked < kLookedAtFirst || packs_);
+      return !found && (++examined < kExaminedFirst || packs_);
     });
-    return found || looked == nodes_.open_.size();
+    return found || examined == nodes_.open_.size();
   }
 
   // The emptiest nodes may all be in zones that have more instances, or that constraints rule out.
@@ -160,20 +163,20 @@ class Occupancy::Choosing {
     }
   }
 
-  // Of equal scores, the one with the better load wins.
+  // Among equal scores, the node with the better load wins.
   [[nodiscard]] bool would_win(const Load& load, const Score& score) const {
     if (chosen_ == nullptr || score < best_) return true;
     return score == best_ && !packs_ && wins_ties_ && chosen_ != *wins_ties_ &&
            ByRank()(&load, chosen_);
   }
 
-  // The open nodes, the one with the best load first, for as long as `visit` says true.
+  // Visits the open nodes, best load first, for as long as `visit` returns true.
   template <class Visit>
   void in_order(const Visit& visit) const {
     const auto walk = [&](auto next, const auto end) {
       while (next != end) {
         const Load& load = *next->second;
-        // Of a thousand nodes, the next one is seldom in the CPU's cache.
+        // With a thousand nodes, the next node is seldom in the CPU cache.
         if (++next != end) {
           const Load& ahead = *next->second;
           __builtin_prefetch(&ahead.node->info.labels);
@@ -189,32 +192,33 @@ class Occupancy::Choosing {
   }
 
   [[nodiscard]] const StartFailure* failure_on(const NodeRecord& node) const {
-    if (has_failed_ == nullptr) return nullptr;
-    const StartFailure* failure = start_failure(
-        *has_failed_, errand_.revision != 0 ? errand_.revision : has_failed_->revision, node);
+    if (failed_record_ == nullptr) return nullptr;
+    const StartFailure* failure =
+        start_failure(*failed_record_,
+                      request_.revision != 0 ? request_.revision : failed_record_->revision, node);
     const bool counts =
-        failure != nullptr &&
-        (errand_.forgets_no_failure || nodes_.at_ == WallTime{} || is_recent(*failure, nodes_.at_));
+        failure != nullptr && (request_.forgets_no_failure || nodes_.at_ == WallTime{} ||
+                               is_recent(*failure, nodes_.at_));
     return counts ? failure : nullptr;
   }
 
   [[nodiscard]] int distance_from_home(const NodeName& node) const {
-    if (errand_.homes.empty()) return 0;
-    const auto home = errand_.homes.find(node);
-    return home == errand_.homes.end() ? 1 : home->second ? 0 : 2;
+    if (request_.homes.empty()) return 0;
+    const auto home = request_.homes.find(node);
+    return home == request_.homes.end() ? 1 : home->second ? 0 : 2;
   }
 
   [[nodiscard]] Score score_of(const Load& load) const {
     const NodeInfo& node = load.node->info;
     const bool well = load.node->conditions.empty();
-    Score score{
-        failure_on(*load.node) != nullptr || (!well && link_trouble(*load.node, spec_) != nullptr),
-        shuns_silent_ && load.silent,
-        distance_from_home(node.name),
-        !well && is_sick(*load.node),
-        std::count(errand_.given_up_on.begin(), errand_.given_up_on.end(), node.name),
-        nodes_.flaps(load),
-        unmet_wishes(load, spec_)};
+    Score score{failure_on(*load.node) != nullptr ||
+                    (!well && link_condition(*load.node, spec_) != nullptr),
+                avoids_silent_ && load.silent,
+                distance_from_home(node.name),
+                !well && is_unhealthy(*load.node),
+                std::count(request_.given_up_on.begin(), request_.given_up_on.end(), node.name),
+                nodes_.flaps(load),
+                unmet_preferences(load, spec_)};
     score.must_download = std::ranges::any_of(downloads_, [&](const std::string& key) {
       return load.node->downloads.find(key) == std::string::npos;
     });
@@ -226,7 +230,7 @@ class Occupancy::Choosing {
     return score;
   }
 
-  // As in Load::unmet; 0: there are too many.
+  // Returns the constraint's bit in Load::unmet; 0 if all bits are taken.
   [[nodiscard]] std::uint64_t bit_of(const Constraint& constraint) const {
     std::vector<Constraint>& known = nodes_.constraints_;
     const auto nth = std::find(known.begin(), known.end(), constraint) - known.begin();
@@ -235,21 +239,21 @@ class Occupancy::Choosing {
     return std::uint64_t{1} << nth;
   }
 
-  // Who is ruled out gets no words here.
+  // Makes the node the chosen one if it is better. Builds no text for a rejected node.
   void consider(const Load& load) {
     ++nodes_.considered_;
     if ((load.unmet & constraints_) != 0) return;
-    if (shuns_silent_ && load.silent && chosen_ != nullptr && !best_.silent && !best_.hopeless)
+    if (avoids_silent_ && load.silent && chosen_ != nullptr && !best_.silent && !best_.last_resort)
       return;
     const NodeInfo& node = load.node->info;
     if (const Constraint* unmet = unmet_constraint(node, spec_)) {
       load.unmet |= bit_of(*unmet);
       return;
     }
-    if (node.name == errand_.gone || missing_volume(node, spec_) != nullptr) return;
-    if (std::ranges::count(errand_.excluded, node.name) != 0) return;
+    if (node.name == request_.gone || missing_volume(node, spec_) != nullptr) return;
+    if (std::ranges::count(request_.excluded, node.name) != 0) return;
     const Score score = score_of(load);
-    if (!would_win(load, score) || (errand_.only_at_home && score.from_home != 0)) return;
+    if (!would_win(load, score) || (request_.only_at_home && score.from_home != 0)) return;
     if (!nodes_.has_room(load, spec_) || why_unsuited(*load.node, spec_)) return;
     best_ = score;
     chosen_ = &load;
@@ -261,11 +265,11 @@ class Occupancy::Choosing {
     if (load != nullptr && load->open) consider(*load);
   }
 
-  // A group has a member on the node that it prefers, unless that has let it down.
+  // A group places a member on its preferred node, unless that node has proved unreliable.
   bool takes_preferred() {
     if (spec_.group) consider(spec_.group->prefer);
     preferred_ = chosen_ != nullptr && !best_.silent && best_.given_up == 0 && !best_.flaps &&
-                 !best_.hopeless && !best_.sick;
+                 !best_.last_resort && !best_.sick;
     return preferred_;
   }
 
@@ -277,28 +281,28 @@ class Occupancy::Choosing {
     if (!node.zone.empty()) text += ", " + std::to_string(in_zone) + " in zone " + node.zone;
     text += "; " + std::to_string(reserved(*chosen_) / 10) + " % reserved";
     if (packs_) text += ", the fullest that has room";
-    if (const auto wishes = std::ssize(spec_.affinity); wishes != 0) {
-      text += ", meets " + std::to_string(wishes - best_.unmet_wishes) + " of " +
-              std::to_string(wishes) + " of affinity";
+    if (const auto preferences = std::ssize(spec_.affinity); preferences != 0) {
+      text += ", meets " + std::to_string(preferences - best_.unmet_preferences) + " of " +
+              std::to_string(preferences) + " of affinity";
     }
     if (preferred_) text += ", preferred by the group";
-    if (node.name == errand_.last) text += ", the last instance was there";
-    if (!errand_.homes.empty() && best_.from_home == 0) text += ", it has the data";
+    if (node.name == request_.last) text += ", the last instance was there";
+    if (!request_.homes.empty() && best_.from_home == 0) text += ", it has the data";
     if (!downloads_.empty() && !best_.must_download) text += ", it has downloaded the program";
-    if (best_.hopeless) text += ", though no node is known to be fit for it";
+    if (best_.last_resort) text += ", though no node is known to be fit for it";
     if (best_.sick) text += ", though it is unhealthy";
     if (best_.flaps) text += ", though it fails often";
     if (best_.silent) text += ", though its agent is silent";
     return text;
   }
 
-  // Pre: it could take the instance.
+  // Pre: the node could take the instance.
   [[nodiscard]] std::string why_lower(const Load& load) const {
     if (preferred_) return "the group prefers another";
     const Score score = score_of(load);
-    if (std::ranges::count(errand_.excluded, load.node->info.name) != 0)
+    if (std::ranges::count(request_.excluded, load.node->info.name) != 0)
       return "it cannot prepare the start";
-    if (score.hopeless != best_.hopeless) {
+    if (score.last_resort != best_.last_resort) {
       if (const StartFailure* failure = failure_on(*load.node))
         return "it could not start it: " + failure->why;
     } else if (score.silent != best_.silent) {
@@ -306,14 +310,14 @@ class Occupancy::Choosing {
     } else if (score.from_home != best_.from_home) {
       return score.from_home == 1 ? "it does not have the data" : "it has another index's data";
     }
-    if (score.hopeless != best_.hopeless || score.sick != best_.sick)
+    if (score.last_resort != best_.last_resort || score.sick != best_.sick)
       return "it is unhealthy: " + conditions_text(load.node->conditions);
     if (score.given_up != best_.given_up) return "the instance was given up there";
     if (score.flaps != best_.flaps && nodes_.brakes_)
       return why_avoided(*(score.flaps ? load : *chosen_).node, *nodes_.brakes_, nodes_.at_);
-    for (const Constraint& wish : spec_.affinity) {
-      if (score.unmet_wishes == best_.unmet_wishes || fulfils(load, wish)) continue;
-      return "affinity " + to_text(wish) + " is not met";
+    for (const Constraint& preference : spec_.affinity) {
+      if (score.unmet_preferences == best_.unmet_preferences || fulfils(load, preference)) continue;
+      return "affinity " + to_text(preference) + " is not met";
     }
     if (score.present != best_.present || score.all != best_.all) {
       const auto [in_zone, on_node] = score.present != best_.present ? score.present : score.all;
@@ -321,12 +325,13 @@ class Occupancy::Choosing {
              std::to_string(on_node) + " on it";
     }
     if (score != best_) return "it would have to download the program";
-    if (chosen_->node->info.name == errand_.last) return "the last instance was not there";
+    if (chosen_->node->info.name == request_.last) return "the last instance was not there";
     if (reserved(load) != reserved(*chosen_)) {
       return (packs_ ? "less is reserved: " : "more is reserved: ") +
              std::to_string(reserved(load) / 10) + " %";
     }
-    if (load.copies.size() == chosen_->copies.size()) return "as good, but for its name";
+    if (load.placements.size() == chosen_->placements.size())
+      return "equally good, but a tie is decided by name";
     return packs_ ? "it runs fewer instances in all" : "it runs more instances in all";
   }
 
@@ -342,17 +347,17 @@ class Occupancy::Choosing {
     return line;
   }
 
-  // Of the nodes that were looked at first, and of some that take nothing.
+  // Returns the reasons against the first nodes in search order, and against some closed nodes.
   [[nodiscard]] std::vector<std::string> grounds() const {
     std::vector<std::string> lines;
-    lines.reserve(kOthersTold + 1);
-    const std::size_t open = kOthersTold - std::min(nodes_.closed_.size(), kClosedGroundsMin);
+    lines.reserve(kGroundsMax + 1);
+    const std::size_t open = kGroundsMax - std::min(nodes_.closed_.size(), kClosedGroundsMin);
     in_order([&](const Load& load) {
       if (&load != chosen_) lines.push_back(ground(load));
       return lines.size() < open;
     });
     for (const auto& [name, load] : nodes_.closed_) {
-      if (lines.size() == kOthersTold) break;
+      if (lines.size() == kGroundsMax) break;
       lines.push_back(ground(*load));
     }
     const std::size_t more = nodes_.state_.nodes.size() - 1 - lines.size();
@@ -362,17 +367,19 @@ class Occupancy::Choosing {
 
   const Occupancy& nodes_;
   const WorkloadSpec& spec_;
-  const PlacementRequest& errand_;
+  const PlacementRequest& request_;
   const bool packs_;
-  const bool shuns_silent_;                     // not where all are
-  std::uint64_t constraints_ = 0;               // as in Load::unmet
-  const WorkloadRecord* has_failed_ = nullptr;  // its record, if that has start failures
+  const bool avoids_silent_;       // false if all nodes are silent
+  std::uint64_t constraints_ = 0;  // bits as in Load::unmet
+  const WorkloadRecord* failed_record_ =
+      nullptr;  // the workload's record, if it has start failures
   const Load* gone_ = nullptr;
-  std::vector<std::string> downloads_;  // the download_key() of what should be there already
-  // What was chosen before the search, as the preferred or the last node. Nothing: none has begun.
+  std::vector<std::string> downloads_;  // the download_key() of each file the node should have
+  // The node that was chosen before the search, as the preferred or the last node; nullopt until
+  // the search begins.
   std::optional<const Load*> wins_ties_;
   const Load* chosen_ = nullptr;
-  Score best_;  // of that
+  Score best_;  // the score of chosen_
   bool preferred_ = false;
 };
 

@@ -1,4 +1,4 @@
-// The part of Occupancy that finds the instances which make room for a higher priority.
+// The part of Occupancy that finds the instances to preempt for a higher priority.
 #include <algorithm>
 #include <utility>
 
@@ -8,36 +8,39 @@
 
 namespace muster::failover {
 
-std::uint32_t Occupancy::priority_of(const Placement& copy) const {
-  const auto found = priorities_.find(copy.workload);
+std::uint32_t Occupancy::priority_of(const Placement& placement) const {
+  const auto found = priorities_.find(placement.workload);
   return found == priorities_.end() ? 0 : found->second;
 }
 
-// All that may go is taken away, and comes back if the instance fits even so: first what has the
-// higher priority or a lease, then what is small, so that one large instance goes and not several.
+// Removes all instances that may be preempted, then puts back each one with which the new instance
+// still fits. Higher priorities and instances with a lease go back first. Small instances follow,
+// so that one large instance is stopped instead of several.
 std::optional<Placements> Occupancy::victims_on(const Load& load, const WorkloadSpec& spec) const {
   Load rest = load;
   Placements lower;
-  for (const Placement* copy : load.copies) {
-    if (copy->wanted == Wanted::Run) {
-      if (priority_of(*copy) >= spec.priority || unmanaged_.contains(copy->workload)) continue;
-      lower.push_back(copy);
+  for (const Placement* placement : load.placements) {
+    if (placement->wanted == Wanted::Run) {
+      if (priority_of(*placement) >= spec.priority || unmanaged_.contains(placement->workload))
+        continue;
+      lower.push_back(placement);
     }
-    release(rest, *copy);
+    release(rest, *placement);
   }
   if (!has_room(rest, spec)) return std::nullopt;
-  const auto turn = [&](const Placement* copy) {
-    const Load alone{load.node, copy->resources.cpu_millis, copy->resources.memory_bytes};
-    return std::tuple(~priority_of(*copy), !copy->leased(), reserved(alone), copy->instance);
+  const auto turn = [&](const Placement* placement) {
+    const Load alone{load.node, placement->resources.cpu_millis, placement->resources.memory_bytes};
+    return std::tuple(~priority_of(*placement), !placement->leased(), reserved(alone),
+                      placement->instance);
   };
   std::sort(lower.begin(), lower.end(),
             [&](const auto* a, const auto* b) { return turn(a) < turn(b); });
   Placements victims;
-  for (const Placement* copy : lower) {
-    hold(rest, *copy);
+  for (const Placement* placement : lower) {
+    hold(rest, *placement);
     if (has_room(rest, spec)) continue;
-    release(rest, *copy);
-    victims.push_back(copy);
+    release(rest, *placement);
+    victims.push_back(placement);
   }
   std::sort(victims.begin(), victims.end(),
             [](const auto* a, const auto* b) { return a->instance < b->instance; });
@@ -52,11 +55,11 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::s
         failed == with_start_failures_.end()
             ? nullptr
             : start_failure(*failed->second, failed->second->revision, node);
-    return failure != nullptr || link_trouble(node, spec) != nullptr ||
+    return failure != nullptr || link_condition(node, spec) != nullptr ||
            std::ranges::count(excluded, node.info.name) != 0;
   };
-  // The node is sick; the highest priority that ends, counted from 1; how many instances; how many
-  // with a lease.
+  // Whether the node is sick, the highest preempted priority plus 1, the number of victims, the
+  // number of victims with a lease, and whether the node flaps.
   using Harm = std::tuple<bool, std::uint64_t, std::size_t, std::size_t, bool>;
   std::optional<Eviction> best;
   Harm least;
@@ -69,11 +72,11 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::s
     if (!victims) return;
     std::uint64_t highest = 0;
     std::size_t leased = 0;
-    for (const Placement* copy : *victims) {
-      highest = std::max(highest, std::uint64_t{priority_of(*copy)} + 1);
-      leased += copy->leased() ? 1U : 0U;
+    for (const Placement* placement : *victims) {
+      highest = std::max(highest, std::uint64_t{priority_of(*placement)} + 1);
+      leased += placement->leased() ? 1U : 0U;
     }
-    const Harm harm{is_sick(*load.node), highest, victims->size(), leased, flaps(load)};
+    const Harm harm{is_unhealthy(*load.node), highest, victims->size(), leased, flaps(load)};
     if (best && least <= harm) return;
     least = harm;
     best = Eviction{node.name, std::move(*victims)};

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "base/model/fitness.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 #include "failover/placement/instance_numbers.h"
 #include "failover/placement/preparation.h"
 #include "failover/state/revisions.h"
@@ -13,20 +13,21 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::uint32_t kGroundsSince = 6;   // version whose PlaceInstance has them
-constexpr std::size_t kNodesAskedMax = 8;    // to prepare one start
+constexpr std::uint32_t kGroundsSince = 6;   // the first version with PlaceInstance::grounds
+constexpr std::size_t kNodesAskedMax = 8;    // for the preflight of one start
 constexpr std::size_t kRejectionsMax = 200;  // nodes whose reasons are stored for one workload
-// A higher priority waits so long for the replacement of an instance whose room it takes.
-constexpr std::chrono::seconds kEvictionPatience{30};
+// A higher priority waits this long for the replacement of an instance that it preempts.
+constexpr std::chrono::seconds kEvictionTimeout{30};
 
-Placements on_their_way_out(const Copies& copies) {
-  Placements both = copies.stopping;
-  both.insert(both.end(), copies.old.begin(), copies.old.end());
+Placements stopping_and_old(const InstanceSets& instances) {
+  Placements both = instances.stopping;
+  both.insert(both.end(), instances.old.begin(), instances.old.end());
   return both;
 }
 
-std::string needs_room_of(const Placement& copy) {
-  return "the next instance needs the room of one that ends: " + instance_text(copy) + " is ending";
+std::string needs_room_of(const Placement& placement) {
+  return "the next instance needs the room of one that ends: " + instance_text(placement) +
+         " is ending";
 }
 
 }  // namespace
@@ -35,18 +36,18 @@ std::string needs_room_of(const Placement& copy) {
 void Placer::fill(const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   bool placed = false;
-  for (std::size_t promised = 0;;) {  // instances whose room is being cleared
-    const Copies& copies = draft_.copies_of(record);
-    const std::size_t there = copies.current.size() + promised;
+  for (std::size_t promised = 0;;) {  // counts instances whose room is being cleared
+    const InstanceSets& instances = draft_.instances_of(record);
+    const std::size_t there = instances.current.size() + promised;
     if (there >= record.replicas()) return draft_.placeable(spec.name);
-    PlacementHolds::Held held = holds_.held_back(record, copies);
-    if (there + held.copies >= record.replicas()) return hold(record, std::move(held.why));
-    const bool rolls = std::any_of(copies.old.begin(), copies.old.end(), [&](const auto* old) {
-      return old->revision != record.revision;
-    });
+    PlacementHolds::Held held = holds_.held_back(record, instances);
+    if (there + held.instances >= record.replicas()) return hold(record, std::move(held.why));
+    const bool rolls =
+        std::any_of(instances.old.begin(), instances.old.end(),
+                    [&](const auto* old) { return old->revision != record.revision; });
     if (rolls && promised != 0) return draft_.placeable(spec.name);
-    if (rolls && copies.proven() < there) return draft_.watch(record);
-    const Placement* replaces = unreplaced(record, copies);
+    if (rolls && instances.proven() < there) return draft_.watch(record);
+    const Placement* replaces = unreplaced(record, instances);
     std::string why = holds_.why_not_yet(record);
     if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
     if (!why.empty()) return hold(record, std::move(why));
@@ -55,7 +56,7 @@ void Placer::fill(const WorkloadRecord& record) {
       return draft_.wait(record, "its further instances are being placed");
     }
     const Step step =
-        spec.exclusive ? add_exclusive(record, replaces) : add_copy(record, replaces, rolls);
+        spec.exclusive ? add_exclusive(record, replaces) : add_instance(record, replaces, rolls);
     placed = placed || step == Step::Taken;
     if (step == Step::Taken) continue;
     if (step == Step::Waits) return draft_.is_stuck() ? void() : draft_.placeable(spec.name);
@@ -82,7 +83,7 @@ void Placer::find_no_room(const WorkloadRecord& record) {
   draft_.unplaceable(record, std::move(reasons));
 }
 
-// It is not the lack of room any more that keeps an instance back, if it ever was.
+// Records why the workload waits. If a node has room, the workload is no longer unplaceable.
 void Placer::hold(const WorkloadRecord& record, std::string why) {
   draft_.wait(record, std::move(why));
   const std::string& name = record.spec.name;
@@ -91,40 +92,41 @@ void Placer::hold(const WorkloadRecord& record, std::string why) {
   }
 }
 
-// The instance that the next placement stands in for: one that was given up where it was, else the
-// oldest not yet replaced of those that are lost or whose node is vacated; null: none.
-const Placement* Placer::unreplaced(const WorkloadRecord& record, const Copies& copies,
+// Returns the instance that the next placement replaces, or null: one that its node has given up,
+// or else the oldest unreplaced one that is lost or must move.
+const Placement* Placer::unreplaced(const WorkloadRecord& record, const InstanceSets& instances,
                                     bool is_short) {
-  for (const Placement* copy : copies.moving) {
-    if (holds_.why_not_replaced(record, *copy).empty()) return copy;
+  for (const Placement* placement : instances.moving) {
+    if (holds_.why_not_replaced(record, *placement).empty()) return placement;
   }
-  if (copies.lost.empty() && copies.old.empty()) return nullptr;
-  const Placements& all = draft_.occupancy().copies_of(record.spec.name);
-  const bool missing = is_short || copies.current.size() + copies.old.size() < record.replicas();
+  if (instances.lost.empty() && instances.old.empty()) return nullptr;
+  const Placements& all = draft_.occupancy().instances_of(record.spec.name);
+  const bool missing =
+      is_short || instances.current.size() + instances.old.size() < record.replicas();
   std::set<InstanceId> taken;
-  std::set<InstanceId> relieved;  // by one that is still to run
-  for (const Placement* copy : all) {
-    if (copy->replaces == 0) continue;
-    taken.insert(copy->replaces);
-    if (copy->wanted == Wanted::Run && !draft_.nodes().has_lost(*copy))
-      relieved.insert(copy->replaces);
+  std::set<InstanceId> relieved;  // replaced by an instance that is still wanted
+  for (const Placement* placement : all) {
+    if (placement->replaces == 0) continue;
+    taken.insert(placement->replaces);
+    if (placement->wanted == Wanted::Run && !draft_.nodes().has_lost(*placement))
+      relieved.insert(placement->replaces);
   }
-  for (const Placement* copy : all) {
-    if (copy->wanted == Wanted::Stop || done(*copy)) continue;
-    if (draft_.nodes().has_lost(*copy)
-            ? missing && !taken.contains(copy->instance) &&
-                  holds_.why_not_replaced(record, *copy).empty()
-            : draft_.nodes().moves(*copy) && !relieved.contains(copy->instance)) {
-      return copy;
+  for (const Placement* placement : all) {
+    if (placement->wanted == Wanted::Stop || done(*placement)) continue;
+    if (draft_.nodes().has_lost(*placement)
+            ? missing && !taken.contains(placement->instance) &&
+                  holds_.why_not_replaced(record, *placement).empty()
+            : draft_.nodes().moves(*placement) && !relieved.contains(placement->instance)) {
+      return placement;
     }
   }
   return nullptr;
 }
 
-PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies& copies,
+PlacementRequest Placer::request_for(const WorkloadRecord& record, const InstanceSets& instances,
                                      const Placement* replaces) const {
   PlacementRequest request;
-  request.with_grounds = draft_.circumstances().version >= kGroundsSince;
+  request.with_grounds = draft_.context().version >= kGroundsSince;
   request.after_loss = replaces != nullptr && draft_.nodes().has_lost(*replaces);
   if (replaces != nullptr && draft_.evicted().contains(replaces->instance))
     request.gone = replaces->node;
@@ -135,7 +137,7 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies&
       request.given_up_on.push_back(replaces->node);
   }
   if (keeps_data(record.spec)) prefer_homes(record, draft_.occupancy(), replaces, request);
-  const Placements before = record.spec.exclusive ? on_their_way_out(copies) : Placements();
+  const Placements before = record.spec.exclusive ? stopping_and_old(instances) : Placements();
   if (!before.empty()) {
     request.last = before.back()->node;
   } else if (const auto ended = ended_on_.find(record.spec.name); ended != ended_on_.end()) {
@@ -144,7 +146,7 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Copies&
   return request;
 }
 
-// Where somebody has said that the instance is to go, if it can.
+// Prefers the node that a drain, a rebalance or a node replacement names, if it can be used.
 Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
                       const Placement* replaces) const {
   if (const NodeName& former = draft_.nodes().returns_to; !former.empty())
@@ -156,7 +158,7 @@ Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
     const auto to =
         draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
     if (to != draft_.state().nodes.end() && to->first != request.gone &&
-        std::ranges::count(request.excluded, to->first) == 0 && !is_sick(to->second) &&
+        std::ranges::count(request.excluded, to->first) == 0 && !is_unhealthy(to->second) &&
         !draft_.occupancy().why_not(to->second, spec)) {
       return {to->first,
               to->first + (balances ? " is emptier than " : " takes the place of ") + from->first};
@@ -188,7 +190,7 @@ void Placer::place_second(const WorkloadRecord& record, Choice choice, const Pla
 
 void Placer::place(const WorkloadRecord& record, PlaceInstance command, const Placement* replaces) {
   Placements changes =
-      record.spec.exclusive ? draft_.occupancy().copies_of(record.spec.name) : Placements();
+      record.spec.exclusive ? draft_.occupancy().instances_of(record.spec.name) : Placements();
   if (replaces != nullptr) {
     const std::string instance = "instance " + std::to_string(replaces->instance);
     if (given_up(record, *replaces) == GivenUp::There) {
@@ -203,42 +205,44 @@ void Placer::place(const WorkloadRecord& record, PlaceInstance command, const Pl
     holds_.count_move(draft_.now());
   }
   std::vector<std::string> grounds =
-      std::exchange(command.grounds, {});  // not for the scratch state
+      std::exchange(command.grounds, {});  // The scratch state does not need the grounds.
   if (draft_.decide(std::move(command), changes))
     get<PlaceInstance>(draft_.plan().commands.back()).grounds = std::move(grounds);
 }
 
-Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls) {
-  const Copies& copies = draft_.copies_of(record);
-  if (const Placement* member = on_preferred(record, copies)) {
+Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement* replaces,
+                                  bool rolls) {
+  const InstanceSets& instances = draft_.instances_of(record);
+  if (const Placement* member = on_preferred(record, instances)) {
     make_room(record, *member);
     return Step::Waits;
   }
-  const PlacementRequest request = request_for(record, copies, replaces);
+  const PlacementRequest request = request_for(record, instances, replaces);
   const PlacementRequest anywhere{.gone = request.gone};
   Choice choice = choose(record.spec, request, replaces);
   if (!choice.node.empty()) {
     place(record, std::move(choice), replaces);
     return Step::Taken;
   }
-  // What is on its way out may leave the room that is wanted: nobody need be told.
-  if (!copies.stopping.empty() && !choose_without(record, copies.stopping, anywhere).node.empty()) {
-    draft_.wait(record, needs_room_of(*copies.stopping.front()));
+  // Stopping instances may free the needed room, so the workload is not marked as unplaceable.
+  if (!instances.stopping.empty() &&
+      !choose_without(record, instances.stopping, anywhere).node.empty()) {
+    draft_.wait(record, needs_room_of(*instances.stopping.front()));
     return Step::Waits;
   }
-  // One old instance ends if that lets a new one be placed: it holds the port or the memory.
+  // Stop one old instance if its port or memory is what blocks the new instance.
   const bool open = record.roll.open();
-  std::set<InstanceId> first = copies.replaced;
-  for (const Placement* copy : copies.old) {
-    if (open && copy->revision != record.roll.stable) first.insert(copy->instance);
+  std::set<InstanceId> first = instances.replaced;
+  for (const Placement* placement : instances.old) {
+    if (open && placement->revision != record.roll.stable) first.insert(placement->instance);
   }
   const bool may = rolls && update_of(record.spec).make_room;
-  for (Placements old = may ? copies.old : Placements(); !old.empty();) {
-    const Placement* victim = given_up_first(old, first);
+  for (Placements old = may ? instances.old : Placements(); !old.empty();) {
+    const Placement* victim = first_to_stop(old, first);
     std::erase(old, victim);
     if (choose_without(record, {victim}, anywhere).node.empty()) continue;
-    // One that this rollout has placed as a repair would be placed again at once.
-    const bool useless = going_nowhere(*victim) && victim->placed_at < record.applied_at;
+    // An instance that this rollout has placed as a repair would be placed again at once.
+    const bool useless = is_failing(*victim) && victim->placed_at < record.applied_at;
     std::string why = open && !useless ? why_no_room_yet(record) : "";
     why.empty() ? make_room(record, *victim) : draft_.wait(record, std::move(why));
     return Step::Waits;
@@ -247,19 +251,20 @@ Placer::Step Placer::add_copy(const WorkloadRecord& record, const Placement* rep
 }
 
 std::optional<Revision> Placer::former_revision(const WorkloadRecord& record) const {
-  if (record.roll.like != 0 || draft_.circumstances().version < kConditionsSince)
+  if (record.roll.rollback_to != 0 || draft_.context().version < kConditionsSince)
     return std::nullopt;
   std::optional<Revision> stable = stable_of(draft_.state(), record);
   if (stable && !stable->spec.exclusive) return std::nullopt;
   return stable;
 }
 
-// The newest revision cannot start. An instance that is lost or has to move does not wait for it.
+// The newest revision cannot start, so a lost or moving instance gets the former revision.
 void Placer::repair_with_former(const WorkloadRecord& record, const Placements& before,
                                 const Placement* replaces) {
   const std::optional<Revision> former = former_revision(record);
-  const bool stays = std::ranges::any_of(before, [&](const Placement* copy) {
-    return copy->wanted == Wanted::Run && !done(*copy) && !draft_.nodes().moves(*copy);
+  const bool stays = std::ranges::any_of(before, [&](const Placement* placement) {
+    return placement->wanted == Wanted::Run && !done(*placement) &&
+           !draft_.nodes().moves(*placement);
   });
   if (!former || stays) return;
   Choice choice = draft_.occupancy().without(before, [&] {
@@ -275,15 +280,15 @@ void Placer::repair_with_former(const WorkloadRecord& record, const Placements& 
 
 std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
                                               const Placements& before, const Placement* replaces) {
-  const auto serving = std::ranges::find_if(before, [&](const Placement* copy) {
-    return works(*copy) &&
-           link_trouble(draft_.state().nodes.at(copy->node), record.spec) == nullptr;
+  const auto serving = std::ranges::find_if(before, [&](const Placement* placement) {
+    return works(*placement) &&
+           link_condition(draft_.state().nodes.at(placement->node), record.spec) == nullptr;
   });
-  PlacementRequest request = request_for(record, draft_.copies_of(record), replaces);
-  // One that has come back to a draining node, and still starts, is not sent away again either.
-  request.forgets_no_failure = std::ranges::any_of(before, [&](const Placement* copy) {
-    return copy->wanted == Wanted::Run && !going_nowhere(*copy) &&
-           draft_.nodes().vacated.contains(copy->node);
+  PlacementRequest request = request_for(record, draft_.instances_of(record), replaces);
+  // Also keep an instance that has returned to a draining node and is still starting.
+  request.forgets_no_failure = std::ranges::any_of(before, [&](const Placement* placement) {
+    return placement->wanted == Wanted::Run && !is_failing(*placement) &&
+           draft_.nodes().vacated.contains(placement->node);
   });
   std::vector<std::string> refusals;
   while (refusals.size() < kNodesAskedMax) {
@@ -322,16 +327,17 @@ std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
   return std::nullopt;
 }
 
-// The lease keeps the successor from running beside an exclusive instance, but not beside one of a
-// revision that had none.
+// The lease keeps the successor from overlapping an exclusive instance, but not an instance of a
+// revision that had no lease.
 Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
-  const Placements before = on_their_way_out(draft_.copies_of(record));
+  const Placements before = stopping_and_old(draft_.instances_of(record));
   std::optional<Choice> prepared = choose_prepared(record, before, replaces);
   if (!prepared) return Step::Waits;
   Choice choice = std::move(*prepared);
   if (choice.node.empty()) return Step::NoRoom;
   if (replaces != nullptr && replaces->node == choice.node &&
-      replaces->revision == record.revision && draft_.nodes().ousted.contains(replaces->instance)) {
+      replaces->revision == record.revision &&
+      draft_.nodes().displaced.contains(replaces->instance)) {
     draft_.wait(record, instance_text(*replaces) + " stays: no other node can start it");
     return Step::Waits;
   }
@@ -342,18 +348,18 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
   }
   const bool room = draft_.occupancy().has_room_on(choice.node, record.spec);
   bool waits = false;
-  for (const Placement* copy : before) {
-    if (done(*copy)) continue;
-    if (!copy->exclusive) {
-      if (copy->wanted == Wanted::Run) {
-        draft_.stop(*copy, "revision " + std::to_string(record.revision) + " is exclusive");
+  for (const Placement* placement : before) {
+    if (done(*placement)) continue;
+    if (!placement->exclusive) {
+      if (placement->wanted == Wanted::Run) {
+        draft_.stop(*placement, "revision " + std::to_string(record.revision) + " is exclusive");
       }
-      if (draft_.nodes().cut_off.contains(copy->node)) continue;
+      if (draft_.nodes().cut_off.contains(placement->node)) continue;
       draft_.wait(record,
-                  "the exclusive instance starts when " + instance_text(*copy) + " has ended");
+                  "the exclusive instance starts when " + instance_text(*placement) + " has ended");
       waits = true;
-    } else if (!room && copy->node == choice.node) {
-      make_room(record, *copy);
+    } else if (!room && placement->node == choice.node) {
+      make_room(record, *placement);
       waits = true;
     }
   }
@@ -363,39 +369,39 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
   return Step::Taken;
 }
 
-Choice Placer::choose_without(const WorkloadRecord& record, const Placements& copies,
+Choice Placer::choose_without(const WorkloadRecord& record, const Placements& instances,
                               const PlacementRequest& request) {
   return draft_.occupancy().without(
-      copies, [&] { return draft_.occupancy().choose_for(record.spec, request); });
+      instances, [&] { return draft_.occupancy().choose_for(record.spec, request); });
 }
 
-// The member that the last instance of a rollout waits for, or the group would lose its preferred
-// node; null: none.
-const Placement* Placer::on_preferred(const WorkloadRecord& record, const Copies& copies) {
+// Returns the old member on the group's preferred node, or null. The last instance of a rollout
+// waits for that member's room, or the group would lose its preferred node.
+const Placement* Placer::on_preferred(const WorkloadRecord& record, const InstanceSets& instances) {
   const BoxedOptional<GroupSpec>& group = record.spec.group;
-  if (!group || copies.current.size() + 1 != record.replicas()) return nullptr;
+  if (!group || instances.current.size() + 1 != record.replicas()) return nullptr;
   if (record.roll.open() && group->prefer == record.roll.refused_on) return nullptr;
-  for (const Placement* copy : on_their_way_out(copies)) {
-    if (copy->node != group->prefer || done(*copy)) continue;
-    if (choose_without(record, {copy}).node == group->prefer) return copy;
+  for (const Placement* placement : stopping_and_old(instances)) {
+    if (placement->node != group->prefer || done(*placement)) continue;
+    if (choose_without(record, {placement}).node == group->prefer) return placement;
   }
   return nullptr;
 }
 
-// An active instance that is the only one has nobody to hand over to.
-void Placer::make_room(const WorkloadRecord& record, const Placement& copy) {
-  if (copy.wanted == Wanted::Run) {
-    const Copies& copies = draft_.copies_of(record);
-    const bool alone = copies.current.empty() && copies.old.size() == 1;
-    std::string why = alone ? "" : why_spared(record, copies, copy);
-    if (why.empty()) why = why_not_broken(draft_, record, copy);
+// An active instance that is the only instance has no standby to hand over to.
+void Placer::make_room(const WorkloadRecord& record, const Placement& placement) {
+  if (placement.wanted == Wanted::Run) {
+    const InstanceSets& instances = draft_.instances_of(record);
+    const bool alone = instances.current.empty() && instances.old.size() == 1;
+    std::string why = alone ? "" : why_spared(record, instances, placement);
+    if (why.empty()) why = why_kept_running(draft_, record, placement);
     if (!why.empty()) return draft_.wait(record, std::move(why));
-    draft_.stop(copy, "makes room for revision " + std::to_string(record.revision));
+    draft_.stop(placement, "makes room for revision " + std::to_string(record.revision));
   }
-  draft_.wait(record, needs_room_of(copy));
+  draft_.wait(record, needs_room_of(placement));
 }
 
-// Whether it goes on until its replacement is ready elsewhere.
+// Whether the victim keeps running until its replacement is ready elsewhere.
 bool Placer::moves_first(const Placement& victim) {
   const auto found = draft_.state().workloads.find(victim.workload);
   if (found == draft_.state().workloads.end() || !works(victim)) return false;
@@ -403,25 +409,26 @@ bool Placer::moves_first(const Placement& victim) {
   if (record.spec.job || record.spec.on_every_node || lease_of(record.spec) != Duration{0} ||
       record.roll.open())
     return false;
-  for (const Placement* next : draft_.occupancy().copies_of(victim.workload)) {
+  for (const Placement* next : draft_.occupancy().instances_of(victim.workload)) {
     if (next->replaces != victim.instance || next->wanted == Wanted::Stop) continue;
-    const WallTime until = draft_.since(next->placed_at) + kEvictionPatience;
-    draft_.look_again(until);
-    return draft_.now() < until && !works(*next) && !going_nowhere(*next);
+    const WallTime until = draft_.since(next->placed_at) + kEvictionTimeout;
+    draft_.replan_at(until);
+    return draft_.now() < until && !works(*next) && !is_failing(*next);
   }
   const Choice choice = draft_.occupancy().choose_for(record.spec, {.gone = victim.node});
   return !choice.node.empty() && !choice.last_resort && holds_.why_no_move(victim).empty() &&
          record.spec.after.empty();
 }
 
-// The room is promised in every plan until it is free, so that no victim gets a part of it back.
+// Every plan reserves the room again until it is free, so that no victim gets a part of it back.
 bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
   const WorkloadSpec& spec = record.spec;
   if (spec.priority == 0) return false;
-  const Copies& copies = draft_.copies_of(record);
-  // What has lost instances of its own cannot wait.
-  const bool patient = std::ranges::all_of(
-      copies.lost, [&](const Placement* copy) { return copies.replaced.contains(copy->instance); });
+  const InstanceSets& instances = draft_.instances_of(record);
+  // A workload that has lost instances cannot wait.
+  const bool can_wait = std::ranges::all_of(instances.lost, [&](const Placement* placement) {
+    return instances.replaced.contains(placement->instance);
+  });
   std::optional<Eviction> eviction;
   Preparation found;
   std::vector<std::string> refusals;
@@ -430,7 +437,7 @@ bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
     if (!eviction) break;
     const bool breaks =
         std::ranges::any_of(eviction->victims, [](const auto* one) { return works(*one); });
-    found = patient && breaks ? prepare(draft_, record, eviction->node) : Preparation();
+    found = can_wait && breaks ? prepare(draft_, record, eviction->node) : Preparation();
     if (found.state != Preparation::State::Refused || !only.empty()) break;
     refusals.push_back(found.why);
     excluded.push_back(std::exchange(eviction, std::nullopt)->node);
@@ -448,7 +455,7 @@ bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
   for (const Placement* victim : eviction->victims) {
     std::string why = "makes room for " + spec.name + ", which has the higher priority " +
                       std::to_string(spec.priority);
-    const bool moves = patient && moves_first(*victim);
+    const bool moves = can_wait && moves_first(*victim);
     moves ? draft_.evict(*victim, std::move(why)) : draft_.stop(*victim, std::move(why));
   }
   draft_.occupancy().promise(spec, eviction->node);
@@ -457,19 +464,20 @@ bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
   return true;
 }
 
-// One instance at a time makes room.
+// Only one old instance at a time is stopped to make room.
 std::string Placer::why_no_room_yet(const WorkloadRecord& record) {
-  const Copies& copies = draft_.copies_of(record);
-  const auto text = [](const Placement& copy, const char* what) {
+  const InstanceSets& instances = draft_.instances_of(record);
+  const auto text = [](const Placement& placement, const char* what) {
     return "the next instance needs the room of an old one, which ends when " +
-           instance_text(copy) + what;
+           instance_text(placement) + what;
   };
-  if (!copies.stopping.empty()) return text(*copies.stopping.front(), " has ended");
-  for (const Placements* some : {&copies.current, &copies.old}) {
-    for (const Placement* copy : *some) {
-      const bool awaited = is_new(record, *copy) || stands_in(record, *copy);
-      if (awaited && !is_available(record, *copy) && !draft_.nodes().cut_off.contains(copy->node))
-        return text(*copy, " is healthy");
+  if (!instances.stopping.empty()) return text(*instances.stopping.front(), " has ended");
+  for (const Placements* some : {&instances.current, &instances.old}) {
+    for (const Placement* placement : *some) {
+      const bool awaited = is_new(record, *placement) || stands_in(record, *placement);
+      if (awaited && !is_available(record, *placement) &&
+          !draft_.nodes().cut_off.contains(placement->node))
+        return text(*placement, " is healthy");
     }
   }
   return "";

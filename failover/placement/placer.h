@@ -1,7 +1,7 @@
-// Places the instances that are missing, and makes room for them.
+// Places missing instances, and makes room for them.
 //
-// Core; lives for one plan. Occupancy chooses the node; this decides whether and for whom it is
-// asked.
+// Core; lives for one plan. Occupancy chooses the node; this class decides whether an instance is
+// placed, and which instance it replaces.
 #pragma once
 
 #include <cstdint>
@@ -19,30 +19,33 @@ class Placer {
  public:
   Placer(PlanDraft& draft, PlacementHolds& holds) : draft_(draft), holds_(holds) {}
 
-  // An instance with a lease has ended there in this plan: its successor prefers that node.
+  // Records that an instance with a lease has stopped in this plan. Its successor prefers that
+  // node.
   void on_lease_ended(const std::string& workload, const NodeName& node) {
     ended_on_[workload] = node;
   }
-  // Brings a workload without a surging rollout to its number of instances.
+  // Brings a workload to its wanted number of instances, unless it has a rollout with surge.
   void fill(const WorkloadRecord& record);
 
   // --- single steps, for other planners ---
   enum class Step { Taken, Waits, NoRoom };
-  [[nodiscard]] Step add_copy(const WorkloadRecord& record, const Placement* replaces, bool rolls);
-  // `is_short`: an instance is missing, although new ones that are not ready make up the number.
-  [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record, const Copies& copies,
-                                            bool is_short = false);
-  [[nodiscard]] PlacementRequest request_for(const WorkloadRecord& record, const Copies& copies,
+  [[nodiscard]] Step add_instance(const WorkloadRecord& record, const Placement* replaces,
+                                  bool rolls);
+  // `is_short`: an instance is missing, although unready new instances make up the number.
+  [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record,
+                                            const InstanceSets& instances, bool is_short = false);
+  [[nodiscard]] PlacementRequest request_for(const WorkloadRecord& record,
+                                             const InstanceSets& instances,
                                              const Placement* replaces) const;
   [[nodiscard]] Choice choose(const WorkloadSpec& spec, const PlacementRequest& request,
                               const Placement* replaces) const;
-  [[nodiscard]] Choice choose_without(const WorkloadRecord& record, const Placements& copies,
+  [[nodiscard]] Choice choose_without(const WorkloadRecord& record, const Placements& instances,
                                       const PlacementRequest& request = {});
-  // `revision`: 0 is the newest.
+  // A `revision` of 0 means the newest.
   void place(const WorkloadRecord& record, Choice choice, const Placement* replaces,
              std::uint64_t revision = 0);
   void place_second(const WorkloadRecord& record, Choice choice, const Placement& first,
-                    std::uint64_t revision, bool proven);  // as PlaceInstance::is_second
+                    std::uint64_t revision, bool proven);  // see PlaceInstance::is_second
   [[nodiscard]] bool preempt(const WorkloadRecord& record, std::string_view only = {});
   void find_no_room(const WorkloadRecord& record);
 
@@ -50,7 +53,7 @@ class Placer {
   void place(const WorkloadRecord& record, PlaceInstance command, const Placement* replaces);
   void hold(const WorkloadRecord& record, std::string why);
   [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
-  // Nothing: the instances `before` keep running, and the workload's wait says why.
+  // Returns nullopt if the instances `before` keep running. Plan::waits then has the reason.
   [[nodiscard]] std::optional<Choice> choose_prepared(const WorkloadRecord& record,
                                                       const Placements& before,
                                                       const Placement* replaces);
@@ -59,9 +62,10 @@ class Placer {
   void repair_with_former(const WorkloadRecord& record, const Placements& before,
                           const Placement* replaces);
   [[nodiscard]] bool moves_first(const Placement& victim);
-  [[nodiscard]] const Placement* on_preferred(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] const Placement* on_preferred(const WorkloadRecord& record,
+                                              const InstanceSets& instances);
   [[nodiscard]] std::string why_no_room_yet(const WorkloadRecord& record);
-  void make_room(const WorkloadRecord& record, const Placement& copy);
+  void make_room(const WorkloadRecord& record, const Placement& placement);
 
   PlanDraft& draft_;
   PlacementHolds& holds_;

@@ -20,67 +20,73 @@ namespace muster::failover {
 
 class ReadingTable;
 
-// How many instances `spec` wants; on every node: on those alive that it could ever run on. A job
-// wants none: its runs do.
+// Returns how many instances `spec` wants. With `on: every node`, that is one for each live node
+// that could ever run it. A job wants none, because its runs own the instances.
 [[nodiscard]] std::uint32_t wanted_copies(const ClusterState& state, const WorkloadSpec& spec);
 [[nodiscard]] inline std::uint32_t wanted_copies(const ClusterState& state,
                                                  const WorkloadRecord& record) {
-  return record.count ? record.count->copies : wanted_copies(state, record.spec);
+  return record.count ? record.count->replicas : wanted_copies(state, record.spec);
 }
 
 struct Plan {
   std::vector<CommandBody> commands;  // in the order in which they must be proposed
-  // By workload that is not as wanted when all of these are carried out: what has to happen first,
-  // for people.
+  // For each workload that is still not as wanted after the commands: a human-readable description
+  // of what it waits for.
   std::map<std::string, std::string> waits;
-  std::map<NodeName, std::set<std::string>> start_checks{};  // workloads: rpc::StartChecks
-  bool incomplete = false;  // by idle_max or commands_max: the next plan is due at once
-  WallTime again{};         // then time alone changes the plan; 0: never
+  // The workloads that each node must run a preflight for; see rpc::Preflights.
+  std::map<NodeName, std::set<std::string>> preflights{};
+  bool incomplete = false;  // cut short by idle_max or commands_max: plan again at once
+  WallTime again{};         // when the plan changes through time alone; 0: never
   void wake_at(WallTime at) {
     if (at != WallTime{} && (again == WallTime{} || at < again)) again = at;
   }
   bool operator==(const Plan&) const = default;
 };
 
-// A successor is chosen so long before a lost instance's lease ends: its assignment comes in time.
+// A successor is chosen this long before a lost instance's lease expires, so that its assignment
+// arrives in time.
 inline constexpr std::chrono::milliseconds kSuccessorLead{150};
 
-// What counts beside the replicated state.
-struct Circumstances {
+// The inputs of a plan that are not in the replicated state.
+struct PlanContext {
   Brakes brakes{};
-  std::set<NodeName> suspected{};         // by membership, and not failed yet
-  std::uint32_t version = kStateVersion;  // of the commands that all masters read
-  // Deadlines count from here at the earliest: its election, or when its clock was set last.
+  std::set<NodeName> suspected{};         // suspected by gossip, but not failed yet
+  std::uint32_t version = kStateVersion;  // the command version that all masters support
+  // The earliest start of a deadline: the coordinator's election, or when its clock was last set.
   WallTime began{};
-  bool clock_set = false;                  // since its election: earlier moments say nothing
-  std::set<NodeName> unheard{};            // nodes whose agents are not registered with it
-  const ReadingTable* readings = nullptr;  // for gates; null: they pass
-  bool clock_doubted = false;              // others do not confirm it: it ends no run and no drain
-  std::set<NodeName> silent{};  // whose heartbeats are overdue: the last choice for what was lost
-  // Until when a lost instance may still have its lease; none: it has not.
+  // The clock was set since the election, so earlier timestamps are meaningless.
+  bool clock_set = false;
+  std::set<NodeName> unheard{};  // nodes whose agents are not registered with the coordinator
+  const ReadingTable* readings = nullptr;  // for gates; if null, gates pass
+  // The other masters do not confirm the clock, so no run and no drain times out.
+  bool clock_doubted = false;
+  // Nodes with overdue heartbeats: the last choice for replacing a lost instance.
+  std::set<NodeName> silent{};
+  // Returns until when a lost instance may still hold its lease. If unset, it holds none.
   std::function<WallTime(const Placement&)> lease_ends{};
-  // When the agent of a node registered; now, if it has not. None: all did long ago.
+  // Returns when a node's agent registered, or now if it has not. If unset, all did so long ago.
   std::function<WallTime(const NodeName&)> registered_at{};
-  WallTime reports_by{};  // as LeaseTable::reports_by()
-  // As IsGone (failover/leases/promisers.h). None: no agent has said so.
+  WallTime reports_by{};  // see LeaseTable::reports_by()
+  // See IsGone in failover/leases/promisers.h. If unset, no agent has reported an instance as gone.
   std::function<bool(const NodeName&, InstanceId)> is_gone{};
-  // What a node has answered to Plan::start_checks; nothing: it has not yet. Without the function
+  // Returns a node's answer to Plan::preflights; nullopt if it has not answered yet. If unset,
   // every node can start everything.
   std::function<std::optional<rpc::PreflightResult>(const NodeName&, const WorkloadRecord&)>
-      start_check{};
-  // Why its new revision fails more requests than the old one; empty, or none: it does not.
+      preflight{};
+  // Returns why the new revision fails more requests than the old one. If empty or unset, it does
+  // not.
   std::function<std::string(const WorkloadRecord&)> why_canary_failed{};
-  // How many of the workloads without an instance a plan looks at: Agenda::take().
+  // How many workloads without an instance one plan examines; see Agenda::take().
   std::size_t idle_max = SIZE_MAX;
-  // Once a plan has so many commands, or was as much work, new instances wait for the next plan.
-  // With twice as many, replacements wait too, unless their workload has a lease.
+  // Once a plan has this many commands, or has cost as much work, new instances wait for the next
+  // plan. At twice as many, replacements wait too, unless their workload has a lease.
   std::size_t commands_max = SIZE_MAX;
-  bool heals = true;  // false: instances are late only on paper, and get no second ones
-  // Called with the name of each workload before it is planned, and with none afterwards.
+  bool heals = true;  // false in a forecast, where late instances get no second instance
+  // Called with the name of each workload before it is planned, and with an empty name at the end.
   std::function<void(std::string_view workload)> on_workload{};
 };
 
-// To be added to a WallTime: never too early.
+// Converts a duration for adding to a WallTime. Rounds up, so that a deadline is never early.
 inline WallTime::duration in_ms(Duration time) {
   return std::chrono::ceil<WallTime::duration>(time);
 }

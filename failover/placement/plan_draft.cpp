@@ -8,9 +8,9 @@
 
 namespace muster::failover {
 
-PlanDraft::PlanDraft(const ClusterState& state, WallTime at, const Circumstances& beside,
+PlanDraft::PlanDraft(const ClusterState& state, WallTime at, const PlanContext& context,
                      Occupancy& occupancy)
-    : before_(state), scratch_(state), occupancy_(occupancy), at_(at), beside_(beside) {
+    : before_(state), scratch_(state), occupancy_(occupancy), at_(at), context_(context) {
   scratch_.placements.clear();
   scratch_.instance_index = {};
   scratch_.instance_index.kept = false;
@@ -19,19 +19,19 @@ PlanDraft::PlanDraft(const ClusterState& state, WallTime at, const Circumstances
     if (node->vacates()) nodes_.vacated.insert(node->info.name);
     if (node->cut_off) nodes_.cut_off.insert(node->info.name);
   }
-  occupancy_.distrust_flapping(beside.brakes, at);
-  occupancy_.distrust_silent(beside.silent);
-  occupancy_.set_version(beside.version);
+  occupancy_.distrust_flapping(context.brakes, at);
+  occupancy_.distrust_silent(context.silent);
+  occupancy_.set_version(context.version);
 }
 
 void PlanDraft::begin_workload(const WorkloadRecord& record) {
-  in_hand_ = &record;
+  current_ = &record;
   considered_before_ = occupancy_.considered();
-  nodes_.ousted.clear();
+  nodes_.displaced.clear();
   nodes_.returns_to.clear();
   nodes_.seconds.clear();
   refusal_.reset();
-  copies_.reset();
+  instances_.reset();
   unsettled_ = false;
   only_waits_ = true;
   stuck_ = false;
@@ -43,7 +43,7 @@ void PlanDraft::complete(PlaceInstance& place) const {
   place.ports = spec.named_ports;
   for (NamedPort& one : place.ports) {
     if (one.port != 0) continue;
-    // Far apart, so that the next instance does not begin at a port that this one has just had.
+    // Space the starting points, so that the next instance does not start at a port of this one.
     const auto turn = scratch_.next_instance * place.ports.size();
     one.port = occupancy_.free_port(place.node, turn, place.ports);
   }
@@ -51,39 +51,42 @@ void PlanDraft::complete(PlaceInstance& place) const {
     place.port = place.ports.empty() ? occupancy_.free_port(place.node, scratch_.next_instance)
                                      : place.ports.front().port;
   }
-  if (beside_.version >= kSitesSince)
-    place.index = next_index(record, occupancy_.copies_of(place.workload), place);
+  if (context_.version >= kSitesSince)
+    place.index = next_index(record, occupancy_.instances_of(place.workload), place);
 }
 
 bool PlanDraft::decide(CommandBody body, const Placements& changes) {
   auto* const place = get_if<PlaceInstance>(&body);
   if (place != nullptr) complete(*place);
-  const bool only_adds = place != nullptr && changes.empty() && in_hand_ != nullptr &&
-                         place->workload == in_hand_->spec.name;
+  const bool only_adds = place != nullptr && changes.empty() && current_ != nullptr &&
+                         place->workload == current_->spec.name;
   auto& about = scratch_.placements;
-  for (const Placement* copy : changes) about.put(copy->instance, *copy);
-  const Placements were(changes.begin(), changes.end());  // which may be a list of occupancy_
+  for (const Placement* placement : changes) about.put(placement->instance, *placement);
+  // `changes` may be a list inside occupancy_, which is about to change.
+  const Placements were(changes.begin(), changes.end());
   Command command{std::move(body), at_, {}};
   const bool fits = apply(scratch_, scratch_.index, command).has_value();
   if (fits) out_.commands.push_back(std::move(command.body));
   const std::size_t considered =
       occupancy_.considered() - std::exchange(considered_before_, occupancy_.considered());
   if (fits && place != nullptr) considered_for_placements_ += considered;
-  for (const Placement* copy : were) {
-    if (!about.contains(copy->instance)) occupancy_.suppose_gone(*copy);
-    if (in_hand_ != nullptr && in_hand_->spec.name != copy->workload)
-      affected_.push_back(copy->workload);
+  for (const Placement* placement : were) {
+    if (!about.contains(placement->instance)) occupancy_.suppose_gone(*placement);
+    if (current_ != nullptr && current_->spec.name != placement->workload)
+      affected_.push_back(placement->workload);
   }
-  for (const auto& [id, copy] : about) occupancy_.suppose(copy);
+  for (const auto& [id, placement] : about) occupancy_.suppose(placement);
   about.clear();
-  // Nobody reads them here. One stays, or the list would begin a new chunk for the next.
+  // The planner does not read the decision log. One entry stays, or the list would allocate a new
+  // chunk for the next.
   while (scratch_.decisions.size() > 1) scratch_.decisions.pop_front();
   unsettled_ = true;
   only_waits_ = false;
-  if (fits && only_adds && copies_) {
-    sort_into(*copies_, *occupancy_.copies_of(in_hand_->spec.name).back(), *in_hand_, nodes_);
+  if (fits && only_adds && instances_) {
+    classify_into(*instances_, *occupancy_.instances_of(current_->spec.name).back(), *current_,
+                  nodes_);
   } else {
-    copies_.reset();
+    instances_.reset();
   }
   return fits;
 }
@@ -91,11 +94,11 @@ bool PlanDraft::decide(CommandBody body, const Placements& changes) {
 bool PlanDraft::is_full(bool for_failover) const {
   constexpr std::size_t kNodesPerCommand = 250;
   const std::size_t work = out_.commands.size() + considered_for_placements_ / kNodesPerCommand;
-  return work / (for_failover ? 2 : 1) >= beside_.commands_max;
+  return work / (for_failover ? 2 : 1) >= context_.commands_max;
 }
 
-void PlanDraft::stop(const Placement& copy, std::string why) {
-  decide(StopInstance{copy.instance, std::move(why)}, {&copy});
+void PlanDraft::stop(const Placement& placement, std::string why) {
+  decide(StopInstance{placement.instance, std::move(why)}, {&placement});
 }
 
 void PlanDraft::wait(const WorkloadRecord& record, std::string why) {
@@ -103,42 +106,42 @@ void PlanDraft::wait(const WorkloadRecord& record, std::string why) {
   out_.waits.emplace(record.spec.name, std::move(why));
 }
 
-void PlanDraft::look_again(WallTime at) {
+void PlanDraft::replan_at(WallTime at) {
   unsettled_ = true;
   only_waits_ = false;
   if (at > at_) out_.wake_at(at);
 }
 
-const Copies& PlanDraft::copies_of(const WorkloadRecord& record) {
-  if (!copies_) copies_ = sorted(occupancy_.copies_of(record.spec.name), record, nodes_);
-  return *copies_;
+const InstanceSets& PlanDraft::instances_of(const WorkloadRecord& record) {
+  if (!instances_) instances_ = classify(occupancy_.instances_of(record.spec.name), record, nodes_);
+  return *instances_;
 }
 
-// What every rule is content with may still have to begin, or to end.
+// Even if no rule has anything to do, an instance may still be starting or stopping.
 void PlanDraft::watch(const WorkloadRecord& record) {
   if (out_.waits.contains(record.spec.name)) return;
-  const Copies& copies = copies_of(record);
-  for (const Placement* copy : copies.current) {
-    if (copy->status.phase != Phase::Ready && !succeeded(*copy)) {
-      return wait(record, how_it_is(*copy));
+  const InstanceSets& instances = instances_of(record);
+  for (const Placement* placement : instances.current) {
+    if (placement->status.phase != Phase::Ready && !succeeded(*placement)) {
+      return wait(record, instance_status_text(*placement));
     }
   }
-  if (!copies.stopping.empty()) wait(record, how_it_is(*copies.stopping.front()));
+  if (!instances.stopping.empty()) wait(record, instance_status_text(*instances.stopping.front()));
 }
 
-void PlanDraft::oust(const Placement& copy, std::string why) {
-  nodes_.ousted.emplace(copy.instance, std::move(why));
-  copies_.reset();
+void PlanDraft::displace(const Placement& placement, std::string why) {
+  nodes_.displaced.emplace(placement.instance, std::move(why));
+  instances_.reset();
 }
 
 void PlanDraft::set_aside(const Placement& second) {
   nodes_.seconds.emplace(second.instance, second.replaces);
-  copies_.reset();
+  instances_.reset();
 }
 
-void PlanDraft::evict(const Placement& copy, std::string why) {
-  evicted_.emplace(copy.instance, std::move(why));
-  affected_.push_back(copy.workload);
+void PlanDraft::evict(const Placement& placement, std::string why) {
+  evicted_.emplace(placement.instance, std::move(why));
+  affected_.push_back(placement.workload);
 }
 
 void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
@@ -156,8 +159,8 @@ void PlanDraft::placeable(const std::string& name) {
 }
 
 WallTime PlanDraft::since(WallTime at) const {
-  if (at > at_) return beside_.began;
-  return beside_.clock_set ? std::max(at, beside_.began) : at;
+  if (at > at_) return context_.began;
+  return context_.clock_set ? std::max(at, context_.began) : at;
 }
 
 }  // namespace muster::failover

@@ -1,7 +1,7 @@
-// A plan in the making: its decisions so far, and what the workload in hand waits for.
+// A plan under construction: its decisions so far, and what the current workload waits for.
 //
 // Core; shared by the planners of one plan. Each decision is applied to a scratch state and to the
-// Occupancy, so that the next one sees its effect.
+// Occupancy, so that the next decision sees its effect.
 #pragma once
 
 #include <optional>
@@ -17,23 +17,24 @@ namespace muster::failover {
 
 class PlanDraft {
  public:
-  // Pre: all of them outlive it, and `occupancy` has followed to `state`.
-  PlanDraft(const ClusterState& state, WallTime at, const Circumstances& beside,
+  // Pre: all arguments outlive this object, and `occupancy` indexes `state`.
+  PlanDraft(const ClusterState& state, WallTime at, const PlanContext& context,
             Occupancy& occupancy);
 
   [[nodiscard]] const ClusterState& state() const { return before_; }  // before any decision
   [[nodiscard]] WallTime now() const { return at_; }
-  [[nodiscard]] const Circumstances& circumstances() const { return beside_; }
-  [[nodiscard]] Occupancy& occupancy() const { return occupancy_; }  // with the decisions
-  [[nodiscard]] const Unusual& nodes() const { return nodes_; }
-  // A time that a coordinator's clock has set, as far as that can be believed.
+  [[nodiscard]] const PlanContext& context() const { return context_; }
+  [[nodiscard]] Occupancy& occupancy() const { return occupancy_; }  // includes the decisions
+  [[nodiscard]] const SpecialCases& nodes() const { return nodes_; }
+  // Returns the timestamp `at` of a coordinator, or PlanContext::began if `at` cannot be trusted.
   [[nodiscard]] WallTime since(WallTime at) const;
 
   // --- decisions ---
-  // `changes`: all instances that the command reads or changes, as they are now. False: it does not
-  // fit.
+  //
+  // `changes` has the current values of all instances that the command reads or changes. Returns
+  // false if the state machine rejects the command.
   bool decide(CommandBody body, const Placements& changes = {});
-  void stop(const Placement& copy, std::string why);
+  void stop(const Placement& placement, std::string why);
   void unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons);
   void placeable(const std::string& name);
   [[nodiscard]] bool is_unplaceable(const std::string& name) const {
@@ -42,58 +43,61 @@ class PlanDraft {
   [[nodiscard]] const CowMap<InstanceId, SecondTry>& second_tries() const {
     return scratch_.second_tries;
   }
-  // The workloads, other than the one in hand, of which decisions have changed an instance.
+  // Returns the other workloads whose instances were changed by decisions for the current workload.
   [[nodiscard]] std::vector<std::string> take_affected() { return std::exchange(affected_, {}); }
-  // It is to move for a workload of a higher priority. Its own workload's turn is still to come.
-  void evict(const Placement& copy, std::string why);
+  // Marks an instance to be moved for a higher priority. Its own workload is planned later.
+  void evict(const Placement& placement, std::string why);
   [[nodiscard]] const std::map<InstanceId, std::string>& evicted() const { return evicted_; }
   [[nodiscard]] Plan& plan() { return out_; }
-  [[nodiscard]] bool is_full(bool for_failover) const;  // by Circumstances::commands_max
+  [[nodiscard]] bool is_full(bool for_failover) const;  // see PlanContext::commands_max
 
-  // --- the workload in hand ---
+  // --- the current workload ---
   void begin_workload(const WorkloadRecord& record);
-  // failover/placement/relocation.h finds these, before the workload's first decision.
-  void oust(const Placement& copy, std::string why);
-  // copies_of() leaves this second instance out, for as long as it is one.
+  // Marks an instance that must leave its node. failover/placement/relocation.h calls this before
+  // the workload's first decision.
+  void displace(const Placement& placement, std::string why);
+  // Hides a second instance from instances_of(), for as long as it is a second instance.
   void set_aside(const Placement& second);
   void return_to(const NodeName& node) { nodes_.returns_to = node; }
-  // A node cannot prepare the start of the newest revision: for its rollout to judge.
+  // Records, for the RolloutJudge, that a node cannot prepare the start of the newest revision.
   void note_refusal(StartFailure refusal) { refusal_ = std::move(refusal); }
   [[nodiscard]] const std::optional<StartFailure>& refusal() const { return refusal_; }
-  const Copies& copies_of(const WorkloadRecord& record);  // valid until the next decision
-  // Why it is not as wanted yet: the first reason counts.
+  const InstanceSets& instances_of(const WorkloadRecord& record);  // valid until the next decision
+  // Records why the workload is not as wanted yet. Only the first reason is kept.
   void wait(const WorkloadRecord& record, std::string why);
-  void watch(const WorkloadRecord& record);  // waits for an instance that starts or ends, if any
-  void look_again(WallTime at);
+  // Waits for an instance that is starting or stopping, if there is one.
+  void watch(const WorkloadRecord& record);
+  void replan_at(WallTime at);
   void keep_on_agenda() { unsettled_ = true; }
   [[nodiscard]] bool is_unsettled() const { return unsettled_; }
-  // Nothing was decided for it, and time alone changes nothing.
+  // Whether nothing was decided for the workload, and time alone changes nothing.
   [[nodiscard]] bool only_waits() const { return only_waits_; }
-  // An instance is missing, and nothing that is under way will bring it.
+  // Records that an instance is missing, and that nothing in progress will provide it.
   void set_stuck() { stuck_ = true; }
   [[nodiscard]] bool is_stuck() const { return stuck_; }
 
  private:
-  void complete(PlaceInstance& place) const;  // with its ports and its index
+  void complete(PlaceInstance& place) const;  // fills in the ports and the index
 
   const ClusterState& before_;
-  // Has placements only while a command is applied, those that it is about: some commands read all.
+  // Holds placements only while a command is applied, and only the affected ones, because some
+  // commands read all placements.
   ClusterState scratch_;
   Occupancy& occupancy_;
   WallTime at_;
-  const Circumstances& beside_;
-  Unusual nodes_;
+  const PlanContext& context_;
+  SpecialCases nodes_;
   Plan out_;
   std::vector<std::string> affected_;
   std::map<InstanceId, std::string> evicted_;
   std::optional<StartFailure> refusal_;
-  const WorkloadRecord* in_hand_ = nullptr;
-  std::optional<Copies> copies_;
-  // A choice looks at all nodes if most are full, unhealthy or lack an affinity. Only choices that
-  // placed something fill the plan: the others come again in each plan, and would always fill it.
+  const WorkloadRecord* current_ = nullptr;
+  std::optional<InstanceSets> instances_;
+  // A choice examines all nodes if most are full, unhealthy or miss an affinity. Only successful
+  // choices count towards is_full(): the others recur in each plan, and would always fill it.
   std::size_t considered_for_placements_ = 0;
   std::size_t considered_before_ = 0;  // Occupancy::considered() before the next decision
-  bool unsettled_ = false;             // something was decided, or is waited for
+  bool unsettled_ = false;             // something was decided or is awaited
   bool only_waits_ = true;
   bool stuck_ = false;
 };

@@ -29,57 +29,57 @@ void Prefetcher::follow(const ClusterState& state) {
       state.nodes.shares_all_with(state_.nodes) &&
       state.workloads.shares_all_with(state_.workloads))
     return;
-  const bool was_indexed = !heirs_.empty();
+  const bool was_indexed = !successors_.empty();
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     const std::string& name = (is != nullptr ? is : was)->first;
     const WorkloadSpec* spec = is != nullptr ? &is->second.spec : nullptr;
     if (spec != nullptr && (spec->prefetch || !spec->artifacts.empty()) && !spec->on_every_node) {
-      const std::set<NodeName>& heirs = heirs_[name];
-      changed_.insert(heirs.begin(), heirs.end());
-    } else if (heirs_.contains(name)) {
-      set_heirs(name, {});
-      heirs_.erase(name);
+      const std::set<NodeName>& successors = successors_[name];
+      changed_.insert(successors.begin(), successors.end());
+    } else if (successors_.contains(name)) {
+      set_successors(name, {});
+      successors_.erase(name);
     }
   });
   state_.placements = state.placements;
   state_.nodes = state.nodes;
   state_.workloads = state.workloads;
-  // An empty state lets go of the last one.
-  if (was_indexed && heirs_.empty()) occupancy_.follow({});
-  unseen_ = heirs_.size();
+  // Following an empty state releases the memory of the previous state.
+  if (was_indexed && successors_.empty()) occupancy_.follow({});
+  unseen_ = successors_.size();
 }
 
-void Prefetcher::set_heirs(const std::string& workload, std::set<NodeName> heirs) {
-  std::set<NodeName>& before = heirs_.at(workload);
-  if (before == heirs) return;
+void Prefetcher::set_successors(const std::string& workload, std::set<NodeName> successors) {
+  std::set<NodeName>& before = successors_.at(workload);
+  if (before == successors) return;
   for (const NodeName& node : before) {
     std::set<std::string>& workloads = by_node_.at(node);
     workloads.erase(workload);
     if (workloads.empty()) by_node_.erase(node);
     changed_.insert(node);
   }
-  for (const NodeName& node : heirs) by_node_[node].insert(workload);
-  changed_.insert(heirs.begin(), heirs.end());
-  before = std::move(heirs);
+  for (const NodeName& node : successors) by_node_[node].insert(workload);
+  changed_.insert(successors.begin(), successors.end());
+  before = std::move(successors);
 }
 
 std::set<NodeName> Prefetcher::advance(std::size_t choices) {
   if (unseen_ != 0) occupancy_.follow(state_);
   for (std::size_t made = 0; unseen_ != 0 && made < choices; --unseen_) {
-    const auto next = heirs_.lower_bound(next_);
-    const std::string& name = (next != heirs_.end() ? next : heirs_.begin())->first;
+    const auto next = successors_.lower_bound(next_);
+    const std::string& name = (next != successors_.end() ? next : successors_.begin())->first;
     next_ = name + '\0';
     std::set<NodeName> holders;
-    for (const Placement* copy : occupancy_.copies_of(name)) {
-      if (copy->wanted == Wanted::Run && state_.nodes.contains(copy->node))
-        holders.insert(copy->node);
+    for (const Placement* placement : occupancy_.instances_of(name)) {
+      if (placement->wanted == Wanted::Run && state_.nodes.contains(placement->node))
+        holders.insert(placement->node);
       if (holders.size() == kHoldersMax) break;
     }
-    std::set<NodeName> heirs;
+    std::set<NodeName> successors;
     for (const NodeName& holder : holders)
-      heirs.insert(occupancy_.choose(state_.workloads.at(name).spec, {}, holder).node);
-    heirs.erase("");
-    set_heirs(name, std::move(heirs));
+      successors.insert(occupancy_.choose(state_.workloads.at(name).spec, {}, holder).node);
+    successors.erase("");
+    set_successors(name, std::move(successors));
     made += std::max<std::size_t>(holders.size(), 1);
   }
   return std::exchange(changed_, {});

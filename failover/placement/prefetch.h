@@ -1,6 +1,6 @@
-// What does a node download before it needs it?
+// Decides which images and artifacts a node downloads before it needs them.
 //
-// Core. It follows the replicated state, a limited amount of work at a time.
+// Core. It follows the replicated state, and does a limited amount of work at a time.
 #pragma once
 
 #include <map>
@@ -14,38 +14,40 @@
 namespace muster::failover {
 
 struct Prefetches {
-  std::vector<std::string> images;  // that need no secret, which older agents pull too; sorted
+  // Sorted. Only images that need no secret, which older agents can pull too.
+  std::vector<std::string> images;
   std::vector<Prefetch> others;
   bool operator==(const Prefetches&) const = default;
 };
 
-// A node prefetches for the workloads of which it would get an instance if one of the nodes that
-// have them failed now: their artifacts, and the images of those with `prefetch`. Each once.
+// A node prefetches for each workload of which it would get an instance if a node of that workload
+// failed now. It downloads the artifacts, and the image if the workload has `prefetch`, each once.
 class Prefetcher {
  public:
-  // Of one workload. The instances of further nodes would mostly go to the same few nodes.
+  // The most nodes of one workload that are considered. The instances of further nodes would mostly
+  // go to the same few nodes.
   static constexpr std::size_t kHoldersMax = 32;
 
   void follow(const ClusterState& state);
-  // Takes workloads in turn until it has made so many choices. Returns the nodes for which of() may
-  // have changed since the last call.
+  // Processes workloads round-robin until it has made `choices` node choices. Returns the nodes for
+  // which of() may have changed since the last call.
   [[nodiscard]] std::set<NodeName> advance(std::size_t choices);
   [[nodiscard]] bool has_more() const { return unseen_ != 0; }
   [[nodiscard]] Prefetches of(const NodeName& node) const;
 
  private:
-  void set_heirs(const std::string& workload, std::set<NodeName> heirs);
+  void set_successors(const std::string& workload, std::set<NodeName> successors);
 
-  ClusterState state_;   // its nodes, workloads and placements
-  Occupancy occupancy_;  // follows them only while some workload prefetches
-  std::map<std::string, std::set<NodeName>> heirs_;  // of each workload that prefetches
+  ClusterState state_;   // only the nodes, workloads and placements
+  Occupancy occupancy_;  // follows state_ only while some workload prefetches
+  std::map<std::string, std::set<NodeName>> successors_;  // for each workload that prefetches
   std::map<NodeName, std::set<std::string>> by_node_;
   std::set<NodeName> changed_;
-  std::string next_;        // of heirs_, in turn
-  std::size_t unseen_ = 0;  // of heirs_, since the last change
+  std::string next_;        // the round-robin position in successors_
+  std::size_t unseen_ = 0;  // workloads not processed since the last change
 };
 
-// The newest version of each of these secrets that exists.
+// Returns the newest version of each named secret that exists.
 [[nodiscard]] Pins newest_secrets(const ClusterState& state, const std::set<std::string>& names);
 
 }  // namespace muster::failover

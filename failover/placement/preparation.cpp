@@ -12,20 +12,20 @@ Preparation prepare(PlanDraft& draft, const WorkloadRecord& record, const NodeNa
   using State = Preparation::State;
   if (const std::string missing = what_is_missing(draft.state(), record.pins); !missing.empty())
     return {State::Waits, "there is no " + missing};
-  const auto& start_check = draft.circumstances().start_check;
-  if (!start_check) return {};
-  const std::optional<rpc::PreflightResult> answer = start_check(node, record);
-  draft.plan().start_checks[node].insert(record.spec.name);
+  const auto& preflight = draft.context().preflight;
+  if (!preflight) return {};
+  const std::optional<rpc::PreflightResult> answer = preflight(node, record);
+  draft.plan().preflights[node].insert(record.spec.name);
   if (!answer) return {State::Asked, node + " prepares the start"};
   if (answer->failure.empty()) return {};
   return {answer->waits ? State::Waits : State::Refused,
           node + " cannot start it: " + answer->failure};
 }
 
-std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record, const Placement& old) {
+std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record, const Placement& old) {
   const auto node = draft.state().nodes.find(old.node);
   const bool starts =
-      old.revision == record.roll.stable && !going_nowhere(old) && !done(old) && !old.lost;
+      old.revision == record.roll.stable && !is_failing(old) && !done(old) && !old.lost;
   if (!(works(old) || starts) || node == draft.state().nodes.end() ||
       !ever_fits(node->second, record.spec))
     return "";
@@ -38,7 +38,7 @@ std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record, const
 
 std::optional<Revision> fallback_of(const ClusterState& state, const WorkloadRecord& record) {
   std::optional<Revision> stable = stable_of(state, record);
-  if (!stable || record.roll.like != 0) return std::nullopt;
+  if (!stable || record.roll.rollback_to != 0) return std::nullopt;
   const WorkloadSpec& spec = stable->spec;
   const bool same = runs_the_same(spec, record.spec) && same_contents(stable->pins, record.pins);
   if (same || spec.exclusive || spec.on_every_node != record.spec.on_every_node)
@@ -47,15 +47,15 @@ std::optional<Revision> fallback_of(const ClusterState& state, const WorkloadRec
 }
 
 std::string starved_for(const PlanDraft& draft, const WorkloadSpec& spec, const NodeName& node) {
-  constexpr std::size_t kLookedAtMax = 1000;
+  constexpr std::size_t kExaminedMax = 1000;
   const ClusterState& state = draft.state();
   std::size_t count = 0;
   for (const auto& [name, reasons] : state.unplaceable) {
-    if (++count > kLookedAtMax) break;
+    if (++count > kExaminedMax) break;
     const auto other = state.workloads.find(name);
     if (other == state.workloads.end() || other->second.spec.priority >= spec.priority) continue;
-    const auto serves = [](const Placement* copy) { return works(*copy); };
-    if (std::ranges::none_of(draft.occupancy().copies_of(name), serves) &&
+    const auto serves = [](const Placement* placement) { return works(*placement); };
+    if (std::ranges::none_of(draft.occupancy().instances_of(name), serves) &&
         !draft.occupancy().why_not(state.nodes.at(node), other->second.spec))
       return name;
   }

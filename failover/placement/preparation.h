@@ -1,7 +1,9 @@
-// Make before break: can a node start a workload, before something that works is stopped for that?
+// Verifies that a node can start a workload before a working instance is stopped for it (make
+// before break).
 //
-// Core; internal to the planner. The masters know of missing secrets and config files. The rest is
-// asked of the node (Plan::start_checks), anew in each plan for as long as the answer is needed.
+// Core; internal to the planner. The masters know about missing secrets and config files. The node
+// verifies the rest in a preflight (Plan::preflights), which each plan requests again for as long
+// as it needs the answer.
 #pragma once
 
 #include <string>
@@ -11,25 +13,26 @@
 namespace muster::failover {
 
 struct Preparation {
-  enum class State { Ready, Asked, Waits, Refused };  // Waits: for something that may come
+  // Waits: something is missing that may still arrive.
+  enum class State { Ready, Asked, Waits, Refused };
   State state = State::Ready;
-  std::string why{};  // for people
+  std::string why{};  // human-readable
 };
-// For the newest revision.
+// Prepares the start of the newest revision on `node`.
 [[nodiscard]] Preparation prepare(PlanDraft& draft, const WorkloadRecord& record,
                                   const NodeName& node);
 
-// Why `old` is not stopped yet for a successor on its own node; empty: it may be. A refusal is
-// noted for the rollout.
-[[nodiscard]] std::string why_not_broken(PlanDraft& draft, const WorkloadRecord& record,
-                                         const Placement& old);
+// Returns why `old` is not stopped yet for a successor on its own node; empty if it may be stopped.
+// A refusal is recorded for the rollout.
+[[nodiscard]] std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record,
+                                           const Placement& old);
 
-// The revision that repairs use while a rollout holds its own back; nothing: there is no other.
+// Returns the revision that repairs use while a rollout holds back the new one; nullopt if none.
 [[nodiscard]] std::optional<Revision> fallback_of(const ClusterState& state,
                                                   const WorkloadRecord& record);
 
-// A workload of a lower priority than `spec` that is down for lack of room, and that `node` could
-// take; empty: none. For when the successor that preempted it has failed.
+// Returns a workload of a lower priority than `spec` that is down for lack of room and that `node`
+// could take; empty if there is none. Used when the instance that preempted it has failed.
 [[nodiscard]] std::string starved_for(const PlanDraft& draft, const WorkloadSpec& spec,
                                       const NodeName& node);
 

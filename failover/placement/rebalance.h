@@ -1,4 +1,4 @@
-// Moves one instance after another to emptier nodes, while a rebalance is under way.
+// Moves one instance after another to emptier nodes during a rebalance.
 //
 // Core.
 #pragma once
@@ -7,7 +7,7 @@
 
 namespace muster::failover {
 
-// Pre: the state has a rebalance.
+// Pre: a rebalance is in progress.
 void plan_rebalance(PlanDraft& draft);
 
 }  // namespace muster::failover

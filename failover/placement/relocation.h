@@ -1,22 +1,25 @@
-// Which instances are to leave a node that is not vacated?
+// Finds the instances that must leave a node that is not vacated.
 //
-// Core; internal to the planner. It marks them (Unusual::ousted): they are then replaced and
-// stopped as those of a drain are. One leaves for a label or a taint, a rebalance or a higher
-// priority; and if another node can do better, because its node cannot start it, because the link
-// of its floating IP is down, or because it is a standby beside the active instance or one that
-// could not be promoted. One that does not start is stopped if a lower priority needs its room.
+// Core; internal to the planner. Such instances are marked in SpecialCases::displaced, and are then
+// replaced and stopped as in a drain. An instance must leave because of a label, a taint, a
+// rebalance or a higher priority. If a better node exists, an instance also leaves when:
+// - its node cannot start it;
+// - the link of its floating IP is down;
+// - it is a standby that shares the node of the active instance, or could not be promoted there.
+//
+// An instance that does not start is stopped if a workload of a lower priority needs its room.
 #pragma once
 
 #include "failover/placement/plan_draft.h"
 
 namespace muster::failover {
 
-void find_ousted(PlanDraft& draft, const WorkloadRecord& record);
+void find_displaced(PlanDraft& draft, const WorkloadRecord& record);
 
-// This node can take an instance of the workload back while its drain has time left.
+// Whether this draining node can take an instance of the workload back before the drain's deadline.
 [[nodiscard]] bool takes_back(const PlanDraft& draft, const WorkloadRecord& record,
                               const NodeName& name);
-// The workload is complete and ready, but this instance has the index of another; null: none has.
-[[nodiscard]] const Placement* surplus_twin(PlanDraft& draft, const WorkloadRecord& record);
+// If the workload is complete and ready, returns an instance whose index is a duplicate; else null.
+[[nodiscard]] const Placement* with_duplicate_index(PlanDraft& draft, const WorkloadRecord& record);
 
 }  // namespace muster::failover

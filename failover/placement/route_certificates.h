@@ -1,6 +1,6 @@
 // Finds the secrets that routes name as their certificates, for the load balancers.
 //
-// A core, of the coordinator. It goes from one state to the next at the cost of what has changed.
+// Core; owned by the coordinator. Each update costs only as much as has changed in the state.
 #pragma once
 
 #include <cstddef>
@@ -13,14 +13,14 @@ namespace muster::failover {
 
 class RouteCertificatePins {
  public:
-  bool follow(const ClusterState& state);  // true: pins() has changed
-  // The newest version of each; version 0: there is no such secret.
+  bool follow(const ClusterState& state);  // returns true if pins() has changed
+  // The newest version of each secret; version 0 if the secret does not exist.
   [[nodiscard]] const Pins& pins() const { return pins_; }
 
  private:
   CowMap<std::string, WorkloadRecord> workloads_;
   CowMap<std::string, SecretRecord> secrets_;
-  std::map<std::string, std::size_t> users_;  // how many workloads name each
+  std::map<std::string, std::size_t> users_;  // how many workloads name each secret
   Pins pins_;
 };
 

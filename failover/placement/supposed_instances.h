@@ -1,7 +1,7 @@
-// The instances of each workload as a plan supposes them, for Occupancy.
+// Lists the instances of each workload for Occupancy, including the tentative ones of a plan.
 //
-// Core. Unlike base/model/instance_index.h it can hold instances that are not in any state yet. It
-// points to the placements, which must stay as they are while they are listed here.
+// Core. Unlike base/model/instance_index.h, it can hold instances that are not in any state yet. It
+// points to the placements, which must not change while they are listed here.
 #pragma once
 
 #include <algorithm>
@@ -13,11 +13,13 @@
 
 namespace muster::failover {
 
-// Where the instance with this number is, or belongs.
-inline Placements::const_iterator place_in(const Placements& list, const Placement& copy) {
-  if (list.empty() || list.back()->instance < copy.instance) return list.end();  // a new one
-  return std::partition_point(list.begin(), list.end(),
-                              [&](const Placement* one) { return one->instance < copy.instance; });
+// Returns the position that the placement's instance ID has, or would have, in the sorted list.
+inline Placements::const_iterator place_in(const Placements& list, const Placement& placement) {
+  // A new instance goes at the end.
+  if (list.empty() || list.back()->instance < placement.instance) return list.end();
+  return std::partition_point(list.begin(), list.end(), [&](const Placement* one) {
+    return one->instance < placement.instance;
+  });
 }
 
 class SupposedInstances {
@@ -27,15 +29,15 @@ class SupposedInstances {
     const Placements* found = lists_.find(name);
     return found == nullptr ? none : *found;
   }
-  void add(const Placement& copy) {
-    Placements& list = lists_[copy.workload];
-    list.insert(place_in(list, copy), &copy);
+  void add(const Placement& placement) {
+    Placements& list = lists_[placement.workload];
+    list.insert(place_in(list, placement), &placement);
   }
-  // Pre: one of its number is listed. What of() has returned for it may end with this.
-  void remove(const Placement& copy) {
-    Placements& list = lists_[copy.workload];
-    list.erase(place_in(list, copy));
-    if (list.empty()) lists_.erase(copy.workload);
+  // Pre: a placement with this instance ID is listed. May invalidate the list that of() returned.
+  void remove(const Placement& placement) {
+    Placements& list = lists_[placement.workload];
+    list.erase(place_in(list, placement));
+    if (list.empty()) lists_.erase(placement.workload);
   }
 
  private:

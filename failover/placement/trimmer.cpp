@@ -11,52 +11,56 @@
 namespace muster::failover {
 namespace {
 
-std::string copies_text(std::size_t count) {
+std::string instance_count_text(std::size_t count) {
   return std::to_string(count) + (count == 1 ? " instance" : " instances");
 }
 
-// The phase of an instance begins again with its agent, and its process does not.
-WallTime runs_since(const Placement& copy) {
-  return copy.status.restarts == 0 ? copy.placed_at : std::max(copy.placed_at, copy.status.at);
+// `status.at` is reset when the agent restarts, although the process keeps running.
+WallTime runs_since(const Placement& placement) {
+  return placement.status.restarts == 0 ? placement.placed_at
+                                        : std::max(placement.placed_at, placement.status.at);
 }
 
 }  // namespace
 
-// Stops what cannot wait for its replacement any longer.
+// Stops the instances on vacated nodes that cannot wait for their replacement any longer.
 void Trimmer::vacate(const WorkloadRecord& record) {
   if (draft_.nodes().vacated.empty()) return;
   Placements there;
-  for (const Placement* copy : draft_.occupancy().copies_of(record.spec.name)) {
-    const bool runs = copy->wanted == Wanted::Run && !copy->lost && !done(*copy);
-    if (runs && draft_.nodes().vacated.contains(copy->node)) there.push_back(copy);
+  for (const Placement* placement : draft_.occupancy().instances_of(record.spec.name)) {
+    const bool runs = placement->wanted == Wanted::Run && !placement->lost && !done(*placement);
+    if (runs && draft_.nodes().vacated.contains(placement->node)) there.push_back(placement);
   }
-  std::stable_partition(there.begin(), there.end(), [](const auto* copy) { return !copy->active; });
-  for (const Placement* copy : there) {
-    const NodeRecord& node = draft_.state().nodes.at(copy->node);
+  std::stable_partition(there.begin(), there.end(),
+                        [](const auto* placement) { return !placement->active; });
+  for (const Placement* placement : there) {
+    const NodeRecord& node = draft_.state().nodes.at(placement->node);
     const bool drains = node.maintenance == Maintenance::Draining;
     if (node.leaves() && draft_.is_stuck()) {
-      draft_.stop(*copy, copy->node + " is leaving, and no other node can take it");
-    } else if (drains && draft_.now() >= node.drain_by && !draft_.circumstances().clock_doubted) {
-      draft_.stop(*copy, copy->node + " is draining, and its deadline has come");
+      draft_.stop(*placement, placement->node + " is leaving, and no other node can take it");
+    } else if (drains && draft_.now() >= node.drain_by && !draft_.context().clock_doubted) {
+      draft_.stop(*placement, placement->node + " is draining, and its deadline has come");
     } else if (drains) {
-      draft_.look_again(node.drain_by);
+      draft_.replan_at(node.drain_by);
       if (!draft_.is_stuck() || !draft_.is_unplaceable(record.spec.name)) continue;
-      if (cannot_start(copy->status) || is_spare_standby(record, *copy)) {
-        draft_.stop(*copy, copy->node + " is draining, and the workload can do without it");
+      if (cannot_start(placement->status) || is_spare_standby(record, *placement)) {
+        draft_.stop(*placement,
+                    placement->node + " is draining, and the workload can do without it");
         continue;
       }
-      draft_.plan().waits[record.spec.name] = "no other node can take " + instance_text(*copy) +
+      draft_.plan().waits[record.spec.name] = "no other node can take " +
+                                              instance_text(*placement) +
                                               ": it stays until the deadline of the drain";
     }
   }
 }
 
-// The active member is elsewhere. It may need a standby to accept writes.
-bool Trimmer::is_spare_standby(const WorkloadRecord& record, const Placement& copy) {
-  if (!has_active(record.spec) || copy.active) return false;
+// Whether the active member serves elsewhere. It may also need another standby to accept writes.
+bool Trimmer::is_spare_standby(const WorkloadRecord& record, const Placement& placement) {
+  if (!has_active(record.spec) || placement.active) return false;
   bool served = false;
   bool backed = !record.spec.group || record.spec.group->promote.empty();
-  for (const Placement* other : draft_.copies_of(record).current) {
+  for (const Placement* other : draft_.instances_of(record).current) {
     if (!works(*other) || draft_.nodes().cut_off.contains(other->node)) continue;
     served = served || (other->active && other->status.standing == Standing::Active);
     backed = backed || (!other->active && other->status.standing == Standing::Standby);
@@ -64,42 +68,43 @@ bool Trimmer::is_spare_standby(const WorkloadRecord& record, const Placement& co
   return served && backed;
 }
 
-// An instance that moves and whose end costs nothing, however the others are: its replacement is
-// ready, or is on its way while it is not ready itself. Null: none.
-const Placement* Trimmer::needless(const Copies& copies) const {
-  for (const Placement* next : copies.current) {
-    const auto old = std::ranges::find(copies.old, next->replaces, &Placement::instance);
-    if (old == copies.old.end() || !draft_.nodes().moves(**old) || (*old)->active) continue;
-    if (works(*next) || (going_nowhere(**old) && !going_nowhere(*next))) return *old;
+// Returns a moving instance that can stop whatever the state of the others, or null. Its
+// replacement is ready, or is starting while the instance itself is failing.
+const Placement* Trimmer::needless(const InstanceSets& instances) const {
+  for (const Placement* next : instances.current) {
+    const auto old = std::ranges::find(instances.old, next->replaces, &Placement::instance);
+    if (old == instances.old.end() || !draft_.nodes().moves(**old) || (*old)->active) continue;
+    if (works(*next) || (is_failing(**old) && !is_failing(*next))) return *old;
   }
   return nullptr;
 }
 
-// Stops old instances that the wanted number can do without.
+// Stops old instances that are not needed to keep the wanted number ready.
 void Trimmer::stop_replaced(const WorkloadRecord& record) {
   for (;;) {
-    const Copies& copies = draft_.copies_of(record);
-    if (copies.old.empty()) return;
-    const Placement* const spare = needless(copies);
+    const InstanceSets& instances = draft_.instances_of(record);
+    if (instances.old.empty()) return;
+    const Placement* const spare = needless(instances);
     const Placement* victim =
-        spare != nullptr ? spare : given_up_first(copies.old, copies.replaced);
-    const std::uint32_t ready = copies.proven() + Copies::ready(copies.old) -
+        spare != nullptr ? spare : first_to_stop(instances.old, instances.replaced);
+    const std::uint32_t ready = instances.proven() + InstanceSets::ready(instances.old) -
                                 (victim->status.phase == Phase::Ready ? 1U : 0U);
     const bool enough = ready >= record.replicas();
-    const bool useless = (going_nowhere(*victim) || done(*victim)) && !copies.current.empty();
+    const bool useless = (is_failing(*victim) || done(*victim)) && !instances.current.empty();
     if (!enough && !useless && spare == nullptr) {
       const std::string whose = !draft_.nodes().moves(*victim) ? " of an earlier revision"
                                 : !draft_.nodes().vacated.contains(victim->node) ? " that must move"
                                 : draft_.state().nodes.at(victim->node).leaves()
                                     ? " on nodes that are leaving"
                                     : " on nodes that are draining";
-      return draft_.wait(record, copies_text(copies.old.size()) + whose + " go on until " +
-                                     std::to_string(record.replicas()) + " are ready without them");
+      return draft_.wait(record, instance_count_text(instances.old.size()) + whose +
+                                     " go on until " + std::to_string(record.replicas()) +
+                                     " are ready without them");
     }
-    if (std::string why = why_spared(record, copies, *victim); !why.empty()) {
+    if (std::string why = why_spared(record, instances, *victim); !why.empty()) {
       return draft_.wait(record, std::move(why));
     }
-    draft_.stop(*victim, why_it_goes(draft_, record, *victim));
+    draft_.stop(*victim, why_replaced(draft_, record, *victim));
   }
 }
 
@@ -107,60 +112,64 @@ void Trimmer::stop_replaced(const WorkloadRecord& record) {
 void Trimmer::trim(const WorkloadRecord& record) {
   const std::uint32_t wanted = record.replicas();
   const auto surplus = [&] { return "more instances than the wanted " + std::to_string(wanted); };
-  while (draft_.copies_of(record).current.size() >= wanted &&
-         !draft_.copies_of(record).moving.empty()) {
-    draft_.stop(*draft_.copies_of(record).moving.front(), surplus());
+  while (draft_.instances_of(record).current.size() >= wanted &&
+         !draft_.instances_of(record).moving.empty()) {
+    draft_.stop(*draft_.instances_of(record).moving.front(), surplus());
   }
-  if (draft_.copies_of(record).current.size() <= wanted) return free_shared_index(record);
-  const std::set<InstanceId> first = yielding(record, draft_.copies_of(record));
+  if (draft_.instances_of(record).current.size() <= wanted) return free_shared_index(record);
+  const std::set<InstanceId> first = yielding(record, draft_.instances_of(record));
   const OnReturn rule = record.spec.on_return;
   const bool numbered = uses_index(record.spec) && !has_active(record.spec);
   for (;;) {
-    const Copies& copies = draft_.copies_of(record);
-    if (copies.current.size() <= wanted) return;
+    const InstanceSets& instances = draft_.instances_of(record);
+    if (instances.current.size() <= wanted) return;
     Placements among =
-        numbered ? surplus_by_index(copies.current) : sharing_an_index(copies.current);
-    if (among.empty()) among = copies.current;
-    const Placement* victim = first_too_many(draft_.state(), among, first);
-    if (has_active(record.spec) && !going_nowhere(*victim)) {
-      const Placements crowded = crowded_standbys(copies.current);
-      if (!crowded.empty()) victim = given_up_first(crowded, first);
+        numbered ? surplus_by_index(instances.current) : sharing_an_index(instances.current);
+    if (among.empty()) among = instances.current;
+    const Placement* victim = first_to_scale_down(draft_.state(), among, first);
+    if (has_active(record.spec) && !is_failing(*victim)) {
+      const Placements crowded = crowded_standbys(instances.current);
+      if (!crowded.empty()) victim = first_to_stop(crowded, first);
     }
     const bool counts = victim->status.phase == Phase::Ready || succeeded(*victim);
-    const std::uint32_t ready = copies.proven() - (counts ? 1U : 0U);
-    if (ready < wanted && !going_nowhere(*victim)) return draft_.watch(record);
+    const std::uint32_t ready = instances.proven() - (counts ? 1U : 0U);
+    if (ready < wanted && !is_failing(*victim)) return draft_.watch(record);
     const bool ruled = rule != OnReturn::KeepReplacement && first.contains(victim->instance);
     draft_.stop(*victim,
                 surplus() + (ruled ? ", and onReturn is " + std::string(to_text(rule)) : ""));
   }
 }
 
-// The number is right, so another index is missing, and no node has room for it beside the others.
+// The count is right, so another index is missing. No node has room for it until the duplicate
+// stops.
 void Trimmer::free_shared_index(const WorkloadRecord& record) {
-  const Placement* twin = surplus_twin(draft_, record);
+  const Placement* twin = with_duplicate_index(draft_, record);
   if (twin != nullptr) draft_.stop(*twin, "another instance has the same index");
 }
 
-// Of each instance that is back and the one that took its place, at whatever remove: the one not
-// kept.
-std::set<InstanceId> Trimmer::yielding(const WorkloadRecord& record, const Copies& copies) {
+// Pairs each instance that has returned with its direct or indirect replacement. Returns the
+// instance of each pair that is not kept.
+std::set<InstanceId> Trimmer::yielding(const WorkloadRecord& record,
+                                       const InstanceSets& instances) {
   std::map<InstanceId, const Placement*> current;
-  for (const Placement* copy : copies.current) current.emplace(copy->instance, copy);
+  for (const Placement* placement : instances.current)
+    current.emplace(placement->instance, placement);
   std::set<InstanceId> ids;
-  if (record.spec.on_return == OnReturn::KeepReplacement) ids = copies.replaced;
-  for (const Placement* copy : copies.current) {
-    InstanceId id = copy->replaces;
+  if (record.spec.on_return == OnReturn::KeepReplacement) ids = instances.replaced;
+  for (const Placement* placement : instances.current) {
+    InstanceId id = placement->replaces;
     while (!current.contains(id) && draft_.state().placements.contains(id)) {
       id = draft_.state().placements.at(id).replaces;
     }
     const auto original = current.find(id);
     if (original == current.end()) continue;
-    ids.insert(keeps_original(record.spec, *original->second, *copy) ? copy->instance : id);
+    ids.insert(keeps_original(record.spec, *original->second, *placement) ? placement->instance
+                                                                          : id);
   }
   return ids;
 }
 
-// Of equals the replacement stays: it has the higher fencing token.
+// In a tie the replacement stays, because it has the higher fencing token.
 bool Trimmer::keeps_original(const WorkloadSpec& spec, const Placement& original,
                              const Placement& replacement) {
   switch (spec.on_return) {
@@ -171,19 +180,19 @@ bool Trimmer::keeps_original(const WorkloadSpec& spec, const Placement& original
   }
   if (!draft_.state().nodes.contains(original.node) ||
       !draft_.state().nodes.contains(replacement.node)) {
-    return false;  // a job that has ended, on a node that is forgotten
+    return false;  // a finished job on a node that was removed
   }
   return draft_.occupancy().without({&original, &replacement}, [&] {
     return draft_.occupancy().is_better(spec, original.node, replacement.node);
   });
 }
 
-std::string why_it_goes(const PlanDraft& draft, const WorkloadRecord& record,
-                        const Placement& old) {
+std::string why_replaced(const PlanDraft& draft, const WorkloadRecord& record,
+                         const Placement& old) {
   if (draft.nodes().vacated.contains(old.node))
     return old.node + (draft.state().nodes.at(old.node).leaves() ? " is leaving" : " is draining");
-  const auto ousted = draft.nodes().ousted.find(old.instance);
-  if (ousted != draft.nodes().ousted.end()) return ousted->second;
+  const auto displaced = draft.nodes().displaced.find(old.instance);
+  if (displaced != draft.nodes().displaced.end()) return displaced->second;
   return "revision " + std::to_string(record.revision) + " has replaced it";
 }
 

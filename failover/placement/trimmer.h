@@ -1,4 +1,4 @@
-// Stops instances: those on vacated nodes, those of earlier revisions, and those too many.
+// Stops instances that are on vacated nodes, have an earlier revision, or are surplus.
 //
 // Core; lives for one plan.
 #pragma once
@@ -15,14 +15,15 @@ class Trimmer {
   explicit Trimmer(PlanDraft& draft) : draft_(draft) {}
 
   void vacate(const WorkloadRecord& record);
-  void stop_replaced(const WorkloadRecord& record);  // without a surging rollout
+  void stop_replaced(const WorkloadRecord& record);  // not for a rollout with surge
   void trim(const WorkloadRecord& record);
 
  private:
-  [[nodiscard]] bool is_spare_standby(const WorkloadRecord& record, const Placement& copy);
-  [[nodiscard]] const Placement* needless(const Copies& copies) const;
+  [[nodiscard]] bool is_spare_standby(const WorkloadRecord& record, const Placement& placement);
+  [[nodiscard]] const Placement* needless(const InstanceSets& instances) const;
   void free_shared_index(const WorkloadRecord& record);
-  [[nodiscard]] std::set<InstanceId> yielding(const WorkloadRecord& record, const Copies& copies);
+  [[nodiscard]] std::set<InstanceId> yielding(const WorkloadRecord& record,
+                                              const InstanceSets& instances);
   [[nodiscard]] bool keeps_original(const WorkloadSpec& spec, const Placement& original,
                                     const Placement& replacement);
 
@@ -30,7 +31,7 @@ class Trimmer {
 };
 
 // The reason for stopping an instance that has been replaced.
-[[nodiscard]] std::string why_it_goes(const PlanDraft& draft, const WorkloadRecord& record,
-                                      const Placement& old);
+[[nodiscard]] std::string why_replaced(const PlanDraft& draft, const WorkloadRecord& record,
+                                       const Placement& old);
 
 }  // namespace muster::failover

@@ -21,15 +21,16 @@ class EveryNodePlanner {
   void cover_nodes(const WorkloadRecord& record);
 
  private:
-  void stop_ousted(const WorkloadRecord& record);
-  // Each stops instances of earlier revisions, and returns why one stays although its turn has
-  // come.
-  [[nodiscard]] std::string change_nodes(const WorkloadRecord& record, const Copies& all);
-  [[nodiscard]] std::string roll_nodes(const WorkloadRecord& record, const Copies& all);
-  [[nodiscard]] std::uint32_t fresh_on_nodes(const WorkloadRecord& record, const Copies& all) const;
+  void stop_displaced(const WorkloadRecord& record);
+  // Both stop instances of earlier revisions. They return why an instance stays although it is due
+  // to be replaced.
+  [[nodiscard]] std::string change_nodes(const WorkloadRecord& record, const InstanceSets& all);
+  [[nodiscard]] std::string roll_nodes(const WorkloadRecord& record, const InstanceSets& all);
+  [[nodiscard]] std::uint32_t fresh_on_nodes(const WorkloadRecord& record,
+                                             const InstanceSets& all) const;
   [[nodiscard]] std::pair<std::uint32_t, std::uint32_t> nodes_in_change(
-      const WorkloadRecord& record, const Copies& all) const;
-  [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const Copies& all,
+      const WorkloadRecord& record, const InstanceSets& all) const;
+  [[nodiscard]] std::string why_kept(const WorkloadRecord& record, const InstanceSets& all,
                                      const Placement& old);
 
   PlanDraft& draft_;

@@ -7,37 +7,41 @@ namespace muster::failover {
 
 void grant_turns(PlanDraft& draft, const RolloutLimits& limits, const WorkloadRecord& record) {
   if (record.pins.empty()) return;
-  const Copies copies = draft.copies_of(record);
-  const auto order = [](const Placement* copy) {
-    return std::tuple(copy->status.files.stale ? copy->turn : 0, copy->active, copy->instance);
+  const InstanceSets instances = draft.instances_of(record);
+  const auto order = [](const Placement* placement) {
+    return std::tuple(placement->status.files.stale ? placement->turn : 0, placement->active,
+                      placement->instance);
   };
-  // Then the active one restarts only as a standby (failover/leases/actives.h).
-  const bool can_give_way =
-      std::any_of(copies.current.begin(), copies.current.end(), [](const Placement* copy) {
-        return !copy->active && copy->failed_promotions == 0 && copy->status.phase == Phase::Ready;
+  // If a standby can take over, the active instance is demoted before it restarts
+  // (failover/leases/succession.h).
+  const bool can_give_way = std::any_of(
+      instances.current.begin(), instances.current.end(), [](const Placement* placement) {
+        return !placement->active && placement->failed_promotions == 0 &&
+               placement->status.phase == Phase::Ready;
       });
-  std::uint32_t fresh = record.roll.open() ? tally_of(record, copies, draft.nodes()).fresh : 0;
+  std::uint32_t fresh = record.roll.open() ? tally_of(record, instances, draft.nodes()).fresh : 0;
   const Placement* busy = nullptr;
   const Placement* next = nullptr;
-  for (const Placements* some : {&copies.current, &copies.old}) {
-    for (const Placement* copy : *some) {
-      if (done(*copy) || draft.nodes().cut_off.contains(copy->node)) continue;
-      const bool behind =
-          copy->revision == record.revision && copy->pins != record.pins && limits.may_add(fresh);
-      const bool in_turn = copy->turn != copy->status.files.turn;
-      // One that failed before must not hold up the others, and may be fixed by this.
-      if (behind && (in_turn || going_nowhere(*copy)))
-        fresh += draft.decide(GrantTurn{copy->instance, in_turn}, {copy});
-      if (in_turn) busy = copy;
-      const Standing standing = copy->status.standing;
-      const bool gives_way = copy->active
+  for (const Placements* some : {&instances.current, &instances.old}) {
+    for (const Placement* placement : *some) {
+      if (done(*placement) || draft.nodes().cut_off.contains(placement->node)) continue;
+      const bool behind = placement->revision == record.revision &&
+                          placement->pins != record.pins && limits.may_add(fresh);
+      const bool in_turn = placement->turn != placement->status.files.turn;
+      // An instance that is already failing must not hold up the others, and the files may fix it.
+      if (behind && (in_turn || is_failing(*placement)))
+        fresh += draft.decide(GrantTurn{placement->instance, in_turn}, {placement});
+      if (in_turn) busy = placement;
+      const Standing standing = placement->status.standing;
+      const bool gives_way = placement->active
                                  ? can_give_way
                                  : standing == Standing::Active || standing == Standing::Demoting;
-      // A turn would bring it the new files as well.
-      const bool held = !behind && copy->revision == record.revision && copy->pins != record.pins;
-      const bool restarts = copy->status.files.stale && !gives_way && !held;
-      const bool due = (behind && !going_nowhere(*copy)) || restarts;
-      if (due && !in_turn && (next == nullptr || order(copy) < order(next))) next = copy;
+      // A turn to restart would also give the instance the new files, which it may not have yet.
+      const bool held =
+          !behind && placement->revision == record.revision && placement->pins != record.pins;
+      const bool restarts = placement->status.files.stale && !gives_way && !held;
+      const bool due = (behind && !is_failing(*placement)) || restarts;
+      if (due && !in_turn && (next == nullptr || order(placement) < order(next))) next = placement;
     }
   }
   if (next != nullptr && next->pins != record.pins && next->revision == record.revision &&
@@ -51,7 +55,7 @@ void grant_turns(PlanDraft& draft, const RolloutLimits& limits, const WorkloadRe
   draft.wait(record, "instances take new files one after another, and " +
                          (!kept.empty() ? instance_text(*awaited) + " cannot: " + kept
                           : ready ? instance_text(*awaited) + " is yet to be found ready with them"
-                                  : how_it_is(*awaited)));
+                                  : instance_status_text(*awaited)));
 }
 
 }  // namespace muster::failover

@@ -1,4 +1,5 @@
-// Lets one instance after another take new files, or restart for them.
+// Lets one instance at a time reload or restart for new config files or secrets. The permission to
+// do so is called a turn.
 //
 // Core.
 #pragma once

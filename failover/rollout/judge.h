@@ -1,4 +1,5 @@
-// Judges an open rollout: which instances are healthy, and whether it goes on, fails or is done.
+// Evaluates an open rollout: which instances are healthy, and whether it continues, fails or is
+// done.
 //
 // Core; lives while its workload is planned. docs/ROLLOUTS.md has the rules.
 #pragma once
@@ -14,27 +15,30 @@ class RolloutJudge {
  public:
   RolloutJudge(PlanDraft& draft, const RolloutLimits& limits) : draft_(draft), limits_(limits) {}
 
-  // Before instances are placed or stopped. True: its record has changed, and the rest waits for
-  // the next plan.
+  // Call before instances are placed or stopped. Returns true if the workload's record has changed.
+  // Further steps then wait for the next plan.
   [[nodiscard]] bool judge(const WorkloadRecord& record);
-  // After the workload's other decisions: of PlanDraft::refusal(). True: it has decided.
+  // Evaluates PlanDraft::refusal(). Call after the workload's other decisions. Returns true if it
+  // made a decision.
   [[nodiscard]] bool judge_refusal(const WorkloadRecord& record);
-  void conclude(const WorkloadRecord& record);  // after that
+  void conclude(const WorkloadRecord& record);  // call after judge_refusal()
 
  private:
-  // `node` cannot start the revision; empty: none can.
+  // Handles that `node` cannot start the revision. An empty `node` means that no node can.
   bool refuse(const WorkloadRecord& record, const NodeName& node, std::string why);
-  bool blame(const WorkloadRecord& record, const Placement& copy, std::string why);
+  bool blame(const WorkloadRecord& record, const Placement& placement, std::string why);
   [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const NodeName& node) const;
   [[nodiscard]] bool is_without_instances(const WorkloadRecord& record);
   [[nodiscard]] bool judge_requests(const WorkloadRecord& record);
-  [[nodiscard]] bool judge_copies(const WorkloadRecord& record, const Placements& fresh);
+  [[nodiscard]] bool judge_instances(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_members(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_gates(const WorkloadRecord& record, const Placements& fresh);
-  [[nodiscard]] bool note_healthy(const WorkloadRecord& record, const Placements& fresh);  // any
+  // Returns true if an instance has become healthy for the first time.
+  [[nodiscard]] bool note_healthy(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] std::string gate_without_data(const WorkloadRecord& record,
-                                              const Placement& copy) const;
-  bool step(const WorkloadRecord& record, RollStep step, std::string why = {}, NodeName node = {});
+                                              const Placement& placement) const;
+  bool step(const WorkloadRecord& record, RolloutStep step, std::string why = {},
+            NodeName node = {});
 
   PlanDraft& draft_;
   const RolloutLimits& limits_;

@@ -16,7 +16,7 @@ static bool may_fail_to_start(const NodeRecord& node) {
 }
 
 bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec) {
-  if (node.marks.taints.empty() || ever_fits(node, spec) || why_ousted(node, spec)) return false;
+  if (node.marks.taints.empty() || ever_fits(node, spec) || why_displaced(node, spec)) return false;
   WorkloadSpec tolerant = spec;
   tolerant.tolerations = {Toleration{}};
   return ever_fits(node, tolerant);
@@ -30,26 +30,26 @@ RolloutLimits::RolloutLimits(const ClusterState& state, const WorkloadRecord& re
 std::optional<Revision> RolloutLimits::fallback() const { return fallback_of(state_, record_); }
 
 bool RolloutLimits::may_add(std::uint32_t fresh) const {
-  const Roll& roll = record_.roll;
+  const WorkloadRollout& roll = record_.roll;
   return roll.free() || (roll.pause == Pause::No && fresh < budget_.canaries);
 }
 
-// A node whose instance was not ready before says nothing of the new revision.
-bool RolloutLimits::is_set_aside(const Placement& copy, bool any_good) const {
-  const Roll& roll = record_.roll;
-  const auto node = state_.nodes.find(copy.node);
-  if (copy.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
+// A node whose instance was already unready is no evidence against the new revision.
+bool RolloutLimits::is_set_aside(const Placement& placement, bool any_good) const {
+  const WorkloadRollout& roll = record_.roll;
+  const auto node = state_.nodes.find(placement.node);
+  if (placement.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
       is_only_tainted(node->second, record_.spec) ||
       (any_good && may_fail_to_start(node->second) &&
-       (!is_new(record_, copy) || copy.proof != Proof::Healthy)) ||
+       (!is_new(record_, placement) || placement.rollout_health != RolloutHealth::Healthy)) ||
       node->second.info.state_version < read_since(record_.spec))
     return true;
   const bool as_before =
-      is_new(record_, copy)
-          ? roll.like != 0 && copy.placed_at < record_.applied_at
-          : copy.revision == roll.stable ||
-                (roll.stable == 0 && record_.spec.on_every_node && cannot_start(copy.status));
-  return any_good && as_before && copy.status.phase != Phase::Ready;
+      is_new(record_, placement)
+          ? roll.rollback_to != 0 && placement.placed_at < record_.applied_at
+          : placement.revision == roll.stable ||
+                (roll.stable == 0 && record_.spec.on_every_node && cannot_start(placement.status));
+  return any_good && as_before && placement.status.phase != Phase::Ready;
 }
 
 }  // namespace muster::failover

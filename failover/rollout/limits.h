@@ -1,4 +1,4 @@
-// How far the rollout of one workload may go now.
+// Defines how far the rollout of one workload may proceed now.
 //
 // Core; lives while that workload is planned. Without an open rollout nothing is limited.
 #pragma once
@@ -11,16 +11,18 @@ namespace muster::failover {
 
 class RolloutLimits {
  public:
-  // Pre: both outlive it.
+  // Pre: both arguments outlive this object.
   RolloutLimits(const ClusterState& state, const WorkloadRecord& record);
 
   [[nodiscard]] const Budget& budget() const { return budget_; }
-  // One more instance of the new revision is allowed beside `fresh` others.
+  // Whether one more instance of the new revision is allowed in addition to `fresh` others.
   [[nodiscard]] bool may_add(std::uint32_t fresh) const;
-  // What is placed when a new instance is not allowed; nothing: a new one all the same.
+  // The revision to place when no new instance is allowed. If nullopt, the new revision is used
+  // anyway.
   [[nodiscard]] std::optional<Revision> fallback() const;
-  // On every node: the rollout does not wait for it. `any_good`: some instance is ready, or new.
-  [[nodiscard]] bool is_set_aside(const Placement& copy, bool any_good = true) const;
+  // For `on: every node`: whether the rollout does not wait for this instance. `any_good`: some
+  // instance is ready or new.
+  [[nodiscard]] bool is_set_aside(const Placement& placement, bool any_good = true) const;
 
  private:
   const ClusterState& state_;
@@ -28,7 +30,7 @@ class RolloutLimits {
   Budget budget_;
 };
 
-// The node takes no new instance of this spec, and keeps the one that it has.
+// Whether a taint blocks new instances of this spec on the node, but lets the running one stay.
 [[nodiscard]] bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec);
 
 }  // namespace muster::failover

@@ -18,7 +18,8 @@ void SurgePlanner::surge(const WorkloadRecord& record) {
   if (!draft_.is_stuck()) draft_.placeable(record.spec.name);
 }
 
-// Only files differ, which running processes take in turn: old instances count as current ones.
+// Whether only files differ, which running processes reload in turn. Old instances then count as
+// current.
 static bool takes_turns(const WorkloadRecord& record, const Revision& stable) {
   Placement old;
   old.pins = stable.pins;
@@ -28,52 +29,54 @@ static bool takes_turns(const WorkloadRecord& record, const Revision& stable) {
 
 static bool has_no_new(const Tally& tally) { return tally.healthy == 0 && tally.unproven == 0; }
 
-static bool is_half_done(const Roll& roll, const Placement& copy) {
-  return roll.stable != 0 && copy.revision != roll.stable;
+static bool is_half_done(const WorkloadRollout& roll, const Placement& placement) {
+  return roll.stable != 0 && placement.revision != roll.stable;
 }
 
-// The new revision waits for another workload, or fits nowhere. Asking may mark the draft as stuck.
+// Whether the new revision waits for another workload or fits nowhere. May mark the draft as stuck.
 static bool is_blocked(const PlanDraft& draft, PlacementHolds& holds,
                        const WorkloadRecord& record) {
   return draft.is_unplaceable(record.spec.name) || !holds.why_not_yet(record).empty();
 }
 
-// An instance that has never served gives its room to a repair. The newest revision keeps one.
+// Stops an instance that does not serve, to make room for a repair. The newest revision keeps one.
 void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
-  const Copies& copies = draft_.copies_of(record);
-  if (!copies.stopping.empty()) return;
+  const InstanceSets& instances = draft_.instances_of(record);
+  if (!instances.stopping.empty()) return;
   Placements idle;
-  for (const Placements* some : {&copies.current, &copies.old}) {
-    for (const Placement* copy : *some) {
-      if (copy->revision != record.roll.stable && !works(*copy) && !copy->active && !done(*copy))
-        idle.push_back(copy);
+  for (const Placements* some : {&instances.current, &instances.old}) {
+    for (const Placement* placement : *some) {
+      if (placement->revision != record.roll.stable && !works(*placement) && !placement->active &&
+          !done(*placement))
+        idle.push_back(placement);
     }
   }
   if (record.roll.pause == Pause::No || idle.size() < 2)
-    std::erase_if(idle, [&](const Placement* copy) { return copy->revision == record.revision; });
-  std::erase_if(idle, [&](const Placement* copy) {
-    const Choice choice = draft_.occupancy().without({copy}, [&] {
+    std::erase_if(
+        idle, [&](const Placement* placement) { return placement->revision == record.revision; });
+  std::erase_if(idle, [&](const Placement* placement) {
+    const Choice choice = draft_.occupancy().without({placement}, [&] {
       return draft_.occupancy().choose_for(stable().spec, {.revision = stable().number});
     });
     return choice.node.empty() || choice.last_resort;
   });
-  if (!idle.empty()) draft_.stop(*given_up_first(idle, {}), "makes room for a repair");
+  if (!idle.empty()) draft_.stop(*first_to_stop(idle, {}), "makes room for a repair");
 }
 
 SurgeTally SurgePlanner::count(const WorkloadRecord& record) {
-  const Copies& copies = draft_.copies_of(record);
-  const Roll& roll = record.roll;
-  SurgeTally tally{limits_.budget(), tally_of(record, copies, draft_.nodes()),
-                   copies.current.size(), roll.free()};
+  const InstanceSets& instances = draft_.instances_of(record);
+  const WorkloadRollout& roll = record.roll;
+  SurgeTally tally{limits_.budget(), tally_of(record, instances, draft_.nodes()),
+                   instances.current.size(), roll.free()};
   tally.may_add = limits_.may_add(tally.instances.fresh);
   tally.passed_over = !roll.refused_on.empty();
   tally.is_blocked =
       roll.free() && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
-  tally.lost_stable = std::ranges::any_of(copies.lost, [&](const Placement* copy) {
-    return copy->revision == roll.stable && !copies.replaced.contains(copy->instance);
+  tally.lost_stable = std::ranges::any_of(instances.lost, [&](const Placement* placement) {
+    return placement->revision == roll.stable && !instances.replaced.contains(placement->instance);
   });
-  tally.has_left_over = std::ranges::any_of(copies.old, [&](const Placement* copy) {
-    return copy->revision != roll.stable && !works(*copy);
+  tally.has_left_over = std::ranges::any_of(instances.old, [&](const Placement* placement) {
+    return placement->revision != roll.stable && !works(*placement);
   });
   tally.has_fallback = stable_.has_value();
   tally.only_files_differ = stable_ && takes_turns(record, *stable_);
@@ -85,12 +88,13 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
   const SurgeStep wanted = wanted_step(tally);
   if (must_clear_left_over(tally)) {
     make_room_for_repair(record);
-    if (record.roll.pause != Pause::No || !draft_.copies_of(record).stopping.empty()) return false;
-    tally.current = draft_.copies_of(record).current.size();
+    if (record.roll.pause != Pause::No || !draft_.instances_of(record).stopping.empty())
+      return false;
+    tally.current = draft_.instances_of(record).current.size();
   }
   if (wanted == SurgeStep::Wait) return false;
-  PlacementHolds::Held held = holds_.held_back(record, draft_.copies_of(record));
-  const SurgeStep step = step_within_budget(wanted, tally, held.copies);
+  PlacementHolds::Held held = holds_.held_back(record, draft_.instances_of(record));
+  const SurgeStep step = step_within_budget(wanted, tally, held.instances);
   if (step == wanted) return place(record, step, tally);
   crowded_ = step == SurgeStep::WaitForRoom;
   if (step == SurgeStep::WaitForHeldInstance) draft_.wait(record, std::move(held.why));
@@ -99,8 +103,8 @@ bool SurgePlanner::surge_once(const WorkloadRecord& record) {
 }
 
 bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const SurgeTally& tally) {
-  const Copies& copies = draft_.copies_of(record);
-  const Placement* replaces = placer_.unreplaced(record, copies);
+  const InstanceSets& instances = draft_.instances_of(record);
+  const Placement* replaces = placer_.unreplaced(record, instances);
   const bool only_repairs = step == SurgeStep::RepairWithStable;
   const bool may_repair = step != SurgeStep::PlaceNew;
   const std::string awaited = only_repairs ? "" : holds_.why_not_yet(record);
@@ -113,13 +117,14 @@ bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const Sur
     return false;
   }
   const auto new_fits = [&] {
-    const PlacementRequest request = placer_.request_for(record, copies, replaces);
+    const PlacementRequest request = placer_.request_for(record, instances, replaces);
     return !draft_.occupancy().choose_for(record.spec, request).node.empty();
   };
   if (repairs_first || (may_repair && !new_fits())) {
-    if (replaces != nullptr && done(*replaces)) replaces = nullptr;  // a new one that was given up
+    // That is a new instance that was given up.
+    if (replaces != nullptr && done(*replaces)) replaces = nullptr;
     const Placement* lost =
-        replaces != nullptr ? replaces : placer_.unreplaced(record, copies, true);
+        replaces != nullptr ? replaces : placer_.unreplaced(record, instances, true);
     if (repair(record, step, tally, lost != nullptr && !done(*lost) ? lost : nullptr)) return true;
   }
   if (!awaited.empty()) draft_.wait(record, awaited);
@@ -133,7 +138,7 @@ bool SurgePlanner::repair(const WorkloadRecord& record, SurgeStep step, const Su
       placer_.choose(stable().spec, {.with_grounds = true, .revision = stable().number}, replaces);
   if (choice.node.empty() || choice.last_resort) return false;
   // The room that an old instance is leaving, or has just left, is for the new one.
-  if (step != SurgeStep::RepairWithStable && !draft_.copies_of(record).stopping.empty())
+  if (step != SurgeStep::RepairWithStable && !draft_.instances_of(record).stopping.empty())
     return false;
   if (tally.is_promoted && !repairs_after_promotion(tally) && choice.node != record.roll.refused_on)
     return false;
@@ -145,13 +150,13 @@ bool SurgePlanner::repair(const WorkloadRecord& record, SurgeStep step, const Su
 
 bool SurgePlanner::place_new(const WorkloadRecord& record, const SurgeTally& tally,
                              const Placement* replaces) {
-  const Placer::Step step = placer_.add_copy(record, replaces, true);
+  const Placer::Step step = placer_.add_instance(record, replaces, true);
   if (step != Placer::Step::NoRoom) return step == Placer::Step::Taken;
   crowded_ = true;
   const Budget& most = tally.budget;
   const bool frees =
       most.unavailable != 0 &&
-      std::ranges::any_of(draft_.copies_of(record).old,
+      std::ranges::any_of(draft_.instances_of(record).old,
                           [&](const auto* old) { return would_free_room(record, *old); }) &&
       (tally.instances.available + most.unavailable > most.wanted || tally.instances.unproven != 0);
   if (!frees && !placer_.preempt(record)) placer_.find_no_room(record);
@@ -169,72 +174,77 @@ bool SurgePlanner::would_free_room(const WorkloadRecord& record, const Placement
 
 void SurgePlanner::retire(const WorkloadRecord& record) {
   while (const Placement* victim = next_to_retire(record)) {
-    if (std::string why = why_spared(record, draft_.copies_of(record), *victim); !why.empty()) {
+    if (std::string why = why_spared(record, draft_.instances_of(record), *victim); !why.empty()) {
       return draft_.wait(record, std::move(why));
     }
-    const Tally tally = tally_of(record, draft_.copies_of(record), draft_.nodes());
+    const Tally tally = tally_of(record, draft_.instances_of(record), draft_.nodes());
     const bool on_trust = tally.healthy == 0 && tally.available <= limits_.budget().wanted &&
                           !draft_.nodes().moves(*victim) && victim->revision == record.roll.stable;
-    if (std::string why = on_trust ? why_not_broken(draft_, record, *victim) : ""; !why.empty())
+    if (std::string why = on_trust ? why_kept_running(draft_, record, *victim) : ""; !why.empty())
       return draft_.wait(record, std::move(why));
     const bool replaced = record.roll.free() || draft_.nodes().moves(*victim);
-    draft_.stop(*victim, replaced ? why_it_goes(draft_, record, *victim)
+    draft_.stop(*victim, replaced ? why_replaced(draft_, record, *victim)
                                   : "the rollout of revision " + std::to_string(record.revision) +
                                         " can do without it");
   }
 }
 
-// A canary is back with its node.
+// A canary becomes surplus when it returns with its node.
 const Placement* SurgePlanner::surplus_canary(const WorkloadRecord& record, const Tally& tally) {
-  const Copies& copies = draft_.copies_of(record);
+  const InstanceSets& instances = draft_.instances_of(record);
   if (record.roll.stage != Stage::Canary || tally.fresh <= limits_.budget().canaries ||
-      !copies.stopping.empty() || !stable_)
+      !instances.stopping.empty() || !stable_)
     return nullptr;
-  for (auto copy = copies.current.rbegin(); copy != copies.current.rend(); ++copy) {
-    if (is_new(record, **copy) && (*copy)->proof != Proof::Healthy) return *copy;
+  for (auto placement = instances.current.rbegin(); placement != instances.current.rend();
+       ++placement) {
+    if (is_new(record, **placement) && (*placement)->rollout_health != RolloutHealth::Healthy)
+      return *placement;
   }
   return nullptr;
 }
 
-OldInstance SurgePlanner::describe(const WorkloadRecord& record, const Placement& copy) {
-  const Copies& copies = draft_.copies_of(record);
-  const Roll& roll = record.roll;
-  return {.is_available = is_available(record, copy),
-          .is_dead = going_nowhere(copy) || done(copy),
-          .cannot_start = cannot_start(copy.status),
-          .must_move = draft_.nodes().moves(copy),
-          .is_replaced = copies.replaced.contains(copy.instance),
-          .frees_room =
-              !roll.free() && crowded_ && copies.stopping.empty() && would_free_room(record, copy),
-          // A paused rollback has nothing to fall back on, and is repaired with its own revision.
-          .is_abandoned = is_half_done(roll, copy) &&
-                          (roll.pause == Pause::No || (roll.like != 0 && going_nowhere(copy))),
-          .is_stand_in =
-              copy.revision == roll.stable && copy.placed_at >= record.applied_at && !done(copy),
-          .on_refusing_node = copy.node == roll.refused_on};
+OldInstance SurgePlanner::describe(const WorkloadRecord& record, const Placement& placement) {
+  const InstanceSets& instances = draft_.instances_of(record);
+  const WorkloadRollout& roll = record.roll;
+  return {
+      .is_available = is_available(record, placement),
+      .is_dead = is_failing(placement) || done(placement),
+      .cannot_start = cannot_start(placement.status),
+      .must_move = draft_.nodes().moves(placement),
+      .is_replaced = instances.replaced.contains(placement.instance),
+      .frees_room = !roll.free() && crowded_ && instances.stopping.empty() &&
+                    would_free_room(record, placement),
+      // A paused rollback has no fallback, and is repaired with its own revision.
+      .is_abandoned = is_half_done(roll, placement) &&
+                      (roll.pause == Pause::No || (roll.rollback_to != 0 && is_failing(placement))),
+      .is_stand_in = placement.revision == roll.stable &&
+                     placement.placed_at >= record.applied_at && !done(placement),
+      .on_refusing_node = placement.node == roll.refused_on};
 }
 
 const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
-  const Copies& copies = draft_.copies_of(record);
+  const InstanceSets& instances = draft_.instances_of(record);
   RetireTally tally{.budget = limits_.budget(),
-                    .instances = tally_of(record, copies, draft_.nodes()),
+                    .instances = tally_of(record, instances, draft_.nodes()),
                     .is_promoted = record.roll.free(),
-                    .has_current = !copies.current.empty()};
+                    .has_current = !instances.current.empty()};
   if (const Placement* canary = surplus_canary(record, tally.instances)) return canary;
-  for (const Placement* copy : copies.old) tally.old_unavailable += !is_available(record, *copy);
-  const auto rank = [&](const Placement* copy) {
-    return std::tuple(copy->active, !going_nowhere(*copy), !draft_.nodes().moves(*copy),
-                      !is_half_done(record.roll, *copy), !copies.replaced.contains(copy->instance),
-                      is_available(record, *copy), ~copy->instance);
+  for (const Placement* placement : instances.old)
+    tally.old_unavailable += !is_available(record, *placement);
+  const auto rank = [&](const Placement* placement) {
+    return std::tuple(placement->active, !is_failing(*placement), !draft_.nodes().moves(*placement),
+                      !is_half_done(record.roll, *placement),
+                      !instances.replaced.contains(placement->instance),
+                      is_available(record, *placement), ~placement->instance);
   };
   const Placement* victim = nullptr;
-  for (const Placement* copy : copies.old) {
-    const OldInstance old = describe(record, *copy);
+  for (const Placement* placement : instances.old) {
+    const OldInstance old = describe(record, *placement);
     if (!has_reason_to_end(tally, old)) continue;
     tally.is_blocked =
         !old.on_refusing_node && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
     if (retirement_of(tally, old) == Retirement::Keep) continue;
-    if (victim == nullptr || rank(copy) < rank(victim)) victim = copy;
+    if (victim == nullptr || rank(placement) < rank(victim)) victim = placement;
   }
   return victim;
 }

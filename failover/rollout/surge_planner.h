@@ -1,4 +1,4 @@
-// Exchanges the instances of an open rollout, within its surge and unavailability budget.
+// Replaces the instances of an open rollout, within its surge and unavailability budget.
 //
 // Core; lives while its workload is planned. surge_steps.h has the rules.
 #pragma once
@@ -31,10 +31,10 @@ class SurgePlanner {
   [[nodiscard]] bool place_new(const WorkloadRecord& record, const SurgeTally& tally,
                                const Placement* replaces);
   void make_room_for_repair(const WorkloadRecord& record);
-  [[nodiscard]] const Revision& stable() const;  // Pre: there is one
+  [[nodiscard]] const Revision& stable() const;  // Pre: stable_ is set
   [[nodiscard]] bool would_free_room(const WorkloadRecord& record, const Placement& old);
   [[nodiscard]] const Placement* surplus_canary(const WorkloadRecord& record, const Tally& tally);
-  [[nodiscard]] OldInstance describe(const WorkloadRecord& record, const Placement& copy);
+  [[nodiscard]] OldInstance describe(const WorkloadRecord& record, const Placement& placement);
   [[nodiscard]] const Placement* next_to_retire(const WorkloadRecord& record);
 
   PlanDraft& draft_;
@@ -42,7 +42,7 @@ class SurgePlanner {
   Placer& placer_;
   const RolloutLimits& limits_;
   const std::optional<Revision> stable_;  // RolloutLimits::fallback()
-  bool crowded_ = false;                  // a new instance waits for an old one to end
+  bool crowded_ = false;                  // a new instance waits for an old one to stop
 };
 
 }  // namespace muster::failover

@@ -9,7 +9,7 @@ bool uses_stable(const SurgeTally& tally) {
          (!tally.is_promoted || tally.passed_over || repairs_after_promotion(tally));
 }
 
-// An instance that has shown nothing yet stands in for none that is lost.
+// A new instance that is not healthy yet does not make up for a lost instance.
 bool is_short(const SurgeTally& tally) {
   const std::uint32_t doubted = uses_stable(tally) ? tally.instances.unproven : 0;
   return tally.instances.staying - doubted < tally.budget.wanted;
@@ -21,7 +21,7 @@ bool has_surplus(const RetireTally& tally) {
          all.staying - all.healthy - all.unproven > tally.budget.wanted;
 }
 
-// The rollout would place it again at once.
+// Whether the rollout would place this repair again as soon as it was stopped.
 bool is_needed_stand_in(const RetireTally& tally, const OldInstance& old) {
   const Tally& all = tally.instances;
   if (!old.is_stand_in || !tally.is_promoted || old.must_move) return false;
@@ -36,7 +36,7 @@ bool is_useless(const RetireTally& tally, const OldInstance& old) {
   return old.must_move && (old.is_replaced || (old.cannot_start && is_full));
 }
 
-// An old instance that is not ready may yet be, should the new revision be worse.
+// An unready old instance may still become ready, which matters if the new revision is worse.
 bool is_spare(const RetireTally& tally, const OldInstance& old) {
   const bool frees = (tally.is_promoted || old.frees_room) && !old.on_refusing_node;
   const std::uint32_t least = tally.budget.wanted - (frees ? tally.budget.unavailable : 0);
@@ -45,7 +45,7 @@ bool is_spare(const RetireTally& tally, const OldInstance& old) {
 
 }  // namespace
 
-// Until a new instance has proven itself, the new revision gets no more than the rollout's budget.
+// Until a new instance is healthy, the new revision gets no more instances than the budget allows.
 bool repairs_after_promotion(const SurgeTally& tally) {
   const Tally& all = tally.instances;
   if (!tally.is_promoted || all.healthy != 0) return false;

@@ -42,7 +42,7 @@ class Applying {
   Said operator()(const ForgetNode& c);
   Said operator()(const NodeCutOff& c);
   Said operator()(const SetConditions& c);
-  Said operator()(const NodeParting& c);
+  Said operator()(const NodeShutdownNotice& c);
   Said operator()(const ClusterFormed& c);
   Said operator()(const SetMaster& c);
   Said operator()(const ForgetMaster& c);
@@ -97,10 +97,10 @@ class Applying {
   // commands_alerts.cpp
   Said operator()(const AlertFiring& c);
   Said operator()(const AlertResolved& c);
-  Said operator()(const PutAlertDocument& c);
+  Said operator()(const PutAlertingConfig& c);
   Said operator()(const ChangeAlerts& c);
   Said operator()(const PostAlerts& c);
-  Said operator()(const NoteTelling& c);
+  Said operator()(const RecordNotification& c);
   Said operator()(const AcknowledgeAlert& c);
   Said operator()(const RecordOutages& c);
 
@@ -126,7 +126,7 @@ class Applying {
   // commands_secrets.cpp
   Said operator()(const PutSecret& c);
   Said operator()(const DeleteSecret& c);
-  Said operator()(const Reseal& c);
+  Said operator()(const Reencrypt& c);
   // commands_rollout.cpp
   Said operator()(const StepConfig& c);
   Said operator()(const SteerConfig& c);
@@ -168,13 +168,13 @@ class Applying {
   // The fencing token of the lease that was granted; 0: none was.
   [[nodiscard]] std::uint64_t token() const { return token_; }
   // False: the state was already as the command asks.
-  [[nodiscard]] bool changed() const { return !found_done_ || events_.has_written(); }
+  [[nodiscard]] bool changed() const { return !already_done_ || events_.has_written(); }
   void finish() { events_.finish(); }  // after the command
 
  private:
   // For the answer of a command that finds nothing to do.
   std::string unchanged(std::string answer) {
-    found_done_ = true;
+    already_done_ = true;
     return answer;
   }
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& reason);
@@ -187,7 +187,7 @@ class Applying {
   }
   Said put_workload(const PutWorkload& c);  // without a look at other workloads
   [[nodiscard]] Status check_neighbors(const WorkloadSpec& spec) const {
-    return check_beside_others(spec).and_then([&] { return check_service(spec); });
+    return check_workload_conflicts(spec).and_then([&] { return check_service(spec); });
   }
   // These two: without a look at other checks.
   Said put_check(const CheckSpec& spec);
@@ -197,7 +197,7 @@ class Applying {
   Said apply_documents(const ApplyManifest& c);  // may leave the state half changed
   // Appends to `results`. With Error::precondition_failed, the text is in Consul's words.
   [[nodiscard]] Status run_operation(const KeyOperation& operation, std::string& results);
-  void note_start(const Placement& copy);
+  void note_start(const Placement& placement);
   void on_promoted(InstanceId instance, std::uint64_t token);
   [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }
   // revising.cpp
@@ -207,19 +207,20 @@ class Applying {
     WorkloadSpec spec;
     Pins pins;
     std::string comment{};
-    std::uint64_t like = 0;  // with Revert: Roll::like and Roll::why
+    std::uint64_t like = 0;  // with Revert: WorkloadRollout::rollback_to and ::why
     std::string why{};
   };
   void revise(WorkloadRecord& record, const Change& change);  // its next revision
   // That revision would be beyond a limit of the cluster: Exhausted.
   [[nodiscard]] Status check_limits(const Change& change) const;
-  [[nodiscard]] Revision as_past(const WorkloadRecord& record, const Change& change) const;
+  [[nodiscard]] Revision to_past_revision(const WorkloadRecord& record, const Change& change) const;
   void remember(const std::string& workload, const Revision& past, std::uint64_t stable);
-  // Makes the copies whose revisions are in `same` copies of its present one, all `but` these and
+  // Makes the copies whose revisions are in `same` copies of its present one, except `excluded` and
   // those that cannot go on with its files. `trusted`: those that are ready are healthy.
   void adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
-             const std::set<InstanceId>& but, bool trusted);
-  void open_roll(WorkloadRecord& record, const Change& change, std::uint64_t stable, bool returns);
+             const std::set<InstanceId>& excluded, bool trusted);
+  void start_rollout(WorkloadRecord& record, const Change& change, std::uint64_t stable,
+                     bool returns);
   // Why this has failed when it was last rolled out; empty: it has not.
   [[nodiscard]] std::string failure_of(const WorkloadRecord& record, const WorkloadSpec& spec,
                                        const Pins& pins) const;
@@ -232,11 +233,11 @@ class Applying {
   std::string resume(WorkloadRecord& record);
   // commands_counts.cpp; before the record has that spec.
   static void recount(WorkloadRecord& record, const Change& change);
-  std::string set_count(WorkloadRecord& record, Count count, const std::string& why);
+  std::string set_count(WorkloadRecord& record, ReplicaCount count, const std::string& why);
   // commands_jobs.cpp
-  void retime(const WorkloadSpec& before, const WorkloadRecord& record, Cause cause);
+  void update_job_record(const WorkloadSpec& before, const WorkloadRecord& record, Cause cause);
   std::string begin_run(const WorkloadSpec& spec, WallTime scheduled, bool replaces);
-  void end_task(const WorkloadSpec& spec, JobRun& run, const TaskNews& news);
+  void end_task(const WorkloadSpec& spec, JobRun& run, const TaskResult& result);
   void end_run(const std::string& name, JobRun& run, RunState state);
   // commands_marks.cpp
   void end_move();  // of a rebalance
@@ -246,7 +247,7 @@ class Applying {
   bool take_over(Placement& placement);  // from the one that it replaces; true: that was given up
   // commands_failover.cpp
   // What it claims or waits for does not go with the other workloads: Conflict.
-  [[nodiscard]] Status check_beside_others(const WorkloadSpec& spec) const;
+  [[nodiscard]] Status check_workload_conflicts(const WorkloadSpec& spec) const;
   void count_move(const Placement& placement);   // if a failure has forced it
   void stop_others(const Placement& placement);  // than this exclusive one
   Said activate(InstanceId instance, const std::string& reason, std::vector<std::string> grounds);
@@ -259,7 +260,7 @@ class Applying {
   // commands_config.cpp
   [[nodiscard]] Result<SetVersion> version_of(const PutConfig& c) const;  // that it asks for
   [[nodiscard]] Status check_users(const PutConfig& c, const SetVersion& next) const;
-  [[nodiscard]] Status check_room(std::uint64_t more_bytes, bool one_more_of_too_many) const;
+  [[nodiscard]] Status check_room(std::uint64_t more_bytes, bool exceeds_count_limit) const;
   void keep(const PutConfig& c, SetVersion next);
   void release(const SetVersion& version);  // its contents
   // The versions of a set, or of a secret, that somebody has, each with one who does.
@@ -267,7 +268,7 @@ class Applying {
                                                             bool secret) const;
   // Gives every workload the newest versions of these, in one revision. Returns a text about it.
   std::string repin(const std::vector<std::string>& changed, bool secret);
-  void files_events(const std::vector<InstanceStatus>& statuses);  // before they are taken
+  void add_file_events(const std::vector<InstanceStatus>& statuses);  // before they are taken
   // commands_rollout.cpp
   std::string roll_out(std::uint64_t version, const NodeName& canary);  // returns likewise
   // commands_alerts.cpp
@@ -305,7 +306,7 @@ class Applying {
   std::uint32_t version_;
   EventWriter events_;
   std::uint64_t token_ = 0;
-  bool found_done_ = false;
+  bool already_done_ = false;
 };
 
 inline constexpr std::uint32_t kFormerSince = 4;  // version that knows what earlier revisions run

@@ -6,23 +6,23 @@
 namespace muster::failover {
 
 Status check_dependencies_of(const ClusterState& state, const std::string& name,
-                             std::set<std::string_view>& sound) {
+                             std::set<std::string_view>& validated) {
   struct Visit {
     const CheckSpec* spec;
-    std::size_t next = 0;  // among its dependencies
+    std::size_t next = 0;  // index of the next dependency to visit
   };
   std::vector<Visit> path{{&state.checks.at(name).spec}};
   std::set<std::string_view> on_path{name};
   while (!path.empty()) {
     const CheckSpec& spec = *path.back().spec;
     if (path.back().next == spec.depends_on.size()) {
-      sound.insert(spec.name);
+      validated.insert(spec.name);
       on_path.erase(spec.name);
       path.pop_back();
       continue;
     }
     const std::string& other = spec.depends_on[path.back().next++];
-    if (sound.contains(other)) continue;
+    if (validated.contains(other)) continue;
     const auto found = state.checks.find(other);
     const std::string relation = "dependsOn: " + spec.name + " depends on " + other;
     if (found == state.checks.end()) return fail(Code::Conflict, relation + ", which is no check");

@@ -1,6 +1,7 @@
-// The rules that concern several checks: their dependencies, and the room on the status page.
+// Validates the rules that involve several checks: their dependencies, and the size limit of the
+// status page.
 //
-// Pure. Each function looks at the state after a change.
+// Pure. Each function examines the state after a change.
 #pragma once
 
 #include <set>
@@ -11,13 +12,13 @@
 
 namespace muster::failover {
 
-// Conflict: the check depends on one that does not exist, or is part of a cycle. `sound` has the
-// checks that were found good so far, and grows.
+// Fails with Conflict if the check depends on a check that does not exist, or is part of a cycle.
+// `validated` holds the checks that have passed so far, and this call adds to it.
 [[nodiscard]] Status check_dependencies_of(const ClusterState& state, const std::string& name,
-                                           std::set<std::string_view>& sound);
-// Conflict: some check depends on one that does not exist.
+                                           std::set<std::string_view>& validated);
+// Fails with Conflict if any check depends on a check that does not exist.
 [[nodiscard]] Status check_dependencies_exist(const ClusterState& state);
-// Exhausted: more than kPublicNamesMax checks and workloads have a public name.
+// Fails with Exhausted if more than kPublicNamesMax checks and workloads have a public name.
 [[nodiscard]] Status check_public_names(const ClusterState& state);
 
 }  // namespace muster::failover

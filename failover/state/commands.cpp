@@ -107,7 +107,8 @@ Status check_comment(std::string_view what, std::string_view text, std::size_t m
 
 Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& command) {
   state.index = std::max(state.index, index);
-  if (state.version < kHealingSince && command.version >= kHealingSince) suppose_readiness(state);
+  if (state.version < kHealingSince && command.version >= kHealingSince)
+    assume_past_readiness(state);
   state.version = std::max(state.version, command.version);
   if (!command.request.empty()) {
     if (const auto done = state.requests.find(command.request)) return answer_of(*done, command);

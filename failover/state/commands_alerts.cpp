@@ -74,8 +74,8 @@ Applying::Said Applying::operator()(const AlertResolved& c) {
   return "alert resolved";
 }
 
-Applying::Said Applying::operator()(const PutAlertDocument& c) {
-  AlertDocument& document = state_.alerting;
+Applying::Said Applying::operator()(const PutAlertingConfig& c) {
+  StoredAlertingConfig& document = state_.alerting;
   if (c.text == document.text) return unchanged("the document for alerts is unchanged");
   document = {c.text, document.revision + 1, at_, by_.name};
   if (const auto set = state_.sets.find(kAlertsSet); c.text.empty() && set != state_.sets.end()) {
@@ -134,9 +134,10 @@ void Applying::end(const std::string& id, AlertSource source, WallTime at,
   const auto found = alerts.find(id);
   if (found == alerts.end() || found->second.over) return;
   const AlertSource whose = found->second.source;
-  if (whose != source && (whose != AlertSource::Unsaid || source != AlertSource::Cluster)) return;
+  if (whose != source && (whose != AlertSource::Unspecified || source != AlertSource::Cluster))
+    return;
   changed.push_back(found->second);
-  if (found->second.told.empty() && whose != AlertSource::Unsaid) {
+  if (found->second.notifications.empty() && whose != AlertSource::Unspecified) {
     state_.alerts.erase(id);
     return;
   }
@@ -193,33 +194,33 @@ Applying::Said Applying::operator()(const PostAlerts& c) {
          std::to_string(kAlertsKeptMax) + " at most";
 }
 
-Applying::Said Applying::operator()(const NoteTelling& c) {
-  if (c.what == Telling::Failed) {
+Applying::Said Applying::operator()(const RecordNotification& c) {
+  if (c.what == NotificationStep::Failed) {
     events_.add("notification-failed", {"receiver", c.receiver}, {{"reason", one_line_of(c.why)}});
   }
   std::vector<AlertRecord> escalated;
   for (const std::string& id : c.fingerprints) {
     AlertRecord* alert = state_.alerts.edit(id);
     if (alert == nullptr) continue;
-    if (alert->source == AlertSource::Unsaid) alert->source = AlertSource::Cluster;
-    std::vector<AlertTold>& all = alert->told;
+    if (alert->source == AlertSource::Unspecified) alert->source = AlertSource::Cluster;
+    std::vector<NotificationRecord>& all = alert->notifications;
     auto told = std::find_if(all.begin(), all.end(),
-                             [&](const AlertTold& one) { return one.flow == c.flow; });
-    if (c.what == Telling::Failed) {
+                             [&](const NotificationRecord& one) { return one.flow == c.flow; });
+    if (c.what == NotificationStep::Failed) {
       if (told != all.end() && told->accepted_at == WallTime{}) told->problem = c.why;
       continue;
     }
-    if (c.what == Telling::Over) {
+    if (c.what == NotificationStep::Finished) {
       if (told != all.end()) all.erase(told);
       if (alert->over && all.empty()) state_.alerts.erase(id);
       continue;
     }
     if (told == all.end()) {
-      if (all.size() >= kAlertToldMax) all.erase(all.begin());
+      if (all.size() >= kNotificationRecordsMax) all.erase(all.begin());
       told = all.insert(all.end(), {c.flow, c.at, {}});
       if (c.escalates) escalated.push_back(*alert);
     }
-    told->accepted_at = c.what == Telling::Accepted ? c.at : WallTime{};
+    told->accepted_at = c.what == NotificationStep::Accepted ? c.at : WallTime{};
     told->problem = c.why;
   }
   alert_events("alert-escalated", escalated, c.receiver);
@@ -230,7 +231,7 @@ Applying::Said Applying::operator()(const AcknowledgeAlert& c) {
   if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
     return tl::unexpected(ok.error());
   }
-  const auto id = alert_meant(state_, c.id);
+  const auto id = find_firing_alert(state_, c.id);
   if (!id) return tl::unexpected(id.error());
   AlertRecord& alert = *state_.alerts.edit(*id);
   alert.acknowledged = {at_ + std::chrono::duration_cast<std::chrono::milliseconds>(c.time),

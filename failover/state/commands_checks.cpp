@@ -1,4 +1,4 @@
-// What the commands about checks do.
+// Applies the commands for checks.
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +9,7 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::size_t kNodeEventsMax = 10;  // of one change
+constexpr std::size_t kNodeEventsMax = 10;  // per change of a check
 
 tl::unexpected<Error> no_check(const std::string& name) {
   return fail(Code::NotFound,
@@ -29,8 +29,8 @@ Applying::Said Applying::operator()(const PutCheck& c) {
   if (c.spec.depends_on.empty() && c.spec.public_name.empty()) return put_check(c.spec);
   const ClusterState before = state_;
   Said said = put_check(c.spec);
-  std::set<std::string_view> sound;
-  Status ok = said ? check_dependencies_of(state_, c.spec.name, sound) : Status();
+  std::set<std::string_view> validated;
+  Status ok = said ? check_dependencies_of(state_, c.spec.name, validated) : Status();
   if (ok && !c.spec.public_name.empty()) ok = check_public_names(state_);
   if (ok) return said;
   state_ = before;
@@ -62,7 +62,7 @@ void Applying::store_check(const CheckSpec& spec) {
   const bool is_new = !state_.checks.contains(spec.name);
   CheckRecord& record = state_.checks[spec.name];
   state_.registered_bytes += listed_bytes(spec) - listed_bytes(record.spec);
-  // No node would correct the state that it had.
+  // A check that becomes a heartbeat check is reset, because no node would correct its old state.
   const bool becomes_heartbeat = is_pinged(spec) && !is_pinged(record.spec);
   const bool is_rescheduled =
       options_of(spec.probe).schedule != options_of(record.spec.probe).schedule ||
@@ -71,7 +71,8 @@ void Applying::store_check(const CheckSpec& spec) {
   if (is_new || becomes_heartbeat) record.since = at_;
   if (!is_pinged(spec)) record.pinged_at = record.started_at = {};
   record.job_failed = record.job_failed && is_pinged(spec);
-  // Otherwise each change would postpone the failure of a heartbeat check that was never pinged.
+  // Other changes keep the time, or each would postpone the failure of a heartbeat check that was
+  // never pinged.
   if (becomes_heartbeat || is_rescheduled || !is_pinged(spec)) record.applied_at = at_;
   record.spec = spec;
   record.version = index_;
@@ -113,7 +114,7 @@ Applying::Said Applying::operator()(const PingCheck& c) {
   CheckRecord& record = state_.checks[c.name];
   record.version = index_;
   if (c.event == JobEvent::Started) {
-    // Of runs that never end the first one counts, so a new start resolves no failure.
+    // If runs never finish, the first start counts. A new start therefore resolves no failure.
     if (record.started_at == WallTime{}) record.started_at = sent;
     return "the job of check " + c.name + " has started";
   }
@@ -138,7 +139,7 @@ Applying::Said Applying::operator()(const ChangeChecks& c) {
 
 void Applying::change_check(CheckRecord& record, const CheckChange& change) {
   const EventSubject subject{"check", change.name};
-  // That a new check passes is no news: thousands may be applied at once.
+  // A new check that passes gets no event, because thousands may be applied at once.
   const CheckState before = record.has_result() ? record.state : CheckState::Passing;
   const bool per_node = is_per_node(record.spec);
   if (change.state != before) {

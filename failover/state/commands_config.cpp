@@ -1,4 +1,4 @@
-// What the commands about sets of files do, and what that does to the workloads that use them.
+// Applies the commands for config sets, and updates the workloads that use those sets.
 #include <algorithm>
 #include <utility>
 
@@ -15,7 +15,7 @@ tl::unexpected<Error> no_set(const std::string& name) {
               "no set is named \"" + name + "\": `muster config list` lists those there are");
 }
 
-// Of a file of the version that `c` makes.
+// Returns the template names of a file in the version that `c` creates.
 const TemplateNames& names_of(const ClusterState& state, const PutConfig& c,
                               const std::string& sha256) {
   const auto put = std::find_if(c.files.begin(), c.files.end(),
@@ -27,19 +27,21 @@ bool is_of(const Pin& pin, const std::string& name, bool secret) {
   return (pin.source == FileSource::Secret) == secret && set_of(pin.name) == name;
 }
 
-// A certificate that is put before its key is rolled back. It gets another try with the key.
-bool awaits_its_pair(const ClusterState& state, const WorkloadRecord& record, const Pin& pin,
-                     WallTime at) {
+// A certificate that is stored before its key is rolled back. It is tried again when the key is
+// stored.
+bool awaits_paired_secret(const ClusterState& state, const WorkloadRecord& record, const Pin& pin,
+                          WallTime at) {
   constexpr auto kPairWithin = std::chrono::hours(1);
-  const bool rolled_back = record.roll.like != 0 && !record.roll.why.empty();
+  const bool rolled_back = record.roll.rollback_to != 0 && !record.roll.why.empty();
   if (!rolled_back || pin.source != FileSource::Secret) return false;
   const auto secret = state.secrets.find(pin.name);
   return secret != state.secrets.end() && at < secret->second.versions.back().at + kPairWithin;
 }
 
-// The first file or directory of `set` that the workload has, and `next` lacks; empty: none.
-std::string lost_file(const WorkloadRecord& record, const std::string& set,
-                      const SetVersion& next) {
+// Returns the first file or directory of `set` that the workload uses and `next` lacks. Empty if
+// there is none.
+std::string first_missing_file(const WorkloadRecord& record, const std::string& set,
+                               const SetVersion& next) {
   std::set<std::pair<FileSource, std::string>> lost;
   for (const auto& [name, file] : record.spec.files) {
     if (file.source == FileSource::Secret || set_of(file.from) != set) continue;
@@ -53,7 +55,8 @@ std::string lost_file(const WorkloadRecord& record, const std::string& set,
   return lost.empty() ? "" : lost.begin()->second;
 }
 
-// Ten versions of a large set would leave no room for an eleventh. Null: none has to go.
+// Returns an old version to delete, or null if the history is small enough. Without this limit, ten
+// versions of a large config set would leave no room for an eleventh.
 const SetVersion* surplus_version(const ClusterState& state, const std::string& set,
                                   const std::map<std::uint64_t, std::string>& used) {
   constexpr std::uint64_t kHistoryBytesMax = 3 * kSetBytesMax;
@@ -72,7 +75,7 @@ const SetVersion* surplus_version(const ClusterState& state, const std::string& 
   return unused == versions.end() - 1 ? nullptr : &*unused;
 }
 
-bool says_nothing(const ClusterState& state, const SetVersion* version) {
+bool has_only_blank_files(const ClusterState& state, const SetVersion* version) {
   return version == nullptr ||
          std::all_of(version->files.begin(), version->files.end(), [&](const auto& file) {
            return state.contents.at(file.second).bytes->find_first_not_of(" \t\r\n") ==
@@ -84,10 +87,10 @@ bool says_nothing(const ClusterState& state, const SetVersion* version) {
 
 Result<SetVersion> Applying::version_of(const PutConfig& c) const {
   const SetVersion* newest = newest_version(state_, c.name);
-  const std::uint64_t there = newest != nullptr ? newest->version : 0;
-  if (c.expected && *c.expected != there) {
+  const std::uint64_t current = newest != nullptr ? newest->version : 0;
+  if (c.expected && *c.expected != current) {
     return tl::unexpected(Error{Code::Conflict,
-                                "set " + c.name + " is at version " + std::to_string(there) +
+                                "set " + c.name + " is at version " + std::to_string(current) +
                                     ", not " + std::to_string(*c.expected) +
                                     ": nothing was changed",
                                 events_.is_typed()});
@@ -95,7 +98,7 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
   if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
     return tl::unexpected(ok.error());
   }
-  SetVersion next{there + 1, at_, by_.name, c.comment, {}, c.shown, c.secrets};
+  SetVersion next{current + 1, at_, by_.name, c.comment, {}, c.shown, c.secrets};
   if (!c.like) {
     if (Status ok = check_files(c.files); !ok) return tl::unexpected(ok.error());
     for (const PutFile& file : c.files) {
@@ -106,11 +109,12 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
     return next;
   }
   if (newest == nullptr) return no_set(c.name);
-  // Of agents, the one before may never have been good.
+  // For the set `agents`, the previous version may never have been good, so the last good version
+  // is preferred.
   const std::uint64_t good = c.name == kAgentsSet ? state_.rollout.before : 0;
-  const std::uint64_t wanted = *c.like != 0                 ? *c.like
-                               : good != 0 && good != there ? good
-                                                            : there - 1;
+  const std::uint64_t wanted = *c.like != 0                   ? *c.like
+                               : good != 0 && good != current ? good
+                                                              : current - 1;
   const SetVersion* old = version_in(std::as_const(state_).sets.at(c.name), wanted);
   if (old == nullptr) {
     return fail(Code::NotFound, "set " + c.name + " has no version " +
@@ -133,7 +137,7 @@ Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
       return fail(Code::Conflict, "it names secret " + secret +
                                       ", and there is none: `muster secret put` it first");
     }
-    // It may be the URL to which the masters send other credentials.
+    // The secret may be the URL to which the masters send other credentials.
     if (known->second.versions.back().by_operator) {
       return fail(Code::Conflict,
                   "it names secret " + secret +
@@ -156,7 +160,7 @@ Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
   for (const auto& [name, record] : state.workloads) {
     const auto uses = [&](const Pin& pin) { return is_of(pin, c.name, false); };
     if (std::ranges::none_of(record.pins, uses)) continue;
-    if (const std::string lost = lost_file(record, c.name, next); !lost.empty()) {
+    if (const std::string lost = first_missing_file(record, c.name, next); !lost.empty()) {
       std::string text = "workload " + name + " uses ";
       text += lost;
       text += ", which is not among these files: a version is the whole set; nothing was changed";
@@ -167,8 +171,8 @@ Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
   return {};
 }
 
-Status Applying::check_room(std::uint64_t more_bytes, bool one_more_of_too_many) const {
-  if (one_more_of_too_many) {
+Status Applying::check_room(std::uint64_t more_bytes, bool exceeds_count_limit) const {
+  if (exceeds_count_limit) {
     return fail(Code::Exhausted, "there are " + std::to_string(kSetsMax) +
                                      " already, more are not allowed: delete one first");
   }
@@ -199,20 +203,20 @@ void Applying::release(const SetVersion& version) {
 std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, bool secret) const {
   const ClusterState& state = state_;
   std::map<std::uint64_t, std::string> used;
-  const auto note = [&](const Pins& pins, const auto& who) {
+  const auto note = [&](const Pins& pins, const auto& describe_user) {
     for (const Pin& pin : pins) {
       if (is_of(pin, name, secret) && pin.version != 0 && !used.contains(pin.version))
-        used.emplace(pin.version, who());
+        used.emplace(pin.version, describe_user());
     }
   };
   for (const auto& one : state.workloads) {
-    const auto who = [&] { return "workload " + one.first; };
-    note(one.second.pins, who);
+    const auto describe_user = [&] { return "workload " + one.first; };
+    note(one.second.pins, describe_user);
     if (const std::optional<Revision> stable = stable_of(state, one.second))
-      note(stable->pins, who);
+      note(stable->pins, describe_user);
   }
   for (const auto& one : state.placements) {
-    // What is lost and unwanted is only ever told to end.
+    // An instance that is lost and no longer wanted only ever gets the order to stop.
     if (one.second.lost && one.second.wanted == Wanted::Stop) continue;
     note(one.second.pins, [&] { return about(one.second); });
   }
@@ -224,12 +228,13 @@ std::string Applying::repin(const std::vector<std::string>& changed, bool secret
   std::string listed;
   for (const std::string& name : changed) listed += (listed.empty() ? "" : ", ") + name;
   const auto pins_for = [&](const WorkloadRecord& record) {
-    Pins kept = record.pins;  // one that was reverted keeps what it has of others
+    // A workload that was rolled back keeps its versions of the other sets and secrets.
+    Pins kept = record.pins;
     for (const std::string& name : changed)
       std::erase_if(kept, [&](const Pin& pin) { return is_of(pin, name, secret); });
     if (secret && kept.size() != record.pins.size() && version_ >= kSitesSince)
       std::erase_if(kept,
-                    [&](const Pin& pin) { return awaits_its_pair(state_, record, pin, at_); });
+                    [&](const Pin& pin) { return awaits_paired_secret(state_, record, pin, at_); });
     return pins_of(state_, record.spec, kept);
   };
   std::vector<std::string> names;
@@ -290,7 +295,7 @@ Applying::Said Applying::operator()(const PutConfig& c) {
                   [number = old->version](const SetVersion& one) { return one.version == number; });
   }
   if (c.name != kAlertsSet) return text;
-  return (*this)(PutAlertDocument{*std::as_const(state_).contents.at(first).bytes});
+  return (*this)(PutAlertingConfig{*std::as_const(state_).contents.at(first).bytes});
 }
 
 Applying::Said Applying::operator()(const DeleteConfig& c) {
@@ -302,9 +307,9 @@ Applying::Said Applying::operator()(const DeleteConfig& c) {
     user = "the masters: `muster alerts withdraw` takes it away";
   } else if (c.name == kAgentsSet) {
     const bool idle = !state.rollout.under_way() &&
-                      says_nothing(state, version_in(set->second, state.rollout.good()));
+                      has_only_blank_files(state, version_in(set->second, state.rollout.good()));
     if (!idle) {
-      user = state.rollout.under_way() && says_nothing(state, &set->second.versions.back())
+      user = state.rollout.under_way() && has_only_blank_files(state, &set->second.versions.back())
                  ? "the agents: its empty version is on its way; wait, or `muster config promote`"
                  : "the agents: put an empty file first, which goes out in steps";
     }
@@ -319,47 +324,48 @@ Applying::Said Applying::operator()(const DeleteConfig& c) {
 }
 
 Applying::Said Applying::operator()(const GrantTurn& c) {
-  Placement* copy = state_.placements.edit(c.instance);
-  if (copy == nullptr) return gone(c.instance);
-  const auto record = state_.workloads.find(copy->workload);
-  if (record == state_.workloads.end()) return no_workload(copy->workload);
+  Placement* placement = state_.placements.edit(c.instance);
+  if (placement == nullptr) return gone(c.instance);
+  const auto record = state_.workloads.find(placement->workload);
+  if (record == state_.workloads.end()) return no_workload(placement->workload);
   const bool versions =
-      copy->revision == record->second.revision && copy->pins != record->second.pins;
-  if (versions) copy->pins = record->second.pins;
+      placement->revision == record->second.revision && placement->pins != record->second.pins;
+  if (versions) placement->pins = record->second.pins;
   if (versions && keeps_revisions()) {
-    copy->proof = Proof::None;
-    copy->restarts_before = copy->setbacks();
+    placement->rollout_health = RolloutHealth::None;
+    placement->restarts_before = placement->setbacks();
   }
-  if (c.awaited) ++copy->turn;
-  return events_.announce(versions ? "files-turn.revision" : "files-turn", *copy,
-                          {{"revision", std::to_string(copy->revision)}});
+  if (c.awaited) ++placement->turn;
+  return events_.announce(versions ? "files-turn.revision" : "files-turn", *placement,
+                          {{"revision", std::to_string(placement->revision)}});
 }
 
-// One event for all copies of a workload that say the same at once: there may be thousands.
-void Applying::files_events(const std::vector<InstanceStatus>& statuses) {
+// Adds one event for all instances of a workload that report the same thing at once, because there
+// may be thousands.
+void Applying::add_file_events(const std::vector<InstanceStatus>& statuses) {
   std::map<std::tuple<std::string, bool, std::string>, std::vector<const Placement*>> alike;
   for (const InstanceStatus& status : statuses) {
     if (status.files == FilesStatus{}) continue;
     const auto found = state_.placements.find(status.instance);
     if (found == state_.placements.end()) continue;
-    const Placement& copy = found->second;
+    const Placement& placement = found->second;
     const FilesStatus& now = status.files;
-    if (!now.changed.empty() && now.changed_at != copy.status.files.changed_at) {
-      alike[{copy.workload, false, now.changed}].push_back(&copy);
+    if (!now.changed.empty() && now.changed_at != placement.status.files.changed_at) {
+      alike[{placement.workload, false, now.changed}].push_back(&placement);
     }
-    if (!now.kept.empty() && now.kept != copy.status.files.kept) {
-      alike[{copy.workload, true, now.kept}].push_back(&copy);
+    if (!now.kept.empty() && now.kept != placement.status.files.kept) {
+      alike[{placement.workload, true, now.kept}].push_back(&placement);
     }
   }
-  for (const auto& [what, copies] : alike) {
+  for (const auto& [what, placements] : alike) {
     const auto& [workload, kept, text] = what;
     const std::string kind = kept ? "files-kept" : "files-changed";
     const EventFields::value_type detail(kept ? "reason" : "files", text);
-    if (copies.size() == 1) {
-      events_.add(kind, *copies.front(), {detail});
+    if (placements.size() == 1) {
+      events_.add(kind, *placements.front(), {detail});
     } else {
       events_.add(kind + ".several", {"workload", workload},
-                  {detail, {"count", std::to_string(copies.size())}});
+                  {detail, {"count", std::to_string(placements.size())}});
     }
   }
 }

@@ -1,4 +1,5 @@
-// What says how many copies a workload has, beside its spec.
+// Applies the commands that set a workload's instance count apart from its spec: manual scaling and
+// autoscaling.
 #include <algorithm>
 #include <utility>
 
@@ -8,13 +9,13 @@
 namespace muster::failover {
 namespace {
 
-std::uint32_t within(const ScaleSpec& scale, std::uint32_t copies) {
-  return std::max(scale.min, std::min(copies, scale.max));
+std::uint32_t clamp_to_scale(const ScaleSpec& scale, std::uint32_t replicas) {
+  return std::max(scale.min, std::min(replicas, scale.max));
 }
 
 }  // namespace
 
-// A workload that gets an autoscaler keeps the copies that it has.
+// A workload that gets an autoscaler keeps its current number of instances.
 void Applying::recount(WorkloadRecord& record, const Change& change) {
   const WorkloadSpec& spec = change.spec;
   if (!spec.scale) {
@@ -24,15 +25,17 @@ void Applying::recount(WorkloadRecord& record, const Change& change) {
   }
   if (record.spec.scale && record.count && record.count->pinned) return;
   const bool counted = !record.spec.name.empty() && why_not_scalable(record.spec).empty();
-  record.count = Count{within(*spec.scale, counted ? record.replicas() : spec.replicas)};
+  record.count =
+      ReplicaCount{clamp_to_scale(*spec.scale, counted ? record.replicas() : spec.replicas)};
 }
 
-std::string Applying::set_count(WorkloadRecord& record, Count count, const std::string& why) {
+std::string Applying::set_count(WorkloadRecord& record, ReplicaCount count,
+                                const std::string& why) {
   const std::uint32_t before = record.replicas();
   if (before == 0 && record.roll.open()) record.roll.progress_at = at_;
-  const std::string copies = std::to_string(count.copies);
-  const std::string previous = before == count.copies ? "" : std::to_string(before);
-  const EventWriter::Fields fields{{"count", copies}, {"previous", previous}, {"reason", why}};
+  const std::string count_text = std::to_string(count.replicas);
+  const std::string previous = before == count.replicas ? "" : std::to_string(before);
+  const EventWriter::Fields fields{{"count", count_text}, {"previous", previous}, {"reason", why}};
   const EventSubject subject{"workload", record.spec.name};
   if (std::exchange(record.count, count) != count) events_.add("scaled", subject, fields);
   return unchanged(EventWriter::answer("scaled", subject, fields));
@@ -45,19 +48,20 @@ Applying::Said Applying::operator()(const ScaleWorkload& c) {
   if (const std::string_view why = why_not_scalable(spec); !why.empty()) {
     return fail(Code::Conflict, c.workload + " cannot be scaled: " + std::string(why));
   }
-  if (!c.copies) {
+  if (!c.replicas) {
     if (!spec.scale) return fail(Code::Conflict, c.workload + " has no `scale:` in its file");
-    return set_count(*record, {within(*spec.scale, record->replicas())}, "its autoscaler counts");
+    return set_count(*record, {clamp_to_scale(*spec.scale, record->replicas())},
+                     "its autoscaler counts");
   }
-  if (*c.copies > kCopiesMax) {
+  if (*c.replicas > kWorkloadInstancesMax) {
     return fail(Code::InvalidArgument,
-                "a workload has at most " + std::to_string(kCopiesMax) + " copies");
+                "a workload has at most " + std::to_string(kWorkloadInstancesMax) + " copies");
   }
   if (enforces_limits()) {
-    const Status ok = check_workload_limits(state_, spec, *c.copies);
+    const Status ok = check_workload_limits(state_, spec, *c.replicas);
     if (!ok) return tl::unexpected(ok.error());
   }
-  return set_count(*record, {*c.copies, true},
+  return set_count(*record, {*c.replicas, true},
                    spec.scale ? "so it stays until `muster scale " + c.workload + " auto`"
                               : "so it stays until it is applied again");
 }
@@ -66,8 +70,8 @@ Applying::Said Applying::operator()(const Autoscale& c) {
   const auto found = std::as_const(state_).workloads.find(c.workload);
   if (found == state_.workloads.end()) return no_workload(c.workload);
   const WorkloadRecord& known = found->second;
-  if (!known.spec.scale || known.count != Count{c.from} ||
-      within(*known.spec.scale, c.to) != c.to) {
+  if (!known.spec.scale || known.count != ReplicaCount{c.from} ||
+      clamp_to_scale(*known.spec.scale, c.to) != c.to) {
     return fail(Code::Conflict, "workload " + c.workload + " changed since it was counted");
   }
   if (c.from != c.to) return set_count(state_.workloads[c.workload], {c.to}, c.why);

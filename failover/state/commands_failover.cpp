@@ -1,4 +1,4 @@
-// Commands about who is active, what is maintained, and what holds moves back.
+// Applies the commands for active members, node maintenance and the mass-failure brake.
 #include <algorithm>
 #include <utility>
 
@@ -16,8 +16,9 @@ namespace {
 constexpr Duration kDrainMax = std::chrono::hours(24 * 30);
 constexpr std::size_t kBrakeCommentBytesMax = 1024;
 
-// One of those that `spec` waits for, at whatever remove, that waits for it; empty: none does.
-std::string waits_in_turn(const ClusterState& state, const WorkloadSpec& spec) {
+// Detects a cycle in `after`. Returns a workload that `spec` waits for, directly or indirectly, and
+// that waits for `spec`. Empty if there is none.
+std::string workload_in_cycle(const ClusterState& state, const WorkloadSpec& spec) {
   std::set<std::string> seen(spec.after.begin(), spec.after.end());
   for (std::vector<std::string> open = spec.after; !open.empty();) {
     const auto found = state.workloads.find(open.back());
@@ -33,9 +34,9 @@ std::string waits_in_turn(const ClusterState& state, const WorkloadSpec& spec) {
 
 }  // namespace
 
-Status Applying::check_beside_others(const WorkloadSpec& spec) const {
+Status Applying::check_workload_conflicts(const WorkloadSpec& spec) const {
   const ClusterState& state = state_;
-  if (const std::string other = waits_in_turn(state, spec); !other.empty()) {
+  if (const std::string other = workload_in_cycle(state, spec); !other.empty()) {
     return fail(Code::Conflict, "after: " + other + " starts after " + spec.name +
                                     ", so neither could ever start: nothing was changed");
   }
@@ -61,7 +62,7 @@ void Applying::add_setback(Setbacks& setbacks, Setback setback) const {
   if (setbacks.size() > kSetbacksMax) setbacks.erase(0);
 }
 
-// All copies that one failure of a node moves count as one.
+// All instances that move because of the same node failure count as one move.
 void Applying::count_move(const Placement& placement) {
   const ClusterState& state = state_;
   const auto before = state.placements.find(placement.replaces);
@@ -69,7 +70,7 @@ void Applying::count_move(const Placement& placement) {
   const auto node = state.nodes.find(before->second.node);
   if (node == state.nodes.end()) return;
   const bool failed = node->second.state == NodeState::Failed;
-  // Of a group it is the change of the active member that counts.
+  // For a group, the change of the active member is counted instead.
   if ((!failed && !node->second.cut_off) || before->second.active) return;
   Setbacks& setbacks = state_.workloads[placement.workload].setbacks;
   const bool counted =
@@ -82,7 +83,7 @@ void Applying::count_move(const Placement& placement) {
     add_setback(setbacks, {.what = "moved off " + node->first, .moved_off = node->first});
 }
 
-// So the one copy that may take the lease is the one with the highest fencing token.
+// Ensures that the only instance that may take the lease is the one with the highest fencing token.
 void Applying::stop_others(const Placement& placement) {
   std::vector<InstanceId> others;
   for (const Placement* other : placements_of(state_, placement.workload)) {
@@ -111,7 +112,7 @@ Applying::Said Applying::activate(InstanceId instance, const std::string& reason
       [](Placement& other) { other.active = false; });
   chosen.active = true;
   chosen.token = state_.next_token++;
-  if (chosen.promisers) {  // it has stayed active, and the evidence was about its former token
+  if (chosen.promisers) {  // It has stayed active, and the evidence applied to its previous token.
     for (Promiser& one : chosen.promisers->members) {
       if (one.state == Promiser::State::Withheld) one.state = Promiser::State::Leaving;
     }
@@ -125,18 +126,19 @@ Applying::Said Applying::operator()(const Activate& c) {
   const ClusterState& state = state_;
   const auto found = state.placements.find(c.instance);
   if (found == state.placements.end()) return gone(c.instance);
-  const Placement copy = found->second;
-  if (!state.workloads.contains(copy.workload)) return no_workload(copy.workload);
-  if (copy.active) return unchanged(about(copy) + " is the active one already");
-  if (copy.lease == Duration{0} || copy.exclusive || copy.lost || copy.wanted == Wanted::Stop) {
-    return fail(Code::Conflict, about(copy) + " cannot be made active");
+  const Placement placement = found->second;
+  if (!state.workloads.contains(placement.workload)) return no_workload(placement.workload);
+  if (placement.active) return unchanged(about(placement) + " is the active one already");
+  if (placement.lease == Duration{0} || placement.exclusive || placement.lost ||
+      placement.wanted == Wanted::Stop) {
+    return fail(Code::Conflict, about(placement) + " cannot be made active");
   }
   if (c.forced) {
-    Setback setback{.what = "failed over to " + copy.node + ": " + c.reason, .failover = true};
-    for (const Placement* other : placements_of(state, copy.workload)) {
+    Setback setback{.what = "failed over to " + placement.node + ": " + c.reason, .failover = true};
+    for (const Placement* other : placements_of(state, placement.workload)) {
       if (other->active) setback.moved_off = other->node;
     }
-    add_setback(state_.workloads[copy.workload].setbacks, std::move(setback));
+    add_setback(state_.workloads[placement.workload].setbacks, std::move(setback));
   }
   return activate(c.instance, c.reason, c.grounds);
 }
@@ -159,17 +161,18 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
   if (spec.group && spec.group->failback && spec.group->prefer != c.node) {
     return refuse("group.failback would take " + c.workload + " back to " + spec.group->prefer);
   }
-  for (const auto& [id, copy] : state.placements) {
-    if (copy.workload != c.workload || copy.node != c.node) continue;
-    if (copy.lost || copy.wanted == Wanted::Stop) continue;
-    if (copy.lease == Duration{0} || copy.exclusive) continue;  // of a revision without standbys
-    if (copy.active && copy.status.standing != Standing::Active) {
-      return unchanged(about(copy) + " is chosen, but not active yet: `muster workloads " +
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.workload != c.workload || placement.node != c.node) continue;
+    if (placement.lost || placement.wanted == Wanted::Stop) continue;
+    if (placement.lease == Duration{0} || placement.exclusive)
+      continue;  // its revision has no standbys
+    if (placement.active && placement.status.standing != Standing::Active) {
+      return unchanged(about(placement) + " is chosen, but not active yet: `muster workloads " +
                        c.workload + "` says why");
     }
-    if (copy.active) return unchanged(about(copy) + " is the active one already");
-    if (copy.status.phase != Phase::Ready || copy.status.standing != Standing::Standby) {
-      return refuse(about(copy) + " is no ready standby");
+    if (placement.active) return unchanged(about(placement) + " is the active one already");
+    if (placement.status.phase != Phase::Ready || placement.status.standing != Standing::Standby) {
+      return refuse(about(placement) + " is no ready standby");
     }
     return activate(InstanceId{id}, "asked for", {});
   }
@@ -185,8 +188,9 @@ Applying::Said Applying::operator()(const SetPromisers& c) {
   return "recorded";
 }
 
-// It got its lease only after the failsafe mode of all before it had ended, and that is for good.
-// Plain replicas get it without that proof too.
+// A promoted instance got its lease only after the failsafe mode of all earlier holders had ended,
+// and that end is permanent. But replicas that only share a floating IP may get the lease without
+// that proof.
 void Applying::on_promoted(InstanceId instance, std::uint64_t token) {
   const ClusterState& state = state_;
   const Placement successor = state.placements.at(instance);
@@ -223,11 +227,12 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
                                                        : "node-uncordoned";
   if (record.maintenance == c.mode && !drains)
     return unchanged(EventWriter::answer(kind, {"node", c.node}));
-  if (drains && keeps_conditions()) {  // the operator asks anew: every standby gets another try
-    for (const Placement* copy : placements_on(state_, c.node)) {
-      if (!copy->active) continue;
+  // The operator has requested the drain again, so every standby gets another try.
+  if (drains && keeps_conditions()) {
+    for (const Placement* placement : placements_on(state_, c.node)) {
+      if (!placement->active) continue;
       edit_placements(
-          state_, placements_of(state_, copy->workload),
+          state_, placements_of(state_, placement->workload),
           [](const Placement& one) { return !one.active && one.failed_promotions != 0; },
           [](Placement& one) { one.failed_promotions = 0; });
     }

@@ -1,3 +1,4 @@
+// Implements healing_records.h, and applies the command that keeps a second instance.
 #include <algorithm>
 #include <utility>
 
@@ -16,29 +17,30 @@ std::string shortened(std::string_view text) {
   return std::string(text.substr(0, utf8_length(text)));
 }
 
-// A start that was slow once is remembered for a while: the next one may be as slow.
-StartTime next_start_time(const StartTime& known, const Placement& copy) {
-  const std::uint32_t ms = start_ms_of(copy);
-  if (copy.revision < known.revision) return known;
+// A slow start is remembered for a while, because the next start may be just as slow.
+StartTime next_start_time(const StartTime& known, const Placement& placement) {
+  const std::uint32_t ms = start_ms_of(placement);
+  if (placement.revision < known.revision) return known;
   const bool is_close = ms <= known.ms && ms >= known.ms / 2;
-  return {copy.revision, is_close ? known.ms : std::max(ms, known.ms / 2)};
+  return {placement.revision, is_close ? known.ms : std::max(ms, known.ms / 2)};
 }
 
-// Its own record will no longer show that it is ready. False: that has not counted.
-bool remember_readiness(ClusterState& state, const Placement& copy, WallTime at) {
-  const auto found = std::as_const(state).workloads.find(copy.workload);
+// Records the instance's start time and node in its workload, because the instance's own record
+// will no longer show that it is ready. Returns false if the instance did not count as ready.
+bool remember_readiness(ClusterState& state, const Placement& placement, WallTime at) {
+  const auto found = std::as_const(state).workloads.find(placement.workload);
   if (found == state.workloads.end()) return false;
   const WorkloadRecord& record = found->second;
-  const WorkloadSpec& spec = spec_of(record, copy.revision);
-  if (spec.job || !counts_as_ready(spec, copy, at)) return false;
-  const StartTime time = next_start_time(record.start_time, copy);
-  const IndexHome home{copy.node, copy.index.value_or(0)};
+  const WorkloadSpec& spec = spec_of(record, placement.revision);
+  if (spec.job || !counts_as_ready(spec, placement, at)) return false;
+  const StartTime time = next_start_time(record.start_time, placement);
+  const IndexHome home{placement.node, placement.index.value_or(0)};
   const auto newest =
       std::ranges::find(record.homes.rbegin(), record.homes.rend(), home.index, &IndexHome::index);
   const bool is_new_home =
-      copy.index && keeps_data(spec) && (newest == record.homes.rend() || *newest != home);
+      placement.index && keeps_data(spec) && (newest == record.homes.rend() || *newest != home);
   if (time == record.start_time && !is_new_home) return true;
-  WorkloadRecord& edited = state.workloads[copy.workload];
+  WorkloadRecord& edited = state.workloads[placement.workload];
   edited.start_time = time;
   if (!is_new_home) return true;
   std::erase(edited.homes, home);
@@ -53,14 +55,15 @@ std::string trouble_of(const InstanceStatus& status) {
   return why.empty() ? "it is " + std::string(to_text(status.phase)) : shortened(why);
 }
 
-// One workload says little about a node, however often it fails there.
+// A node keeps one entry per workload: one workload is weak evidence against a node, however often
+// it fails there.
 void forget_lost_work(NodeRecord& node, const std::string& workload) {
   for (std::size_t at = node.lost_work.size(); at-- > 0;) {
     if (node.lost_work.at(at).what.starts_with(workload + " (")) node.lost_work.erase(at);
   }
 }
 
-// The workload runs elsewhere, so the fault was that of the node.
+// The workload runs on another node, so the first node caused the failure.
 void blame_node(ClusterState& state, const SecondTry& tried, WallTime at) {
   if (WorkloadRecord* record = state.workloads.edit(tried.workload))
     add_start_failure(record->start_failures, {tried.from, tried.revision, at, tried.why});
@@ -71,8 +74,9 @@ void blame_node(ClusterState& state, const SecondTry& tried, WallTime at) {
   if (node->lost_work.size() > kLostWorkUntilAvoided) node->lost_work.erase(0);
 }
 
-// A winner that fails soon afterwards shows that the fault was the workload's.
-void take_win_back(ClusterState& state, const Placement& winner, WallTime at) {
+// If the second instance fails soon after it has won, the workload caused the failure and not the
+// node.
+void revoke_win(ClusterState& state, const Placement& winner, WallTime at) {
   constexpr std::chrono::minutes kWinCertainAfter{5};
   const auto found = std::as_const(state).second_tries.find(winner.instance);
   if (found == state.second_tries.end() || found->second.outcome != SecondTry::Outcome::Won ||
@@ -85,50 +89,55 @@ void take_win_back(ClusterState& state, const Placement& winner, WallTime at) {
 
 }  // namespace
 
-void note_report(ClusterState& state, Placement& copy, const InstanceStatus& said, WallTime at) {
+void note_report(ClusterState& state, Placement& placement, const InstanceStatus& reported,
+                 WallTime at) {
   if (state.version < kHealingSince) return;
-  if (said.start_ms != 0 && said.start_ms != copy.status.start_ms)
-    copy.start_ms = std::max(copy.start_ms / 2, said.start_ms);
-  if (copy.status.phase != Phase::Ready) return;
-  const bool ends = said.phase != Phase::Ready || said.restarts != copy.status.restarts;
-  if (ends && copy.wanted == Wanted::Run) take_win_back(state, copy, at);
-  if (!ends || !remember_readiness(state, copy, at)) return;
-  copy.was_ready = true;
-  copy.unready_since = at;
+  if (reported.start_ms != 0 && reported.start_ms != placement.status.start_ms)
+    placement.start_ms = std::max(placement.start_ms / 2, reported.start_ms);
+  if (placement.status.phase != Phase::Ready) return;
+  const bool ends =
+      reported.phase != Phase::Ready || reported.restarts != placement.status.restarts;
+  if (ends && placement.wanted == Wanted::Run) revoke_win(state, placement, at);
+  if (!ends || !remember_readiness(state, placement, at)) return;
+  placement.was_ready = true;
+  placement.unready_since = at;
 }
 
-// Earlier versions did not record that, and an instance must not leave its data for lack of it.
-void suppose_readiness(ClusterState& state) {
+// Earlier versions did not record readiness, and an instance must not be moved away from its data
+// because that record is missing.
+void assume_past_readiness(ClusterState& state) {
   const ClusterState& known = state;
   state.placements.edit_if(
-      [&](const Placement& copy) {
-        const auto record = known.workloads.find(copy.workload);
-        return record != known.workloads.end() && copy.status.phase != Phase::Pending &&
-               keeps_data(spec_of(record->second, copy.revision));
+      [&](const Placement& placement) {
+        const auto record = known.workloads.find(placement.workload);
+        return record != known.workloads.end() && placement.status.phase != Phase::Pending &&
+               keeps_data(spec_of(record->second, placement.revision));
       },
-      [](Placement& copy) { copy.was_ready = true; });
+      [](Placement& placement) { placement.was_ready = true; });
 }
 
-void note_placed(ClusterState& state, Placement& copy) {
+void note_placed(ClusterState& state, Placement& placement) {
   const ClusterState& known = state;
-  const auto before = known.placements.find(copy.replaces);
-  if (known.version < kHealingSince || !copy.exclusive || before == known.placements.end()) return;
+  const auto before = known.placements.find(placement.replaces);
+  if (known.version < kHealingSince || !placement.exclusive || before == known.placements.end())
+    return;
   const auto node = known.nodes.find(before->second.node);
   if (node != known.nodes.end() && node->second.maintenance == Maintenance::Draining) {
-    copy.drained_from = node->first;
+    placement.drained_from = node->first;
   } else if (!before->second.was_ready && before->second.status.phase != Phase::Ready) {
-    copy.drained_from = before->second.drained_from;
+    placement.drained_from = before->second.drained_from;
   }
 }
 
 void note_forgotten(ClusterState& state, InstanceId instance, WallTime at) {
   if (state.version < kHealingSince) return;
-  const Placement copy = std::as_const(state).placements.at(instance);
-  remember_readiness(state, copy, at);
-  if (!copy.exclusive || copy.lost) return;
-  // Its successor could not start before.
+  const Placement placement = std::as_const(state).placements.at(instance);
+  remember_readiness(state, placement, at);
+  if (!placement.exclusive || placement.lost) return;
+  // The successor of an exclusive instance could not start before now, so its unready time starts
+  // now.
   edit_placements(
-      state, placements_of(state, copy.workload),
+      state, placements_of(state, placement.workload),
       [&](const Placement& one) {
         return one.instance > instance && one.status.pid == 0 && one.status.restarts == 0 &&
                one.status.phase != Phase::Backoff;
@@ -177,14 +186,14 @@ Applying::Said Applying::operator()(const KeepSecond& c) {
   const InstanceId original = first == state.placements.end() ? 0 : first->second.replaces;
   Placement& second = state_.placements[c.instance];
   second.is_second = false;
-  // The first one is about to end, and an instance that it has replaced may come back.
+  // The first instance is about to stop, and the instance that it replaced may come back.
   if (c.won && !second.exclusive && state.placements.contains(original)) second.replaces = original;
   if (!c.won) state_.second_tries.erase(c.instance);
   SecondTry* tried = state_.second_tries.edit(c.instance);
   if (tried == nullptr) return about(second) + " stays";
   tried->outcome = SecondTry::Outcome::Won;
   const SecondTry won = *tried;
-  // An exclusive workload may have failed on several nodes in turn.
+  // An exclusive workload may have failed on several nodes in a row.
   for (auto one = state.second_tries.find(c.instance);
        c.blames_node && one != state.second_tries.end();) {
     if (one->second.from != second.node) blame_node(state_, one->second, at_);

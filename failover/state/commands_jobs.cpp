@@ -1,5 +1,5 @@
-// What the commands about jobs do. All that a run has done is counted in its record, for the
-// copies that were its attempts are forgotten as they end.
+// Applies the commands for jobs. A run's record counts everything that the run has done, because
+// the instances of its attempts are forgotten when they exit.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -10,9 +10,10 @@
 namespace muster::failover {
 namespace {
 
-// Before a failed attempt is followed by the next, as Kubernetes' Jobs: it doubles.
+// The first delay before a failed attempt is retried. It doubles each time, as for Kubernetes Jobs.
 constexpr std::chrono::seconds kRetryFirst{10};
-constexpr std::size_t kToldBytesMax = 1000;  // of the nodes on which a run has not succeeded
+// limits the text about the nodes on which a run has not succeeded
+constexpr std::size_t kRunReasonBytesMax = 1000;
 
 void prune_runs(JobRecord& job) {
   std::map<RunState, std::size_t> newer;
@@ -32,8 +33,8 @@ Status check_overlap(const WorkloadSpec& spec, const JobRecord& job) {
                   (rule == Overlap::Forbid ? "its overlap is forbid" : "no more runs may at once"));
 }
 
-// False: no retry was waited for.
-bool hurry(JobRecord& job, WallTime now) {
+// Cancels the delay of all pending retries. Returns false if no retry was waiting.
+bool cancel_retry_delays(JobRecord& job, WallTime now) {
   bool any = false;
   for (JobRun& run : job.runs) {
     for (RunTask& task : run.tasks) any = std::exchange(task.not_before, {}) > now || any;
@@ -48,22 +49,23 @@ tl::unexpected<Error> no_job(const std::string& name) {
 
 }  // namespace
 
-// New files alone run nothing again.
-void Applying::retime(const WorkloadSpec& before, const WorkloadRecord& record, Cause cause) {
+// Updates the job record after a new revision. New files alone do not start another run.
+void Applying::update_job_record(const WorkloadSpec& before, const WorkloadRecord& record,
+                                 Cause cause) {
   const WorkloadSpec& spec = record.spec;
   if (!spec.job) {
     if (before.job) state_.jobs.erase(spec.name);
     return;
   }
-  const bool timed_anew = !before.job || before.job->schedule != spec.job->schedule ||
-                          before.job->time_zone != spec.job->time_zone;
-  if (timed_anew) {
+  const bool schedule_changed = !before.job || before.job->schedule != spec.job->schedule ||
+                                before.job->time_zone != spec.job->time_zone;
+  if (schedule_changed) {
     JobRecord& job = state_.jobs[spec.name];
     job.last = std::max(job.last, at_);
     job.next = {};
   }
-  const bool changed = timed_anew || (cause != Cause::Files && !runs_alike(before, spec));
-  if (changed) hurry(state_.jobs[spec.name], at_);
+  const bool changed = schedule_changed || (cause != Cause::Files && !runs_alike(before, spec));
+  if (changed) cancel_retry_delays(state_.jobs[spec.name], at_);
   if (spec.job->schedule.empty() && changed) begin_run(spec, at_, true);
 }
 
@@ -132,40 +134,41 @@ Applying::Said Applying::operator()(const KeepSchedule& c) {
   return begin_run(record.spec, c.until, record.spec.job->overlap == Overlap::Replace);
 }
 
-void Applying::end_task(const WorkloadSpec& spec, JobRun& run, const TaskNews& news) {
+void Applying::end_task(const WorkloadSpec& spec, JobRun& run, const TaskResult& result) {
   const auto task =
-      std::lower_bound(run.tasks.begin(), run.tasks.end(), news.node,
+      std::lower_bound(run.tasks.begin(), run.tasks.end(), result.node,
                        [](const RunTask& one, const NodeName& node) { return one.node < node; });
-  if (task == run.tasks.end() || task->node != news.node) return;
-  if (news.instance != 0) {
-    Placement* copy = state_.placements.edit(news.instance);
-    if (copy == nullptr || copy->run != run.number || copy->wanted == Wanted::Stop) return;
-    copy->wanted = Wanted::Stop;
+  if (task == run.tasks.end() || task->node != result.node) return;
+  if (result.instance != 0) {
+    Placement* placement = state_.placements.edit(result.instance);
+    if (placement == nullptr || placement->run != run.number || placement->wanted == Wanted::Stop)
+      return;
+    placement->wanted = Wanted::Stop;
     ++run.attempts;
-    run.instance = news.instance;
-    task->failed_on.push_back(copy->node);
+    run.instance = result.instance;
+    task->failed_on.push_back(placement->node);
     if (task->failed_on.size() > kFailedOnMax) task->failed_on.erase(task->failed_on.begin());
   }
-  const bool last = news.end == TaskEnd::Abandoned ||
-                    (news.end == TaskEnd::Failed && task->failures >= spec.job->retries);
+  const bool last = result.end == TaskEnd::Abandoned ||
+                    (result.end == TaskEnd::Failed && task->failures >= spec.job->retries);
   if (task->node.empty()) {
-    run.why = news.why;
-  } else if ((last || news.end == TaskEnd::Skipped) && !news.why.empty() &&
-             run.why.size() < kToldBytesMax) {
-    run.why += (run.why.empty() ? "" : "; ") + news.why.substr(0, kToldBytesMax);
-    if (run.why.size() >= kToldBytesMax) run.why += "; perhaps more";
+    run.why = result.why;
+  } else if ((last || result.end == TaskEnd::Skipped) && !result.why.empty() &&
+             run.why.size() < kRunReasonBytesMax) {
+    run.why += (run.why.empty() ? "" : "; ") + result.why.substr(0, kRunReasonBytesMax);
+    if (run.why.size() >= kRunReasonBytesMax) run.why += "; perhaps more";
   }
-  if (news.end == TaskEnd::Moved) return;
-  if (news.end == TaskEnd::Lost && keeps_conditions()) ++task->losses;
-  if (news.end == TaskEnd::Lost)
-    return add_setback(state_.workloads[spec.name].setbacks, {.what = "repeated: " + news.why});
-  if (news.end == TaskEnd::Failed && !last) {
+  if (result.end == TaskEnd::Moved) return;
+  if (result.end == TaskEnd::Lost && keeps_conditions()) ++task->losses;
+  if (result.end == TaskEnd::Lost)
+    return add_setback(state_.workloads[spec.name].setbacks, {.what = "repeated: " + result.why});
+  if (result.end == TaskEnd::Failed && !last) {
     task->not_before = at_ + std::min<std::chrono::seconds>(
                                  kRetryFirst * (1 << std::min(task->failures, 6U)), kRetryMax);
     ++task->failures;
     return;
   }
-  if (news.end == TaskEnd::Succeeded) ++run.succeeded;
+  if (result.end == TaskEnd::Succeeded) ++run.succeeded;
   if (last) ++run.failed;
   run.tasks.erase(task);
 }
@@ -178,18 +181,18 @@ Applying::Said Applying::operator()(const AdvanceRun& c) {
   });
   if (run == job->runs.end()) return fail(Code::Conflict, "that run of " + c.workload + " is over");
   const WorkloadSpec spec = std::as_const(state_).workloads.at(c.workload).spec;
-  for (const TaskNews& news : c.news) end_task(spec, *run, news);
+  for (const TaskResult& result : c.results) end_task(spec, *run, result);
   if (!run->tasks.empty() && c.failure.empty()) return "noted";
-  const bool well = run->tasks.empty() && run->failed == 0 && run->succeeded != 0;
+  const bool succeeded = run->tasks.empty() && run->failed == 0 && run->succeeded != 0;
   if (!run->tasks.empty()) {
     run->why = c.failure;
-  } else if (run->failed == 0 && !well) {
+  } else if (run->failed == 0 && !succeeded) {
     run->why = "no node can take it" + (run->why.empty() ? "" : "; " + run->why);
   }
   if (c.missed) run->missed = 1;
-  if (well) job->last_success = at_;
+  if (succeeded) job->last_success = at_;
   end_run(c.workload, *run,
-          well       ? RunState::Succeeded
+          succeeded  ? RunState::Succeeded
           : c.missed ? RunState::Missed
                      : RunState::Failed);
   prune_runs(*job);
@@ -202,7 +205,7 @@ Applying::Said Applying::operator()(const SteerJob& c) {
   const WorkloadSpec& spec = std::as_const(state_).workloads.at(c.workload).spec;
   if (c.order == JobOrder::Start) {
     if (Status ok = check_overlap(spec, *job); !ok) {
-      if (hurry(*job, at_))
+      if (cancel_retry_delays(*job, at_))
         return "the run of " + c.workload + " that waits for a retry is tried now";
       return tl::unexpected(ok.error());
     }

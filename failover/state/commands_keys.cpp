@@ -90,7 +90,7 @@ Applying::Said Applying::operator()(const PutKey& c) {
     return tl::unexpected(ok.error());
   }
   // The key gets a new index in any case, so that a compare-and-set has one winner.
-  found_done_ = record.value != nullptr && *record.value == *c.value && found != state_.kv.end();
+  already_done_ = record.value != nullptr && *record.value == *c.value && found != state_.kv.end();
   record.value = c.value;
   return write_key(c.key, std::move(record));
 }

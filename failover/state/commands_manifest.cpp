@@ -1,4 +1,5 @@
-// Applies the documents of a manifest together, and prunes what is no longer among them.
+// Applies all documents of a manifest atomically, and prunes the workloads and checks that it no
+// longer lists.
 #include <set>
 #include <utility>
 #include <vector>
@@ -15,7 +16,7 @@ struct Pruned {
   std::vector<DeleteCheck> checks;
 };
 
-// A check that belongs to a workload or to a registered service goes with its owner.
+// A check that belongs to a workload or to a registered service is deleted with its owner.
 Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
   Pruned pruned;
   if (!manifest.prune || manifest.size() == 0) return pruned;
@@ -37,11 +38,12 @@ Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
 }
 
 Status check_relations(const ClusterState& state, const ApplyManifest& manifest, bool has_pruned) {
-  std::set<std::string_view> sound;
+  std::set<std::string_view> validated;
   std::size_t document = manifest.size() - manifest.checks.size();
   for (const PutCheck& put : manifest.checks) {
-    const Status ok =
-        put.spec.depends_on.empty() ? Status() : check_dependencies_of(state, put.spec.name, sound);
+    const Status ok = put.spec.depends_on.empty()
+                          ? Status()
+                          : check_dependencies_of(state, put.spec.name, validated);
     if (!ok) return tl::unexpected(manifest.located(document, ok.error()));
     ++document;
   }
@@ -61,7 +63,8 @@ Applying::Said Applying::operator()(const ApplyManifest& c) {
   return said;
 }
 
-// Conflicts between workloads are judged in the final state, so that two can swap a route.
+// Conflicts between workloads are evaluated in the final state, so that two workloads can swap
+// routes.
 Applying::Said Applying::apply_documents(const ApplyManifest& c) {
   const Pruned pruned = pruned_by(state_, c);
   if (pruned.workloads.size() + pruned.checks.size() > kPrunedAtOnceMax) {
@@ -73,11 +76,11 @@ Applying::Said Applying::apply_documents(const ApplyManifest& c) {
   bool all_unchanged = true;
   const auto apply_each = [&](const auto& commands, const auto& apply_one) -> Status {
     for (const auto& command : commands) {
-      found_done_ = false;
+      already_done_ = false;
       const Said said = apply_one(command);
       if (!said) return tl::unexpected(c.located(document, said.error()));
       index_workloads(state_);
-      all_unchanged = all_unchanged && found_done_;
+      all_unchanged = all_unchanged && already_done_;
       lines.append(*said).append("\n");
       ++document;
     }
@@ -94,13 +97,14 @@ Applying::Said Applying::apply_documents(const ApplyManifest& c) {
     done = apply_each(pruned.checks,
                       [this](const DeleteCheck& one) { return delete_check(one.name); });
   if (!done) return tl::unexpected(done.error());
-  for (std::size_t i = c.workloads.size(); i-- > 0;) {  // of two that conflict, blame the later
+  // Of two documents that conflict, the later one is reported.
+  for (std::size_t i = c.workloads.size(); i-- > 0;) {
     if (Status ok = check_neighbors(c.workloads[i].spec); !ok)
       return tl::unexpected(c.located(i, ok.error()));
   }
   if (Status ok = check_relations(state_, c, !pruned.checks.empty()); !ok)
     return tl::unexpected(ok.error());
-  found_done_ = all_unchanged;
+  already_done_ = all_unchanged;
   return lines;
 }
 

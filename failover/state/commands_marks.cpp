@@ -1,4 +1,5 @@
-// What the commands do by which admins shape the cluster: labels, taints, nodes that go, balance.
+// Applies the admin commands for labels, taints, removing and replacing nodes, rebalancing, and the
+// number of masters.
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +11,8 @@ namespace {
 
 constexpr Duration kKeepAfterMin = std::chrono::seconds(1);
 
-// `node` with these changes; InvalidArgument or NotFound: they do not fit.
+// Returns `node` with these changes. Fails with InvalidArgument or NotFound if they cannot be
+// applied.
 Result<NodeRecord> marked(NodeRecord node, const MarkNode& c) {
   auto own = node.own_labels();
   NodeMarks& marks = node.marks;
@@ -91,9 +93,9 @@ Applying::Said Applying::operator()(const RetireNode& c) {
   const NodeRecord& old = state.nodes.at(c.node);
   const MarkNode inherited{c.successor, old.info.labels, old.marks.taints};
   if (!removed) {
-    const auto heir = state.nodes.find(c.successor);
-    if (heir == state.nodes.end()) return no_node(c.successor);
-    const NodeRecord& node = heir->second;
+    const auto successor = state.nodes.find(c.successor);
+    if (successor == state.nodes.end()) return no_node(c.successor);
+    const NodeRecord& node = successor->second;
     if (c.successor == c.node || node.state != NodeState::Alive ||
         node.maintenance != Maintenance::None) {
       return fail(Code::Conflict,
@@ -112,7 +114,8 @@ Applying::Said Applying::operator()(const RetireNode& c) {
 }
 
 void Applying::end_move() {
-  if (Placement* copy = state_.placements.edit(state_.rebalancing->moving)) copy->moves_to.clear();
+  if (Placement* placement = state_.placements.edit(state_.rebalancing->moving))
+    placement->moves_to.clear();
 }
 
 std::string Applying::end_rebalance(std::string_view key, const std::string& why, bool balanced) {
@@ -146,9 +149,9 @@ Applying::Said Applying::operator()(const StepRebalance& c) {
   if (c.instance == 0) return end_rebalance("rebalance-ended", c.why, c.balanced);
   end_move();
   state_.rebalancing = {state_.rebalancing->moves + 1, c.instance, at_};
-  Placement& copy = state_.placements[c.instance];
-  copy.moves_to = c.to;
-  return events_.announce("instance-moving", copy, {{"target", c.to}, {"reason", c.why}});
+  Placement& placement = state_.placements[c.instance];
+  placement.moves_to = c.to;
+  return events_.announce("instance-moving", placement, {{"target", c.to}, {"reason", c.why}});
 }
 
 Applying::Said Applying::operator()(const KeepMasters& c) {

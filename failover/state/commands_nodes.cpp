@@ -34,7 +34,7 @@ Applying::Said Applying::operator()(const NodeUp& c) {
   record.info = c.info;
   if (!record.marks.labels.empty()) relabel(record, c.info.labels);
   record.cut_off = false;
-  record.parting.reset();
+  record.shutdown_notice.reset();
   if (known && !back) return "node " + c.info.name + " registered again";
   if (back && keeps_conditions()) record.recovered_at = at_;
   record.state = NodeState::Alive;
@@ -79,17 +79,18 @@ Applying::Said Applying::operator()(const SetConditions& c) {
                           {"node", c.node}, {{"reason", conditions_text(c.conditions)}});
 }
 
-Applying::Said Applying::operator()(const NodeParting& c) {
+Applying::Said Applying::operator()(const NodeShutdownNotice& c) {
   const ClusterState& state = state_;
   const auto found = state.nodes.find(c.node);
   if (found == state.nodes.end()) return no_node(c.node);
   if (found->second.state != NodeState::Alive) {
     return fail(Code::Conflict, c.node + " is gone already");
   }
-  if (found->second.parting == c.parting) return "this was said of " + c.node + " already";
-  state_.nodes[c.node].parting = c.parting;
-  if (c.parting.for_good()) return events_.announce("node-leaving", {"node", c.node});
-  const std::chrono::milliseconds timeout(c.parting.return_within_ms);
+  if (found->second.shutdown_notice == c.shutdown_notice)
+    return "this was said of " + c.node + " already";
+  state_.nodes[c.node].shutdown_notice = c.shutdown_notice;
+  if (c.shutdown_notice.for_good()) return events_.announce("node-leaving", {"node", c.node});
+  const std::chrono::milliseconds timeout(c.shutdown_notice.return_within_ms);
   return events_.announce("node-restarting", {"node", c.node},
                           {{"timeout", duration_text(timeout)}});
 }
@@ -123,7 +124,7 @@ Applying::Said Applying::down(const NodeName& name, NodeState to, const char* ki
   record.state = to;
   record.conditions.clear();
   record.cut_off = false;
-  record.parting.reset();
+  record.shutdown_notice.reset();
   record.since = at_;
   if (to == NodeState::Failed && version_ >= kFailoverSince)
     add_setback(record.setbacks, {.what = "it failed"});

@@ -1,4 +1,4 @@
-// What the commands about registered services and their checks do.
+// Applies the commands for registered services and their checks.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -40,8 +40,8 @@ std::vector<std::string> checks_of_owner(const ClusterState& state, const NodeNa
   return names;
 }
 
-// There is room if `added` are stored and `erased` are deleted. All are of one owner. Maintenance
-// is not refused for the number of checks.
+// Fails if storing `added` and deleting `erased` would exceed a limit. All of these checks have the
+// same owner. A maintenance check is never refused because of the number of checks.
 Status check_room_for_checks(const ClusterState& state, const NodeName& node,
                              const std::string& service_id, const std::vector<CheckSpec>& added,
                              const std::vector<std::string>& erased, std::int64_t more_bytes) {
@@ -110,7 +110,7 @@ Applying::Said Applying::operator()(const RegisterService& c) {
       store_check(spec);
       changed = true;
     } else if (deregistration_deadline(check->second)) {
-      // A program that was restarted gets the whole time to become healthy.
+      // A program that was restarted gets the full time to become healthy.
       state_.checks[spec.name].applied_at = at_;
     }
   }

@@ -1,4 +1,4 @@
-// What the commands about a workload's roll-out do.
+// Applies the commands for a workload's rollout.
 #include <utility>
 
 #include "base/model/instance_index.h"
@@ -14,7 +14,7 @@ std::string revision_text(const WorkloadRecord& record) {
   return "revision " + std::to_string(record.revision) + " of " + record.spec.name;
 }
 
-// Names the secrets whose version differs between the present and the earlier revision.
+// Lists the secrets whose version differs between the current and the earlier revision.
 std::string secrets_text(const Pins& present, const Pins& earlier, const Pins& chosen) {
   std::string text;
   for (const Pin& pin : chosen) {
@@ -46,18 +46,20 @@ Applying::Said Applying::operator()(const NoteHealthy& c) {
   const auto record = under_way(c.workload, c.revision);
   const auto found = std::as_const(state_).placements.find(c.instance);
   if (found == state_.placements.end()) return gone(c.instance);
-  // A new spec may have come between: the old copy that ends with this counts on it all the same.
+  // A new spec may have been applied in the meantime. The instance is marked healthy anyway,
+  // because the old instance that is stopped with this command relies on that.
   if (!record && found->second.revision != c.revision) return tl::unexpected(record.error());
-  Placement* copy = state_.placements.edit(c.instance);
-  if (std::exchange(copy->proof, Proof::Healthy) == Proof::None && record)
+  Placement* placement = state_.placements.edit(c.instance);
+  if (std::exchange(placement->rollout_health, RolloutHealth::Healthy) == RolloutHealth::None &&
+      record)
     (*record)->roll.progress_at = at_;
-  return about(*copy) + " is healthy";
+  return about(*placement) + " is healthy";
 }
 
 std::string Applying::promote(WorkloadRecord& record) {
   if (record.roll.pause != Pause::No) resume(record);
   record.roll.stage = Stage::All;
-  record.roll.awaits = false;
+  record.roll.awaits_promotion = false;
   record.roll.progress_at = at_;
   return events_.announce("rollout-promoted", {"workload", record.spec.name},
                           {{"revision", std::to_string(record.revision)}});
@@ -77,17 +79,17 @@ std::string Applying::pause(WorkloadRecord& record, Pause kind, const std::strin
   return EventWriter::answer(key, subject, {{"revision", revision}});
 }
 
-// What has failed gets its chances anew.
+// Instances that have failed get all their attempts again.
 std::string Applying::resume(WorkloadRecord& record) {
-  Roll& roll = record.roll;
+  WorkloadRollout& roll = record.roll;
   if (std::exchange(roll.pause, Pause::No) != Pause::Asked) roll.why.clear();
   roll.progress_at = at_;
   roll.refused_on.clear();
-  edit_placements(state_, placements_of(state_, record.spec.name), [&](Placement& copy) {
-    copy.restarts_before = copy.setbacks();
-    copy.failed_promotions = 0;
-    const bool over = copy.status.failed || copy.status.phase == Phase::Refused;
-    if (over && is_new(record, copy)) copy.wanted = Wanted::Stop;
+  edit_placements(state_, placements_of(state_, record.spec.name), [&](Placement& placement) {
+    placement.restarts_before = placement.setbacks();
+    placement.failed_promotions = 0;
+    const bool over = placement.status.failed || placement.status.phase == Phase::Refused;
+    if (over && is_new(record, placement)) placement.wanted = Wanted::Stop;
   });
   return events_.announce("rollout-resumed", {"workload", record.spec.name},
                           {{"revision", std::to_string(record.revision)}});
@@ -100,7 +102,7 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   const auto kept = state.revisions.find(name);
   std::optional<Revision> back;
   if (to != 0 && kept != state.revisions.end()) back = kept->second.find(to);
-  if (to == 0 && known.roll.like == 0) back = stable_of(state, known);
+  if (to == 0 && known.roll.rollback_to == 0) back = stable_of(state, known);
   if (to == 0 && !back) back = last_healthy(state, known, true);
   if (to == known.revision) return fail(Code::Conflict, name + " is at that revision");
   if (!back) {
@@ -112,7 +114,7 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   }
   const std::string which = "revision " + std::to_string(back->number);
   const Pins pins = pins_on_return(state, known, *back);
-  if (const std::string gone = what_is_gone(state, pins); !gone.empty()) {
+  if (const std::string gone = first_deleted_version(state, pins); !gone.empty()) {
     return fail(Code::Conflict, which + " has " + gone + ", which is not kept any more");
   }
   if (Status ok = check_neighbors(back->spec); !ok) return tl::unexpected(ok.error());
@@ -138,8 +140,9 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   WorkloadRecord& record = state_.workloads[name];
   assign_service_ip(state_, record, change.spec);
   revise(record, change);
-  // It has run before, so the failed migration of a later release does not hold it back.
-  if (state.version >= kReleasesSince && back->fate == Fate::Done && !record.spec.after.empty())
+  // The revision has run before, so the failed migration of a later release does not block it.
+  if (state.version >= kReleasesSince && back->outcome == RevisionOutcome::Done &&
+      !record.spec.after.empty())
     record.after_met = true;
   return text;
 }
@@ -148,22 +151,22 @@ Applying::Said Applying::operator()(const StepRollout& c) {
   const auto found = under_way(c.workload, c.revision);
   if (!found) return tl::unexpected(found.error());
   WorkloadRecord& record = **found;
-  Roll& roll = record.roll;
-  // An operator's word may have come between.
-  if (roll.pause != Pause::No && c.step != RollStep::Finish) {
+  WorkloadRollout& roll = record.roll;
+  // An operator may have paused the rollout in the meantime.
+  if (roll.pause != Pause::No && c.step != RolloutStep::Finish) {
     return fail(Code::Conflict, "the roll-out of " + c.workload + " is paused");
   }
   switch (c.step) {
-    case RollStep::Await: roll.awaits = true; return "it awaits its promotion";
-    case RollStep::Promote: return promote(record);
-    case RollStep::LackData: return pause(record, Pause::NoData, c.why);
-    case RollStep::PassOver:
+    case RolloutStep::Await: roll.awaits_promotion = true; return "it awaits its promotion";
+    case RolloutStep::Promote: return promote(record);
+    case RolloutStep::LackData: return pause(record, Pause::NoData, c.why);
+    case RolloutStep::PassOver:
       roll.refused_on = c.node;
       if (state_.version >= kHealingSince) roll.progress_at = at_;
       return c.node + " is passed over";
-    case RollStep::Fail: break;
-    case RollStep::Finish: {
-      // Without a copy it has shown nothing.
+    case RolloutStep::Fail: break;
+    case RolloutStep::Finish: {
+      // Without any instance, the revision has not been shown to work.
       roll.stage = record.replicas() == 0 && !record.spec.on_every_node ? Stage::None : Stage::Done;
       roll.pause = Pause::No;
       std::string text =
@@ -173,7 +176,8 @@ Applying::Said Applying::operator()(const StepRollout& c) {
       return text;
     }
   }
-  if (roll.like != 0) return pause(record, Pause::Failed, c.why + "; a revert is never reverted");
+  if (roll.rollback_to != 0)
+    return pause(record, Pause::Failed, c.why + "; a revert is never reverted");
   if (update_of(record.spec).on_failure == OnFailure::Pause)
     return pause(record, Pause::Failed, c.why);
   if (roll.stable == 0)
@@ -188,18 +192,20 @@ Applying::Said Applying::operator()(const SteerRollout& c) {
     return tl::unexpected(ok.error());
   }
   if (!state_.workloads.contains(c.workload)) return no_workload(c.workload);
-  if (c.order == RollOrder::Revert) return revert(c.workload, c.revision, "", c.comment);
+  if (c.order == RolloutOrder::Revert) return revert(c.workload, c.revision, "", c.comment);
   const auto found = under_way(c.workload, 0);
   if (!found) return tl::unexpected(found.error());
   WorkloadRecord& record = **found;
   const bool paused = record.roll.pause != Pause::No;
-  const std::string it = "the roll-out of " + revision_text(record);
-  if (c.order == RollOrder::Pause)
-    return paused ? unchanged(it + " is paused already") : pause(record, Pause::Asked, c.comment);
-  if (c.order == RollOrder::Resume)
-    return paused ? resume(record) : unchanged(it + " is not paused");
-  if (record.roll.stage != Stage::Canary) return fail(Code::Conflict, it + " is past its canaries");
-  if (!record.roll.awaits && !paused) {
+  const std::string subject_text = "the roll-out of " + revision_text(record);
+  if (c.order == RolloutOrder::Pause)
+    return paused ? unchanged(subject_text + " is paused already")
+                  : pause(record, Pause::Asked, c.comment);
+  if (c.order == RolloutOrder::Resume)
+    return paused ? resume(record) : unchanged(subject_text + " is not paused");
+  if (record.roll.stage != Stage::Canary)
+    return fail(Code::Conflict, subject_text + " is past its canaries");
+  if (!record.roll.awaits_promotion && !paused) {
     return fail(Code::Conflict,
                 "the canaries of " + revision_text(record) +
                     " are not healthy yet: wait, or pause it first to overrule that");

@@ -1,4 +1,4 @@
-// What the commands do by which a version of the agents' configuration goes out, and comes back.
+// Applies the commands that roll out a version of the agents' configuration, and roll it back.
 #include <utility>
 
 #include "failover/state/applying.h"
@@ -68,10 +68,10 @@ Applying::Said Applying::operator()(const SteerConfig& c) {
   Rollout& rollout = state_.rollout;
   if (!rollout.under_way()) return fail(Code::Conflict, "no version of agents is on its way");
   const char* key = "config-step.promoted";
-  if (c.what == Steering::Promote) {
+  if (c.what == ConfigRolloutOrder::Promote) {
     rollout.promoted = true;
   } else {
-    const bool was_paused = std::exchange(rollout.paused, c.what == Steering::Pause);
+    const bool was_paused = std::exchange(rollout.paused, c.what == ConfigRolloutOrder::Pause);
     key = rollout.paused ? "config-step.paused" : "config-step.resumed";
     if (was_paused == rollout.paused && version_ >= kHealingSince) {  // older masters add an event
       return unchanged(EventWriter::answer(key, agents_subject(),

@@ -1,4 +1,4 @@
-// What the commands about secrets do. No text here has a value in it.
+// Applies the commands for secrets. No message here contains the value of a secret.
 #include <algorithm>
 #include <utility>
 
@@ -7,7 +7,7 @@
 namespace muster::failover {
 namespace {
 
-std::uint64_t size_of(const Sealed& value) { return value.bytes ? value.bytes->size() : 0; }
+std::uint64_t size_of(const EncryptedValue& value) { return value.bytes ? value.bytes->size() : 0; }
 
 tl::unexpected<Error> no_secret(const std::string& name) {
   return fail(Code::NotFound,
@@ -42,20 +42,21 @@ Applying::Said Applying::operator()(const PutSecret& c) {
   std::vector<std::string> changed;
   std::string text;
   for (const SecretValue& one : all) {
-    const std::uint64_t there = newest(one.name);
+    const std::uint64_t current = newest(one.name);
     if (!text.empty()) text += "; ";
     if (is_unchanged(one)) {
       if (!by_operator) state_.secrets[one.name].versions.back().by_operator = false;
-      text += "secret " + one.name + " is unchanged, at version " + std::to_string(there);
+      text += "secret " + one.name + " is unchanged, at version " + std::to_string(current);
       continue;
     }
-    state_.secrets[one.name].versions.push_back({there + 1, at_, by_.name, one.value, by_operator});
+    state_.secrets[one.name].versions.push_back(
+        {current + 1, at_, by_.name, one.value, by_operator});
     state_.config_bytes += size_of(one.value);
     text += events_.announce("secret-put", {"secret", one.name},
-                             {{"version", std::to_string(there + 1)}});
+                             {{"version", std::to_string(current + 1)}});
     changed.push_back(one.name);
   }
-  // Secrets that were put one by one, and rolled back one by one, may work together.
+  // Secrets that were stored and rolled back one by one may work when they are used together.
   if (all.size() > 1) text += repin({names.begin(), names.end()}, true);
   if (all.size() == 1 && !changed.empty()) text += repin(changed, true);
   for (const std::string& name : changed) {
@@ -92,7 +93,7 @@ Applying::Said Applying::operator()(const DeleteSecret& c) {
   return events_.announce("secret-deleted", {"secret", c.name});
 }
 
-Applying::Said Applying::operator()(const Reseal& c) {
+Applying::Said Applying::operator()(const Reencrypt& c) {
   if (size_of(c.value) == 0) return fail(Code::InvalidArgument, "the secret is empty");
   if (c.version == 0) {
     AuthorityRecord* authority = state_.authorities.edit(c.name);

@@ -1,4 +1,5 @@
-// What workloads must agree on that share a service, and what they may not share.
+// Validates that workloads which share a service agree on its settings, and that different services
+// share no route or listening port.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -11,13 +12,14 @@ namespace {
 
 std::string port_text(std::uint16_t port) { return port == 0 ? "auto" : std::to_string(port); }
 
-// Who leaves a key at its default goes along with the others.
+// A workload that leaves a key at its default accepts the value of the others.
 template <class T>
 bool differ(const T& one, const T& other) {
   return one != T{} && other != T{} && one != other;
 }
 
-// Why the two cannot be of one service: what `other` has; empty: they can.
+// Returns the setting of `other` that prevents the two from sharing a service. Empty if they can
+// share it.
 std::string disagreement(const WorkloadSpec& spec, const WorkloadSpec& other) {
   if (service_port(spec) != service_port(other)) return "port " + port_text(service_port(other));
   const ServiceSpec own = spec.service.value_or(ServiceSpec{});
@@ -33,7 +35,8 @@ std::string disagreement(const WorkloadSpec& spec, const WorkloadSpec& other) {
   return "";
 }
 
-// Each workload must say it all, or `allow` would go when the one that has it is stopped.
+// Each workload must repeat all options of a route. Otherwise `allow` would disappear when the
+// workload that has it is stopped.
 const HttpRoute* route_that_differs(const WorkloadSpec& spec, const WorkloadSpec& other) {
   if (!spec.service || !other.service) return nullptr;
   std::map<std::string, const RouteOptions*> options;
@@ -71,7 +74,7 @@ Status Applying::check_service(const WorkloadSpec& spec) const {
                                       " leads to service " + std::string(service_of(other)) +
                                       ", by workload " + name + ": choose another");
     }
-    // An older master takes two spellings of a path for two routes.
+    // An older master treats two spellings of a path as two routes.
     const auto key = [&](const HttpRoute& route) {
       return version_ >= kSitesSince ? route.canonical() : route.text();
     };

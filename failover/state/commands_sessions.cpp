@@ -1,3 +1,4 @@
+// Applies the commands for the sessions and key locks of the Consul API.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -12,7 +13,7 @@ tl::unexpected<Error> key_precondition_failed(std::string why) {
   return tl::unexpected(Error{Code::Conflict, std::move(why), true});
 }
 
-// Clients look for the first two words.
+// Clients match on the first two words of this message.
 tl::unexpected<Error> no_session(const std::string& id) {
   return fail(Code::NotFound, "invalid session " + in_quotes(id));
 }

@@ -1,3 +1,4 @@
+// Applies the commands for silences and planned downtime.
 #include <algorithm>
 #include <utility>
 
@@ -40,7 +41,7 @@ Status check_downtime(const ClusterState& state, const SilenceRecord& silence) {
   return fail(Code::NotFound, "no " + subject.label + " is called " + in_quotes(subject.value));
 }
 
-// What is past stays, for as long as uptime is counted.
+// Replaces the future spans with `coming`. Past spans are kept for as long as uptime is counted.
 TimeSpans replanned(TimeSpans spans, const TimeSpans& coming, WallTime now) {
   constexpr std::size_t kPlannedMax = 1000;
   for (TimeSpan& span : spans) span.until = std::min(span.until, now);
@@ -64,7 +65,7 @@ Applying::Said Applying::operator()(const PutSilence& c) {
   if (Status ok = c.silence.is_downtime ? check_downtime(state_, c.silence) : Status(); !ok)
     return tl::unexpected(ok.error());
   const bool fresh = !state_.silences.contains(c.id);
-  if (fresh && state_.silences.size() >= kSilencesMax) {  // what is over makes room
+  if (fresh && state_.silences.size() >= kSilencesMax) {  // expired silences make room
     state_.silences.erase_if(
         [&](const auto& entry) { return entry.second.ends <= at_ && entry.second.during.empty(); });
   }

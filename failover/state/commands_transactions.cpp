@@ -1,4 +1,4 @@
-// Runs Consul's transactions on the keys.
+// Applies Consul's key/value transactions.
 #include <memory>
 #include <utility>
 
@@ -12,8 +12,8 @@ namespace {
 
 using Verb = TransactionVerb;
 
-constexpr std::size_t kErrorListBytesMax = std::size_t{32} << 10;  // further errors are left out
-// One more value always fits into the answer.
+constexpr std::size_t kErrorListBytesMax = std::size_t{32} << 10;  // further errors are omitted
+// Leaves room for one more value in the response.
 constexpr std::size_t kResultsBytesMax = kOutcomeBytesMax - 2 * kValueBytesMax;
 
 std::string as_json_string(std::string_view text) {
@@ -82,7 +82,7 @@ Status run_read(const ClusterState& state, const KeyOperation& operation, std::s
   return operation_failed("key " + as_json_string(key) + " doesn't exist");
 }
 
-// Nothing: the operation does not change one single key.
+// Returns nothing unless the operation changes a single key.
 std::optional<ChangeKey> change_for(const KeyOperation& operation) {
   const auto change = [&](KeyVerb verb, std::optional<std::uint64_t> expected = {}) {
     return ChangeKey{verb,     operation.key,    operation.value, operation.flags,
@@ -99,7 +99,7 @@ std::optional<ChangeKey> change_for(const KeyOperation& operation) {
   }
 }
 
-// Clients look for these words.
+// Clients match on these messages.
 std::string why_refused(const ChangeKey& change, const ClusterState& state) {
   const std::string key = "key " + as_json_string(change.key);
   switch (change.verb) {

@@ -3,7 +3,7 @@
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 #include "base/problem.h"
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
@@ -29,7 +29,7 @@ void time_readiness(Placement& copy, const InstanceStatus& said, WallTime at) {
                      known.files.turn == said.files.turn;
   if (well && still) return;
   copy.ready_at = well ? at : WallTime{};
-  if (copy.proof == Proof::Healthy) copy.proof = Proof::Lapsed;
+  if (copy.rollout_health == RolloutHealth::Healthy) copy.rollout_health = RolloutHealth::Lapsed;
 }
 
 // Keeps WorkloadRecord::holder_unknown.
@@ -248,10 +248,10 @@ void Applying::note_start(const Placement& copy) {
   const auto record = state.workloads.find(copy.workload);
   const auto node = state.nodes.find(copy.node);
   if (record == state.workloads.end() || node == state.nodes.end()) return;
-  const bool crashes = copy.status.phase == Phase::Backoff && copy.status.restarts >= 3 &&
-                       record->second.spec.priority != 0 &&
-                       at_ < record->second.applied_at + kNewFor &&
-                       copy.revision == record->second.revision && copy.proof == Proof::None;
+  const bool crashes =
+      copy.status.phase == Phase::Backoff && copy.status.restarts >= 3 &&
+      record->second.spec.priority != 0 && at_ < record->second.applied_at + kNewFor &&
+      copy.revision == record->second.revision && copy.rollout_health == RolloutHealth::None;
   const bool failed = crashes || cannot_start(copy.status);
   const bool runs =
       state.version >= kHealingSince ? copy.status.phase == Phase::Ready : copy.status.pid != 0;
@@ -310,7 +310,7 @@ Applying::Said Applying::operator()(const KeepInstance& c) {
 }
 
 Applying::Said Applying::operator()(const ReportInstances& c) {
-  files_events(c.statuses);
+  add_file_events(c.statuses);
   events_.expect(c.statuses);
   std::vector<std::pair<InstanceId, std::uint64_t>> promoted;  // with their tokens
   for (const InstanceStatus& status : c.statuses) {

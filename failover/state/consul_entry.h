@@ -1,6 +1,6 @@
-// Writes a key as an entry of Consul's API.
+// Formats a key as an entry of Consul's API.
 //
-// Pure. The answers of transactions are remembered in the state, so this text must never change.
+// Pure. The state stores the responses to transactions, so this format must never change.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace muster::failover {
 
-// One JSON object. An empty value is null.
+// Appends one JSON object. An empty value is written as null.
 void append_consul_entry(std::string& out, const std::string& key, const KeyRecord& record);
 
 }  // namespace muster::failover

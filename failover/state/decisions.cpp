@@ -30,18 +30,18 @@ std::vector<Decision> decisions_about(
   return found;
 }
 
-Result<std::string> alert_meant(const ClusterState& state, const std::string& id) {
-  std::string meant;
+Result<std::string> find_firing_alert(const ClusterState& state, const std::string& id) {
+  std::string match;
   for (auto at = state.alerts.lower_bound(id);
        !id.empty() && at != state.alerts.end() && at->first.starts_with(id); ++at) {
     if (at->second.over) continue;
-    if (!meant.empty()) {
+    if (!match.empty()) {
       return fail(Code::InvalidArgument,
                   "several alerts have an id that begins with " + in_quotes(id) + ": write more");
     }
-    meant = at->first;
+    match = at->first;
   }
-  if (!meant.empty()) return meant;
+  if (!match.empty()) return match;
   return fail(Code::NotFound,
               "no alert that fires has the id " + in_quotes(id) + ": `muster alerts` lists them");
 }

@@ -1,6 +1,7 @@
-// What do the masters remember of why things are as they are?
+// Searches the decisions that the masters have recorded, and finds a firing alert by its ID.
 //
-// Pure functions of ClusterState::decisions, and of the events of versions that kept none.
+// Pure functions of the replicated state. They also read the events of versions that recorded no
+// decisions.
 #pragma once
 
 #include <functional>
@@ -11,15 +12,16 @@
 
 namespace muster::failover {
 
-// Those that are `wanted`, oldest first. It is asked with an event and Decision::workload. Beside
-// events there are the kinds "committed", "alert-firing" and "alert-resolved", which have the
-// sequence of the event before them.
+// Returns the decisions that `wanted` accepts, oldest first. `wanted` is called with an event and
+// Decision::workload. In addition to the kinds of events, there are the kinds "committed",
+// "alert-firing" and "alert-resolved". Those have the sequence number of the preceding event.
 [[nodiscard]] std::vector<Decision> decisions_about(
     const ClusterState& state,
     const std::function<bool(const EventRecord&, const std::string&)>& wanted);
 
-// The fingerprint of the alert that fires and whose own begins with `id`. NotFound: there is none;
-// InvalidArgument: there are several.
-[[nodiscard]] Result<std::string> alert_meant(const ClusterState& state, const std::string& id);
+// Returns the fingerprint of the firing alert whose fingerprint starts with `id`. Fails with
+// NotFound if there is none, and with InvalidArgument if there are several.
+[[nodiscard]] Result<std::string> find_firing_alert(const ClusterState& state,
+                                                    const std::string& id);
 
 }  // namespace muster::failover

@@ -33,7 +33,8 @@ EventFields all_fields(std::string_view key, const EventSubject& subject, EventW
     all.emplace_back("from", by.address);
   }
   std::erase_if(all, [](const auto& field) { return field.second.empty(); });
-  for (auto& [name, value] : all) value = value.substr(0, kEventTextBytesMax);  // as the decoder
+  // The decoder has the same limit.
+  for (auto& [name, value] : all) value = value.substr(0, kEventTextBytesMax);
   return EventFields(all);
 }
 
@@ -110,7 +111,7 @@ void EventWriter::add_status(std::string_view key, const Placement& instance, Wa
 void EventWriter::record(Decision decision) {
   if (command_.version < kDecisionsSince) return;
   CowList<Decision>& decisions = state_.decisions;
-  // A few at a time: a clock that is wrong for a moment must not empty the record.
+  // Only a few are dropped at a time, so that a clock that is briefly wrong cannot empty the log.
   for (int dropped = 0; dropped < kExpiredAtOnce && !decisions.empty(); ++dropped) {
     const bool recent = decisions.begin()->event.at + kDecisionsKept >= command_.at;
     if (decisions.size() < kDecisionsMax && recent) break;

@@ -1,7 +1,7 @@
-// Keeps what the healing rule reads: which instances and revisions have been ready, where, how
-// long they needed, and what came of second instances.
+// Maintains the records that the healing rule reads: which instances and revisions have been ready,
+// on which nodes, how long they took to start, and the outcome of second instances.
 //
-// Pure; for Applying, whose commands call it. It changes nothing before kHealingSince.
+// Pure; called by the commands in Applying. It changes nothing before kHealingSince.
 #pragma once
 
 #include <vector>
@@ -10,15 +10,19 @@
 
 namespace muster::failover {
 
-void suppose_readiness(ClusterState& state);             // when it reaches that version
-void note_placed(ClusterState& state, Placement& copy);  // it is about to be
-// `copy` is of `state`, and its status is about to become `said`.
-void note_report(ClusterState& state, Placement& copy, const InstanceStatus& said, WallTime at);
-void note_forgotten(ClusterState& state, InstanceId instance, WallTime at);  // it is about to be
+void assume_past_readiness(ClusterState& state);  // Called when the state reaches kHealingSince.
+// Called just before the instance is placed.
+void note_placed(ClusterState& state, Placement& placement);
+// `placement` is part of `state`, and its status is about to become `reported`.
+void note_report(ClusterState& state, Placement& placement, const InstanceStatus& reported,
+                 WallTime at);
+// Called just before the instance is forgotten.
+void note_forgotten(ClusterState& state, InstanceId instance, WallTime at);
 
 // Does nothing if the instance that `second` replaces is gone.
 void open_second_try(ClusterState& state, Placement& second, bool proven, WallTime at);
-void fail_second_try(ClusterState& state, Placement& stopped);  // if it is a second instance
+// Does nothing unless `stopped` is a second instance.
+void fail_second_try(ClusterState& state, Placement& stopped);
 
 void add_start_failure(std::vector<StartFailure>& failures, StartFailure failure);
 

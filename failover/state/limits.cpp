@@ -15,13 +15,13 @@ tl::unexpected<Error> over_limit(const std::string& limit, const std::string& re
 
 std::string in_mebibytes(std::uint64_t bytes) { return std::to_string(bytes >> 20) + " MiB"; }
 
-// A part of `total` changes from `before` to `after`.
+// True if `total` grows beyond `limit` when one part of it changes from `before` to `after`.
 bool grows_beyond(std::uint64_t limit, std::uint64_t total, std::uint64_t before,
                   std::uint64_t after) {
   return after > before && total + (after - before) > limit;
 }
 
-// `sizes`: of one workload, or of all.
+// `sizes` describes one workload, or all workloads together.
 template <class Sizes>
 std::uint64_t service_list_bytes(const ClusterState& state, const Sizes& sizes) {
   return sizes.service_bytes + sizes.service_bytes_per_node * state.nodes.size();

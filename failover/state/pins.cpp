@@ -9,8 +9,9 @@
 namespace muster::failover {
 namespace {
 
-// A decoder takes only so many elements for their bytes (base/wire/protobuf_stream.cpp), and each
-// copy has its pins: with this none is too short.
+// A decoder limits the number of elements relative to their size in bytes
+// (base/wire/protobuf_stream.cpp), and each instance has its own pins. With this placeholder, no
+// pin is too short.
 constexpr const char* kNoDigest = "no digest";
 
 Pin newest(const ClusterState& state, FileSource source, const std::string& name) {
@@ -24,12 +25,12 @@ Pin newest(const ClusterState& state, FileSource source, const std::string& name
   if (last == nullptr) return pin;
   const auto file = last->files.find(name.substr(name.find('/') + 1));
   if (file == last->files.end()) return pin;
-  // A file that is named itself takes its mode from the set only to stay executable.
+  // A file that is named individually takes its mode from the config set only if it is executable.
   const std::uint32_t mode = last->mode_of(file->first);
   return {source, name, last->version, file->second, (mode & 0100) != 0 ? mode : 0};
 }
 
-// A directory without files has one pin that is missing.
+// A directory without files gets one pin, which is marked as missing.
 Pins directory_pins(const ClusterState& state, const FileSpec& file, const Pins& kept) {
   const std::string directory = file.directory();
   Pins pins;
@@ -68,9 +69,10 @@ bool differs_in_secrets_at_most(const WorkloadRecord& record, const Revision& ot
          same_contents(without_secrets(other.pins), without_secrets(record.pins));
 }
 
-// New secrets are the latest change, or are still being rolled out over `back`.
+// True if the latest change brought new secrets, or if they are still being rolled out to replace
+// `back`.
 bool is_rotation(const ClusterState& state, const WorkloadRecord& record, const Revision& back) {
-  if (record.roll.like != 0) return false;
+  if (record.roll.rollback_to != 0) return false;
   if (record.roll.open() && record.roll.stable == back.number) return true;
   const auto previous = state.revisions.at(record.spec.name).find(record.revision - 1);
   return previous && !same_contents(previous->pins, record.pins);
@@ -142,7 +144,7 @@ bool same_contents(const Pins& one, const Pins& other) {
   return std::equal(one.begin(), one.end(), other.begin(), other.end(), same_content);
 }
 
-std::string what_is_gone(const ClusterState& state, const Pins& pins) {
+std::string first_deleted_version(const ClusterState& state, const Pins& pins) {
   for (const Pin& pin : pins) {
     if (pin.version == 0) continue;
     const std::string name(set_of(pin.name));
@@ -153,12 +155,13 @@ std::string what_is_gone(const ClusterState& state, const Pins& pins) {
         return which.append("secret ").append(name);
       continue;
     }
-    // A name may have been deleted and used again.
+    // The name of a config set may have been deleted and reused, so the digest is compared too.
     const auto set = state.sets.find(name);
     const SetVersion* version =
         set == state.sets.end() ? nullptr : version_in(set->second, pin.version);
-    const auto is_it = [&](const auto& file) { return file.second == pin.sha256; };
-    if (version == nullptr || std::none_of(version->files.begin(), version->files.end(), is_it))
+    const auto has_digest = [&](const auto& file) { return file.second == pin.sha256; };
+    if (version == nullptr ||
+        std::none_of(version->files.begin(), version->files.end(), has_digest))
       return which.append("set ").append(name);
   }
   return "";
@@ -245,15 +248,16 @@ Reaction reaction_of(const WorkloadSpec& spec) {
   return once && written == Reaction::Restart ? Reaction::None : written;
 }
 
-Fit fit_of(const Placement& copy, const WorkloadSpec& spec, const Pins& pins) {
-  const Pins& had = copy.pins;
+Fit fit_of(const Placement& placement, const WorkloadSpec& spec, const Pins& pins) {
+  const Pins& had = placement.pins;
   if (same_contents(had, pins)) return Fit::AtOnce;
   const auto missing = [](const Pin& pin) { return pin.version == 0; };
   const bool same_env = std::ranges::all_of(env_secrets_of(spec), [&](const std::string& secret) {
     const Pin* was = find_pin(had, FileSource::Secret, secret);
     return was == nullptr || missing(*was) || *was == *find_pin(pins, FileSource::Secret, secret);
   });
-  if (copy.status.phase == Phase::Done) return copy.status.failed ? Fit::Replaced : Fit::AtOnce;
+  if (placement.status.phase == Phase::Done)
+    return placement.status.failed ? Fit::Replaced : Fit::AtOnce;
   const bool restarts = reaction_of(spec) == Reaction::Restart;
   if (std::any_of(had.begin(), had.end(), missing) && (restarts || same_env)) return Fit::AtOnce;
   if (spec.restart.when == RestartWhen::Never) return Fit::InTurn;

@@ -1,4 +1,5 @@
-// Which versions of files and secrets does a workload get, and which copies can go on with them?
+// Decides which versions of files and secrets a workload gets (its pins), and which instances can
+// keep running when those change.
 //
 // Pure functions of the replicated state.
 #pragma once
@@ -11,46 +12,51 @@
 
 namespace muster::failover {
 
-// The newest of all that `spec` names, with the secrets that its templates name; but those `kept`.
+// Returns the newest version of every file and secret that `spec` or its templates name. The pins
+// in `kept` keep their version.
 [[nodiscard]] Pins pins_of(const ClusterState& state, const WorkloadSpec& spec,
                            const Pins& kept = {});
 [[nodiscard]] Pin newest_secret(const ClusterState& state, const std::string& name);
-// The pins for instances of the earlier revision `back`. They keep the workload's present secrets,
-// because the earlier ones may be retired, unless the return undoes their rotation itself.
+// Returns the pins for a rollback to the revision `back`. The workload keeps its current secrets,
+// because the earlier ones may be retired. The exception is a rollback that undoes the rotation of
+// those secrets.
 [[nodiscard]] Pins pins_on_return(const ClusterState& state, const WorkloadRecord& record,
                                   const Revision& back);
-// No copy could tell them apart.
+// True if no instance could distinguish the two.
 [[nodiscard]] bool same_contents(const Pins& one, const Pins& other);
-// The first whose version the masters keep no longer, such as "version 2 of set web"; empty: none.
-[[nodiscard]] std::string what_is_gone(const ClusterState& state, const Pins& pins);
+// Describes the first pinned version that the masters no longer store, such as "version 2 of set
+// web". Empty if there is none.
+[[nodiscard]] std::string first_deleted_version(const ClusterState& state, const Pins& pins);
 
-// Of "SET/FILE"; null: there is no such file.
+// Returns the template names of "SET/FILE", or null if there is no such file.
 using NamesOf = std::function<const TemplateNames*(const std::string&)>;
 [[nodiscard]] const TemplateNames* newest_names(const ClusterState& state,
                                                 const std::string& set_and_file);
-// Of the set that `name` begins with; null: there is no such set.
+// Returns the newest version of the config set that `name` starts with, or null if there is no such
+// set.
 [[nodiscard]] const SetVersion* newest_version(const ClusterState& state, const std::string& name);
 using VersionOf = std::function<const SetVersion*(const std::string&)>;
-// As "SET/FILE", sorted. `directory`: FileSpec::directory().
+// Returns sorted names of the form "SET/FILE". `directory` comes from FileSpec::directory().
 [[nodiscard]] std::vector<std::string> files_below(const SetVersion& version,
                                                    const std::string& directory);
-// `spec` cannot have these files. InvalidArgument: a template is invalid, or a limit is exceeded.
-// Conflict: its instances would restart each other for ever.
+// Validates that `spec` can use these files. Fails with InvalidArgument if a template is invalid or
+// a limit is exceeded, and with Conflict if the instances would restart each other forever.
 [[nodiscard]] Status check_file_sources(const WorkloadSpec& spec, const VersionOf& version_of,
                                         const NamesOf& names_of);
 
-// The first of these that is not there, such as "set web"; empty: all are.
+// Describes the first pinned item that does not exist, such as "set web". Empty if all exist.
 [[nodiscard]] std::string what_is_missing(const ClusterState& state, const Pins& pins);
 
-// What is never to be restarted is not for its files either.
+// Returns the reaction to changed files. A workload that is never restarted is not restarted for
+// its files either.
 [[nodiscard]] Reaction reaction_of(const WorkloadSpec& spec);
 
 enum class Fit {
-  AtOnce,   // nothing changes for its process, or none has begun
-  InTurn,   // its process stays, and its files change when its turn has come
-  Replaced  // as for a changed spec
+  AtOnce,   // nothing changes for the process, or no process has started
+  InTurn,   // the process keeps running, and gets the new files when its turn comes
+  Replaced  // the instance is replaced, as for a changed spec
 };
-// What becomes of a copy that runs `spec` when that has these pins.
-[[nodiscard]] Fit fit_of(const Placement& copy, const WorkloadSpec& spec, const Pins& pins);
+// Decides what happens to an instance that runs `spec` when its workload gets these pins.
+[[nodiscard]] Fit fit_of(const Placement& placement, const WorkloadSpec& spec, const Pins& pins);
 
 }  // namespace muster::failover

@@ -1,11 +1,11 @@
-// How a workload gets its next revision: which copies go on, what is remembered, what is rolled
-// out.
+// Creates the next revision of a workload. Decides which instances keep running, what the history
+// stores, and what is rolled out.
 #include <algorithm>
 #include <utility>
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
-#include "base/model/ladder.h"
+#include "base/model/restart_escalation.h"
 #include "failover/state/applying.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
@@ -14,15 +14,16 @@
 namespace muster::failover {
 namespace {
 
-// Of copies that were never rolled out, and so have no Proof.
-bool seem_well(const ClusterState& state, const WorkloadRecord& record) {
+// True if the instances seem healthy. Used for instances that were never rolled out, and so have no
+// RolloutHealth.
+bool instances_seem_healthy(const ClusterState& state, const WorkloadRecord& record) {
   bool any = false;
-  for (const Placement* copy : placements_of(state, record.spec.name)) {
-    if (copy->lost || copy->wanted == Wanted::Stop) continue;
-    const Phase phase = copy->status.phase;
-    if (copy->revision != record.revision || copy->status.failed) return false;
-    if (cannot_start(copy->status) && state.version >= kConditionsSince)
-      continue;  // its node's fault
+  for (const Placement* placement : placements_of(state, record.spec.name)) {
+    if (placement->lost || placement->wanted == Wanted::Stop) continue;
+    const Phase phase = placement->status.phase;
+    if (placement->revision != record.revision || placement->status.failed) return false;
+    if (cannot_start(placement->status) && state.version >= kConditionsSince)
+      continue;  // the node is at fault
     if (phase == Phase::Backoff || phase == Phase::Refused) return false;
     any = any || phase == Phase::Ready;
   }
@@ -30,16 +31,18 @@ bool seem_well(const ClusterState& state, const WorkloadRecord& record) {
 }
 
 template <class Test>
-bool any_copy(const ClusterState& state, const WorkloadRecord& record, const Test& test) {
-  return std::ranges::any_of(placements_of(state, record.spec.name), [&](const Placement* copy) {
-    return copy->wanted == Wanted::Run && test(*copy);
-  });
+bool any_wanted_instance(const ClusterState& state, const WorkloadRecord& record,
+                         const Test& test) {
+  return std::ranges::any_of(placements_of(state, record.spec.name),
+                             [&](const Placement* placement) {
+                               return placement->wanted == Wanted::Run && test(*placement);
+                             });
 }
 
-// What runs once has no health to wait for, and must not be run again by a revert.
+// A workload that runs once has no health to wait for, and a rollback must not run it again.
 bool runs_once(const WorkloadSpec& spec) { return spec.restart.when == RestartWhen::Never; }
 
-bool but_for_replicas(WorkloadSpec one, const WorkloadSpec& other) {
+bool equal_except_replicas(WorkloadSpec one, const WorkloadSpec& other) {
   one.replicas = other.replicas;
   return one == other;
 }
@@ -51,7 +54,7 @@ std::optional<Revision> last_healthy(const ClusterState& state, const WorkloadRe
   const auto kept = state.revisions.find(record.spec.name);
   if (kept == state.revisions.end()) return std::nullopt;
   return kept->second.past.find_last([&](const Revision& one) {
-    return one.fate == Fate::Done &&
+    return one.outcome == RevisionOutcome::Done &&
            !(other && runs_the_same(one.spec, record.spec) &&
              one.spec.labels == record.spec.labels && same_contents(one.pins, record.pins));
   });
@@ -66,22 +69,22 @@ std::string Applying::failure_of(const WorkloadRecord& record, const WorkloadSpe
   const auto kept = std::as_const(state_).revisions.find(spec.name);
   if (kept == state_.revisions.end()) return "";
   const auto judged = kept->second.past.find_last([&](const Revision& one) {
-    return (one.fate == Fate::Done || !one.failure.empty()) && but_for_replicas(one.spec, spec) &&
-           same_contents(one.pins, pins);
+    return (one.outcome == RevisionOutcome::Done || !one.failure.empty()) &&
+           equal_except_replicas(one.spec, spec) && same_contents(one.pins, pins);
   });
-  if (!judged || judged->fate == Fate::Done) return "";
+  if (!judged || judged->outcome == RevisionOutcome::Done) return "";
   return "revision " + std::to_string(judged->number) + ": " + judged->failure;
 }
 
-Revision Applying::as_past(const WorkloadRecord& record, const Change& change) const {
-  const Roll& roll = record.roll;
+Revision Applying::to_past_revision(const WorkloadRecord& record, const Change& change) const {
+  const WorkloadRollout& roll = record.roll;
   Revision past{record.revision,   record.spec, record.pins,
                 record.applied_at, roll.by,     roll.comment};
-  const bool whole = record.spec.job || roll.stage == Stage::Done ||
-                     (roll.stage == Stage::None && seem_well(state_, record));
-  past.fate = change.cause == Cause::Revert ? Fate::Reverted
-              : whole                       ? Fate::Done
-                                            : Fate::Superseded;
+  const bool fully_healthy = record.spec.job || roll.stage == Stage::Done ||
+                             (roll.stage == Stage::None && instances_seem_healthy(state_, record));
+  past.outcome = change.cause == Cause::Revert ? RevisionOutcome::Reverted
+                 : fully_healthy               ? RevisionOutcome::Done
+                                               : RevisionOutcome::Superseded;
   past.failure = roll.pause == Pause::Failed ? roll.why : change.why;
   return past;
 }
@@ -101,7 +104,7 @@ Status Applying::check_limits(const Change& change) const {
     next = {.spec = known->second.spec, .count = known->second.count};
   recount(next, change);
   return check_workload_limits(state, change.spec,
-                               next.count ? next.count->copies : change.spec.replicas);
+                               next.count ? next.count->replicas : change.spec.replicas);
 }
 
 void Applying::revise(WorkloadRecord& record, const Change& change) {
@@ -109,20 +112,20 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   const Cause cause = change.cause;
   const WorkloadSpec before = record.spec;
   const bool alike = !fresh && runs_alike(before, change.spec);
-  const bool goes_on = alike && same_contents(record.pins, change.pins) &&
-                       (cause == Cause::Applied || cause == Cause::Files);
+  const bool continues = alike && same_contents(record.pins, change.pins) &&
+                         (cause == Cause::Applied || cause == Cause::Files);
   std::set<InstanceId> failed = given_up_everywhere(record);
   std::uint64_t stable = record.roll.open() ? record.roll.stable : 0;
-  bool was_whole = false;
+  bool was_fully_healthy = false;
   if (!fresh && keeps_revisions()) {
-    const Revision past = as_past(record, change);
-    was_whole = past.fate == Fate::Done;
+    const Revision past = to_past_revision(record, change);
+    was_fully_healthy = past.outcome == RevisionOutcome::Done;
     remember(before.name, past, stable);
     const std::optional<Revision> healthy = last_healthy(state_, record, false);
     if (!record.roll.open() && healthy) stable = healthy->number;
   }
   if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, before});
-  std::set<std::uint64_t> same;  // revisions whose copies run what is wanted now
+  std::set<std::uint64_t> same;  // revisions whose instances already run the new spec
   if (alike && cause != Cause::Restart) same.insert(record.revision);
   for (FormerSpec& former : record.former) {
     former.restarted = former.restarted || cause == Cause::Restart;
@@ -130,8 +133,9 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
     if (stays && runs_alike(former.spec, change.spec)) same.insert(former.revision);
   }
   if (cause == Cause::Retried && record.roll.pause == Pause::Failed) {
-    for (const Placement* copy : placements_of(state_, before.name)) {
-      if (is_new(record, *copy) && copy->proof != Proof::Healthy) failed.insert(copy->instance);
+    for (const Placement* placement : placements_of(state_, before.name)) {
+      if (is_new(record, *placement) && placement->rollout_health != RolloutHealth::Healthy)
+        failed.insert(placement->instance);
     }
   }
   if (record.replicas() == 0 && record.roll.open()) record.roll.progress_at = at_;
@@ -139,10 +143,10 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   record.revision = fresh ? 1 : record.revision + 1;
   record.after_met = record.after_met && alike && before.after == change.spec.after;
   std::erase_if(record.start_failures, [&](const StartFailure& one) {
-    return !goes_on && one.revision + 1 == record.revision && one.revision != stable;
+    return !continues && one.revision + 1 == record.revision && one.revision != stable;
   });
   for (StartFailure& one : record.start_failures) {
-    if (goes_on && one.revision + 1 == record.revision) one.revision = record.revision;
+    if (continues && one.revision + 1 == record.revision) one.revision = record.revision;
   }
   if (alike && record.start_time.revision != 0 && record.start_time.revision + 1 == record.revision)
     record.start_time.revision = record.revision;
@@ -152,49 +156,49 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
   if (cause != Cause::Files) record.may_have_run = false;
   const std::optional<Revision> back =
       stable == 0 ? std::nullopt : state_.revisions.at(before.name).find(stable);
-  const bool returns = back && cause != Cause::Restart && !goes_on &&
+  const bool returns = back && cause != Cause::Restart && !continues &&
                        runs_alike(back->spec, record.spec) &&
                        same_contents(back->pins, record.pins);
   adopt(record, same, failed, returns);
   if (keeps_revisions()) {
-    Roll& roll = record.roll;
-    if (!goes_on) {
-      open_roll(record, change, stable, returns);
+    WorkloadRollout& roll = record.roll;
+    if (!continues) {
+      start_rollout(record, change, stable, returns);
     } else if (!roll.open()) {
-      roll = {.stage = was_whole ? Stage::Done : Stage::None};
+      roll = {.stage = was_fully_healthy ? Stage::Done : Stage::None};
     } else if (roll.pause > Pause::Asked && before.update != record.spec.update) {
       resume(record);
     }
     roll.by = by_.name;
     roll.comment = change.comment;
-    retime(before, record, cause);
+    update_job_record(before, record, cause);
   }
   if (version_ >= kFormerSince) prune_former(record.spec.name);
 }
 
-void Applying::open_roll(WorkloadRecord& record, const Change& change, std::uint64_t stable,
-                         bool returns) {
+void Applying::start_rollout(WorkloadRecord& record, const Change& change, std::uint64_t stable,
+                             bool returns) {
   const WorkloadSpec& spec = record.spec;
   const bool was_open = record.roll.open();
-  record.roll = {.like = change.like, .why = change.why};
+  record.roll = {.rollback_to = change.like, .why = change.why};
   if (record.revision == 1 || runs_once(spec)) return;
-  const auto is_behind = [&](const Placement& copy) {
-    const bool given_up = copy.status.phase == Phase::Done && copy.status.failed;
-    return !copy.lost && !is_new(record, copy) && (stable != 0 || !given_up);
+  const auto is_behind = [&](const Placement& placement) {
+    const bool given_up = placement.status.phase == Phase::Done && placement.status.failed;
+    return !placement.lost && !is_new(record, placement) && (stable != 0 || !given_up);
   };
-  if (!was_open && !any_copy(state_, record, is_behind)) return;
+  if (!was_open && !any_wanted_instance(state_, record, is_behind)) return;
   const bool at_once = change.cause == Cause::Revert || returns || spec.exclusive;
   record.roll.stage = at_once || update_of(spec).canary == 0 ? Stage::All : Stage::Canary;
   record.roll.progress_at = at_;
   const std::optional<Revision> back = state_.revisions.at(spec.name).find(stable);
-  const auto has_work = [](const Placement& copy) {
-    return copy.status.phase != Phase::Done || copy.status.failed;
+  const auto has_work = [](const Placement& placement) {
+    return placement.status.phase != Phase::Done || placement.status.failed;
   };
-  if (back && !runs_once(back->spec) && what_is_gone(state_, back->pins).empty() &&
-      (was_open || any_copy(state_, record, has_work))) {
+  if (back && !runs_once(back->spec) && first_deleted_version(state_, back->pins).empty() &&
+      (was_open || any_wanted_instance(state_, record, has_work))) {
     record.roll.stable = stable;
-    const auto is_it = [&](const FormerSpec& one) { return one.revision == stable; };
-    if (std::none_of(record.former.begin(), record.former.end(), is_it))
+    const auto is_stable = [&](const FormerSpec& one) { return one.revision == stable; };
+    if (std::none_of(record.former.begin(), record.former.end(), is_stable))
       record.former.insert(record.former.begin(), {stable, back->spec});
   }
   if (change.cause == Cause::Revert) return;
@@ -205,27 +209,29 @@ void Applying::open_roll(WorkloadRecord& record, const Change& change, std::uint
 
 std::set<InstanceId> Applying::given_up_everywhere(const WorkloadRecord& record) const {
   std::set<InstanceId> failed;
-  for (const Placement* copy : placements_of(state_, record.spec.name)) {
-    if (given_up(record, *copy) == GivenUp::Everywhere) failed.insert(copy->instance);
+  for (const Placement* placement : placements_of(state_, record.spec.name)) {
+    if (given_up(record, *placement) == GivenUp::Everywhere) failed.insert(placement->instance);
   }
   return failed;
 }
 
 void Applying::adopt(const WorkloadRecord& record, const std::set<std::uint64_t>& same,
-                     const std::set<InstanceId>& but, bool trusted) {
+                     const std::set<InstanceId>& excluded, bool trusted) {
   if (same.empty()) return;
-  const auto goes_on = [&](const Placement& one) {
-    return same.contains(one.revision) && !but.contains(one.instance) &&
+  const auto continues = [&](const Placement& one) {
+    return same.contains(one.revision) && !excluded.contains(one.instance) &&
            fit_of(one, record.spec, record.pins) != Fit::Replaced;
   };
-  edit_placements(state_, placements_of(state_, record.spec.name), goes_on, [&](Placement& copy) {
-    if (keeps_revisions() && (trusted || copy.revision + 1 != record.revision))
-      copy.restarts_before = copy.setbacks();
-    copy.revision = record.revision;
-    if (fit_of(copy, record.spec, record.pins) != Fit::AtOnce) return;
-    copy.pins = record.pins;
-    if (trusted && copy.status.phase == Phase::Ready) copy.proof = Proof::Healthy;
-  });
+  edit_placements(state_, placements_of(state_, record.spec.name), continues,
+                  [&](Placement& placement) {
+                    if (keeps_revisions() && (trusted || placement.revision + 1 != record.revision))
+                      placement.restarts_before = placement.setbacks();
+                    placement.revision = record.revision;
+                    if (fit_of(placement, record.spec, record.pins) != Fit::AtOnce) return;
+                    placement.pins = record.pins;
+                    if (trusted && placement.status.phase == Phase::Ready)
+                      placement.rollout_health = RolloutHealth::Healthy;
+                  });
 }
 
 void Applying::prune_former(const std::string& workload) {
@@ -234,7 +240,7 @@ void Applying::prune_former(const std::string& workload) {
   if (found == state.workloads.end() || found->second.former.empty()) return;
   const std::uint64_t stable = found->second.roll.open() ? found->second.roll.stable : 0;
   std::set<std::uint64_t> run{stable};
-  for (const Placement* copy : placements_of(state, workload)) run.insert(copy->revision);
+  for (const Placement* placement : placements_of(state, workload)) run.insert(placement->revision);
   std::vector<FormerSpec>& former = state_.workloads[workload].former;
   std::erase_if(former, [&](const FormerSpec& one) { return !run.contains(one.revision); });
   while (former.size() > kFormerSpecsMax) {

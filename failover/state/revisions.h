@@ -1,4 +1,4 @@
-// Which revision does a copy run, and which one is there to go back to?
+// Finds the revision that an instance runs, and the revision to roll back to.
 //
 // Pure functions of the replicated state.
 #pragma once
@@ -9,24 +9,25 @@
 
 namespace muster::failover {
 
-// That of Roll::stable; nothing: no roll-out is open, or it has none.
+// Returns the revision WorkloadRollout::stable. Returns nothing if no rollout is open, or if the
+// rollout has no stable revision.
 [[nodiscard]] inline std::optional<Revision> stable_of(const ClusterState& state,
                                                        const WorkloadRecord& record) {
   if (!record.roll.open() || record.roll.stable == 0) return std::nullopt;
   return state.revisions.at(record.spec.name).find(record.roll.stable);
 }
 
-// It runs the newest revision, with the files of that.
-[[nodiscard]] inline bool is_new(const WorkloadRecord& record, const Placement& copy) {
-  return copy.revision == record.revision && copy.pins == record.pins;
+// True if the instance runs the newest revision, with that revision's files.
+[[nodiscard]] inline bool is_new(const WorkloadRecord& record, const Placement& placement) {
+  return placement.revision == record.revision && placement.pins == record.pins;
 }
 
-// The newest before the present one that was healthy as a whole; with `other`, of those that run
-// something else.
+// Returns the newest earlier revision that was fully healthy. With `other`, only revisions that run
+// something different from the current one count.
 [[nodiscard]] std::optional<Revision> last_healthy(const ClusterState& state,
                                                    const WorkloadRecord& record, bool other);
 
-// What instances of this revision run, as far as that is known.
+// Returns the spec that instances of this revision run, or the current spec if that is unknown.
 [[nodiscard]] const WorkloadSpec& spec_of(const WorkloadRecord& record, std::uint64_t revision);
 
 }  // namespace muster::failover

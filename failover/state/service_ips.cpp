@@ -10,7 +10,7 @@
 namespace muster::failover {
 namespace {
 
-// The address that a workload other than `except` holds for the service; 0: none does.
+// Returns the address that a workload other than `except` holds for the service, or 0 if none does.
 std::uint32_t ip_held_for(const ClusterState& state, std::string_view service,
                           std::string_view except = {}) {
   for (const std::string& name : workloads_of_service(state, service)) {
@@ -20,7 +20,7 @@ std::uint32_t ip_held_for(const ClusterState& state, std::string_view service,
   return 0;
 }
 
-// The lowest address that is neither held nor kept for a service.
+// Returns the lowest address that is neither held nor reserved for a service.
 std::uint32_t lowest_unknown_ip(const ClusterState& state) {
   std::vector<bool> known(state.workloads.size() + state.freed_service_ips.size() + 2);
   const auto mark = [&](std::uint32_t number) {
@@ -42,14 +42,14 @@ std::uint32_t ips_in_range(const ClusterState& state) {
   return fewest;
 }
 
-// Earlier versions did not record it.
+// Computes ClusterState::highest_service_ip, which earlier versions did not record.
 void count_highest_ip(ClusterState& state) {
   if (state.highest_service_ip != 0) return;
   for (const auto& [name, record] : std::as_const(state).workloads)
     state.highest_service_ip = std::max(state.highest_service_ip, record.address_number);
 }
 
-// 0: none of the freed addresses is within the range.
+// Returns 0 if none of the freed addresses is within the range.
 std::uint32_t take_oldest_freed_ip(ClusterState& state, std::uint32_t in_range) {
   const std::pair<const std::string, FreedServiceIp>* oldest = nullptr;
   for (const auto& entry : std::as_const(state).freed_service_ips) {
@@ -73,7 +73,7 @@ std::uint32_t allocate_ip(ClusterState& state, const std::string& service) {
   count_highest_ip(state);
   if (state.highest_service_ip < in_range && freed.size() < kFreedServiceIpsMax)
     return ++state.highest_service_ip;
-  // A gap was freed by an earlier version, so it is older than every address on record.
+  // An address in a gap was freed by an earlier version, so it is older than every recorded one.
   const std::uint32_t unknown = lowest_unknown_ip(state);
   if (unknown <= std::min(state.highest_service_ip, in_range)) return unknown;
   if (const std::uint32_t oldest = take_oldest_freed_ip(state, in_range)) return oldest;
@@ -116,7 +116,8 @@ void assign_service_ip(ClusterState& state, WorkloadRecord& record, const Worklo
   const bool wants = next.service && next.service->address;
   std::uint32_t number = wants ? ip_held_for(state, service) : 0;
   if (number != record.address_number) {
-    release_service_ip(state, record);  // first, since the range may have no other address
+    // Released first, because the range may have no other address.
+    release_service_ip(state, record);
     number = wants ? ip_held_for(state, service) : 0;
   }
   if (wants && number == 0)

@@ -1,8 +1,9 @@
-// Allocation of service IPs, as numbers within services.range.
+// Allocates service IPs, as numbers within services.range.
 //
-// Core; for apply(). Clients such as nginx resolve a name once and keep the address, so an address
-// should never pass to another service. A service gets, in this order: the address that it has, the
-// one that it had last, one that was never used, and only then the one that was freed longest ago.
+// Core; called by apply(). Clients such as nginx resolve a name once and keep the address, so an
+// address should never pass to another service. A service gets, in order of preference: its current
+// address, its previous address, an address that was never used, or the address that was freed
+// longest ago.
 #pragma once
 
 #include <string>

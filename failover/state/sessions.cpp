@@ -47,7 +47,7 @@ Status check_session_spec(const SessionSpec& spec) {
     return ok;
   if (Status ok = check_comment("the session's TTL", spec.ttl_text, kIdBytesMax); !ok) return ok;
   if (spec.ttl != Duration{0} && (spec.ttl < kSessionTtlMin || spec.ttl > kSessionTtlMax)) {
-    // Clients look for the first three words.
+    // Clients match on the first three words of this message.
     return fail(Code::InvalidArgument,
                 "Invalid Session TTL '" + spec.ttl_text + "': it lasts from 10s to 24h");
   }
@@ -67,13 +67,13 @@ Status check_session_spec(const SessionSpec& spec) {
 }
 
 std::string why_session_invalid(const ClusterState& state, const SessionSpec& spec,
-                                bool forgives_failure) {
+                                bool ignores_node_failure) {
   const auto node = state.nodes.find(spec.node);
-  const bool is_forgiven =
-      forgives_failure && node != state.nodes.end() && node->second.state == NodeState::Failed;
+  const bool is_failure_ignored =
+      ignores_node_failure && node != state.nodes.end() && node->second.state == NodeState::Failed;
   for (const auto* checks : {&spec.node_checks, &spec.service_checks}) {
     for (const std::string& id : *checks) {
-      if (id == kNodeAliveCheck && is_forgiven) continue;
+      if (id == kNodeAliveCheck && is_failure_ignored) continue;
       if (std::string why = why_session_check_fails(state, spec.node, id); !why.empty()) return why;
     }
   }

@@ -1,4 +1,4 @@
-// Which sessions are valid, and what ends them besides their TTL.
+// Decides which sessions of the Consul API are valid, and what ends them besides their TTL.
 //
 // Pure functions.
 #pragma once
@@ -13,16 +13,16 @@ namespace muster::failover {
 
 [[nodiscard]] bool is_session_id(std::string_view text);  // a UUID in lower case
 
-// The check fails, or it was registered as critical and has no result yet.
+// True if the check is failing, or was registered as critical and has no result yet.
 [[nodiscard]] bool ends_sessions(const CheckRecord& check);
 
-// Whatever the state is. Fails with InvalidArgument.
+// The validation that does not depend on the state. Fails with InvalidArgument.
 [[nodiscard]] Status check_session_spec(const SessionSpec& spec);
 
-// Why such a session cannot exist in this state; empty: it can. A session that has a TTL and does
-// not watch its node outlives the node, because its client may count on the TTL.
-// `forgives_failure`: that its node has failed is no reason.
+// Returns why such a session cannot exist in this state, or empty if it can. A session that has a
+// TTL and does not watch its node outlives the node, because its client may rely on the TTL. With
+// `ignores_node_failure`, a failure of the session's node is not a reason.
 [[nodiscard]] std::string why_session_invalid(const ClusterState& state, const SessionSpec& spec,
-                                              bool forgives_failure = false);
+                                              bool ignores_node_failure = false);
 
 }  // namespace muster::failover

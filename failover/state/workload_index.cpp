@@ -10,8 +10,9 @@
 namespace muster::failover {
 namespace {
 
-// In the service list. A service or a route counts as more than it has, because a frame holds only
-// so many short elements. An endpoint has a node's name and an address besides its workload's name.
+// Sizes in the service list. A service or a route counts as more than its real size, because a
+// frame holds only a limited number of short elements. An endpoint has a node name and an address
+// in addition to its workload's name.
 constexpr std::uint64_t kListEntryBytes = 256;
 constexpr std::uint64_t kEndpointBytes = 136;
 constexpr std::uint64_t kElementBytes = 64;  // a named port, a header or a network
@@ -64,7 +65,7 @@ void remove_from_index(WorkloadIndex& index, const std::string& name,
   }
 }
 
-// 0: there is no such workload.
+// Returns 0 if there is no such workload.
 std::uint64_t largest_spec_bytes(const ClusterState& state, const std::string& name) {
   const auto record = state.workloads.find(name);
   if (record == state.workloads.end()) return 0;
@@ -132,7 +133,7 @@ void index_workloads(ClusterState& state) {
   state.workloads.changes_since(index.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) remove_from_index(index, was->first, was->second);
     if (is != nullptr) add_to_index(index, is->first, is->second);
-    // Most changes of a record are steps of its rollout.
+    // Most changes of a record are steps of its rollout, which leave its specs unchanged.
     if (was != nullptr && is != nullptr && was->second.spec == is->second.spec &&
         was->second.former == is->second.former)
       return;

@@ -1,7 +1,9 @@
-// The index of the workloads: their totals, and who claims which service, route and floating IP.
+// Maintains the workload index: the totals over all workloads, and which workloads claim each
+// service, route and floating IP.
 //
-// Core. It lets a command be checked without a look at every other workload. It catches up with the
-// state at the cost of what has changed, so it is also right for a state that was just decoded.
+// Core. With the index, a command can be validated without examining every other workload. An
+// update processes only what has changed since the last one, so the index is also correct for a
+// state that was just decoded.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +16,15 @@
 
 namespace muster::failover {
 
-// Updates ClusterState::workload_index. Pre: no reference into the state is used for a change
-// later.
+// Updates ClusterState::workload_index. Pre: no existing reference into the state is used to change
+// it afterwards.
 void index_workloads(ClusterState& state);
 
-// The workloads of a service, by name. Pre: index_workloads().
+// Returns the names of a service's workloads, sorted. Pre: index_workloads().
 [[nodiscard]] const std::vector<std::string>& workloads_of_service(const ClusterState& state,
                                                                    std::string_view service);
-// The other workloads that share a service, a route or a floating IP with `spec`. Pre: likewise.
+// Returns the other workloads that share a service, a route or a floating IP with `spec`. Pre:
+// index_workloads().
 [[nodiscard]] std::set<std::string> workloads_with_same_claims(const ClusterState& state,
                                                                const WorkloadSpec& spec);
 
@@ -31,7 +34,7 @@ struct WorkloadShare {
   std::uint64_t service_bytes = 0;
   std::uint64_t service_bytes_per_node = 0;
 };
-// With an autoscaler, its maximum counts where that is more than `replicas`.
+// With an autoscaler, the larger of its maximum and `replicas` counts.
 [[nodiscard]] WorkloadShare share_of(const WorkloadSpec& spec, std::uint32_t replicas);
 [[nodiscard]] std::uint64_t file_list_bytes(const SetVersion& version);
 

@@ -8,16 +8,17 @@
 namespace muster::failover {
 namespace {
 
-constexpr double kEvidence = 16;  // as fails_more() takes it
+constexpr double kEvidence = 16;  // the minimum G statistic for fails_more()
 constexpr double kFailuresMin = 5;
 constexpr double kFailuresWithoutPast = 20;
 constexpr double kOldRequestsMin = 10;
-constexpr Duration kWatchedAtLeast = std::chrono::seconds(3);  // its first requests may fail
+// A canary's first requests may fail.
+constexpr Duration kWatchedAtLeast = std::chrono::seconds(3);
 constexpr Duration kOldCountsFor = std::chrono::seconds(30);
 
-// A rollback returns to what was good.
+// A rollback is not compared, because it returns to a revision that was good.
 bool is_compared(const WorkloadRecord& record) {
-  return record.roll.open() && record.roll.pause == Pause::No && record.roll.like == 0;
+  return record.roll.open() && record.roll.pause == Pause::No && record.roll.rollback_to == 0;
 }
 
 bool binds_clients(const WorkloadSpec& spec) {
@@ -25,7 +26,8 @@ bool binds_clients(const WorkloadSpec& spec) {
          (spec.service->balance == Balance::IpHash || spec.service->sticky != Sticky::None);
 }
 
-// The workload as a whole fails no more than before: a client has brought its failures along.
+// Whether the workload as a whole fails no more than before. The failures then belong to a sticky
+// client that has moved to the new revision.
 bool have_moved(const RequestTally& before, const RequestTally& of_new,
                 const RequestTally& of_old) {
   const double share = (of_new + of_old).failure_share();
@@ -42,13 +44,14 @@ std::string figure(const RequestTally& tally) {
 
 void CanaryComparison::add(const WorkloadRecord& record, const Placement& instance,
                            RequestTally requests, Instant now) {
-  // Without a probe an instance is listed before it listens. One that ends stops to listen.
+  // Without a probe, an instance is listed before it listens. A stopping instance closes its port.
   if (!spec_of(record, instance.revision).readiness || instance.wanted == Wanted::Stop)
     requests.failed_connections = 0;
   const bool is_canary = record.roll.open() && is_new(record, instance);
   const std::uint64_t revision = is_compared(record) ? record.revision : 0;
   if (rollout_.revision != revision) rollout_ = {.revision = revision, .before = before_.last()};
-  if (!record.roll.open() || (!is_canary && record.roll.like == 0)) before_.add(requests, now);
+  if (!record.roll.open() || (!is_canary && record.roll.rollback_to == 0))
+    before_.add(requests, now);
   if (revision == 0) return;
   if (is_canary) {
     rollout_.of_new += requests;
@@ -82,7 +85,7 @@ std::string CanaryComparison::verdict(const WorkloadRecord& record, bool is_inhe
   if (!fails_more(of_new, of_old, *margin, kEvidence)) return "";
   if (runs_beside && binds_clients(record.spec) && have_moved(rollout_.before, of_new, of_old))
     return "";
-  // Something that both revisions need may have failed a moment ago.
+  // A dependency of both revisions may have failed a moment ago.
   const RequestTally lately = rollout_.of_old_lately.at(now);
   if (lately.requests() >= 1 && !fails_more(of_new, lately, *margin, 0)) return "";
   return "it failed " + figure(of_new) + " requests; " +

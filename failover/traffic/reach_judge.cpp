@@ -13,15 +13,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kMeasurementsMax = 32;  // at once
-constexpr std::size_t kSuspectsAtOnce = 16;   // of one workload
+constexpr std::size_t kMeasurementsMax = 32;  // concurrent measurements
+constexpr std::size_t kSuspectsAtOnce = 16;   // per workload
 constexpr std::size_t kSiblingsMeasured = 2;
 constexpr std::size_t kRevisionsKept = 8;
 constexpr Duration kMeasuredWithin = kProbesInSeries * kSeriesProbeEvery + kReachTimeout + 3s;
 constexpr Duration kFirstPause = 5s;
 constexpr Duration kPauseMax = 1min;
 constexpr Duration kDoubtedFor = 5min;
-// If the instances on so many nodes in a row cannot be reached, moving does not help.
+// If the instances on this many nodes in a row cannot be reached, moving does not help.
 constexpr std::uint32_t kUnaidedExclusionsMax = 2;
 
 bool is_alone(const ClusterState& state, const Placement& instance) {
@@ -30,8 +30,8 @@ bool is_alone(const ClusterState& state, const Placement& instance) {
   });
 }
 
-// Of a node to which the healing rule could move the instance; empty: there is none. The nodes take
-// turns.
+// Returns the host of a node to which healing could move the instance; empty if there is none.
+// `turn` rotates through the candidates.
 std::string host_to_move_to(const ClusterState& state, const Placement& instance,
                             std::uint64_t turn) {
   constexpr std::size_t kCandidatesMax = 8;
@@ -48,7 +48,7 @@ std::string host_to_move_to(const ClusterState& state, const Placement& instance
 
 }  // namespace
 
-// What one measurement says about the instances of its workload.
+// Interprets one measurement of a workload's instances.
 class ReachJudge::Conclusion {
  public:
   Conclusion(const WorkloadRecord& record, const Measurement& measurement)
@@ -154,7 +154,7 @@ void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
   if (votes == workload.measurement->votes.end() ||
       std::ranges::count(votes->second, observer, &Vote::observer) != 0)
     return;
-  // With fewer probes, the observer was not able to make them.
+  // Fewer probes mean that the observer was not able to send them, so its vote is ignored.
   if (2 * result.probes >= kProbesInSeries)
     votes->second.push_back({observer, result.probes, result.missed, result.is_dropped_elsewhere});
   if (--workload.measurement->awaited == 0) schedule(name, workload, now);
@@ -184,14 +184,15 @@ void ReachJudge::follow_workload(const ClusterState& state, const std::string& n
       unreachable_.erase(id.instance);
     return true;
   });
-  // A sibling may have come or gone.
+  // A sibling may have been added or removed.
   if (now >= workload.concluded_at + kFirstPause) measure_soon(name, workload, now);
   if (state.workloads.contains(name) || workload.measurement) return;
   schedule(name, workload, kNever);
   workloads_.erase(found);
 }
 
-// What has never been reached may listen on loopback, or be behind a firewall on purpose.
+// Skips targets that have never been reached. They may listen on loopback, or be behind a firewall
+// on purpose.
 std::set<ReachId> ReachJudge::choose(const ClusterState& state, const std::string& name,
                                      Workload& workload) {
   std::set<ReachId> chosen;
@@ -237,7 +238,7 @@ void ReachJudge::begin(const ClusterState& state, const std::string& name, Workl
   schedule(name, workload, now + kMeasuredWithin);
 }
 
-// Nothing: it is down, but that is no fault.
+// Returns nullopt if the target is unreachable, but that is not a fault.
 std::optional<Unreachable> ReachJudge::judge(const ClusterState& state, const Conclusion& found,
                                              ReachId id, Workload& workload,
                                              const IsAnswering& is_answering) const {
@@ -251,7 +252,7 @@ std::optional<Unreachable> ReachJudge::judge(const ClusterState& state, const Co
                             ? before->second
                             : Unreachable{found.text(instance, *reach_target(state, id))};
   const bool has_sibling = found.has_reached_sibling(instance);
-  // A sibling's endpoint does not show that the floating IP would work there.
+  // A reachable sibling does not show that the floating IP would work on the sibling's node.
   const bool is_aided = has_sibling && !id.is_floating;
   const bool is_worth_a_try = has_sibling || (is_single && found.would_move_help({id.instance}));
   verdict.is_excluded =
@@ -274,7 +275,7 @@ void ReachJudge::conclude(const ClusterState& state, const std::string& name, Wo
     return follow_workload(state, name, now);
   }
   const Conclusion found(state.workloads.at(name), measurement);
-  Unreachables verdicts;  // an endpoint comes before its floating IP
+  Unreachables verdicts;  // an endpoint takes precedence over its floating IP
   for (const auto& [id, votes] : measurement.votes) {
     const Placement& instance = state.placements.at(id.instance);
     const bool has_too_few_observers = targets_.observers_of(instance.node).empty();

@@ -1,8 +1,8 @@
 // Decides which instances other nodes cannot reach, and which of those get no traffic.
 //
-// A core; the coordinator has one for a term. One missed probe makes an instance a suspect. Then
-// all its observers measure its loss with a series of probes, and that of two siblings at the same
-// time. docs/reference/traffic.md has the rules.
+// Core; the coordinator has one for each term. One missed probe makes an instance a suspect. All
+// its observers then measure its loss with a series of probes, and that of two siblings (instances
+// of the same workload) at the same time. docs/reference/traffic.md has the rules.
 #pragma once
 
 #include <cstdint>
@@ -19,23 +19,25 @@
 namespace muster::failover {
 
 struct Unreachable {
-  std::string why;           // for people; it names the node and the port
-  bool is_excluded = false;  // else nothing better is to be had
+  std::string why;           // human-readable; names the node and the port
+  bool is_excluded = false;  // false if it keeps its traffic, because nothing better is available
 };
 using Unreachables = std::map<InstanceId, Unreachable>;
 
 class ReachJudge {
  public:
-  // As TrafficTable::is_answering().
+  // See TrafficTable::is_answering().
   using IsAnswering = std::function<bool(const Placement&, bool anywhere)>;
 
-  explicit ReachJudge(const ReachTargets& targets) : targets_(targets) {}  // which outlives it
+  // Pre: `targets` outlives this object.
+  explicit ReachJudge(const ReachTargets& targets) : targets_(targets) {}
 
   void on_result(const ClusterState& state, const NodeName& observer, const ReachResult& result,
                  Instant now);
-  // Its instances have changed. Takes over the exclusions of an earlier coordinator.
+  // Call when the workload's instances have changed. Adopts the exclusions of an earlier
+  // coordinator.
   void follow_workload(const ClusterState& state, const std::string& workload, Instant now);
-  // Concludes the measurements that are over. Returns those to begin, by observer.
+  // Concludes the finished measurements. Returns the probe series to start, each with its observer.
   [[nodiscard]] std::vector<std::pair<NodeName, ReachSeries>> step(const ClusterState& state,
                                                                    const IsAnswering& is_answering,
                                                                    Instant now);
@@ -53,18 +55,19 @@ class ReachJudge {
     std::uint64_t series = 0;
     std::map<ReachId, std::vector<Vote>> votes{};
     std::size_t awaited = 0;
-    bool can_move = false;  // it has a single instance, which another node could take
+    bool can_move = false;  // the workload has a single instance, which another node could take
   };
   struct Workload {
-    std::set<std::pair<std::uint64_t, bool>> reached;  // revisions, and ReachId::is_floating
-    std::set<ReachId> reached_targets;  // a change in place gives them another revision
-    // By ReachId::is_floating: instances excluded without a sibling's evidence since one was
-    // reached.
+    // The revisions that have been reached, each with ReachId::is_floating.
+    std::set<std::pair<std::uint64_t, bool>> reached;
+    std::set<ReachId> reached_targets;  // an in-place change gives these another revision
+    // By ReachId::is_floating: how many instances were excluded without a reachable sibling as
+    // evidence, since an instance was last reached.
     std::map<bool, std::uint32_t> unaided_exclusions;
     std::set<ReachId> suspects;
     ReachId measured_last{};
     std::optional<Measurement> measurement;
-    Instant due = kNever;  // of the measurement's end, or of the next one
+    Instant due = kNever;  // when the measurement ends, or when the next one starts
     Instant concluded_at = Instant::min();
     Duration pause{};
   };
@@ -86,7 +89,7 @@ class ReachJudge {
   const ReachTargets& targets_;
   std::map<std::string, Workload> workloads_;
   std::set<std::pair<Instant, std::string>> agenda_;
-  std::map<NodeName, Instant> doubted_until_;  // observers that alone have missed a target
+  std::map<NodeName, Instant> doubted_until_;  // observers that were alone in missing a target
   Unreachables unreachable_;
   std::size_t measurements_ = 0;
   std::uint64_t last_series_ = 0;

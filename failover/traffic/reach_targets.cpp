@@ -12,25 +12,27 @@ namespace {
 
 constexpr Duration kProbeEveryMin = std::chrono::seconds(5);
 constexpr Duration kProbeEveryMax = std::chrono::seconds(30);
-constexpr Duration kFloatingProbeEvery = std::chrono::seconds(2);  // all its clients depend on it
-constexpr std::size_t kInstancesReadAtOnce = 5000;                 // some milliseconds
+// Short, because all clients of the workload depend on the floating IP.
+constexpr Duration kFloatingProbeEvery = std::chrono::seconds(2);
+constexpr std::size_t kInstancesReadAtOnce = 5000;  // takes a few milliseconds
 
 bool is_network_probe(const ProbeSpec& probe) {
   const bool is_own_host =
-      probe.host.empty() || is_loopback(probe.host) || is_everywhere(probe.host);
+      probe.host.empty() || is_loopback(probe.host) || is_wildcard_host(probe.host);
   const bool connects = probe.kind == ProbeKind::Http || probe.kind == ProbeKind::Tcp ||
                         probe.kind == ProbeKind::Grpc || probe.kind == ProbeKind::Tls;
   return connects && is_own_host && needs_port(probe);
 }
 
-// Only the connection counts, and an observer has neither the secrets nor the files of an instance.
+// Simplifies a probe for observers. Only the connection counts, and an observer has neither the
+// secrets nor the files of an instance.
 ProbeSpec for_observers(const ProbeSpec& own) {
   ProbeSpec probe;
   probe.port = own.port;
   if (!secrets_of(own).empty()) return probe;
   probe = own;
   if (own.kind == ProbeKind::Tcp && !own.options) return probe;
-  // libcurl 7.88 cannot tell a handshake that is late from a connection that is missing.
+  // libcurl 7.88 cannot distinguish a slow handshake from a failed connection.
   if (own.kind != ProbeKind::Tcp && (own.scheme == "https" || options_of(own).tls)) {
     probe = {.kind = ProbeKind::Tls,
              .host = {},
@@ -51,7 +53,7 @@ bool is_present(const NodeRecord& node) {
          node.info.state_version >= kTrafficSince;
 }
 
-// Names that differ in their last character get hashes that are far apart.
+// Hashes twice, so that names that differ only in their last character end up far apart.
 std::uint64_t place_on_ring(const NodeName& node) { return fnv1a64("ring", fnv1a64(node)); }
 
 }  // namespace
@@ -109,7 +111,7 @@ std::vector<NodeName> ReachTargets::choose_observers(const NodeName& node) const
   return observers;
 }
 
-void ReachTargets::note_changes(const ClusterState& state, News& news) {
+void ReachTargets::note_changes(const ClusterState& state, Changes& changes) {
   bool has_ring_changed = false;
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     const NodeName& name = (is != nullptr ? is : was)->first;
@@ -122,12 +124,12 @@ void ReachTargets::note_changes(const ClusterState& state, News& news) {
     }
     changed_nodes_.insert(name);
   });
-  // At first every node is new, which covers all instances.
+  // In the first call every node is new, which covers all instances.
   if (!state_.nodes.empty()) {
     const auto note = [&](const Placement& instance) {
       if (instance.port == 0) return;
       changed_nodes_.insert(instance.node);
-      news.workloads.insert(instance.workload);
+      changes.workloads.insert(instance.workload);
     };
     state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
       note((is != nullptr ? is : was)->second);
@@ -147,47 +149,47 @@ void ReachTargets::note_changes(const ClusterState& state, News& news) {
   state_.placements = state.placements;
 }
 
-void ReachTargets::update(const ClusterState& state, const NodeName& node, News& news) {
+void ReachTargets::update(const ClusterState& state, const NodeName& node, Changes& changes) {
   Observed now{choose_observers(node), {}};
   for (const Placement* instance : placements_on(state, node)) {
     for (const bool is_floating : {false, true}) {
       if (auto target = reach_target(state, {instance->instance, is_floating}))
         now.targets.push_back(std::move(*target));
     }
-    if (instance->status.excluded != Excluded::No) news.workloads.insert(instance->workload);
+    if (instance->status.excluded != Excluded::No) changes.workloads.insert(instance->workload);
   }
   if (now.targets.empty()) now.observers.clear();
   const Observed before = std::move(observed_[node]);
   for (const NodeName& observer : before.observers) {
     if (std::ranges::count(now.observers, observer) == 0)
-      news.orders.emplace_back(observer, ReachOrders{node});
+      changes.orders.emplace_back(observer, ReachOrders{node});
   }
   for (const NodeName& observer : now.observers) {
     if (now.targets != before.targets || std::ranges::count(before.observers, observer) == 0)
-      news.orders.emplace_back(observer, ReachOrders{node, now.targets});
+      changes.orders.emplace_back(observer, ReachOrders{node, now.targets});
   }
   if (now.targets.empty()) return void(observed_.erase(node));
   observed_[node] = std::move(now);
 }
 
-ReachTargets::News ReachTargets::follow(const ClusterState& state) {
-  News news;
+ReachTargets::Changes ReachTargets::follow(const ClusterState& state) {
+  Changes changes;
   if (!registered_.empty()) {
     for (const auto& [node, observed] : observed_) {
       for (const NodeName& observer : observed.observers) {
         if (registered_.contains(observer))
-          news.orders.emplace_back(observer, ReachOrders{node, observed.targets});
+          changes.orders.emplace_back(observer, ReachOrders{node, observed.targets});
       }
     }
     registered_.clear();
   }
-  note_changes(state, news);
+  note_changes(state, changes);
   for (std::size_t read = 0; !changed_nodes_.empty() && read < kInstancesReadAtOnce;) {
     const NodeName node = std::move(changed_nodes_.extract(changed_nodes_.begin()).value());
     read += 1 + placements_on(state, node).size();
-    update(state, node, news);
+    update(state, node, changes);
   }
-  return news;
+  return changes;
 }
 
 }  // namespace muster::failover

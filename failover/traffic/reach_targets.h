@@ -1,7 +1,7 @@
-// Which nodes repeat the readiness probes of which instances.
+// Chooses the observers: the nodes that repeat an instance's readiness probe over the network.
 //
-// A core; the coordinator has one for a term. It follows the state at the cost of what has changed.
-// All instances of a node have the same observers: the next nodes on a ring of hashed names.
+// Core; the coordinator has one for each term. Each update costs only as much as has changed. All
+// instances of a node have the same observers: the next nodes on a ring of hashed names.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +17,21 @@
 namespace muster::failover {
 
 inline constexpr std::size_t kObservers = 3;
-inline constexpr std::size_t kObserversMin = 2;  // one alone cannot tell whose link is broken
+// a single observer cannot show whose link is broken
+inline constexpr std::size_t kObserversMin = 2;
 
-// Nothing: other nodes do not probe it there.
+// Returns nullopt if other nodes do not probe this target.
 [[nodiscard]] std::optional<ReachTarget> reach_target(const ClusterState& state, ReachId id);
 
 class ReachTargets {
  public:
-  struct News {
-    std::vector<std::pair<NodeName, ReachOrders>> orders;  // with the observer of each
+  struct Changes {
+    std::vector<std::pair<NodeName, ReachOrders>> orders;  // each with its observer
     std::set<std::string> workloads;                       // whose instances have changed
   };
-  [[nodiscard]] News follow(const ClusterState& state);
-  void on_registered(const NodeName& node) { registered_.insert(node); }  // it has no orders now
+  [[nodiscard]] Changes follow(const ClusterState& state);
+  // A node that has just registered has no orders, so they are sent again.
+  void on_registered(const NodeName& node) { registered_.insert(node); }
   [[nodiscard]] bool has_more() const { return !changed_nodes_.empty() || !registered_.empty(); }
 
   [[nodiscard]] const std::vector<NodeName>& observers_of(const NodeName& node) const;
@@ -39,11 +41,11 @@ class ReachTargets {
     std::vector<NodeName> observers;
     std::vector<ReachTarget> targets;
   };
-  void note_changes(const ClusterState& state, News& news);
+  void note_changes(const ClusterState& state, Changes& changes);
   [[nodiscard]] std::vector<NodeName> choose_observers(const NodeName& node) const;
-  void update(const ClusterState& state, const NodeName& node, News& news);
+  void update(const ClusterState& state, const NodeName& node, Changes& changes);
 
-  ClusterState state_;  // its nodes, workloads and placements, as they were
+  ClusterState state_;  // only the nodes, workloads and placements of the previous state
   std::set<std::pair<std::uint64_t, NodeName>> ring_;
   std::map<NodeName, Observed> observed_;  // the nodes that have targets
   std::set<NodeName> changed_nodes_;

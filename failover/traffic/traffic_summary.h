@@ -28,10 +28,10 @@ struct TrafficHistory {
 };
 
 struct TrafficSummary {
-  // Per second, mostly of the last ten seconds.
+  // Rates per second, mostly from the last ten seconds.
   RequestTally total{};
   std::map<std::uint64_t, RequestTally> endpoints{};
-  std::vector<std::pair<NodeName, Outlier>> outliers{};  // with the load balancer of each
+  std::vector<std::pair<NodeName, Outlier>> outliers{};  // each with its load balancer
   std::shared_ptr<const TrafficHistory> history{};       // never null
 };
 using TrafficSummaries = CowMap<std::string, TrafficSummary>;  // by workload

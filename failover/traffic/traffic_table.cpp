@@ -7,15 +7,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kReportLasts = 15s;     // a load balancer with outliers repeats them every 5 s
-constexpr Duration kEndpointKept = 2min;   // without requests
-constexpr Duration kBalancerMemory = 30s;  // of its share of the requests
+constexpr Duration kReportLifetime = 15s;  // load balancers repeat their outliers every 5 s
+constexpr Duration kEndpointKept = 2min;   // after its last request
+constexpr Duration kBalancerMemory = 30s;  // for a load balancer's share of the requests
 constexpr Duration kAnsweredWithin = 2s;
 
 }  // namespace
 
-TrafficTable::OfWorkload& TrafficTable::entry_of(const std::string& workload, Instant now) {
-  OfWorkload& entry = workloads_[workload];
+TrafficTable::WorkloadTraffic& TrafficTable::entry_of(const std::string& workload, Instant now) {
+  WorkloadTraffic& entry = workloads_[workload];
   if (!entry.history) entry.history = std::make_shared<const TrafficHistory>(TrafficHistory{now});
   entry.counted_at = now;
   return entry;
@@ -30,7 +30,7 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
         workloads_.size() >= state.workloads.size() + state.registrations.size())
       continue;
     const RequestTally requests = RequestTally::of(row.counts);
-    OfWorkload& workload = entry_of(row.workload, now);
+    WorkloadTraffic& workload = entry_of(row.workload, now);
     workload.total.add(requests, now);
     workload.step += requests;
     workload.balancers.try_emplace(balancer, kBalancerMemory).first->second.add(requests, now);
@@ -38,7 +38,7 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
     if (instance == state.placements.end() || instance->second.workload != row.workload ||
         record == state.workloads.end())
       continue;
-    OfEndpoint& endpoint = workload.endpoints[row.endpoint];
+    EndpointTraffic& endpoint = workload.endpoints[row.endpoint];
     endpoint.tally.add(requests, now);
     endpoint.counted_at = now;
     if (row.counts.answers > row.counts.errors)
@@ -53,7 +53,7 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
   }
 }
 
-void TrafficTable::extend_history(OfWorkload& workload, Instant now) {
+void TrafficTable::extend_history(WorkloadTraffic& workload, Instant now) {
   if (now < workload.history->until + kTrafficStep) return;
   TrafficHistory history = *workload.history;
   for (; history.until + kTrafficStep <= now; history.until += kTrafficStep) {
@@ -66,15 +66,15 @@ void TrafficTable::extend_history(OfWorkload& workload, Instant now) {
   workload.history = std::make_shared<const TrafficHistory>(std::move(history));
 }
 
-void TrafficTable::find_lasting(const OfWorkload& workload, const TrafficSummary& summary,
+void TrafficTable::find_lasting(const WorkloadTraffic& workload, const TrafficSummary& summary,
                                 Instant now) {
   if (summary.outliers.empty()) return;
   double all = 0;
   for (const auto& [name, tally] : workload.balancers) all += tally.at(now).requests();
   std::map<std::uint64_t, double> against;  // by endpoint
   for (const auto& [balancer, outlier] : summary.outliers) {
-    // Whether other nodes can connect is for their probes to say.
-    if (!outlier.stays_bad || outlier.is_on_trial || outlier.cannot_connect) continue;
+    // Connection failures are left to the probes of other nodes.
+    if (!outlier.stays_bad || outlier.is_on_probation || outlier.cannot_connect) continue;
     const auto own = workload.balancers.find(balancer);
     if (own != workload.balancers.end())
       against[outlier.endpoint] += own->second.at(now).requests();
@@ -83,10 +83,10 @@ void TrafficTable::find_lasting(const OfWorkload& workload, const TrafficSummary
   }
 }
 
-void TrafficTable::look(const ClusterState& state, Instant now) {
-  if (!std::exchange(has_looked_, true)) first_state_ = state.workloads;
+void TrafficTable::refresh(const ClusterState& state, Instant now) {
+  if (!std::exchange(has_refreshed_, true)) first_state_ = state.workloads;
   std::erase_if(balancers_,
-                [&](const auto& one) { return now > one.second.heard_at + kReportLasts; });
+                [&](const auto& one) { return now > one.second.reported_at + kReportLifetime; });
   std::map<std::string_view, std::vector<std::pair<NodeName, Outlier>>> outliers;
   for (const auto& [name, balancer] : balancers_) {
     for (const Outlier& one : balancer.outliers) outliers[one.workload].emplace_back(name, one);

@@ -1,6 +1,6 @@
-// Adds up what all load balancers report, for each workload and instance.
+// Adds up the reports of all load balancers, for each workload and instance.
 //
-// A core; the coordinator has one for a term. Nothing of it is replicated.
+// Core; the coordinator has one for each term. The table is not replicated.
 #pragma once
 
 #include <map>
@@ -24,36 +24,38 @@ class TrafficTable {
  public:
   void on_report(const ClusterState& state, const NodeName& balancer, const TrafficReport& report,
                  Instant now);
-  void look(const ClusterState& state, Instant now);  // about once a second
+  void refresh(const ClusterState& state, Instant now);  // call about once a second
   [[nodiscard]] bool is_empty() const { return workloads_.empty() && balancers_.empty(); }
 
-  // These three: as of the last look.
+  // The next three functions return the results of the last refresh().
   [[nodiscard]] const TrafficSummaries& summaries() const { return summaries_; }
   [[nodiscard]] const std::map<std::string, FailedCanary>& failed_canaries() const {
     return failed_canaries_;
   }
-  // The instances that have failed their trial at the load balancers which carry most requests.
+  // The instances that have failed their probation at the load balancers that carry most requests.
   [[nodiscard]] const std::map<InstanceId, std::string>& lasting_outliers() const {
     return lasting_outliers_;
   }
 
-  // A load balancer has just had an answer from it. `anywhere`: also one on its own node.
+  // Whether a load balancer on another node has just had a response from the instance. With
+  // `anywhere`, one on the instance's own node counts too.
   [[nodiscard]] bool is_answering(const Placement& instance, bool anywhere, Instant now) const;
-  // One of the traffic queries of base/model/workload_rules.h. `instance`: 0 for all together.
+  // Evaluates a traffic query of base/model/workload_rules.h. An `instance` of 0 means all
+  // together.
   [[nodiscard]] double measure(const std::string& workload, InstanceId instance,
                                std::string_view query) const;
 
  private:
   static constexpr Duration kMemory = std::chrono::seconds(10);
-  struct OfEndpoint {
+  struct EndpointTraffic {
     FadingTally tally{kMemory};
     Instant counted_at{};
     Instant answered_own_node = Instant::min();
     Instant answered_other_node = Instant::min();
   };
-  struct OfWorkload {
+  struct WorkloadTraffic {
     FadingTally total{kMemory};
-    std::map<std::uint64_t, OfEndpoint> endpoints;
+    std::map<std::uint64_t, EndpointTraffic> endpoints;
     std::map<NodeName, FadingTally> balancers;
     CanaryComparison canary;
     RequestTally step;  // since history->until
@@ -62,16 +64,16 @@ class TrafficTable {
   };
   struct Balancer {
     std::vector<Outlier> outliers;
-    Instant heard_at{};
+    Instant reported_at{};
   };
-  OfWorkload& entry_of(const std::string& workload, Instant now);
-  static void extend_history(OfWorkload& workload, Instant now);
-  void find_lasting(const OfWorkload& workload, const TrafficSummary& summary, Instant now);
+  WorkloadTraffic& entry_of(const std::string& workload, Instant now);
+  static void extend_history(WorkloadTraffic& workload, Instant now);
+  void find_lasting(const WorkloadTraffic& workload, const TrafficSummary& summary, Instant now);
 
-  std::map<std::string, OfWorkload> workloads_;
-  std::map<NodeName, Balancer> balancers_;  // that have outliers
-  bool has_looked_ = false;
-  decltype(ClusterState::workloads) first_state_;  // at the first look
+  std::map<std::string, WorkloadTraffic> workloads_;
+  std::map<NodeName, Balancer> balancers_;  // only those that report outliers
+  bool has_refreshed_ = false;
+  decltype(ClusterState::workloads) first_state_;  // the workloads at the first refresh()
   TrafficSummaries summaries_;
   std::map<std::string, FailedCanary> failed_canaries_;
   std::map<InstanceId, std::string> lasting_outliers_;

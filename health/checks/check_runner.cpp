@@ -11,23 +11,26 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr Duration kBetweenFirstRuns = milliseconds(2);  // so that many new checks are spread out
+// spreads out the first runs of many new checks
+constexpr Duration kBetweenFirstRuns = milliseconds(2);
 // Waking a thread costs about as much as a probe, so checks with a long period start together.
 constexpr Duration kStartGrid = milliseconds(100);
-constexpr Duration kRefreshAfter = std::chrono::seconds(5);  // of latency and message
-constexpr Duration kGatherNews = milliseconds(20);
+// the longest delay for reporting a new latency or message
+constexpr Duration kRefreshAfter = std::chrono::seconds(5);
+constexpr Duration kReportBatchDelay = milliseconds(20);
 constexpr Duration kDefaultRetry = std::chrono::seconds(30);
-constexpr int kInRowFactor = 3;  // of failureThreshold, while a target fails intermittently
-constexpr Duration kLostAfter = std::chrono::seconds(2);  // the timeout
+constexpr int kInRowFactor = 3;  // multiplies failureThreshold while a target fails intermittently
+constexpr Duration kLostAfter = std::chrono::seconds(2);  // counted from the end of the timeout
 constexpr std::uint32_t kOverlappingRunsMax = 8;
 constexpr std::size_t kUnspreadChecksMax = 16;
 constexpr Duration kQuickRunMax = std::chrono::seconds(1);
-// A check may have been deleted, or the node cordoned, while the agent was away.
+// A check may have been deleted, or the node cordoned, while the agent was down.
 constexpr Duration kAwaitCoordinator = std::chrono::seconds(3);
-constexpr Duration kAwaitOrders = std::chrono::minutes(1);  // a new coordinator sends them in steps
-// All checks are written at once. The delay grows with their number, so that the cost does not.
-constexpr Duration kKeepAfter = milliseconds(100);
-constexpr Duration kKeepAfterEach = std::chrono::microseconds(500);
+// a new coordinator sends them in batches
+constexpr Duration kAwaitOrders = std::chrono::minutes(1);
+// All checks are saved at once. The delay grows with their number, so that the cost does not.
+constexpr Duration kSaveAfter = milliseconds(100);
+constexpr Duration kSaveDelayPerCheck = std::chrono::microseconds(500);
 
 std::size_t rank_of(CheckState state) { return static_cast<std::size_t>(state); }
 
@@ -36,8 +39,8 @@ std::uint32_t runs_at_once(const ProbeSpec& probe) {
   return is_local(probe.kind) ? 1 : kOverlappingRunsMax;
 }
 
-// Fractions of the golden ratio fill a period evenly, however many checks there are.
-Duration place_in_period(std::size_t number, Duration period) {
+// Multiples of the golden ratio spread any number of checks evenly over a period.
+Duration offset_in_period(std::size_t number, Duration period) {
   return number <= kUnspreadChecksMax
              ? Duration{0}
              : period / 1000 * static_cast<Duration::rep>(number * 618 % 1000);
@@ -45,8 +48,9 @@ Duration place_in_period(std::size_t number, Duration period) {
 
 bool is_ttl(const CheckSpec& spec) { return spec.probe.kind == ProbeKind::Heartbeat; }
 
-// The others steer traffic, by the rules of Consul or of a workload's probe.
-bool is_applied(const CheckSpec& spec) { return !spec.registered && spec.workload.empty(); }
+// Whether a user applied this check. Other checks control traffic, and follow the rules of Consul
+// or of a workload's probe.
+bool is_user_check(const CheckSpec& spec) { return !spec.registered && spec.workload.empty(); }
 
 std::string action_name(const CheckAction& action) {
   return action.run.empty() ? "restart of " + action.restart_unit : action.run.front();
@@ -68,8 +72,8 @@ std::string check_message(std::string_view text) {
   return line;
 }
 
-std::string shown_message(const std::string& text,
-                          const std::map<std::string, std::string>& secrets) {
+std::string redacted_check_message(const std::string& text,
+                                   const std::map<std::string, std::string>& secrets) {
   std::vector<std::string_view> values;
   values.reserve(secrets.size());
   for (const auto& [name, value] : secrets) values.emplace_back(value);
@@ -78,10 +82,10 @@ std::string shown_message(const std::string& text,
 
 void CheckRunner::restore(std::vector<StoredCheck> stored, Instant now) {
   for (StoredCheck& one : stored) {
-    KeptCheck kept{std::make_shared<const CheckOrder>(std::move(one.order)),
-                   std::move(one.attempts)};
-    restored_.insert(kept.order->spec.name);
-    kept_.put(kept.order->spec.name, kept);
+    SavedCheck saved{std::make_shared<const CheckOrder>(std::move(one.order)),
+                     std::move(one.attempts)};
+    restored_.insert(saved.order->spec.name);
+    saved_.put(saved.order->spec.name, saved);
     run_restored_at_ = now + kAwaitCoordinator;
   }
 }
@@ -95,24 +99,24 @@ void CheckRunner::on_orders(const CheckOrders& orders, Instant now) {
 }
 
 void CheckRunner::stop(const std::string& name, Instant now) {
-  if (kept_.contains(name)) keep_soon(now);
-  kept_.erase(name);
+  if (saved_.contains(name)) save_soon(now);
+  saved_.erase(name);
   const auto found = checks_.find(name);
   if (found == checks_.end()) return;
-  agenda_.erase({found->second.due, name});
+  due_times_.erase({found->second.due, name});
   checks_.erase(found);
   last_runs_.erase(name);
 }
 
-void CheckRunner::keep_soon(Instant now) {
+void CheckRunner::save_soon(Instant now) {
   ++changes_;
-  keep_at_ = std::min(keep_at_,
-                      now + kKeepAfter + kKeepAfterEach * static_cast<Duration::rep>(kept_.size()));
+  save_at_ = std::min(
+      save_at_, now + kSaveAfter + kSaveDelayPerCheck * static_cast<Duration::rep>(saved_.size()));
 }
 
-void CheckRunner::keep() {
-  keep_at_ = kNever;
-  effects_.emplace_back(KeepChecks{kept_});
+void CheckRunner::save() {
+  save_at_ = kNever;
+  effects_.emplace_back(SaveChecks{saved_});
 }
 
 void CheckRunner::follow_restored(Instant now) {
@@ -123,8 +127,8 @@ void CheckRunner::follow_restored(Instant now) {
   if (now < run_restored_at_) return;
   run_restored_at_ = kNever;
   for (const std::string& name : restored_) {
-    if (!kept_.contains(name) || checks_.contains(name)) continue;
-    const SharedOrder order = kept_.at(name).order;
+    if (!saved_.contains(name) || checks_.contains(name)) continue;
+    const SharedOrder order = saved_.at(name).order;
     // Secrets are kept in memory only, so a reboot loses them.
     const auto is_there = [&](const std::string& one) { return order->secrets.contains(one); };
     if (std::ranges::all_of(secrets_of(order->spec.probe), is_there)) put(*order, now);
@@ -133,16 +137,16 @@ void CheckRunner::follow_restored(Instant now) {
 
 void CheckRunner::put(const CheckOrder& order, Instant now) {
   const ProbeSpec& probe = order.spec.probe;
-  if (probe.period <= Duration{0}) return;  // no master accepts that
+  if (probe.period <= Duration{0}) return;  // the masters reject such a check
   Check& check = checks_[order.spec.name];
-  // The coordinator may have lost what it was told.
-  if (check.order && *check.order == order) return report(check, now + kGatherNews);
-  if (check.order) agenda_.erase({check.due, order.spec.name});
+  // The order is unchanged, but the coordinator may have lost the last report.
+  if (check.order && *check.order == order) return report(check, now + kReportBatchDelay);
+  if (check.order) due_times_.erase({check.due, order.spec.name});
   Check fresh{.order = std::make_shared<const CheckOrder>(order),
               .first_run = last_run_ + 1,
               .is_queued = check.is_queued,
               .unreported = check.unreported,
-              .bad_in_row = check.bad_in_row,  // a new spec or secret is no recovery
+              .bad_in_row = check.bad_in_row,  // a new spec or secret does not count as recovery
               .report = {.name = {}, .stamp = order.stamp}};
   if (check.order && target_of(check.order->spec.probe) == target_of(probe)) {
     if (check.order->spec.failed_runs == order.spec.failed_runs)
@@ -152,13 +156,13 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
     fresh.report.recent = std::move(check.report.recent);
   }
   check = std::move(fresh);
-  if (!kept_.contains(order.spec.name)) kept_.put(order.spec.name, {});
-  kept_.edit(order.spec.name)->order = check.order;
-  keep_soon(now);
+  if (!saved_.contains(order.spec.name)) saved_.put(order.spec.name, {});
+  saved_.edit(order.spec.name)->order = check.order;
+  save_soon(now);
   last_runs_.erase(order.spec.name);
   if (is_ttl(order.spec)) return schedule(check, now + probe.period);
-  // Programs run for seconds, so the gap between first runs does not keep them apart.
-  if (probe.kind == ProbeKind::Exec) check.advance = place_in_period(checks_.size(), probe.period);
+  // Programs run for seconds, so the gap between first runs is too short to spread them.
+  if (probe.kind == ProbeKind::Exec) check.advance = offset_in_period(checks_.size(), probe.period);
   next_first_run_ = std::max(next_first_run_ + kBetweenFirstRuns, now);
   schedule(check, now + probe.initial_delay + (next_first_run_ - now) % probe.period);
 }
@@ -168,7 +172,7 @@ void CheckRunner::schedule(Check& check, Instant due) {
   const bool on_grid =
       !is_ttl(check.order->spec) && period >= 50 * kStartGrid && period % kStartGrid == Duration{0};
   check.due = on_grid ? due - due.time_since_epoch() % kStartGrid : due;
-  agenda_.emplace(check.due, check.order->spec.name);
+  due_times_.emplace(check.due, check.order->spec.name);
 }
 
 void CheckRunner::on_registered(Instant now) {
@@ -184,26 +188,26 @@ void CheckRunner::on_coordinator_lost(Instant now) {
 
 void CheckRunner::tick(Instant now) {
   follow_restored(now);
-  if (now >= keep_at_) keep();
-  while (!agenda_.empty() && agenda_.begin()->first <= now) {
-    Check& check = checks_.at(std::string(agenda_.begin()->second));
-    agenda_.erase(agenda_.begin());
+  if (now >= save_at_) save();
+  while (!due_times_.empty() && due_times_.begin()->first <= now) {
+    Check& check = checks_.at(std::string(due_times_.begin()->second));
+    due_times_.erase(due_times_.begin());
     const ProbeSpec& probe = check.order->spec.probe;
-    // It keeps its place in the period, however late this is.
+    // The check keeps its offset in the period, however late this run is.
     const Duration late = now - check.due + std::exchange(check.advance, Duration{0});
     schedule(check, now + probe.period - late % probe.period);
     if (is_ttl(check.order->spec)) {
       ++changes_;
-      count(check, failed("TTL expired"), now);
+      apply_result(check, failed("TTL expired"), now);
     } else if (const std::string why = why_check_forbidden(check.order->spec, rights_);
                !why.empty()) {
-      count(check, not_made(why), now);
+      apply_result(check, not_run(why), now);
     } else if (check.running < runs_at_once(probe)) {
       start(check, now);
     } else {
       check.is_late = true;
       if (now > check.started_at + probe.timeout + kLostAfter)
-        count(check, not_made("the last run has not ended, although it was killed"), now);
+        apply_result(check, not_run("the last run has not ended, although it was killed"), now);
     }
   }
 }
@@ -246,52 +250,56 @@ void CheckRunner::on(const CheckEnded& event, Instant now) {
   check.is_quick = now - check.started_at < kQuickRunMax;
   if (event.run > check.counted_run) {
     check.counted_run = event.run;
-    count(check, event.result, now);
+    apply_result(check, event.result, now);
   }
   if (check.is_late) start(check, now);
 }
 
 void CheckRunner::on(const TtlUpdated& event, Instant now) {
-  if (!kept_.contains(event.check)) return;
-  const SharedOrder order = kept_.at(event.check).order;
+  if (!saved_.contains(event.check)) return;
+  const SharedOrder order = saved_.at(event.check).order;
   if (!is_ttl(order->spec)) return;
-  if (!checks_.contains(event.check)) put(*order, now);  // it was restored, and did not run yet
+  // the check was restored, and has not run yet
+  if (!checks_.contains(event.check)) put(*order, now);
   const auto found = checks_.find(event.check);
   if (found == checks_.end()) return;
   Check& check = found->second;
-  agenda_.erase({check.due, event.check});
+  due_times_.erase({check.due, event.check});
   schedule(check, now + order->spec.probe.period);
-  const CheckReport& told = check.report;
-  if (!told.decided || told.state != event.state || told.message != check_message(event.output))
+  const CheckReport& reported = check.report;
+  if (!reported.decided || reported.state != event.state ||
+      reported.message != check_message(event.output))
     ++changes_;
-  count(check, {event.state, event.output}, now);
+  apply_result(check, {event.state, event.output}, now);
 }
 
-void CheckRunner::count(Check& check, ProbeResult result, Instant now) {
-  CheckReport& told = check.report;
-  const bool is_first = told.ran_at == WallTime{};
-  result.message = shown_message(result.message, check.order->secrets);
-  remember(check, result, now);
+void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
+  CheckReport& reported = check.report;
+  const bool is_first = reported.ran_at == WallTime{};
+  result.message = redacted_check_message(result.message, check.order->secrets);
+  record_run(check, result, now);
   const bool changed = advance_state(check, result.state);
-  if (check.intermittent.is_active() && told.state == check.intermittent.level()) {
-    told.message = check_message("many recent runs failed: " + check.last_failure);
-  } else if (changed || !told.decided || result.state == told.state) {
-    told.message = result.message;  // a single run that differs from the state does not explain it
+  if (check.intermittent.is_active() && reported.state == check.intermittent.level()) {
+    reported.message = check_message("many recent runs failed: " + check.last_failure);
+  } else if (changed || !reported.decided || result.state == reported.state) {
+    // a single run that disagrees with the state must not set the message
+    reported.message = result.message;
   }
-  hurry(check, result.state, now);
-  told.took = result.took;
-  told.ran_at = wall_.wall_at(now);
-  if (changed) told.action.clear();
+  schedule_retry(check, result.state, now);
+  reported.took = result.took;
+  reported.ran_at = wall_.wall_at(now);
+  if (changed) reported.action.clear();
   const bool fails =
-      told.decided && told.state == CheckState::Failing && result.state == told.state;
-  if (fails && check.order->spec.on_failure && !is_within(check.order->planned, told.ran_at))
-    act(check, now);
-  report(check, now + (changed || is_first ? kGatherNews : kRefreshAfter));
-  last_runs_.put(check.order->spec.name, {check.order, std::move(result),
-                                          told.decided ? std::optional(told.state) : std::nullopt});
+      reported.decided && reported.state == CheckState::Failing && result.state == reported.state;
+  if (fails && check.order->spec.on_failure && !is_within(check.order->planned, reported.ran_at))
+    run_action(check, now);
+  report(check, now + (changed || is_first ? kReportBatchDelay : kRefreshAfter));
+  last_runs_.put(check.order->spec.name,
+                 {check.order, std::move(result),
+                  reported.decided ? std::optional(reported.state) : std::nullopt});
 }
 
-void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now) const {
+void CheckRunner::record_run(Check& check, const ProbeResult& result, Instant now) const {
   const CheckSpec& spec = check.order->spec;
   append_run(check.report.recent, {result.state, result.took});
   if (result.state == CheckState::Unknown) return;
@@ -300,9 +308,9 @@ void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now)
   const RunCounts::Count total = check.counts.total();
   check.report.runs = total.all;
   check.report.good_runs = total.good;
-  if (!is_applied(spec)) return;
+  if (!is_user_check(spec)) return;
   if (is_within(check.order->planned, wall_.wall_at(now))) {
-    check.intermittent = {};  // restarts during maintenance say nothing about the time after it
+    check.intermittent = {};  // failures during planned downtime must not affect the state after it
     return;
   }
   if (failed) check.last_failure = result.message;
@@ -310,13 +318,14 @@ void CheckRunner::remember(Check& check, const ProbeResult& result, Instant now)
                          spec.probe.failure_threshold);
 }
 
-// Runs come sooner until they agree with the state. While that is bad, the pause then doubles.
-void CheckRunner::hurry(Check& check, CheckState seen, Instant now) {
+// Shortens the delay between runs until a result agrees with the state. While the check then does
+// not pass, the delay doubles with each run.
+void CheckRunner::schedule_retry(Check& check, CheckState seen, Instant now) {
   const CheckSpec& spec = check.order->spec;
-  const CheckReport& told = check.report;
+  const CheckReport& reported = check.report;
   const Duration retry = spec.retry != Duration{0} ? spec.retry : kDefaultRetry;
-  const bool is_settled = told.decided && told.state == seen;
-  if (!is_applied(spec) || retry >= spec.probe.period ||
+  const bool is_settled = reported.decided && reported.state == seen;
+  if (!is_user_check(spec) || retry >= spec.probe.period ||
       (is_settled && seen == CheckState::Passing)) {
     check.retry_after = {};
     return;
@@ -325,8 +334,9 @@ void CheckRunner::hurry(Check& check, CheckState seen, Instant now) {
       is_settled ? std::clamp(2 * check.retry_after, retry, spec.probe.period) : retry;
   const Instant due = std::max(now, check.started_at + check.retry_after);
   if (due >= check.due) return;
-  agenda_.erase({check.due, spec.name});
-  // Afterwards it takes its place in the period again, so checks that failed together drift apart.
+  due_times_.erase({check.due, spec.name});
+  // Afterwards the check returns to its offset in the period, so checks that failed together spread
+  // out again.
   check.advance = (spec.probe.period - (check.due - due) % spec.probe.period + check.advance) %
                   spec.probe.period;
   schedule(check, due);
@@ -334,10 +344,10 @@ void CheckRunner::hurry(Check& check, CheckState seen, Instant now) {
 
 bool CheckRunner::advance_state(Check& check, CheckState seen) {
   const CheckSpec& spec = check.order->spec;
-  CheckReport& told = check.report;
-  // An endpoint gets no traffic before its first state, so its first result counts at once.
-  const bool at_once = !told.decided && !spec.workload.empty();
-  // Among many failures, a few in a row are no sign of a change.
+  CheckReport& reported = check.report;
+  // An endpoint gets no traffic until it has a state, so its first result counts immediately.
+  const bool at_once = !reported.decided && !spec.workload.empty();
+  // While failures are frequent, a few consecutive failures do not indicate a change.
   const int failures =
       at_once ? 1
               : spec.probe.failure_threshold * (check.intermittent.is_active() ? kInRowFactor : 1);
@@ -346,36 +356,37 @@ bool CheckRunner::advance_state(Check& check, CheckState seen) {
   for (const CheckState level : {CheckState::Warning, CheckState::Unknown, CheckState::Failing}) {
     int& in_row = check.bad_in_row[rank_of(level)];
     in_row = seen >= level ? std::min(in_row + 1, kInRowFactor * spec.probe.failure_threshold) : 0;
-    if (in_row >= failures && (!told.decided || level > told.state)) next = level;
+    if (in_row >= failures && (!reported.decided || level > reported.state)) next = level;
   }
   const std::uint32_t warn_after = spec.registered ? spec.registered->failures_before_warning : 0;
-  if (!next && warn_after != 0 && told.decided && told.state == CheckState::Passing &&
+  if (!next && warn_after != 0 && reported.decided && reported.state == CheckState::Passing &&
       std::cmp_greater_equal(check.bad_in_row[rank_of(CheckState::Failing)], warn_after))
     next = CheckState::Warning;
-  const bool is_better = told.decided ? seen < told.state : seen == CheckState::Passing;
+  const bool is_better = reported.decided ? seen < reported.state : seen == CheckState::Passing;
   check.better_in_row = is_better ? std::min(check.better_in_row + 1, failures + successes) : 0;
   if (check.better_in_row >= (seen == CheckState::Unknown ? failures : successes)) next = seen;
   if (check.intermittent.is_active()) {
     const CheckState least = check.intermittent.level();
-    next = std::max(next.value_or(told.decided ? told.state : least), least);
-    if (told.decided && next == told.state) return false;
+    next = std::max(next.value_or(reported.decided ? reported.state : least), least);
+    if (reported.decided && next == reported.state) return false;
   }
   if (!next) return false;
   check.better_in_row = 0;
-  told.decided = true;
-  told.state = *next;
+  reported.decided = true;
+  reported.state = *next;
   return true;
 }
 
-// At once when the check begins to fail, and again after failureThreshold further failures.
-void CheckRunner::act(Check& check, Instant now) {
+// Runs the onFailure action when the check starts to fail, and again after each failureThreshold
+// further failures.
+void CheckRunner::run_action(Check& check, Instant now) {
   const CheckSpec& spec = check.order->spec;
   const CheckAction& action = *spec.on_failure;
-  std::string& told = check.report.action;
+  std::string& action_text = check.report.action;
   if (check.action_run != 0) return;
-  if (!told.empty() && ++check.failures_since_action < spec.probe.failure_threshold) return;
+  if (!action_text.empty() && ++check.failures_since_action < spec.probe.failure_threshold) return;
   check.failures_since_action = 0;
-  std::vector<ActionAttempt>& attempts = kept_.edit(spec.name)->attempts;
+  std::vector<ActionAttempt>& attempts = saved_.edit(spec.name)->attempts;
   const WallTime wall = wall_.wall_at(now);
   for (ActionAttempt& one : attempts) one.at = std::min(one.at, wall);  // the clock was set back
   std::erase_if(attempts, [&](ActionAttempt one) { return wall - one.at >= action.interval; });
@@ -390,12 +401,12 @@ void CheckRunner::act(Check& check, Instant now) {
     attempts.push_back({wall});
     text +=
         ", attempt " + std::to_string(attempts.size()) + " of " + std::to_string(action.attempts);
-    keep();
+    save();
     check.action_run = ++last_run_;
     effects_.emplace_back(RunAction{check.order, check.action_run, check.report.message});
   }
-  if (std::exchange(told, check_message(text)) != check_message(text))
-    report(check, now + kGatherNews);
+  if (std::exchange(action_text, check_message(text)) != check_message(text))
+    report(check, now + kReportBatchDelay);
 }
 
 void CheckRunner::on(const ActionEnded& event, Instant now) {
@@ -405,7 +416,7 @@ void CheckRunner::on(const ActionEnded& event, Instant now) {
   check.action_run = 0;
   if (event.failure.empty() || check.report.action.empty()) return;
   check.report.action = check_message(check.report.action + ", failed: " + event.failure);
-  report(check, now + kGatherNews);
+  report(check, now + kReportBatchDelay);
 }
 
 void CheckRunner::report(Check& check, Instant by) {
@@ -427,8 +438,8 @@ std::vector<CheckReports> CheckRunner::take_reports(Instant now) {
 }
 
 Instant CheckRunner::deadline(bool connected) const {
-  return std::min({agenda_.empty() ? kNever : agenda_.begin()->first,
-                   connected ? report_at_ : kNever, keep_at_, run_restored_at_, drop_restored_at_});
+  return std::min({due_times_.empty() ? kNever : due_times_.begin()->first,
+                   connected ? report_at_ : kNever, save_at_, run_restored_at_, drop_restored_at_});
 }
 
 }  // namespace muster::health

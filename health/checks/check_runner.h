@@ -1,7 +1,7 @@
-// Runs the checks that this node was given: when each is due, which state its results add up to,
-// when its action runs, and what the coordinator is told.
+// Runs the checks that are assigned to this node. It schedules their runs, derives a state from the
+// results, starts their onFailure actions, and reports to the coordinator.
 //
-// A core; owned by Node. It goes on without a coordinator, also after a restart of the agent.
+// A core; owned by Node. It keeps working without a coordinator, also after an agent restart.
 #pragma once
 
 #include <array>
@@ -32,17 +32,19 @@ struct RunCheck {  // answered by one CheckEnded
 struct RunAction {  // answered by one ActionEnded
   SharedOrder order;
   std::uint64_t run = 0;
-  std::string message;  // of the failure
+  std::string message;  // the message of the check's failure
 };
-struct KeptCheck {
+struct SavedCheck {
   SharedOrder order;
-  std::vector<ActionAttempt> attempts{};  // within the action's interval
+  std::vector<ActionAttempt> attempts{};  // the attempts within the action's interval
 };
-using KeptChecks = CowMap<std::string, KeptCheck>;  // by check
-struct KeepChecks {  // these alone, for the next agent; not answered. Precedes each RunAction
-  KeptChecks checks;
+using SavedChecks = CowMap<std::string, SavedCheck>;  // by check name
+// Replaces the stored checks, which the agent loads after a restart. It has no answer, and precedes
+// each RunAction.
+struct SaveChecks {
+  SavedChecks checks;
 };
-using CheckEffect = std::variant<RunCheck, RunAction, KeepChecks>;
+using CheckEffect = std::variant<RunCheck, RunAction, SaveChecks>;
 
 struct CheckEnded {
   std::string check;
@@ -52,10 +54,10 @@ struct CheckEnded {
 struct ActionEnded {
   std::string check;
   std::uint64_t run = 0;
-  std::string failure;  // empty: it has succeeded
+  std::string failure;  // empty if the action succeeded
 };
 
-struct TtlUpdated {  // by a client
+struct TtlUpdated {  // a client has updated a TTL check
   std::string check;
   CheckState state = CheckState::Passing;
   std::string output{};
@@ -64,32 +66,35 @@ struct TtlUpdated {  // by a client
 struct LastRun {
   SharedOrder order;
   ProbeResult result;
-  std::optional<CheckState> state{};  // that the results so far add up to
+  std::optional<CheckState> state{};  // the state derived from all results so far
 };
-using LastRuns = CowMap<std::string, LastRun>;  // by check
+using LastRuns = CowMap<std::string, LastRun>;  // by check name
 
-// Outside text as one line of at most kCheckMessageBytesMax bytes of UTF-8.
+// Converts untrusted text to one line of at most kCheckMessageBytesMax bytes of UTF-8.
 [[nodiscard]] std::string check_message(std::string_view text);
-// The same for the result of a check that was given these secrets, which are hidden.
-[[nodiscard]] std::string shown_message(const std::string& text,
-                                        const std::map<std::string, std::string>& secrets);
+// Like check_message(), but also hides the secrets that the check was given.
+[[nodiscard]] std::string redacted_check_message(const std::string& text,
+                                                 const std::map<std::string, std::string>& secrets);
 
 class CheckRunner {
  public:
-  static constexpr std::size_t kProgramsAtOnce = 256;  // further ones wait for their turn
+  static constexpr std::size_t kProgramsAtOnce = 256;  // further programs are queued
 
-  // Pre: `wall` outlives it.
+  // Pre: `wall` outlives this object.
   explicit CheckRunner(const WallAnchor& wall) : wall_(wall) {}
 
   void set_rights(ProgramRights rights) { rights_ = rights; }
-  // What the last agent kept. It runs unless a coordinator soon says what does.
+  // Loads the checks that were stored before the agent restarted. They start to run after a short
+  // delay, unless the agent registers with a coordinator first.
   void restore(std::vector<StoredCheck> stored, Instant now);
   void on_orders(const CheckOrders& orders, Instant now);
-  void on_registered(Instant now);  // a coordinator knows nothing of them
+  // reports all checks again, because the coordinator does not know their states
+  void on_registered(Instant now);
   void on_coordinator_lost(Instant now);
   void on(const CheckEnded& event, Instant now);
   void on(const ActionEnded& event, Instant now);
-  void on(const TtlUpdated& event, Instant now);  // ignored unless it is a TTL check of this node
+  // ignored unless it names a TTL check of this node
+  void on(const TtlUpdated& event, Instant now);
   void tick(Instant now);
 
   // `connected`: reports can be sent.
@@ -97,32 +102,32 @@ class CheckRunner {
   [[nodiscard]] std::vector<CheckEffect> take_effects() { return std::exchange(effects_, {}); }
   [[nodiscard]] std::vector<CheckReports> take_reports(Instant now);
   [[nodiscard]] const LastRuns& last_runs() const { return last_runs_; }
-  [[nodiscard]] const KeptChecks& kept() const { return kept_; }
-  // Rises when kept() changes, and when the state or output of a TTL check does.
+  [[nodiscard]] const SavedChecks& kept() const { return saved_; }
+  // A counter that increases when kept() changes, or the state or output of a TTL check changes.
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  private:
   struct Check {
     SharedOrder order;
     Instant due{};
-    std::uint64_t first_run = 0;    // results of earlier runs are about another spec
-    std::uint64_t counted_run = 0;  // the newest that has ended
+    std::uint64_t first_run = 0;    // earlier runs used another spec, so their results are ignored
+    std::uint64_t counted_run = 0;  // the newest run that has ended
     std::uint32_t running = 0;
-    Instant started_at{};     // of the newest run
-    bool is_late = false;     // a run was due while too many were running
-    bool is_queued = false;   // it is in queued_
-    bool is_quick = false;    // its last run was
-    Duration advance{};       // its second run comes so much early, to find its place in the period
-    bool unreported = false;  // it is in unreported_
-    // By CheckState: how many results in a row were that bad or worse.
+    Instant started_at{};    // start of the newest run
+    bool is_late = false;    // a run was due while too many were running
+    bool is_queued = false;  // the check is in queued_
+    bool is_quick = false;   // the last run was shorter than kQuickRunMax
+    Duration advance{};  // moves one run earlier by this much, to the check's offset in the period
+    bool unreported = false;  // the check is in unreported_
+    // Indexed by CheckState: how many consecutive results were that bad or worse.
     std::array<int, 4> bad_in_row{};
-    int better_in_row = 0;   // than its state
-    Duration retry_after{};  // the last pause between runs, while it does not pass
+    int better_in_row = 0;   // consecutive results that were better than the check's state
+    Duration retry_after{};  // the last delay between runs, while the check does not pass
     IntermittentFailure intermittent{};
-    std::string last_failure{};  // its message
+    std::string last_failure{};  // the message of the last failed run
     RunCounts counts{};
-    CheckReport report{};          // without its name
-    std::uint64_t action_run = 0;  // 0: none is under way
+    CheckReport report{};          // the name is filled in when the report is sent
+    std::uint64_t action_run = 0;  // 0 if no action is running
     int failures_since_action = 0;
   };
   using Checks = std::map<std::string, Check>;
@@ -133,35 +138,36 @@ class CheckRunner {
   void schedule(Check& check, Instant due);
   void start(Check& check, Instant now);
   void start_queued(Instant now);
-  void count(Check& check, ProbeResult result, Instant now);
-  void remember(Check& check, const ProbeResult& result, Instant now) const;
-  void hurry(Check& check, CheckState seen, Instant now);
-  [[nodiscard]] static bool advance_state(Check& check, CheckState seen);  // true: it has changed
-  void act(Check& check, Instant now);
+  void apply_result(Check& check, ProbeResult result, Instant now);
+  void record_run(Check& check, const ProbeResult& result, Instant now) const;
+  void schedule_retry(Check& check, CheckState seen, Instant now);
+  // true if the state changed
+  [[nodiscard]] static bool advance_state(Check& check, CheckState seen);
+  void run_action(Check& check, Instant now);
   void report(Check& check, Instant by);
-  void keep_soon(Instant now);
-  void keep();
+  void save_soon(Instant now);
+  void save();
 
   const WallAnchor& wall_;
   ProgramRights rights_;
   Checks checks_;
-  std::set<std::pair<Instant, std::string_view>> agenda_;  // the names lie in the orders
+  std::set<std::pair<Instant, std::string_view>> due_times_;  // the names point into the orders
   Instant next_first_run_{};
   std::uint64_t last_run_ = 0;
-  std::set<std::uint64_t> program_runs_;  // that have not ended
-  // Checks whose programs wait, by Check::is_quick. The two queues take turns, so programs that
-  // hang delay a quick one only until the next few of them end.
+  std::set<std::uint64_t> program_runs_;  // runs of exec checks that have not ended
+  // Checks whose programs wait to start, indexed by Check::is_quick. The two queues take turns, so
+  // hanging programs delay a quick program only until the next few of them exit.
   std::array<std::deque<std::string>, 2> queued_;
   std::size_t next_queue_ = 0;
   std::vector<std::string> unreported_;
   Instant report_at_ = kNever;
   LastRuns last_runs_;
   std::uint64_t changes_ = 0;
-  KeptChecks kept_;  // checks_, and restored ones that wait
-  Instant keep_at_ = kNever;
+  SavedChecks saved_;  // everything in checks_, plus restored checks that do not run yet
+  Instant save_at_ = kNever;
   Instant run_restored_at_ = kNever;
   Instant drop_restored_at_ = kNever;
-  std::set<std::string> restored_;  // that no coordinator has confirmed
+  std::set<std::string> restored_;  // restored checks that no coordinator has confirmed
   std::vector<CheckEffect> effects_;
 };
 

@@ -53,12 +53,12 @@ std::vector<Checker> CheckerChoice::choose(const CheckSpec& spec) const {
   for (const auto& entry : candidates_) {
     const auto& [name, node] = entry;
     if (!suits(name, node, spec)) continue;
-    // Its action would restart what an operator has stopped.
+    // The check's action would restart a program that an operator has stopped.
     const bool is_paused = spec.on_failure && node.in_maintenance;
     if (!wanted) chosen.push_back({name, !node.present || is_paused});
     if (wanted && node.present) ranked.emplace_back(mix_bits(seed ^ node.hash), &entry);
   }
-  // Round by round, the best one of each zone.
+  // Each round takes the best-ranked remaining node of each zone.
   std::set<std::string_view> zones;
   while (!ranked.empty() && chosen.size() < *wanted) {
     auto best = ranked.end();

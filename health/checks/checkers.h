@@ -1,7 +1,8 @@
 // Chooses the nodes that run a check.
 //
-// Pure. The choice follows from the nodes alone, by rendezvous hashing (Thaler and Ravishankar
-// 1998): a new coordinator makes the same one, and the loss of a node moves only its own checks.
+// Pure. The choice depends only on the nodes, and uses rendezvous hashing (Thaler and Ravishankar
+// 1998). So a new coordinator chooses the same nodes, and the loss of a node moves only the checks
+// of that node.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +16,16 @@ namespace muster::health {
 
 struct Checker {
   NodeName node;
-  bool absent = false;  // it is down; only of a check that runs on every node
+  // the node is down or in maintenance; only for a check that runs on every node
+  bool absent = false;
   bool operator==(const Checker&) const = default;
 };
 
 class CheckerChoice {
  public:
-  // True: the choice for some check may have changed.
+  // Updates the candidates from `state`. Returns true if the choice for a check may have changed.
   bool follow(const ClusterState& state);
-  // By name. Zones that have none of them yet come first.
+  // The result is sorted by node name. Zones that have no chosen node yet are preferred.
   [[nodiscard]] std::vector<Checker> choose(const CheckSpec& spec) const;
   [[nodiscard]] std::size_t nodes() const { return candidates_.size(); }
 
@@ -41,7 +43,7 @@ class CheckerChoice {
   [[nodiscard]] static bool suits(const NodeName& name, const Candidate& node,
                                   const CheckSpec& spec);
 
-  CowMap<NodeName, NodeRecord> nodes_;  // as they were
+  CowMap<NodeName, NodeRecord> nodes_;  // the nodes at the last call of follow()
   std::map<NodeName, Candidate> candidates_;
 };
 

@@ -7,7 +7,7 @@
 namespace muster::health {
 namespace {
 
-// The job's machine may have begun a run a little before its time.
+// The job's machine may have started a run slightly before the scheduled time.
 constexpr std::chrono::seconds kClockTolerance{5};
 
 WallTime::duration whole_ms(Duration time) { return std::chrono::ceil<WallTime::duration>(time); }
@@ -21,7 +21,8 @@ WallTime last_due(const CheckRecord& record, const Zones& zones) {
   if (!line) return at + whole_ms(probe.period) * probe.failure_threshold;
   const Zone zone =
       zones && !options.time_zone.empty() ? zones(options.time_zone).value_or(Zone()) : Zone();
-  if (pinged) at = std::max(at + kClockTolerance, record.applied_at);  // the schedule may be newer
+  // the schedule may be newer than the last ping
+  if (pinged) at = std::max(at + kClockTolerance, record.applied_at);
   for (int missed = 0; missed < probe.failure_threshold; ++missed) at = next_time(*line, zone, at);
   return at;
 }

@@ -1,6 +1,6 @@
-// When the job of a heartbeat check is overdue.
+// Computes when the job of a heartbeat check is overdue.
 //
-// Pure. Only the coordinator's answer counts, because masters may have different tzdata.
+// Pure. Only the coordinator's result counts, because masters may have different tzdata.
 #pragma once
 
 #include "base/model/check.h"
@@ -8,9 +8,10 @@
 
 namespace muster::health {
 
-// It fails then unless it is pinged. `zones`: none, or one without its zone, means UTC.
+// The time at which the check fails unless it is pinged. The schedule is in UTC if `zones` is empty
+// or lacks the check's time zone.
 [[nodiscard]] WallTime ping_deadline(const CheckRecord& record, const Zones& zones = {});
-// That of the run that has reported its start; the maximum if none has.
+// The deadline of a run that has reported its start, or WallTime::max() if there is no such run.
 [[nodiscard]] WallTime run_deadline(const CheckRecord& record);
 
 }  // namespace muster::health

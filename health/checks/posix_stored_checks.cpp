@@ -62,12 +62,12 @@ Result<std::vector<StoredCheck>> load_checks(const CheckFiles& files) {
   return checks;
 }
 
-Status save_checks(const CheckFiles& files, const KeptChecks& checks) {
+Status save_checks(const CheckFiles& files, const SavedChecks& checks) {
   std::string on_disk;
   std::string in_memory;
-  for (const auto& [name, kept] : checks) {
-    if (!kept.order->secrets.empty()) append_record(in_memory, {*kept.order});
-    append_record(on_disk, {{kept.order->spec, kept.order->stamp}, kept.attempts});
+  for (const auto& [name, saved] : checks) {
+    if (!saved.order->secrets.empty()) append_record(in_memory, {*saved.order});
+    append_record(on_disk, {{saved.order->spec, saved.order->stamp}, saved.attempts});
   }
   const Status secrets_saved = write_records(files.in_memory, in_memory);
   return write_records(files.on_disk, on_disk).and_then([&] { return secrets_saved; });

@@ -1,8 +1,8 @@
-// Stores the checks of a node for its next agent, which may have no coordinator.
+// Stores a node's checks, so that the agent can run them after a restart without a coordinator.
 //
-// A driver (two files of StoredCheck, each after its length). Blocks; one thread at a time. The
-// file on disk has no secrets. Checks with secrets are also written to a file that should be in
-// memory.
+// A driver (two files of length-prefixed StoredCheck records). Blocks; one thread at a time. The
+// file on disk has no secrets. Checks with secrets are also written to a second file, which should
+// be on a memory file system.
 #pragma once
 
 #include <string>
@@ -19,6 +19,6 @@ struct CheckFiles {
 };
 
 [[nodiscard]] Result<std::vector<StoredCheck>> load_checks(const CheckFiles& files);
-[[nodiscard]] Status save_checks(const CheckFiles& files, const KeptChecks& checks);
+[[nodiscard]] Status save_checks(const CheckFiles& files, const SavedChecks& checks);
 
 }  // namespace muster::health

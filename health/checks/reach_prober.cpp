@@ -5,16 +5,16 @@
 namespace muster::health {
 namespace {
 
-constexpr const char* kCheckName = "(reach)";  // no check can have it
+constexpr const char* kCheckName = "(reach)";  // not a valid name for a check
 constexpr Duration kFirstProbeWithin = std::chrono::seconds(1);
 constexpr Duration kFirstProbeSpacing = std::chrono::milliseconds(10);  // on average
 constexpr std::uint32_t kProbesElsewhere = 3;
-constexpr Duration kGoodNewsWithin = std::chrono::milliseconds(500);
+constexpr Duration kSuccessReportDelay = std::chrono::milliseconds(500);
 
 SharedOrder order_for(const ProbeSpec& probe) {
   CheckOrder order;
   order.spec.name = order.spec.workload =
-      kCheckName;  // so it has the defaults of a workload's probe
+      kCheckName;  // gives the probe the defaults of a workload's probe
   order.spec.probe = probe;
   return std::make_shared<const CheckOrder>(std::move(order));
 }
@@ -22,8 +22,8 @@ SharedOrder order_for(const ProbeSpec& probe) {
 }  // namespace
 
 void ReachProber::schedule(ReachId id, Target& target, Instant due) {
-  agenda_.erase({std::exchange(target.due, due), id});
-  if (due != kNever) agenda_.emplace(due, id);
+  due_times_.erase({std::exchange(target.due, due), id});
+  if (due != kNever) due_times_.emplace(due, id);
 }
 
 void ReachProber::on_orders(const ReachOrders& orders, Instant now) {
@@ -41,7 +41,7 @@ void ReachProber::on_orders(const ReachOrders& orders, Instant now) {
   for (const ReachId id : gone) {
     const auto target = targets_.find(id);
     if (target == targets_.end()) continue;
-    if (target->second.unended != 0) report({id, target->second.series.series}, now);
+    if (target->second.probes_to_finish != 0) report({id, target->second.series.series}, now);
     schedule(id, target->second, kNever);
     targets_.erase(target);
   }
@@ -57,7 +57,7 @@ void ReachProber::on_series(const ReachSeries& series, Instant now) {
     }
     Target& target = found->second;
     target.series = {id, series.series};
-    target.unstarted = target.unended = kProbesInSeries;
+    target.probes_to_start = target.probes_to_finish = kProbesInSeries;
     target.elsewhere = nullptr;
     if (id == series.targets.front() && !series.other_host.empty()) {
       ProbeSpec connection;
@@ -65,7 +65,7 @@ void ReachProber::on_series(const ReachSeries& series, Instant now) {
       connection.port = target.order->spec.probe.port;
       connection.timeout = kReachTimeout;
       target.elsewhere = order_for(connection);
-      target.series.is_dropped_elsewhere = true;  // until something comes back
+      target.series.is_dropped_elsewhere = true;  // until the other host responds
     }
     schedule(id, target, now + rng_.below(kSeriesProbeEvery));
   }
@@ -74,7 +74,7 @@ void ReachProber::on_series(const ReachSeries& series, Instant now) {
 void ReachProber::drop_all() {
   by_node_.clear();
   targets_.clear();
-  agenda_.clear();
+  due_times_.clear();
   runs_.clear();
   results_ = {};
   report_at_ = kNever;
@@ -91,46 +91,46 @@ bool ReachProber::on(const CheckEnded& event, Instant now) {
   const auto found = run ? targets_.find(run.mapped().id) : targets_.end();
   if (found == targets_.end()) return true;
   auto& [id, target] = *found;
-  const bool was_made = event.result.state != CheckState::Unknown;
-  const bool is_missed = was_made && event.result.has_no_connection;
+  const bool was_run = event.result.state != CheckState::Unknown;
+  const bool is_missed = was_run && event.result.has_no_connection;
   if (run.mapped().series == 0) {
-    if (was_made && std::exchange(target.was_missed, is_missed) != is_missed)
-      report({id, 0, 1, is_missed ? 1U : 0U}, is_missed ? now : now + kGoodNewsWithin);
+    if (was_run && std::exchange(target.was_missed, is_missed) != is_missed)
+      report({id, 0, 1, is_missed ? 1U : 0U}, is_missed ? now : now + kSuccessReportDelay);
   } else if (run.mapped().series == target.series.series && run.mapped().is_elsewhere) {
     if (!is_missed || 2 * event.result.took < kReachTimeout)
       target.series.is_dropped_elsewhere = false;
   } else if (run.mapped().series == target.series.series) {
-    target.series.probes += was_made ? 1 : 0;
+    target.series.probes += was_run ? 1 : 0;
     target.series.missed += is_missed ? 1 : 0;
-    if (--target.unended != 0) return true;
+    if (--target.probes_to_finish != 0) return true;
     report(target.series, now);
-    // The coordinator must hear of the next miss, or of the first success.
+    // Ensures that the next miss is reported, or the first success if all probes were missed.
     target.was_missed = target.series.missed == target.series.probes;
   }
   return true;
 }
 
 Instant ReachProber::deadline() const {
-  return std::min(report_at_, agenda_.empty() ? kNever : agenda_.begin()->first);
+  return std::min(report_at_, due_times_.empty() ? kNever : due_times_.begin()->first);
 }
 
 std::vector<RunCheck> ReachProber::take_due(Instant now) {
   std::vector<RunCheck> due;
-  while (!agenda_.empty() && agenda_.begin()->first <= now) {
-    const ReachId id = agenda_.begin()->second;
+  while (!due_times_.empty() && due_times_.begin()->first <= now) {
+    const ReachId id = due_times_.begin()->second;
     Target& target = targets_.at(id);
-    runs_[++last_run_] = {id, target.unstarted != 0 ? target.series.series : 0};
+    runs_[++last_run_] = {id, target.probes_to_start != 0 ? target.series.series : 0};
     due.push_back({target.order, last_run_});
-    if (target.elsewhere && target.unstarted + kProbesElsewhere > kProbesInSeries) {
+    if (target.elsewhere && target.probes_to_start + kProbesElsewhere > kProbesInSeries) {
       runs_[++last_run_] = {id, target.series.series, true};
       due.push_back({target.elsewhere, last_run_});
     }
-    if (target.unstarted != 0) --target.unstarted;
-    // The observers of a target would otherwise stay in step after a series.
+    if (target.probes_to_start != 0) --target.probes_to_start;
+    // Without jitter, the nodes that probe a target would stay synchronized after a series.
     const Duration period = target.order->spec.probe.period;
     schedule(id, target,
-             now + (target.unstarted != 0 ? kSeriesProbeEvery
-                                          : period * 3 / 4 + rng_.below(period / 2)));
+             now + (target.probes_to_start != 0 ? kSeriesProbeEvery
+                                                : period * 3 / 4 + rng_.below(period / 2)));
   }
   return due;
 }

@@ -1,7 +1,7 @@
 // Repeats the readiness probes of instances on other nodes, and reports whether they connect.
 //
-// A core; owned by Node. Its probes run as those of checks do. It stops without a coordinator,
-// because nobody else acts on the results.
+// A core; owned by Node. Its probes are executed like the runs of checks. It stops without a
+// coordinator, because only the coordinator acts on the results.
 #pragma once
 
 #include <cstdint>
@@ -23,7 +23,7 @@ class ReachProber {
   void on_orders(const ReachOrders& orders, Instant now);
   void on_series(const ReachSeries& series, Instant now);
   void drop_all();
-  // False: the probe was a check's.
+  // Returns false if the event belongs to a check and not to this prober.
   [[nodiscard]] bool on(const CheckEnded& event, Instant now);
 
   [[nodiscard]] Instant deadline() const;
@@ -34,11 +34,12 @@ class ReachProber {
   struct Target {
     SharedOrder order;
     Instant due = kNever;
-    std::optional<bool> was_missed{};  // as last reported
-    ReachResult series{};              // the newest
-    std::uint32_t unstarted = 0;       // of its probes
-    std::uint32_t unended = 0;
-    SharedOrder elsewhere{};  // runs beside the first probes of the series; null: none
+    std::optional<bool> was_missed{};   // as last reported
+    ReachResult series{};               // the newest series of probes
+    std::uint32_t probes_to_start = 0;  // probes of the series that have not started
+    std::uint32_t probes_to_finish = 0;
+    // probes ReachSeries::other_host alongside the first probes of the series; may be null
+    SharedOrder elsewhere{};
   };
   struct Run {
     ReachId id;
@@ -51,7 +52,7 @@ class ReachProber {
   Rng rng_;
   std::map<NodeName, std::set<ReachId>> by_node_;
   std::map<ReachId, Target> targets_;
-  std::set<std::pair<Instant, ReachId>> agenda_;
+  std::set<std::pair<Instant, ReachId>> due_times_;
   std::map<std::uint64_t, Run> runs_;
   std::uint64_t last_run_ = 0;
   ReachResults results_;

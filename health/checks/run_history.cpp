@@ -19,7 +19,8 @@ void IntermittentFailure::add(bool failed, const FailedRuns& rule, int failure_t
     *this = {};
     return;
   }
-  // The rest of an outage would make a few single failures after it look like many.
+  // Count only the start of a long outage. Otherwise a few single failures after it would look like
+  // many.
   if (failed && failed_in_row_ >= std::max(kCountedInRowMin, failure_threshold)) return;
   failed_in_row_ = failed ? failed_in_row_ + 1 : 0;
   if (!failed && failures_ == 0) return;

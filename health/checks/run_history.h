@@ -1,4 +1,4 @@
-// What a node remembers of the past runs of one check, beyond those in a row.
+// A node's statistics on the past runs of one check, other than the counts of consecutive results.
 //
 // Pure.
 #pragma once
@@ -10,8 +10,8 @@
 
 namespace muster::health {
 
-// Notices a target that fails again and again, but not always. One outage, however long, and two
-// short ones are left to failureThreshold, so that their end is seen at once.
+// Detects a target that fails repeatedly, but not always. One outage of any length, or two short
+// outages, are left to failureThreshold, so that a recovery is noticed immediately.
 class IntermittentFailure {
  public:
   void add(bool failed, const FailedRuns& rule, int failure_threshold);
@@ -20,14 +20,14 @@ class IntermittentFailure {
   [[nodiscard]] bool is_active() const { return level_ != CheckState::Passing; }
 
  private:
-  std::uint64_t failures_ = 0;  // a bit for each run, the latest lowest
-  std::uint32_t runs_ = 0;      // among them
+  std::uint64_t failures_ = 0;  // one bit per run; the lowest bit is the latest run
+  std::uint32_t runs_ = 0;      // the number of runs in failures_
   std::uint32_t good_in_row_ = 0;
   int failed_in_row_ = 0;
   CheckState level_ = CheckState::Passing;
 };
 
-// Counts the runs of the last 24 hours, by the hour.
+// Counts the runs of the last 24 hours, in hourly buckets.
 class RunCounts {
  public:
   struct Count {

@@ -9,8 +9,8 @@ namespace muster::health {
 namespace {
 
 struct Poll {
-  std::vector<CheckVote> votes;   // by node
-  std::vector<NodeName> pending;  // they have no result yet
+  std::vector<CheckVote> votes;   // sorted by node
+  std::vector<NodeName> pending;  // nodes that have no result yet
   [[nodiscard]] std::size_t size() const { return votes.size() + pending.size(); }
 };
 
@@ -31,7 +31,7 @@ Poll poll_of(const CheckRecord& record, const CheckObservations& observations) {
   return poll;
 }
 
-// The worst state that a quorum has reached or exceeded, if those without a result say `assumed`.
+// The worst state that a quorum has reached or exceeded, if the pending nodes report `assumed`.
 CheckState tally(const Poll& poll, std::size_t quorum, CheckState assumed) {
   const auto count = [&](auto... states) {
     const auto is_one = [&](CheckState state) { return ((state == states) || ...); };
@@ -45,7 +45,7 @@ CheckState tally(const Poll& poll, std::size_t quorum, CheckState assumed) {
   return doubted ? CheckState::Unknown : CheckState::Passing;
 }
 
-// "2 of 3 nodes: status 502"
+// For example "2 of 3 nodes: status 502".
 std::string reason_of(const std::vector<CheckVote>& votes, std::size_t nodes, CheckState state) {
   const auto first = std::ranges::find(votes, state, &CheckVote::state);
   if (state == CheckState::Passing || first == votes.end()) return "";
@@ -63,7 +63,7 @@ std::optional<CheckChange> by_quorum(const CheckRecord& record, Poll poll, Check
   const bool may_stay = record.has_result() && tally(poll, quorum, record.state) == record.state;
   if (may_stay) change.state = record.state;
   if (may_stay && is_open) return std::nullopt;
-  // That a node is still to report does not make a check pass.
+  // Missing reports must not make a check pass.
   if (is_open && change.state == CheckState::Passing) return std::nullopt;
   change.reason = reason_of(poll.votes, poll.size(), change.state);
   if (change.state != CheckState::Passing) change.votes = std::move(poll.votes);
@@ -82,7 +82,8 @@ std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckCh
   }
   std::erase_if(change.votes,
                 [](const CheckVote& vote) { return vote.state == CheckState::Passing; });
-  // Nor does a change of the nodes: one without a result may be all that is left.
+  // A change in the set of nodes must not make the check pass either: all remaining nodes may still
+  // lack a result.
   const bool was_passing = record.has_result() && record.state == CheckState::Passing;
   if (change.votes.empty() && !was_passing && !is_complete && poll.pending.size() == nodes)
     return std::nullopt;
@@ -111,10 +112,10 @@ std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, con
   return change;
 }
 
-bool is_news(const CheckRecord& record, const CheckChange& change, bool rewords) {
+bool needs_write(const CheckRecord& record, const CheckChange& change, bool compares_messages) {
   const auto same = [&](const CheckVote& a, const CheckVote& b) {
     return a.node == b.node && a.state == b.state && a.action == b.action && a.absent == b.absent &&
-           (!rewords || a.state == CheckState::Passing || a.message == b.message);
+           (!compares_messages || a.state == CheckState::Passing || a.message == b.message);
   };
   return !record.has_result() || record.state != change.state ||
          !std::ranges::equal(record.votes, change.votes, same);
@@ -124,7 +125,7 @@ bool is_news(const CheckRecord& record, const CheckChange& change, bool rewords)
 
 std::optional<CheckChange> judge_check(const CheckRecord& record,
                                        const CheckObservations& observations, WallTime now,
-                                       bool rewords, const Zones& zones) {
+                                       bool compares_messages, const Zones& zones) {
   Poll poll = poll_of(record, observations);
   std::optional<CheckChange> change = CheckChange{record.spec.name, record.version};
   if (record.spec.registered && record.spec.registered->is_maintenance()) {
@@ -138,7 +139,7 @@ std::optional<CheckChange> judge_check(const CheckRecord& record,
   } else {
     change = (is_per_node(record.spec) ? by_node : by_quorum)(record, std::move(poll), *change);
   }
-  return change && is_news(record, *change, rewords) ? change : std::nullopt;
+  return change && needs_write(record, *change, compares_messages) ? change : std::nullopt;
 }
 
 }  // namespace muster::health

@@ -1,4 +1,4 @@
-// Decides the state of a check from what its nodes have reported.
+// Decides the state of a check from the reports of the nodes that run it.
 //
 // Pure; for the coordinator.
 #pragma once
@@ -10,12 +10,12 @@
 
 namespace muster::health {
 
-// What is to be written; nothing: the record is up to date. A change of a state or of an action is
-// a reason to write, and with `rewords` also a new message of a node that does not pass. A node
-// that has no result yet never causes a change.
+// Returns the change to write, or nothing if the record is up to date. A changed state or action
+// causes a write. With `compares_messages`, so does a new message from a node on which the check
+// does not pass. A node that has no result yet never causes a change.
 [[nodiscard]] std::optional<CheckChange> judge_check(const CheckRecord& record,
                                                      const CheckObservations& observations,
-                                                     WallTime now, bool rewords = false,
+                                                     WallTime now, bool compares_messages = false,
                                                      const Zones& zones = {});
 
 }  // namespace muster::health

@@ -97,7 +97,7 @@ struct AsioGossip::Impl : std::enable_shared_from_this<AsioGossip::Impl> {
   void accept();
   void on_accept(tcp::socket socket);
   void start(const ExchangePtr& exchange, Duration within);
-  void connect(const ExchangePtr& exchange, const EachKind& to);
+  void connect(const ExchangePtr& exchange, const AddressPerFamily& to);
   void arm(const ExchangePtr& exchange, Duration within);
   void take_unreachable();
   std::map<std::uint64_t, ExchangePtr>& home_of(const Exchange& exchange);
@@ -116,7 +116,7 @@ Failure AsioGossip::Impl::bind_both(const asio::ip::address& address, std::uint1
   const udp::endpoint at(address, port);
   own = address;
   what = "UDP";
-  Failure failure = open_for_both(datagrams, at);
+  Failure failure = open_dual_stack(datagrams, at);
   if (!failure) datagrams.bind(at, failure);
   if (!failure) datagrams.non_blocking(true, failure);
   // A kernel that cannot tell of them leaves us with time-outs.
@@ -195,7 +195,7 @@ void AsioGossip::Impl::on_datagram(const Failure& failure, std::size_t bytes) {
   if (failure) {  // an ICMP error, of any kind, about an earlier datagram
     take_unreachable();
   } else {
-    take_datagram(std::string_view(buffer.data(), bytes), plain_address(source));
+    take_datagram(std::string_view(buffer.data(), bytes), normalized_address(source));
   }
   if (!closed) receive();
 }
@@ -262,13 +262,13 @@ void AsioGossip::Impl::on_accept(tcp::socket socket) {
   const tcp::endpoint peer = socket.remote_endpoint(failure);
   if (failure) return;
   if (accepted.size() >= kGossipExchangesMax) {
-    handlers.on_dropped(GossipDrop::TooMany, plain_address(peer));
+    handlers.on_dropped(GossipDrop::TooMany, normalized_address(peer));
     return;
   }
   const auto exchange = std::make_shared<Exchange>(context);
   exchange->socket = std::move(socket);
   exchange->id = ++last_exchange;
-  exchange->peer = plain_address(peer);
+  exchange->peer = normalized_address(peer);
   accepted.emplace(exchange->id, exchange);
   arm(exchange, kGossipExchangeTime);
   read_frame(exchange);
@@ -289,11 +289,11 @@ void AsioGossip::Impl::start(const ExchangePtr& exchange, Duration within) {
       [self = shared_from_this(), exchange](const Failure& failure, const auto& found) {
         if (!self->is_open(exchange)) return;
         if (failure || found.empty()) return self->end(exchange);
-        self->connect(exchange, each_kind_of(found));
+        self->connect(exchange, first_of_each_family(found));
       });
 }
 
-void AsioGossip::Impl::connect(const ExchangePtr& exchange, const EachKind& to) {
+void AsioGossip::Impl::connect(const ExchangePtr& exchange, const AddressPerFamily& to) {
   connect_either(
       exchange->socket, to, exchange->peer.port,
       [self = shared_from_this(), exchange] { return self->is_open(exchange); },
@@ -437,13 +437,13 @@ AsioGossip::~AsioGossip() { close(); }
 Address AsioGossip::local() const {
   Failure failure;
   const udp::endpoint endpoint = impl_->datagrams.local_endpoint(failure);
-  return failure ? Address{} : plain_address(endpoint);
+  return failure ? Address{} : normalized_address(endpoint);
 }
 
 void AsioGossip::send(const Address& to, const gossip::Packet& packet) {
   if (impl_->closed) return;
-  const EachKind found = impl_->names->look_up(to.host);
-  const EachKind chosen = impl_->names->chosen(found, impl_->own);
+  const AddressPerFamily found = impl_->names->look_up(to.host);
+  const AddressPerFamily chosen = impl_->names->chosen(found, impl_->own);
   if (chosen.empty() && !found.empty()) impl_->explain(to, found.front(), {});
   for (const asio::ip::address& at : chosen) {  // each under a seal of its own, or it is a replay
     const Failure failure = impl_->transmit(

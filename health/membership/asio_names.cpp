@@ -15,7 +15,7 @@ bool sends_to(const asio::ip::address& own, const asio::ip::address& to) {
 
 }  // namespace
 
-EachKind AsioNames::look_up(const std::string& host) {
+AddressPerFamily AsioNames::look_up(const std::string& host) {
   asio::error_code not_numeric;
   const asio::ip::address numeric = asio::ip::make_address(host, not_numeric);
   if (!not_numeric) return {numeric};
@@ -33,13 +33,13 @@ EachKind AsioNames::look_up(const std::string& host) {
           Name& answer = self->names_[host];
           answer.asked = false;
           answer.until = std::chrono::steady_clock::now() + kNameKept;
-          if (!failure && !found.empty()) answer.addresses = each_kind_of(found);
+          if (!failure && !found.empty()) answer.addresses = first_of_each_family(found);
         });
   }
   return name.addresses;
 }
 
-EachKind AsioNames::chosen(EachKind found, const asio::ip::address& own) {
+AddressPerFamily AsioNames::chosen(AddressPerFamily found, const asio::ip::address& own) {
   std::erase_if(found, [&](const asio::ip::address& one) { return !sends_to(own, one); });
   for (asio::ip::address& one : found) {
     if (own.is_v6() && one.is_v4()) one = make_address_v6(asio::ip::v4_mapped, one.to_v4());

@@ -22,16 +22,16 @@ class AsioNames : public std::enable_shared_from_this<AsioNames> {
 
   // The address of a numeric host, or those of a name resolved lately; or none: then it is being
   // resolved. Pre: owned by a shared_ptr.
-  [[nodiscard]] EachKind look_up(const std::string& host);
+  [[nodiscard]] AddressPerFamily look_up(const std::string& host);
   // Those of them that a socket bound to `own` sends to, as it takes them. Of two it is the one
   // that was heard() in the last seconds, else both: nothing else says which one is reached.
-  [[nodiscard]] EachKind chosen(EachKind found, const asio::ip::address& own);
+  [[nodiscard]] AddressPerFamily chosen(AddressPerFamily found, const asio::ip::address& own);
   void heard(const asio::ip::address& from);  // as the socket names it
   void cancel() { resolver_.cancel(); }
 
  private:
   struct Name {
-    EachKind addresses;
+    AddressPerFamily addresses;
     std::chrono::steady_clock::time_point until;
     bool asked = false;
   };

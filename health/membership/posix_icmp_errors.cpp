@@ -29,7 +29,7 @@ Address address_of(const sockaddr_storage& name) {
   sockaddr_in6 v6{};
   std::memcpy(&v6, &name, sizeof v6);
   inet_ntop(AF_INET6, &v6.sin6_addr, text, sizeof text);
-  return {plain_host(text), ntohs(v6.sin6_port)};
+  return {normalized_host(text), ntohs(v6.sin6_port)};
 }
 
 // Does this error say that nobody is there? (Others are about a datagram's size or path.)

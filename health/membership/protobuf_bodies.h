@@ -1,7 +1,7 @@
-// What is a packet or a table on the wire, before it is sealed?
+// Encodes gossip packets and member tables as they are before encryption, and decodes packets.
 //
-// Driver (protobuf), without state, for asio_gossip.cpp: the head of gossip_frame.h, then the
-// message of base/wire/protobuf_codec.h.
+// Driver (protobuf), stateless, for asio_gossip.cpp. A body is the header of gossip_frame.h,
+// followed by a message of base/wire/protobuf_codec.h.
 #pragma once
 
 #include <string>
@@ -13,7 +13,8 @@
 
 namespace muster::health {
 
-// Its layout is that of the first version, whoever sends it.
+// A member table always has the layout of the first protocol version, whatever the sender's
+// version.
 [[nodiscard]] inline std::string body_of(const gossip::Sync& sync) {
   return with_head(kGossipMark, gossip::kProtocolMin, encode(sync));
 }
@@ -21,7 +22,7 @@ namespace muster::health {
   return with_head(mark, packet.version, encode(packet));
 }
 
-// Pre: its head is not refused.
+// Pre: the header of `body` was accepted.
 [[nodiscard]] inline Result<gossip::Packet> packet_of(std::string_view body) {
   Result<gossip::Packet> packet = decode_packet(body.substr(kGossipHeadBytes));
   if (packet) packet->version = version_of(body);

@@ -234,7 +234,7 @@ void Swim::notice_time(Instant now) {
   const Instant due = deadline();
   if (due >= now) return;
   const Duration late = now - due;
-  if (late > options_.probe_timeout / 4) busy_until_ = now + kUnrestHalfLife;
+  if (late > options_.probe_timeout / 4) busy_until_ = now + kInstabilityHalfLife;
   if (late > options_.probe_interval * stretch(now)) {
     recover_from_stall(late, now);
   } else if (late > options_.probe_timeout / 4 && now >= hold_until_ + options_.probe_interval) {

@@ -37,10 +37,10 @@
 #include "base/time.h"
 #include "health/membership/awareness.h"
 #include "health/membership/dissemination.h"
+#include "health/membership/instability.h"
 #include "health/membership/member_table.h"
 #include "health/membership/suspicion.h"
 #include "health/membership/swim_types.h"
-#include "health/membership/unrest.h"
 
 namespace muster::health {
 
@@ -138,7 +138,7 @@ class Swim {
   struct Contest {  // somebody claims the name of a living member
     Instant seen{};
     bool answered = false;  // the member, since
-    Instant next_word{};
+    Instant next_report{};
   };
   struct Seed {
     Address address;
@@ -147,7 +147,7 @@ class Swim {
   };
   struct HeardOutsider {
     Outsider last;
-    Instant next_word{};
+    Instant next_report{};
   };
 
   // swim.cpp
@@ -185,7 +185,7 @@ class Swim {
   void on_nack(const gossip::Packet& packet);
   void tick_relays(Instant now);
   [[nodiscard]] bool is_probed(const NodeName& name) const;
-  [[nodiscard]] int stretch(Instant now) const { return unrest_.stretch(table_.live(), now); }
+  [[nodiscard]] int stretch(Instant now) const { return instability_.stretch(table_.live(), now); }
   [[nodiscard]] Duration suspicion_least(Instant now) const;
   // By so much it does less: stretch() where members have lately joined, or this loop or an answer
   // was late. Else 1: a partition that heals makes unrest too, and its news is in a hurry.
@@ -246,7 +246,7 @@ class Swim {
   MemberTable table_;
   Dissemination queue_;
   Awareness awareness_;
-  Unrest unrest_;
+  Instability instability_;
   SwimCounters counters_;
   struct Misses {
     int in_row = 0;
@@ -267,7 +267,7 @@ class Swim {
   std::map<NodeName, Contest> conflicts_;
   Address holder_;  // who has our name, by the word of others; empty: nobody
   std::vector<HeardOutsider> outsiders_;
-  Instant next_outsider_word_{};
+  Instant next_outsider_report_{};
   std::deque<NodeName> untold_;  // who is to hear that we lead leads_term_
   std::uint64_t leads_term_ = 0;
   Instant next_telling_ = kNever;

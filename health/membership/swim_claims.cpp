@@ -211,8 +211,9 @@ void Swim::learn(const Claim& claim, Instant now) {
   Member fresh{claim.card, live ? MemberState::Alive : claim.state, claim.incarnation, now, now};
   differs_since_ = kNever;
   const Member& member = table_.insert(std::move(fresh), rng_);
-  if (live) unrest_.note(table_.live(), now);
-  if (live) busy_until_ = now + kUnrestHalfLife;  // when lateness shows, queues are long already
+  if (live) instability_.note(table_.live(), now);
+  if (live)
+    busy_until_ = now + kInstabilityHalfLife;  // when lateness shows, queues are long already
   // A newcomer learns what the others know already.
   if (live && joined_) enqueue(claim_about(member, false), now);
   Evidence evidence = evidence_about(member, now);
@@ -238,7 +239,7 @@ void Swim::apply_alive(const Claim& claim, Instant now) {
                       ? "changed its meta, incarnation " + std::to_string(claim.incarnation)
                       : "refuted with incarnation " + std::to_string(claim.incarnation);
   if (moved) std::erase_if(probes_, [&](const auto& p) { return p.second.target == claim.name; });
-  if (before.state != MemberState::Alive) unrest_.note(table_.live(), now);
+  if (before.state != MemberState::Alive) instability_.note(table_.live(), now);
   const bool changed_card = *claim.card != *member.card;
   if (changed_card) table_.replace_card(member, claim.card);
   transition(member, MemberState::Alive, claim.incarnation, {}, now);

@@ -1,6 +1,7 @@
-// Who belongs to another cluster? Two may have one name; what the masters drew when they formed
-// them differs, and whoever knows its own says it in every packet, table and card. Who says none is
-// new, or of a release that says none: it is taken as before.
+// The part of Swim that keeps members of other clusters out. Two clusters may have the same name,
+// but their masters chose different random IDs when they formed them. A member that knows its
+// cluster ID sends it in every packet, table and card. A member that sends no ID is new, or runs a
+// release without IDs, and is accepted.
 #include <algorithm>
 #include <cstdio>
 #include <string>
@@ -14,8 +15,10 @@ namespace {
 
 using gossip::MemberState;
 
-constexpr Duration kOutsiderSilence = std::chrono::minutes(10);  // for each cluster
-constexpr Duration kOutsidersApart = std::chrono::minutes(1);    // for all that are made up
+// between reports of the same cluster
+constexpr Duration kOutsiderReportInterval = std::chrono::minutes(10);
+// between any two reports, in case IDs are forged
+constexpr Duration kAnyOutsiderReportInterval = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -34,8 +37,8 @@ bool Swim::is_foreign(const gossip::Claim& claim) const {
   return claim.card != nullptr && is_foreign(claim.card->meta.cluster_id);
 }
 
-// Whoever heard two clusters before it knew its own was a newcomer to both: it leaves the members
-// of the other one alone, and joins as if it had not joined yet.
+// A new node may have joined two clusters before it learned its own cluster ID. It then forgets the
+// members of the other cluster, and starts joining again.
 void Swim::belong_to(std::uint64_t cluster_id, Instant now) {
   if (cluster_id == 0 || cluster_id == cluster_id_ || halted_) return;
   notice_time(now);
@@ -64,7 +67,7 @@ void Swim::belong_to(std::uint64_t cluster_id, Instant now) {
   next_join_ = now;
 }
 
-// It costs no incarnation: whoever hears the member learns it first hand.
+// This needs no new incarnation, because every packet from the member carries the ID.
 void Swim::note_cluster(Member& member, std::uint64_t cluster_id) {
   if (cluster_id == 0 || member.meta().cluster_id == cluster_id) return;
   gossip::Card card = *member.card;
@@ -72,8 +75,9 @@ void Swim::note_cluster(Member& member, std::uint64_t cluster_id) {
   table_.replace_card(member, std::make_shared<const gossip::Card>(std::move(card)));
 }
 
-// A member of whom nobody knew whose it is, and who has found its own cluster: it has left this
-// one. One that was known to be ours is dead, and another has its address: probes tell.
+// Handles a sender from another cluster. If the sender is a member whose cluster was unknown, it
+// has left this cluster. If the member was known to be ours, it is dead and another agent has its
+// address; probes will confirm that.
 void Swim::meet_outsider(const Outsider& outsider, Instant now) {
   ++counters_.foreign_cluster;
   Member* member = table_.find(outsider.name);
@@ -89,7 +93,8 @@ void Swim::meet_outsider(const Outsider& outsider, Instant now) {
   remember(outsider, now);
 }
 
-// Whoever takes us for a member learns from us that we are none; else it would declare us failed.
+// Answers a ping from another cluster, so that the sender learns that this node is not its member.
+// Otherwise the sender would declare this node failed.
 void Swim::answer_outsider(const Address& to, const gossip::Packet& ping) {
   const bool known = ping.cluster == cluster_ && is_foreign(ping.cluster_id);
   if (!known || ping.kind != gossip::PacketKind::Ping || ping.target != self_) return;
@@ -107,7 +112,7 @@ void Swim::remember(const Outsider& outsider, Instant now) {
   };
   auto found = std::find_if(outsiders_.begin(), outsiders_.end(), same);
   if (found == outsiders_.end()) {
-    if (outsiders_.size() >= kOutsidersMax) {  // the longest silent one
+    if (outsiders_.size() >= kOutsidersMax) {  // evict the one that has been silent longest
       outsiders_.erase(std::min_element(
           outsiders_.begin(), outsiders_.end(),
           [](const auto& a, const auto& b) { return a.last.heard < b.last.heard; }));
@@ -116,9 +121,9 @@ void Swim::remember(const Outsider& outsider, Instant now) {
   }
   found->last = outsider;
   found->last.heard = now;
-  if (now < found->next_word || now < next_outsider_word_) return;
-  found->next_word = now + kOutsiderSilence;
-  next_outsider_word_ = now + kOutsidersApart;
+  if (now < found->next_report || now < next_outsider_report_) return;
+  found->next_report = now + kOutsiderReportInterval;
+  next_outsider_report_ = now + kAnyOutsiderReportInterval;
   effects_.emplace_back(OutsiderMet{found->last});
 }
 

@@ -41,8 +41,8 @@ void Swim::report_conflict(const NodeName& name, const Address& known, const Add
   Contest& contest = found->second;
   contest.seen = now;
   if (first && name != self_) return hint_unreachable(name, now);
-  if ((name != self_ && !contest.answered) || now < contest.next_word) return;
-  contest.next_word = now + kConflictSilence;
+  if ((name != self_ && !contest.answered) || now < contest.next_report) return;
+  contest.next_report = now + kConflictSilence;
   effects_.emplace_back(Conflict{name, known, claimed});
 }
 

@@ -346,8 +346,8 @@ void Swim::on_ack(const gossip::Packet& packet, Instant now) {
                         : packet.from == found->second.target &&
                               now - found->second.record.sent > options_.probe_timeout;
   if (late) {  // where queues are long, refutations would say so only after the verdicts
-    busy_until_ = now + kUnrestHalfLife;
-    unrest_.note(table_.live(), now, table_.live() / kMembersPerLateAnswer);
+    busy_until_ = now + kInstabilityHalfLife;
+    instability_.note(table_.live(), now, table_.live() / kMembersPerLateAnswer);
   }
   if (found == probes_.end()) return;
   const Probe& probe = found->second;

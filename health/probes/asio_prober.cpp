@@ -17,7 +17,8 @@
 namespace muster::health {
 namespace {
 
-constexpr Duration kOverdueAfter = std::chrono::milliseconds(250);  // the timeout
+// counted from the end of the timeout
+constexpr Duration kOverdueAfter = std::chrono::milliseconds(250);
 constexpr Duration kThreadsEndWithin = std::chrono::milliseconds(500);
 
 ProbeResult probe_blocking(const ProbeOrder& order, const Opener& open,
@@ -30,40 +31,40 @@ ProbeResult probe_blocking(const ProbeOrder& order, const Opener& open,
     case ProbeKind::Unit: return probe_unit(order, deadline);
     case ProbeKind::Process: return probe_process(order, open, deadline);
     case ProbeKind::File: return probe_file(order, open);
-    default: return not_made("this kind of probe is not run by a node");
+    default: return not_run("this kind of probe is not run by a node");
   }
 }
 
 ProbeResult overdue_result(const ProbeOrder& order) {
   const std::string text = "no answer within " + duration_text(order.probe.timeout);
   if (order.probe.kind == ProbeKind::Unit || order.probe.kind == ProbeKind::Process)
-    return not_made(text);
+    return not_run(text);
   if (order.probe.kind == ProbeKind::File) return failed(text + " from its file system");
   return lookup_failed(order, text + ", while its name was looked up");
 }
 
 }  // namespace
 
-// Shared with the threads, which may outlast the prober.
+// Shared with the threads, which may outlive the prober.
 struct AsioProber::Threads {
   struct Waiting {
     asio::steady_timer timer;
     Done done;
   };
-  // These belong to the thread of the loop.
+  // Only the thread of the event loop uses these three members.
   std::map<std::uint64_t, Waiting> waiting;
-  std::multiset<std::string> overdue;  // keys
+  std::multiset<std::string> overdue;  // the keys of overdue work that has not returned
   std::uint64_t last_id = 0;
 
   StopSignal stop;
   std::mutex mutex;
   std::condition_variable ended;
-  std::size_t running = 0;  // under the mutex, as the next
+  std::size_t running = 0;  // the mutex guards `running` and `closed`
   bool closed = false;
-  // Not deleted while a thread hangs in the kernel or in the resolver: that would wait for it.
+  // Leaked if a thread hangs in the kernel or the resolver, because deleting would wait for it.
   PosixWorkers* workers = new PosixWorkers;
 
-  // False: it was answered before.
+  // Returns false if the probe was already answered.
   bool answer(std::uint64_t id, ProbeResult result) {
     auto entry = waiting.extract(id);
     if (entry) entry.mapped().done(std::move(result));
@@ -99,11 +100,11 @@ void AsioProber::run(const Permitted<ProbeOrder>& permitted, Done done) {
   const auto try_reading = [path, open_as = open_as_](const ProbeDeadline& deadline) {
     const Result<Opened> file = open_as({"", false}, OpenFor::Read, path, deadline.stop());
     if (file && file->error == 0) return ProbeResult{CheckState::Passing};
-    return not_made("cannot read the CA file " + path + ": " +
-                    (file ? std::generic_category().message(file->error) : file.error().text));
+    return not_run("cannot read the CA file " + path + ": " +
+                   (file ? std::generic_category().message(file->error) : file.error().text));
   };
   run_blocking("read " + path, probe.timeout, try_reading,
-               not_made("cannot read " + path + " in time"),
+               not_run("cannot read " + path + " in time"),
                [this, permitted, done = std::move(done)](ProbeResult read) {
                  if (read.state != CheckState::Passing) return done(std::move(read));
                  start(permitted.order(), permitted.permit(), done);
@@ -119,7 +120,7 @@ void AsioProber::start(ProbeOrder order, const Permit& permit, Done done) {
   };
   for (const std::string& secret : secrets_of(order.probe)) {
     if (!order.secrets.contains(secret))
-      return post(std::move(done), not_made("the secret " + secret + " is not available"));
+      return post(std::move(done), not_run("the secret " + secret + " is not available"));
   }
   if (CurlProber::takes(order.probe)) {
     CurlProber curl(options_of(order.probe).ca_file.empty() ? transfers_ : transfers_with_ca_file_);
@@ -165,7 +166,7 @@ void AsioProber::run_blocking(const std::string& key, Duration timeout, Work wor
   if (threads->overdue.contains(key)) return answer_now(std::move(overdue));
   const std::lock_guard lock(threads->mutex);
   if (threads->running >= at_once_)
-    return answer_now(not_made(std::to_string(at_once_) + " probes are running already"));
+    return answer_now(not_run(std::to_string(at_once_) + " probes are running already"));
   const Status begun = threads->stop.open().and_then([&] {
     return threads->workers->run([&io = io_, threads, id, key, timeout, work = std::move(work)] {
       const ProbeDeadline deadline(timeout, threads->stop.descriptor());
@@ -181,7 +182,7 @@ void AsioProber::run_blocking(const std::string& key, Duration timeout, Work wor
       });
     });
   });
-  if (!begun) return answer_now(not_made(begun.error().text));
+  if (!begun) return answer_now(not_run(begun.error().text));
   ++threads->running;
   waiting.timer.expires_after(timeout + kOverdueAfter);
   waiting.timer.async_wait(

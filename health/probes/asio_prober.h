@@ -1,7 +1,8 @@
-// Runs every kind of probe but exec, for workloads and checks.
+// Runs every kind of probe except exec, for workloads and checks.
 //
-// A driver (Asio around libcurl and threads). HTTP, gRPC and plain TCP share a thread; each other
-// probe has one for as long as it runs. Called on the thread of `io`, where `done` runs too.
+// A driver (Asio around libcurl and threads). HTTP, gRPC and plain TCP probes share a thread; every
+// other probe has its own thread while it runs. Call it on the thread of `io`, where `done` also
+// runs.
 #pragma once
 
 #include <cstddef>
@@ -20,20 +21,20 @@ namespace muster::health {
 class AsioProber {
  public:
   using Done = std::function<void(ProbeResult)>;
-  // Called on the thread of a probe. It gives up when the descriptor `stop` becomes readable.
+  // Called on the thread of a probe. It must give up when the descriptor `stop` becomes readable.
   using OpenAs =
       std::function<Result<Opened>(const Permit&, OpenFor, const std::string& path, int stop)>;
 
-  // `at_once`: so many probes run on each libcurl thread, and as many on their own; more are not
-  // made. Pre: `io` outlives this object.
+  // `at_once` limits the concurrent probes on each libcurl thread, and also the probes that have
+  // their own thread. Further probes are not run. Pre: `io` outlives this object.
   AsioProber(asio::io_context& io, std::size_t at_once, OpenAs open_as);
-  ~AsioProber();  // no `done` follows
+  ~AsioProber();  // no `done` is called afterwards
   AsioProber(const AsioProber&) = delete;
   AsioProber& operator=(const AsioProber&) = delete;
 
-  // `done` is called exactly once, at the latest soon after the timeout, and never within the call.
+  // `done` is called exactly once, at the latest soon after the timeout, and never synchronously.
   void run(const Permitted<ProbeOrder>& permitted, Done done);
-  // The same for a restart, which passes when systemd has accepted it.
+  // Like run(), but restarts a unit. The result is Passing when systemd has accepted the request.
   void restart(const Permitted<UnitRestart>& permitted, Duration timeout, Done done);
 
  private:
@@ -41,8 +42,8 @@ class AsioProber {
   using Work = std::function<ProbeResult(const ProbeDeadline&)>;
 
   void start(ProbeOrder order, const Permit& permit, Done done);
-  // `overdue` is the result if the work does not return in time, and at once for as long as
-  // earlier work with the same `key` has not returned: it holds a thread.
+  // `overdue` is the result if the work does not return in time. Overdue work occupies a thread, so
+  // until it returns, new work with the same `key` gets that result immediately.
   void run_blocking(const std::string& key, Duration timeout, Work work, ProbeResult overdue,
                     Done done);
 
@@ -51,7 +52,7 @@ class AsioProber {
   const OpenAs open_as_;
   std::shared_ptr<Threads> threads_;
   CurlTransfers transfers_;
-  // libcurl caches one set of CAs for each of these, and the system's are slow to load.
+  // libcurl caches one set of CAs per CurlTransfers, and the system's CAs are slow to load.
   CurlTransfers transfers_with_ca_file_;
 };
 

@@ -130,7 +130,7 @@ void add_http_figures(const HttpOutcome& outcome, ProbeResult& result) {
 ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
   const ProbeSpec& probe = order.probe;
   ProbeResult result = outcome.unresolved              ? lookup_failed(order, outcome.error)
-                       : outcome.unasked               ? not_made(outcome.error)
+                       : outcome.unasked               ? not_run(outcome.error)
                        : !outcome.reached              ? failed(outcome.error)
                        : probe.kind == ProbeKind::Grpc ? judge_grpc(probe, outcome)
                        : probe.kind == ProbeKind::Http
@@ -147,7 +147,7 @@ ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
     result.figures.emplace_back(Figure::LookupSeconds, seconds(outcome.times.resolve));
   if (outcome.reached) judge_response_time(probe, result.took, result);
   const auto now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
-  const ShownChain& chain = outcome.chain;
+  const ServerChain& chain = outcome.chain;
   judge_certificate(probe, {chain.earliest, chain.verified, chain.renewal_overdue}, now, result);
   if (chain.tls_version != 0) result.figures.emplace_back(Figure::TlsVersion, chain.tls_version);
   return result;
@@ -194,7 +194,7 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   request.follow_all_redirects = is_on(options.follow_redirects, order.for_check);
   request.follow_same_host_redirects = options.follow_redirects == Switch::Default;
   request.follow_to_subdomains =
-      request.follow_same_host_redirects && !parse_ip(plain_host(order.probe.host));
+      request.follow_same_host_redirects && !parse_ip(normalized_host(order.probe.host));
   const bool matches = reads_body(options);
   if (matches) request.body_bytes_max = kMatchedBodyBytesMax;
   if (matches && header_of(request, "accept-encoding") == nullptr)
@@ -238,7 +238,7 @@ HttpRequest request_of(const ProbeOrder& order) {
     scheme = probe.scheme;
     path = (probe.path.starts_with('/') ? "" : "/") + probe.path;
   }
-  std::string authority = Address{plain_host(probe.host), probe.port}.text();
+  std::string authority = Address{normalized_host(probe.host), probe.port}.text();
   if (const std::string name = server_name_of(order, request); !name.empty()) {
     const std::string named = Address{name, probe.port}.text();
     request.connect_to = named + ":" + std::exchange(authority, named);

@@ -1,4 +1,4 @@
-// The probe dns: one question to one server.
+// The `dns` probe, which sends one query to one server.
 #include <algorithm>
 #include <cstdbool>  // else ldns makes macros of bool, true and false
 #include <cstdlib>
@@ -22,7 +22,7 @@ constexpr std::uint16_t kUdpReplyBytes = 1232;
 constexpr std::size_t kDnsHeaderBytes = 12;
 constexpr Duration kResendAfter = std::chrono::seconds(1);
 
-// Takes over a text that ldns has made.
+// Converts a string that ldns has allocated to a std::string, and frees the original.
 std::string owned_text(char* text) {
   const std::unique_ptr<char, void (*)(void*)> owner(text, std::free);
   return text != nullptr ? text : "";
@@ -33,7 +33,7 @@ ldns_rr_type type_of(const ProbeOptions& options) {
                                      : ldns_get_rr_type_by_name(options.record_type.c_str());
 }
 
-// For an address, its name below in-addr.arpa or ip6.arpa.
+// For an IP address, returns its reverse name under in-addr.arpa or ip6.arpa.
 std::string question_name(const std::string& name) {
   const auto address = parse_ip(name);
   if (!address) return name;
@@ -65,7 +65,7 @@ Result<std::string> make_query(const ProbeOptions& options) {
   return std::string(reinterpret_cast<const char*>(bytes), size);
 }
 
-// The first one of resolv.conf(5), whose default is this machine.
+// The first name server in resolv.conf(5). The default is this machine.
 std::string own_name_server() {
   std::string text;
   if (!read_file("/etc/resolv.conf", std::size_t{64} << 10, text)) text.clear();
@@ -139,8 +139,8 @@ bool has_record_of(const ldns_rr_list* records, ldns_rr_type type) {
   return false;
 }
 
-// The record's data as dig prints it, then the other ways in which people write it: the last field
-// alone, a name without its dot, a text without its quotes.
+// Returns the record's data as dig prints it, followed by other common spellings: the last field
+// alone, a name without its trailing dot, and a text without its quotes.
 std::vector<std::string> spellings_of(const ldns_rr* record) {
   std::vector<std::string> all(1);
   std::string last;
@@ -173,7 +173,7 @@ ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply,
   ProbeResult result{good ? CheckState::Passing : CheckState::Failing,
                      rcode + ", " + std::to_string(count) + (count == 1 ? " answer" : " answers")};
   result.figures.emplace_back(Figure::DnsAnswers, static_cast<double>(count));
-  // A check that accepts an error code only asks whether the server answers.
+  // A check that accepts an error code only tests whether the server answers.
   const bool needs_record = for_check && std::ranges::all_of(options.status, [](const auto& one) {
                               return one == "NOERROR";
                             });
@@ -185,8 +185,8 @@ ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply,
   }
   if (!good || options.pattern.empty()) return result;
   const Result<Pattern> pattern = compile("(?i)" + options.pattern);
-  if (!pattern) return not_made(pattern.error().text);
-  std::string least;  // the order of records changes from reply to reply
+  if (!pattern) return not_run(pattern.error().text);
+  std::string least;  // the smallest record, because their order changes from reply to reply
   for (std::size_t i = 0; i < count; ++i) {
     const std::vector<std::string> spellings = spellings_of(ldns_rr_list_rr(records, i));
     if (std::ranges::any_of(spellings,

@@ -34,7 +34,7 @@ std::string_view trimmed(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-// Takes a label in quotes off `data`; '' in it is one quote.
+// Removes a quoted label from the start of `data` and returns it. Inside it, '' means one quote.
 std::string take_quoted_label(std::string_view& data) {
   std::string label;
   std::size_t at = 1;
@@ -49,7 +49,7 @@ std::string take_quoted_label(std::string_view& data) {
 // `written`: value[unit];warn;crit;min;max
 void add_value(std::string label, std::string_view written, std::vector<PerformanceValue>& out) {
   std::string number(written.substr(0, written.find(';')));
-  std::ranges::replace(number, ',', '.');  // of a plugin that follows the locale
+  std::ranges::replace(number, ',', '.');  // a plugin may use its locale's decimal comma
   PerformanceValue one{std::move(label), "", 0};
   const char* const end = number.data() + number.size();
   const auto [rest, error] = std::from_chars(number.data(), end, one.value);

@@ -1,6 +1,6 @@
-// Reads the result of a Nagios plugin, by the Monitoring Plugins Development Guidelines.
+// Parses the result of a Nagios plugin, following the Monitoring Plugins Development Guidelines.
 //
-// Pure. The output is outside data.
+// Pure. The output is untrusted.
 #pragma once
 
 #include <cstddef>
@@ -12,9 +12,9 @@ namespace muster::health {
 
 inline constexpr std::size_t kPerformanceValuesMax = 64;
 
-// Exit 0 passes, 1 is a warning, 3 is unknown, and any other fails, as for Consul. The first line
-// up to `|` is the message. Performance data is converted to seconds, bytes and ratios; a value
-// that cannot be read, or whose label was there before, is left out.
+// Exit code 0 passes, 1 is a warning, 3 is unknown, and any other code fails, as in Consul. The
+// first line up to `|` is the message. Performance data is converted to seconds, bytes and ratios.
+// A value is skipped if it cannot be parsed or if its label is a duplicate.
 [[nodiscard]] ProbeResult read_plugin_result(int exit_code, std::string_view output);
 
 }  // namespace muster::health

@@ -17,7 +17,7 @@ namespace {
 
 using Context = std::shared_ptr<SSL_CTX>;
 
-constexpr std::chrono::minutes kContextKeptFor{1};  // then the CA files are read again
+constexpr std::chrono::minutes kContextLifetime{1};  // then the CA files are read again
 
 std::string openssl_reason(const char* otherwise) {
   const unsigned long code = ERR_get_error();
@@ -32,7 +32,7 @@ Result<Context> make_context(const std::string& ca_file) {
   if (!context) return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);
-  // As libcurl: a trusted certificate need not be a root.
+  // As in libcurl, a trusted certificate need not be a root.
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context.get()), X509_V_FLAG_PARTIAL_CHAIN);
   const std::string file = ca_file_or_default(ca_file);
   const int loaded = file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
@@ -42,24 +42,24 @@ Result<Context> make_context(const std::string& ca_file) {
                                          openssl_reason("it has no certificate"));
 }
 
-// To read the machine's CAs takes much longer than a handshake.
+// Contexts are cached, because reading the machine's CAs takes much longer than a handshake.
 Result<Context> context_for(const std::string& ca_file) {
   static std::mutex mutex;
-  static std::map<std::string, std::pair<ProbeDeadline::Clock::time_point, Context>> kept;
+  static std::map<std::string, std::pair<ProbeDeadline::Clock::time_point, Context>> cache;
   const auto now = ProbeDeadline::Clock::now();
   {
     const std::lock_guard lock(mutex);
-    if (const auto found = kept.find(ca_file); found != kept.end()) {
+    if (const auto found = cache.find(ca_file); found != cache.end()) {
       if (now < found->second.first) return found->second.second;
-      found->second.first = now + kContextKeptFor;  // others go on with it meanwhile
+      found->second.first = now + kContextLifetime;  // other threads use the old context meanwhile
     }
   }
   Result<Context> made = make_context(ca_file);
   const std::lock_guard lock(mutex);
-  std::erase_if(kept, [&](const auto& one) {
-    return one.first == ca_file || one.second.first + kContextKeptFor < now;
+  std::erase_if(cache, [&](const auto& one) {
+    return one.first == ca_file || one.second.first + kContextLifetime < now;
   });
-  if (made) kept[ca_file] = {now + kContextKeptFor, *made};
+  if (made) cache[ca_file] = {now + kContextLifetime, *made};
   return made;
 }
 
@@ -96,7 +96,7 @@ class TlsStream : public ByteStream {
                 "the client certificate is not a certificate with its key, in PEM");
   }
 
-  Result<ShownChain> handshake(const std::string& name, bool verifies) {
+  Result<ServerChain> handshake(const std::string& name, bool verifies) {
     SSL* const ssl = ssl_.get();
     if (ssl == nullptr || SSL_set_fd(ssl, socket_) != 1 || !expect_name(name))
       return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
@@ -124,14 +124,15 @@ class TlsStream : public ByteStream {
   }
 
  private:
-  // In TLS 1.3 the handshake ends before the server has judged the client's certificate. A refusal
-  // comes within a round trip, as does the session ticket with which most servers accept it.
+  // In TLS 1.3 the handshake ends before the server has verified the client's certificate. A
+  // refusal arrives within a round trip, and so does the session ticket with which most servers
+  // accept it.
   Status await_acceptance() {
     SSL* const ssl = ssl_.get();
     if (SSL_get_certificate(ssl) == nullptr || SSL_version(ssl) < TLS1_3_VERSION) return {};
-    const Duration patience = std::min<Duration>(
+    const Duration timeout = std::min<Duration>(
         deadline_.elapsed() + std::chrono::milliseconds(100), deadline_.left() / 2);
-    if (!deadline_.wait(socket_, Ready::ToRead, patience)) return {};
+    if (!deadline_.wait(socket_, Ready::ToRead, timeout)) return {};
     char first = 0;
     if (SSL_get_error(ssl, SSL_peek(ssl, &first, 1)) != SSL_ERROR_SSL) return {};
     is_open_ = false;
@@ -184,8 +185,8 @@ Result<TlsConnection> start_tls(int socket, const ProbeOrder& order,
       return tl::unexpected(ok.error());
   }
   const std::string name =
-      plain_host(options.server_name.empty() ? order.probe.host : options.server_name);
-  const Result<ShownChain> chain = stream->handshake(name, verifies_certificate(order));
+      normalized_host(options.server_name.empty() ? order.probe.host : options.server_name);
+  const Result<ServerChain> chain = stream->handshake(name, verifies_certificate(order));
   if (!chain) return tl::unexpected(chain.error());
   return TlsConnection{std::move(stream), *chain};
 }

@@ -1,6 +1,6 @@
-// TLS on the socket of a probe.
+// Runs a TLS client on the socket of a probe.
 //
-// A driver (OpenSSL); any thread. Errors are as in health/probes/posix_connection.h.
+// A driver (OpenSSL); any thread. The error codes are those of health/probes/posix_connection.h.
 #pragma once
 
 #include <memory>
@@ -12,10 +12,10 @@ namespace muster::health {
 
 struct TlsConnection {
   std::unique_ptr<ByteStream> stream;
-  ShownChain chain;
+  ServerChain chain;
 };
 
-// Makes the handshake. Pre: `socket` and `deadline` outlive the stream.
+// Performs the handshake. Pre: `socket` and `deadline` outlive the stream.
 [[nodiscard]] Result<TlsConnection> start_tls(int socket, const ProbeOrder& order,
                                               const ProbeDeadline& deadline);
 

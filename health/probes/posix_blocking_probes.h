@@ -1,6 +1,6 @@
-// The probes that wait on a thread of their own.
+// The probes that block, and therefore run on their own thread.
 //
-// Drivers; any thread. Each returns by its deadline, unless the resolver or a file system holds it.
+// Drivers; any thread. Each returns by its deadline, unless the resolver or a file system hangs.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 namespace muster::health {
 
 [[nodiscard]] ProbeResult probe_tcp(const ProbeOrder& order, const Opener& open,
-                                    const ProbeDeadline& deadline);  // and Tls
+                                    const ProbeDeadline& deadline);  // also for ProbeKind::Tls
 [[nodiscard]] ProbeResult probe_icmp(const ProbeOrder& order, const ProbeDeadline& deadline);
 [[nodiscard]] ProbeResult probe_dns(const ProbeOrder& order, const ProbeDeadline& deadline);
 [[nodiscard]] ProbeResult probe_unit(const ProbeOrder& order, const ProbeDeadline& deadline);
@@ -19,11 +19,12 @@ namespace muster::health {
                                         const ProbeDeadline& deadline);
 [[nodiscard]] ProbeResult probe_file(const ProbeOrder& order, const Opener& open);
 
-// The verdict on a DNS server's reply. Any bytes are taken.
+// Evaluates a DNS server's reply. `reply` may hold arbitrary bytes.
 [[nodiscard]] ProbeResult judge_dns_reply(const ProbeOptions& options, std::string_view reply,
                                           bool for_check = true);
 
-// Has systemd restart it, also after it has given the unit up. It does not wait for the start.
+// Asks systemd to restart the unit, even if systemd has given up on it. Does not wait for the
+// start.
 [[nodiscard]] Status restart_unit(const std::string& unit, const ProbeDeadline& deadline);
 
 }  // namespace muster::health

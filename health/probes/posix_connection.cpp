@@ -42,7 +42,8 @@ Result<Descriptor> connect_one(const IpAddress& address, std::uint16_t port, int
   return socket;
 }
 
-// A Unix socket may have been opened as another user. A server with SO_PASSCRED sees who sends.
+// A Unix socket may have been opened as another user. A server with SO_PASSCRED sees the sender's
+// credentials, so send those of the socket's owner.
 ssize_t send_as_owner(int socket, std::string_view bytes) {
   struct stat status {};
   if (::fstat(socket, &status) != 0) return -1;
@@ -100,7 +101,7 @@ tl::unexpected<Error> ProbeDeadline::timed_out(std::string_view doing) const {
 }
 
 Result<std::vector<IpAddress>> resolve_host(const std::string& host, const ProbeSpec& probe) {
-  if (const auto numeric = parse_ip(plain_host(host))) return std::vector{*numeric};
+  if (const auto numeric = parse_ip(normalized_host(host))) return std::vector{*numeric};
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   const std::string& family = options_of(probe).ip_family;
@@ -118,7 +119,7 @@ Result<std::vector<IpAddress>> resolve_host(const std::string& host, const Probe
     const void* bytes = &reinterpret_cast<const sockaddr_in*>(one->ai_addr)->sin_addr;
     if (address.six) bytes = &reinterpret_cast<const sockaddr_in6*>(one->ai_addr)->sin6_addr;
     std::memcpy(address.bytes.data(), bytes, address.size());
-    // Some of each family: this node may have a route for only one.
+    // Keep some addresses of each family, because this node may have a route for only one.
     if (static_cast<std::size_t>(std::ranges::count(addresses, address.six, &IpAddress::six)) <
         kAddressesMax / 2)
       addresses.push_back(address);
@@ -159,10 +160,10 @@ Result<Descriptor> connect_to_unix(const std::string& path, const Opener& open,
     Result<Opened> socket = open(OpenFor::Connect, path);
     if (!socket) return tl::unexpected(socket.error());
     if (socket->error == 0) return std::move(socket->descriptor);
-    if (socket->error == EACCES)  // which says nothing about the server
+    if (socket->error == EACCES)  // this is not the server's fault
       return fail(Code::PermissionDenied, "cannot connect: " + errno_text(EACCES));
     if (socket->error != EAGAIN) return cannot_connect(socket->error);
-    // Its backlog is full, and poll(2) does not tell when that ends.
+    // The server's backlog is full, and poll(2) does not report when there is room again.
     deadline.pause(std::chrono::milliseconds(50));
     if (deadline.is_over()) return deadline.timed_out("connecting");
   }
@@ -200,7 +201,7 @@ std::string errno_text(int error) { return std::generic_category().message(error
 ProbeResult result_of(const ProbeOrder& order, const Error& error) {
   if (error.code == Code::NotFound) return lookup_failed(order, error.text);
   const bool of_target = error.code == Code::Timeout || error.code == Code::Unavailable;
-  return of_target ? failed(error.text) : not_made(error.text);
+  return of_target ? failed(error.text) : not_run(error.text);
 }
 
 }  // namespace muster::health

@@ -1,6 +1,6 @@
-// A socket of a probe that has a thread of its own: every call waits, and none beyond a deadline.
+// Socket IO for probes that run on their own thread. Calls block, but not beyond a deadline.
 //
-// A driver (POSIX). Errors have Code::Exhausted when this machine is at fault, NotFound when a name
+// A driver (POSIX). The error code is Exhausted when this machine is at fault, NotFound when a name
 // does not resolve, and Timeout or Unavailable when the target is at fault.
 #pragma once
 
@@ -19,10 +19,10 @@
 
 namespace muster::health {
 
-// Ends the waits of all ProbeDeadlines that were given its descriptor.
+// Interrupts the waits of all ProbeDeadlines that were given this signal's descriptor.
 class StopSignal {
  public:
-  [[nodiscard]] Status open();  // unless it is
+  [[nodiscard]] Status open();  // does nothing if already open
   void raise() { write_end_.reset(); }
   [[nodiscard]] int descriptor() const { return read_end_.get(); }
 
@@ -37,17 +37,17 @@ class ProbeDeadline {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // `stop`: a descriptor that becomes readable when nobody waits for the result any more.
+  // `stop`: a descriptor that becomes readable when the result is no longer needed.
   ProbeDeadline(Duration timeout, int stop) : timeout_(timeout), stop_(stop) {}
 
   [[nodiscard]] Duration elapsed() const { return Clock::now() - began_; }
   [[nodiscard]] Duration left() const { return timeout_ - elapsed(); }
-  // Waits at most `most`. False: the socket is not ready.
+  // Waits for at most `most`. Returns false if the socket is not ready.
   [[nodiscard]] bool wait(int socket, Ready ready, Duration most = Duration::max()) const;
   void pause(Duration time) const { static_cast<void>(wait(-1, Ready::ToRead, time)); }
   [[nodiscard]] bool is_over() const;
   [[nodiscard]] int stop() const { return stop_; }
-  // "timed out after 500 ms, while " and `doing`.
+  // Returns an error such as "timed out after 500 ms, while " followed by `doing`.
   [[nodiscard]] tl::unexpected<Error> timed_out(std::string_view doing) const;
 
  private:
@@ -56,22 +56,24 @@ class ProbeDeadline {
   int stop_;
 };
 
-// Opens a file or a Unix socket of the node with the rights of the probe. An error: it cannot try.
+// Opens a file or a Unix socket on the node with the probe's permissions. An error means that the
+// attempt could not even be made.
 using Opener = std::function<Result<Opened>(OpenFor, const std::string& path)>;
 
-// Not empty, and of the IP family that the probe asks for. It may take longer than any deadline.
+// Returns at least one address, of the IP family that the probe asks for. The lookup may take
+// longer than any deadline.
 [[nodiscard]] Result<std::vector<IpAddress>> resolve_host(const std::string& host,
                                                           const ProbeSpec& probe);
 
 enum class Transport { Tcp, Udp };
-// Sockets that do not block. Each address gets its share of the
-// time.
+// These return non-blocking sockets. Each address gets an equal share of the remaining time.
 [[nodiscard]] Result<Descriptor> connect_to(const std::vector<IpAddress>& addresses,
                                             std::uint16_t port, Transport transport,
                                             const ProbeDeadline& deadline);
 [[nodiscard]] Result<Descriptor> connect_to_unix(const std::string& path, const Opener& open,
                                                  const ProbeDeadline& deadline);
-// Gives a socket without a connection its peer. False: errno says why not.
+// Starts to connect an unconnected socket. Returns false and sets errno unless it is connected at
+// once.
 [[nodiscard]] bool begin_connect(int socket, const IpAddress& address, std::uint16_t port);
 
 class ByteStream {
@@ -82,13 +84,13 @@ class ByteStream {
   virtual ~ByteStream() = default;
 
   [[nodiscard]] virtual Status write(std::string_view bytes) = 0;
-  // Appends at least one byte. Unavailable: the peer has closed the connection.
+  // Appends at least one byte. Fails with Unavailable if the peer has closed the connection.
   [[nodiscard]] virtual Status read(std::string& into) = 0;
 };
 
 class PlainStream : public ByteStream {
  public:
-  // Pre: both outlive it.
+  // Pre: `socket` and `deadline` outlive this object.
   PlainStream(int socket, const ProbeDeadline& deadline) : socket_(socket), deadline_(deadline) {}
   [[nodiscard]] Status write(std::string_view bytes) override;
   [[nodiscard]] Status read(std::string& into) override;
@@ -98,7 +100,7 @@ class PlainStream : public ByteStream {
   const ProbeDeadline& deadline_;
 };
 
-[[nodiscard]] std::size_t descriptor_limit();  // of this process
+[[nodiscard]] std::size_t descriptor_limit();  // the most files that this process may open
 [[nodiscard]] std::string errno_text(int error);
 [[nodiscard]] ProbeResult result_of(const ProbeOrder& order, const Error& error);
 

@@ -1,4 +1,4 @@
-// The probe icmp: echo requests of RFC 792 and RFC 4443.
+// The `icmp` probe, which sends echo requests (RFC 792 and RFC 4443).
 #include <array>
 #include <cerrno>
 #include <optional>
@@ -15,11 +15,11 @@ namespace {
 constexpr std::uint32_t kDefaultPackets = 3;
 constexpr Duration kPacketGap = std::chrono::milliseconds(100);
 constexpr std::size_t kHeaderBytes = 8;
-constexpr std::size_t kSequenceAt = 7;  // its low byte
+constexpr std::size_t kSequenceAt = 7;  // offset of the sequence number's low byte
 
 class Pinger {
  public:
-  // Without privileges where net.ipv4.ping_group_range allows that.
+  // Uses an unprivileged socket if net.ipv4.ping_group_range allows it, and a raw socket otherwise.
   Status open(const IpAddress& address) {
     six_ = address.six;
     const auto make = [&](int type) {
@@ -42,14 +42,14 @@ class Pinger {
     return fail(Code::Unavailable, "cannot send: " + errno_text(errno));
   }
 
-  // 0, or errno.
+  // Returns 0 or errno.
   [[nodiscard]] int send(std::size_t sequence) const {
     std::string packet(kHeaderBytes, '\0');
     packet[0] = static_cast<char>(six_ ? 128 : 8);
-    packet.replace(4, 2, token_, 0, 2);  // its identifier
+    packet.replace(4, 2, token_, 0, 2);  // the identifier field
     packet[kSequenceAt] = static_cast<char>(sequence);
     packet += token_;
-    std::uint32_t sum = 0;  // RFC 1071; for IPv6 the kernel does it
+    std::uint32_t sum = 0;  // the RFC 1071 checksum; for IPv6 the kernel computes it
     for (std::size_t i = 0; i < packet.size() && !six_; ++i)
       sum += std::uint32_t{static_cast<unsigned char>(packet[i])} << (i % 2 == 0 ? 8 : 0);
     while (sum > 0xffff) sum = (sum & 0xffff) + (sum >> 16);
@@ -58,7 +58,8 @@ class Pinger {
     return ::send(socket_.get(), packet.data(), packet.size(), 0) < 0 ? errno : 0;
   }
 
-  // The sequence number of a reply to this pinger; nothing: it was another packet, or an error.
+  // Returns the sequence number of a reply to this pinger, or nothing for another packet or an
+  // error.
   [[nodiscard]] std::optional<std::size_t> receive(int& error) const {
     std::array<char, 256> buffer{};
     const ssize_t got = ::recv(socket_.get(), buffer.data(), buffer.size(), 0);
@@ -81,14 +82,14 @@ class Pinger {
   Descriptor socket_;
   bool six_ = false;
   bool raw_ = false;
-  std::string token_ = std::string(16, '\0');  // tells its replies from those to others
+  std::string token_ = std::string(16, '\0');  // identifies the replies to this pinger
 };
 
 ProbeResult ping(const Pinger& pinger, const ProbeSpec& probe, const ProbeDeadline& deadline) {
   const ProbeOptions& options = options_of(probe);
   const std::uint32_t count = options.packets != 0 ? options.packets : kDefaultPackets;
   const Duration gap = std::min(kPacketGap, deadline.left() / (2 * count));
-  std::vector<std::optional<Duration>> sent;  // when; nothing once it is answered
+  std::vector<std::optional<Duration>> sent;  // send times; cleared when the reply arrives
   std::uint32_t replies = 0;
   Duration round_trips{};
   int error = 0;

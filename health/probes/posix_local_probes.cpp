@@ -1,4 +1,4 @@
-// The probes process and file.
+// The `process` and `file` probes.
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -29,7 +29,7 @@ struct Usage {
 };
 using Processes = std::map<int, Usage>;
 
-// 0: it is none.
+// Returns 0 if the text is not a process ID.
 int pid_in(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
   text = text.substr(0, text.find_first_of(" \t\r\n"));
@@ -39,11 +39,11 @@ int pid_in(std::string_view text) {
 }
 
 std::string proc_text(int pid, const char* file) {
-  std::string text;  // stays empty when the process has ended
+  std::string text;  // stays empty if the process has exited
   return read_file("/proc/" + std::to_string(pid) + "/" + file, kProcBytesMax, text) ? text : "";
 }
 
-// Nothing: it does not run. The fields are numbered as in proc_pid_stat(5).
+// Returns nothing if the process is not running. The fields are numbered as in proc_pid_stat(5).
 std::optional<Usage> usage_of(int pid) {
   const std::string stat = proc_text(pid, "stat");
   std::istringstream fields(stat.substr(stat.rfind(')') + 1));
@@ -58,8 +58,9 @@ std::optional<Usage> usage_of(int pid) {
       values[22] / static_cast<double>(::sysconf(_SC_CLK_TCK))};
 }
 
-// Its id has been given to another process. The start that the kernel records moves when the clock
-// is set, and the time of /proc/PID is that of the first look at it, so both must be later.
+// Whether the process started after the pidfile was written, which means that its ID was reused.
+// The kernel's start time shifts when the clock is set, and the time of /proc/PID is that of the
+// first access, so both times must be later.
 bool is_younger_than(int pid, const Usage& usage, const Descriptor& pidfile) {
   constexpr double kToleranceSeconds = 5;
   struct stat file {};
@@ -74,7 +75,7 @@ bool is_younger_than(int pid, const Usage& usage, const Descriptor& pidfile) {
          static_cast<double>(file.st_mtim.tv_sec) + kToleranceSeconds;
 }
 
-// Unavailable: the process is at fault.
+// Fails with Unavailable if the process is at fault.
 Result<Processes> by_pidfile(const std::string& path, const Opener& open) {
   const Result<Opened> file = open(OpenFor::Read, path);
   if (!file) return tl::unexpected(file.error());
@@ -115,7 +116,7 @@ Result<Processes> by_pattern(const std::string& text) {
   return found;
 }
 
-// Of one core.
+// The CPU usage of the processes, as a share of one core.
 double cpu_share(const Processes& processes, const ProbeDeadline& deadline) {
   const Duration began = deadline.elapsed();
   deadline.pause(std::min(kCpuSampledFor, deadline.left() / 2));
@@ -157,7 +158,7 @@ ProbeResult probe_process(const ProbeOrder& order, const Opener& open,
 ProbeResult probe_file(const ProbeOrder& order, const Opener& open) {
   const ProbeOptions& options = options_of(order.probe);
   const Result<Opened> opened = open(OpenFor::Stat, options.file);
-  if (!opened) return not_made(opened.error().text);
+  if (!opened) return not_run(opened.error().text);
   struct stat file {};
   if (opened->error != 0 || ::fstat(opened->descriptor.get(), &file) != 0) {
     const int error = opened->error != 0 ? opened->error : errno;

@@ -1,4 +1,4 @@
-// The probes tcpSocket and tls: connect, STARTTLS, TLS, send and expect.
+// The `tcpSocket` and `tls` probes: connect, STARTTLS, TLS, send and expect.
 #include <algorithm>
 #include <array>
 
@@ -14,7 +14,8 @@ using namespace std::string_view_literals;
 
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 10;
 
-// Reads until `is_wanted(line, is_whole)`. Lines have no CR and LF; the last one may be unfinished.
+// Reads until `is_wanted(line, is_whole)` is true. Lines are passed without CR and LF, and the last
+// line may be incomplete.
 template <class Wanted>
 Status read_until(ByteStream& stream, std::string& text, const Wanted& is_wanted) {
   for (std::size_t begin = 0; text.size() < kAnswerBytesMax;) {
@@ -33,8 +34,8 @@ Status read_until(ByteStream& stream, std::string& text, const Wanted& is_wanted
 
 struct Exchange {
   std::string_view protocol;
-  std::string_view send;  // empty: the server speaks first
-  std::string_view good;  // what the last line of its reply begins with
+  std::string_view send;  // empty if the server speaks first
+  std::string_view good;  // the expected prefix of the reply's last line
 };
 // RFC 3207, RFC 9051, RFC 2595 and RFC 4217.
 constexpr std::array kStarttls{
@@ -57,7 +58,7 @@ bool ends_reply(const Exchange& exchange, std::string_view line) {
 }
 
 Status ask_for_tls(ByteStream& stream, const std::string& protocol) {
-  if (protocol == "postgres") {  // its SSLRequest
+  if (protocol == "postgres") {  // send PostgreSQL's SSLRequest
     std::string reply;
     Status ok =
         stream.write("\0\0\0\x08\x04\xd2\x16\x2f"sv).and_then([&] { return stream.read(reply); });
@@ -87,7 +88,7 @@ ProbeResult converse(ByteStream& stream, const ProbeOrder& order) {
     return result_of(order, ok.error());
   if (options.pattern.empty()) return {CheckState::Passing, "connected"};
   const Result<Pattern> pattern = compile(options.pattern);
-  if (!pattern) return not_made(pattern.error().text);
+  if (!pattern) return not_run(pattern.error().text);
   std::string text;
   const Status found = read_until(stream, text, [&](std::string_view line, bool /*is_whole*/) {
     return is_found(*pattern, line);
@@ -96,7 +97,7 @@ ProbeResult converse(ByteStream& stream, const ProbeOrder& order) {
   result.figures.emplace_back(Figure::FailedByPattern, found ? 0 : 1);
   if (found) return result;
   std::string why = "no line matches " + in_quotes(options.pattern) + ": " + found.error().text;
-  // The target may repeat what it was sent.
+  // Do not quote the answer if the payload is a secret, because the target may echo it.
   if (!text.empty() && options.payload_secret.empty())
     why += "; it sent " + in_quotes(text.substr(0, text.find_first_of("\r\n")));
   result.worsen(CheckState::Failing, std::move(why));
@@ -114,7 +115,7 @@ ProbeResult probe_socket(int socket, const ProbeOrder& order, const ProbeDeadlin
   if (!tls) return result_of(order, tls.error());
   ProbeResult result = converse(*tls->stream, order);
   const auto now = std::chrono::floor<WallTime::duration>(std::chrono::system_clock::now());
-  const ShownChain& chain = tls->chain;
+  const ServerChain& chain = tls->chain;
   judge_certificate(order.probe, {chain.earliest, chain.verified, chain.renewal_overdue}, now,
                     result);
   result.figures.emplace_back(Figure::TlsVersion, chain.tls_version);

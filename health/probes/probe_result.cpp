@@ -15,7 +15,7 @@ std::string subject_of(const ProbeSpec& probe) {
     return std::string(to_text(probe.kind)) + " " + target_of(probe);
   const std::string& method = options_of(probe).method;
   return (method.empty() ? "GET" : method) + " " + probe.scheme + "://" +
-         Address{plain_host(probe.host), probe.port}.text() +
+         Address{normalized_host(probe.host), probe.port}.text() +
          (probe.path.starts_with('/') ? "" : "/") + probe.path;
 }
 
@@ -41,10 +41,10 @@ WallTime ProbeResult::certificate_ends() const {
 }
 
 ProbeResult failed(std::string why) { return {CheckState::Failing, std::move(why)}; }
-ProbeResult not_made(std::string why) { return {CheckState::Unknown, std::move(why)}; }
+ProbeResult not_run(std::string why) { return {CheckState::Unknown, std::move(why)}; }
 
 ProbeResult lookup_failed(const ProbeOrder& order, std::string why) {
-  return order.for_check ? failed(std::move(why)) : not_made(std::move(why));
+  return order.for_check ? failed(std::move(why)) : not_run(std::move(why));
 }
 
 const std::string& payload_of(const ProbeOrder& order) {
@@ -60,7 +60,7 @@ bool verifies_certificate(const ProbeOrder& order) {
                order.for_check || is_new_kind || !options.ca_file.empty());
 }
 
-// The messages name the limit and not the time, so that one cause has one message.
+// The messages name the limit and not the measured time, so one cause always has the same message.
 void judge_response_time(const ProbeSpec& probe, Duration took, ProbeResult& result) {
   const ProbeOptions& options = options_of(probe);
   for (const auto& [state, limit] : {std::pair{CheckState::Warning, options.warn_time},
@@ -78,16 +78,17 @@ void judge_certificate(const ProbeSpec& probe, const CertificateTimes& times, Wa
   if (verified != WallTime{})
     result.figures.emplace_back(Figure::ChainExpiry, unix_seconds(verified));
   const ProbeOptions& options = options_of(probe);
-  const bool is_about_it = probe.kind == ProbeKind::Tls;
+  const bool is_tls_probe = probe.kind == ProbeKind::Tls;
   const WallTime ends = verified != WallTime{} ? verified : earliest;
   const std::string text =
       std::string(verified != WallTime{} ? "the certificate chain" : "a certificate that it sent") +
       (ends > now ? " expires at " : " expired at ") + utc_text(ends);
-  if (is_about_it && result.state == CheckState::Passing) result.message = text;
+  if (is_tls_probe && result.state == CheckState::Passing) result.message = text;
   const bool warns = options.warn_days != 0 ? ends <= now + std::chrono::days(options.warn_days)
-                                            : is_about_it && now >= renewal_overdue;
+                                            : is_tls_probe && now >= renewal_overdue;
   if (warns) result.worsen(CheckState::Warning, text);
-  if ((options.fail_days != 0 || is_about_it) && ends <= now + std::chrono::days(options.fail_days))
+  if ((options.fail_days != 0 || is_tls_probe) &&
+      ends <= now + std::chrono::days(options.fail_days))
     result.worsen(CheckState::Failing, text);
 }
 

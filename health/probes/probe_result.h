@@ -1,4 +1,4 @@
-// One run of a probe: what a prober is given, and what it finds.
+// The input and the result of one run of a probe.
 //
 // Plain values, and the pure rules that all kinds of probe share.
 #pragma once
@@ -15,18 +15,18 @@
 namespace muster::health {
 
 struct ProbeOrder {
-  ProbeSpec probe;  // host and port filled in
-  // The defaults of a check: redirects are followed, certificates verified, only 2xx passes, and a
-  // name that does not resolve is a failure. Otherwise those of Kubernetes.
+  ProbeSpec probe;  // with host and port filled in
+  // Selects the defaults of a check: redirects are followed, certificates are verified, only 2xx
+  // passes, and a name that does not resolve is a failure. Otherwise the Kubernetes defaults apply.
   bool for_check = false;
-  std::map<std::string, std::string> secrets{};  // all of secrets_of(probe)
+  std::map<std::string, std::string> secrets{};  // the values for secrets_of(probe)
 };
 
 struct UnitRestart {
   std::string unit;
 };
 
-// A measurement beside the duration. agent/api/check_metrics.cpp names each.
+// A measurement other than the duration. agent/api/check_metrics.cpp maps each to a metric name.
 enum class Figure {
   HttpStatus,
   HttpRedirects,
@@ -53,7 +53,7 @@ enum class Figure {
   TlsVersion,  // 13 is TLS 1.3
 };
 
-struct PerformanceValue {  // of a Nagios plugin
+struct PerformanceValue {  // one value from a Nagios plugin's performance data
   std::string label;
   std::string unit;  // "seconds", "bytes", "ratio", "counter" or empty
   double value = 0;
@@ -61,30 +61,30 @@ struct PerformanceValue {  // of a Nagios plugin
 };
 
 struct ProbeResult {
-  CheckState state = CheckState::Unknown;  // Unknown: the probe could not be made
-  std::string message{};                   // for people; it may hold words of the target
+  CheckState state = CheckState::Unknown;  // Unknown if the probe could not be run
+  std::string message{};                   // for people; may contain text from the target
   Duration took{};
   std::vector<std::pair<Figure, double>> figures{};
   std::vector<PerformanceValue> performance{};
-  std::string body{};  // of a failing HTTP answer to a workload's probe; it may hold secrets
-  bool has_no_connection = false;  // a probe over TCP has failed before one was established
+  std::string body{};  // from a failing HTTP response to a workload's probe; may contain secrets
+  bool has_no_connection = false;  // a probe over TCP failed before it was connected
 
-  // Takes the state and the message if the state is worse than the present one.
+  // Sets the state and the message, but only if `to` is worse than the current state.
   void worsen(CheckState to, std::string why);
   [[nodiscard]] std::optional<double> figure(Figure which) const;
-  [[nodiscard]] WallTime certificate_ends() const;  // 0: none was shown
+  [[nodiscard]] WallTime certificate_ends() const;  // 0 if the server sent no certificate
 };
 
 [[nodiscard]] ProbeResult failed(std::string why);
-[[nodiscard]] ProbeResult not_made(std::string why);
+[[nodiscard]] ProbeResult not_run(std::string why);
 [[nodiscard]] ProbeResult lookup_failed(const ProbeOrder& order, std::string why);
 
-// ProbeOptions::payload, or its secret.
+// ProbeOptions::payload, or the value of the payload's secret.
 [[nodiscard]] const std::string& payload_of(const ProbeOrder& order);
 [[nodiscard]] bool verifies_certificate(const ProbeOrder& order);
 
 void judge_response_time(const ProbeSpec& probe, Duration took, ProbeResult& result);
-struct CertificateTimes {  // as in ShownChain (base/io/openssl_chain.h)
+struct CertificateTimes {  // as in ServerChain (base/io/openssl_chain.h)
   WallTime earliest{};
   WallTime verified{};
   WallTime renewal_overdue{};
@@ -92,7 +92,8 @@ struct CertificateTimes {  // as in ShownChain (base/io/openssl_chain.h)
 void judge_certificate(const ProbeSpec& probe, const CertificateTimes& times, WallTime now,
                        ProbeResult& result);
 
-// What a workload's probe makes of it: a warning passes. The text is empty for a plain pass.
+// Converts a result for a workload's probe, for which a warning counts as a pass. The text is empty
+// for a pass without a warning.
 [[nodiscard]] std::pair<CheckResult, std::string> for_workload(const ProbeSpec& probe,
                                                                const ProbeResult& result);
 

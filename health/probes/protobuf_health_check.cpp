@@ -14,11 +14,11 @@ using google::protobuf::io::CodedInputStream;
 using google::protobuf::io::CodedOutputStream;
 
 constexpr std::size_t kPrefixBytes = 5;
-constexpr int kService = 1;  // of HealthCheckRequest
-constexpr int kStatus = 1;   // of HealthCheckResponse
+constexpr int kService = 1;  // field number in HealthCheckRequest
+constexpr int kStatus = 1;   // field number in HealthCheckResponse
 enum Serving : std::uint32_t { Unknown = 0, IsServing = 1, NotServing = 2, ServiceUnknown = 3 };
 
-// The length that the first bytes of `frame` announce.
+// The message length in the prefix of `frame`.
 std::size_t length_in(std::string_view frame) {
   std::size_t length = 0;
   for (std::size_t i = 1; i < kPrefixBytes; ++i) {
@@ -27,7 +27,7 @@ std::size_t length_in(std::string_view frame) {
   return length;
 }
 
-// What cannot be read is no answer: not even Unknown.
+// A malformed message is an error, and not the status Unknown.
 Result<std::uint32_t> status_in(std::string_view message) {
   CodedInputStream in(reinterpret_cast<const std::uint8_t*>(message.data()),
                       static_cast<int>(message.size()));

@@ -1,7 +1,7 @@
-// What is a gRPC server asked, and what does it answer, about how it is? (grpc.health.v1.Health)
+// Encodes the request and decodes the response of gRPC's health service (grpc.health.v1.Health).
 //
-// A driver (protobuf). Free functions; any thread. Both messages stand behind five bytes, as in
-// gRPC over HTTP/2: whether what follows is compressed, and its length.
+// A driver (protobuf). Free functions; any thread. Both messages have the five-byte prefix of gRPC
+// over HTTP/2: a compression flag, and the length of the message.
 #pragma once
 
 #include <string>
@@ -13,10 +13,10 @@ namespace muster::health {
 
 inline constexpr std::string_view kHealthCheckPath = "/grpc.health.v1.Health/Check";
 
-// `service`: empty asks for the server as a whole.
+// An empty `service` asks about the whole server.
 [[nodiscard]] std::string health_check_request(std::string_view service);
 
-// Fails, with what it said instead, unless it is SERVING.
+// Succeeds if the answer is SERVING. Otherwise the error has the reported status or the defect.
 [[nodiscard]] Status check_serving(std::string_view answer);
 
 }  // namespace muster::health

@@ -40,7 +40,7 @@ bool is_too_deep(std::string_view text) {
   return depth > kJsonDepthMax;
 }
 
-// Null: there is none.
+// Returns null if the path does not exist.
 const json* value_at(const json& root, const std::vector<Assertion::Step>& path) {
   const json* at = &root;
   for (const Assertion::Step& step : path) {
@@ -62,7 +62,7 @@ std::string plain_text_of(const json& value) {
   return value.is_string() ? value.get<std::string>() : write_json(value);
 }
 
-// Nothing: it has none. That of a string counts characters.
+// Returns nothing if the value has no length. The length of a string is counted in characters.
 std::optional<json> length_of(const json& value) {
   if (value.is_structured()) return json(value.size());
   if (!value.is_string()) return std::nullopt;
@@ -94,7 +94,8 @@ bool holds_for(const Assertion& assertion, const json& value) {
                                                    : *found >= *wanted;
 }
 
-// What was found instead, for people; nothing: it holds. `found`: null if there is nothing.
+// Describes for people what was found instead, or returns nothing if the assertion holds. `found`
+// is null if the value is missing.
 std::optional<std::string> violation_of(const Assertion& assertion, const json* found) {
   if (assertion.of == Assertion::Of::Presence) {
     if (holds_for(assertion, json(found != nullptr))) return std::nullopt;
@@ -135,7 +136,7 @@ void judge_json(const std::vector<std::string>& assertions, std::string_view bod
                          "the body is nested deeper than " + std::to_string(kJsonDepthMax));
   }
   const json root = read_json(body);
-  // The parser takes a NUL for the end.
+  // The parser treats a NUL byte as the end of the input.
   if (root.is_discarded() || body.find('\0') != body.npos)
     return result.worsen(CheckState::Failing, "the body is not JSON");
   judge_each(

@@ -1,6 +1,6 @@
 // Evaluates the assertions of an HTTP probe (base/query/assertion.h) on a response.
 //
-// A driver (RE2), without state. The response is outside data.
+// A driver (RE2), stateless. The response is untrusted.
 #pragma once
 
 #include <string>

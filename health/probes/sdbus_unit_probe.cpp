@@ -1,4 +1,4 @@
-// The probe unit, and the restart of a unit: calls to systemd on a connection of their own.
+// The `unit` probe, and the restart of a unit. Each calls systemd on its own D-Bus connection.
 #include <algorithm>
 #include <cstdlib>
 #include <memory>
@@ -55,13 +55,13 @@ Result<std::string> unit_property(const Bus& bus, const std::string& unit, const
 ProbeResult probe_unit(const ProbeOrder& order, const ProbeDeadline& deadline) {
   const std::string& unit = options_of(order.probe).name;
   const Result<Bus> bus = open_bus(deadline);
-  if (!bus) return not_made(bus.error().text);
+  if (!bus) return not_run(bus.error().text);
   const Result<std::string> active = unit_property(*bus, unit, "ActiveState");
-  if (!active) return not_made(active.error().text);
+  if (!active) return not_run(active.error().text);
   if (*active == "active" || *active == "reloading" || *active == "refreshing")
     return {CheckState::Passing, "it is active"};
   const Result<std::string> load = unit_property(*bus, unit, "LoadState");
-  if (!load) return not_made(load.error().text);
+  if (!load) return not_run(load.error().text);
   if (*load == "not-found") return failed("there is no such unit");
   return failed("it is " + *active + (*load == "loaded" ? "" : " (" + *load + ")"));
 }
@@ -69,7 +69,8 @@ ProbeResult probe_unit(const ProbeOrder& order, const ProbeDeadline& deadline) {
 Status restart_unit(const std::string& unit, const ProbeDeadline& deadline) {
   const Result<Bus> bus = open_bus(deadline);
   if (!bus) return tl::unexpected(bus.error());
-  // It fails for a unit that is not loaded, which has no failure to forget.
+  // The result is ignored: the call fails for a unit that is not loaded, which has no failure to
+  // reset.
   sd_bus_call_method(bus->get(), kSystemdName, kSystemdManagerPath, kSystemdManager,
                      "ResetFailedUnit", nullptr, nullptr, "s", unit.c_str());
   BusError error;

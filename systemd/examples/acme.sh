@@ -5,7 +5,7 @@
 set -euf # a name may begin with *
 : "${ACME_SERVER:?} ${ACME_EMAIL:?} ${ACME_DOMAINS:?} ${ACME_SECRET:?}"
 CHALLENGES=.well-known/acme-challenge
-PORT=${ACME_HTTP_PORT:-80} # of the load balancers
+PORT=${ACME_HTTP_PORT:-80}  # the load balancers' port
 
 is_due() {
   muster secret history "$ACME_SECRET" >/dev/null 2>&1 || return 0
@@ -13,8 +13,8 @@ is_due() {
   [ "${noted#* }" != "$ACME_SERVER $ACME_DOMAINS" ] || [ "$(date +%s)" -ge "${noted%% *}" ]
 }
 
-# The CA may ask any load balancer, so each has to route to this job first. This node may not reach their public
-# addresses, and then the CA is asked anyway.
+# The CA may contact any load balancer, so wait until each one routes to this job. This node may be unable to reach
+# their public addresses; the certificate is then requested anyway.
 await_routes() {
   echo "$MUSTER_INSTANCE_ID" >"www/$CHALLENGES/ready"
   deadline=$(($(date +%s) + 30))
@@ -45,7 +45,7 @@ mkdir -p "www/$CHALLENGES"
 python3 -m http.server -b "$MUSTER_ADDRESS" -d www "$MUSTER_PORT" 2>/dev/null &
 await_routes
 
-keys=accounts/$(echo "$ACME_SERVER" | cut -d / -f 3 | tr : _)/$ACME_EMAIL/keys # where lego looks for it
+keys=accounts/$(echo "$ACME_SERVER" | cut -d / -f 3 | tr : _)/$ACME_EMAIL/keys  # lego's path for the account key
 mkdir -p "$keys"
 cp "$MUSTER_FILES/account.key" "$keys/$ACME_EMAIL.key"
 set --
@@ -56,7 +56,7 @@ kill $! || true
 stem=certificates/$(echo "$2" | tr '*' _)
 cat "$stem.crt" "$stem.key" >certificate.pem
 muster secret put "$ACME_SECRET" --file certificate.pem
-# After two thirds of its lifetime.
+# Renew after two thirds of the certificate's lifetime.
 due=$((($(seconds_of -startdate) + 2 * $(seconds_of -enddate)) / 3))
 muster kv put "acme/$ACME_SECRET" "$due $ACME_SERVER $ACME_DOMAINS" >/dev/null
 echo "the next renewal is due on $(date -u -d "@$due" +%F)"

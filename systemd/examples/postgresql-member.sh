@@ -179,7 +179,7 @@ source_at() {
 }
 set_source() { ask "$1" -c "alter system set primary_conninfo = '$2'" -c 'select pg_reload_conf()' >/dev/null; }
 
-# A receiver that the primary turns away also shows as streaming, but only for a moment.
+# A WAL receiver that the primary rejects also shows as streaming, but only for a moment.
 is_streaming() {
   holds "$HERE" "exists (select from pg_stat_wal_receiver join pg_stat_activity using (pid)
                          where status = 'streaming' and abs(extract(epoch from now() - backend_start)) > 0.5)"
@@ -204,13 +204,13 @@ init() {
 }
 
 configure_standby() {
-  rm -f "$PGDATA/postmaster.pid" "$PGDATA"/muster.* # muster has ended all processes of the previous start
+  rm -f "$PGDATA/postmaster.pid" "$PGDATA"/muster.*  # muster has killed all processes of the previous start
   save "$PGDATA/standby.signal" </dev/null
   settings=$(sed '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf")
   printf "%s\nprimary_conninfo = '%s'\n" "$settings" "$1" | save "$PGDATA/postgresql.auto.conf"
 }
 
-# A standby would wait for ever for a timeline of which it has only the history file.
+# A standby would wait forever for a timeline of which it has only the history file.
 drop_unreached_timelines() {
   while file=$(newest_history) && [ -n "$file" ]; do
     [ -z "$(find "$PGDATA/pg_wal/" -maxdepth 1 -name "$(basename "$file" .history)????????????????")" ] || break
@@ -255,7 +255,7 @@ can_rewind() {
   esac
 }
 
-# Removes what the primary in state $1 does not have. After a failure the next start clones.
+# Removes the changes that the primary in state $1 does not have. After a failure, the next start clones.
 rewind() {
   source=$1 from=$(host_of "$1")
   checkpoint "$from" # until then pg_rewind does not see the new timeline
@@ -294,7 +294,7 @@ refuse_other_system() {
     fail "$(host_of "$2") has a different database. Remove the data directory of the member that is wrong."
 }
 
-# Sets `source` to the state of the member that the data was taken from, if it was.
+# Repairs the data if necessary, and then sets `source` to the state of the member that provided the data.
 repair() {
   source=
   if [ ! -e "$PGDATA/PG_VERSION" ] || [ -e "$PGDATA.rewinding" ]; then
@@ -325,7 +325,7 @@ repair() {
   fi
 }
 
-# Every start makes a standby.
+# The server always starts as a standby.
 run() {
   [ ! -e "$PGDATA.complete" ] || install_clone
   [ ! -e "$PGDATA/first" ] || mv "$PGDATA/first" "$PGDATA.first"
@@ -378,8 +378,8 @@ elect() {
 }
 
 # The term is the fencing token. Two members store it first, so terms also grow when a new muster cluster reuses tokens.
-# PostgreSQL copies the parent's history file, with its comments, into that of the new timeline. So the term is stored
-# atomically with the timeline, and reaches every member that follows it.
+# PostgreSQL includes the parent's history file, with its comments, in the history file of the new timeline. So the term
+# is stored atomically with the timeline, and reaches every member that follows it.
 record_term() {
   load "$mine" "$mine"
   entry=$(last_entry "$a_history")
@@ -398,7 +398,7 @@ record_term() {
   printf '%s\n# term %s\n' "$text" "$term" | save "${file:-$PGDATA/pg_wal/00000001.history}"
 }
 
-# Points member $1 at this primary as soon as it can follow. The floating IP comes only after the promotion.
+# Points member $1 at this primary as soon as it can follow. The floating IP is assigned only after the promotion.
 attach() {
   until theirs=$(settled_state "$1") && mine=$(state "$HERE") && can_follow "$theirs" "$mine" &&
     set_source "$1" "$(source_at "$HERE")"; do
@@ -416,9 +416,9 @@ promote() {
   ask "$HERE" -c 'select pg_current_wal_flush_lsn()' >"$PGDATA/muster.unconfirmed"
   [ -n "$theirs" ] || return 0 # the first promotion: no other member has data
   mine=$(state "$HERE")
-  for member in $MEMBERS; do attach "$member" >/dev/null 2>&1 & done # muster ends these with the hook
+  for member in $MEMBERS; do attach "$member" >/dev/null 2>&1 & done  # muster kills these when the hook exits
   until confirm; do
-    # A repair can take longer than group.timeout, which would end its source. Commits wait for it in any case.
+    # A repair can take longer than group.timeout, which would kill its source. Commits wait for the repair in any case.
     if [ "$(now)" -ge "$wait_until" ] && { [ -e "$PGDATA/muster.repairing" ] || ! can_follow "$theirs" "$mine" ||
       holds "$HERE" "exists (select from pg_stat_replication where state in ('backup', 'catchup'))"; }; then
       return 0
@@ -483,7 +483,7 @@ END
 }
 
 restart_to() {
-  ask "$(host_of "$primary")" -c "copy (select where false) to program 'touch muster.repairing'" # for its promote
+  ask "$(host_of "$primary")" -c "copy (select where false) to program 'touch muster.repairing'"  # read by promote
   echo "$1" >"$PGDATA.rebuild" && pg_ctl stop --mode=fast --no-wait && fail "$2"
 }
 
@@ -510,7 +510,7 @@ follows() {
     probes=15
     progress=$(replay_title 2>/dev/null | grep '[0-9A-F]\{24\}') || return 0
   fi
-  # Without progress in so many probes, log that this member needs is missing here or on the primary.
+  # After this many probes without progress, WAL that this member needs is missing here or on the primary.
   grep -qsxF "$progress" "$PGDATA/muster.stalled" || : >"$PGDATA/muster.stalled"
   echo "$progress" >>"$PGDATA/muster.stalled"
   [ "$(wc -l <"$PGDATA/muster.stalled")" -lt "$probes" ] || restart_to clone "cannot stream from the primary"
@@ -519,8 +519,8 @@ follows() {
 case ${1:-} in
   init) init "${2:?which network may connect? For example 10.0.0.0/24}" ;;
   run | promote | check | follows) "$1" ;;
-  # The next start makes it a standby. Not `fast`, which waits for standbys that can no longer reach the floating IP.
-  # A server on a hung disk never stops. muster ends it when this hook fails.
+  # The next start makes the server a standby. Mode `fast` would wait for standbys that can no longer reach the floating
+  # IP. A server on a hung disk never stops; muster kills it when this hook fails.
   demote) pg_ctl stop --mode=immediate --timeout=5 ;;
   stop) pg_ctl stop --mode=fast ;;
   *) echo "usage: $0 init NETWORK | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;

@@ -35,7 +35,7 @@ is_behind() {
   else [ "$4" -lt "$9" ]; fi
 }
 
-# Every start makes a standby. The password goes through standard input, so that no command line shows it.
+# The server always starts as a standby. The password goes through standard input, so that no command line shows it.
 run() {
   mkdir -p "$DATA"
   password=$(printf %s "${REDISCLI_AUTH:?}" | od -An -v -tx1 | tr -d '\n' | sed 's/ /\\x/g')
@@ -55,7 +55,7 @@ END
 }
 
 # The primary accepts writes only while a standby follows it, so two of the three members have recent data. This member
-# must therefore see at least one other, and be behind none that it sees.
+# must therefore reach at least one other member, and must not be behind any member that it reaches.
 promote() {
   deadline=$(($(now) + 20)) answered=''
   while [ -z "$answered" ]; do
@@ -71,7 +71,7 @@ promote() {
   done
   known=${mine#* } && known=${known%% *}
   echo $((${MUSTER_FENCING_TOKEN:?} > known ? MUSTER_FENCING_TOKEN : known + 1)) >"$DATA/term"
-  # Clients cannot connect yet: the floating IP comes after this hook.
+  # Clients cannot connect yet: the floating IP is assigned after this hook.
   ask "$HERE" config set min-replicas-to-write 0 >/dev/null
   ask "$HERE" replicaof no one >/dev/null
   mark >/dev/null
@@ -89,7 +89,7 @@ demote() {
   for member in $reached; do
     until [ "$(info "$member" master_link_status)" = up ] &&
       [ "$(info "$member" master_repl_offset)" = "$(info "$HERE" master_repl_offset)" ]; do
-      [ "$(now)" -lt "$deadline" ] || break # its promotion will be refused
+      [ "$(now)" -lt "$deadline" ] || break  # this member's promotion will be refused
       sleep 0.02
     done
   done
@@ -98,7 +98,7 @@ demote() {
   for member in $reached; do follow "$member" "$ACTIVE" || echo "$member does not answer any more" >&2; done
 }
 
-# A standby is ready while it follows the primary, and while there is none.
+# A standby is ready while it follows the primary, or while there is no primary.
 check() {
   mine=$(state "$HERE") || fail "the server does not answer, or is loading its data"
   if [ "${mine%% *}" = master ]; then
@@ -106,7 +106,7 @@ check() {
     return 0
   fi
   [ "$(info "$HERE" master_link_status)" != up ] || return 0
-  # Without a primary the floating IP is silent, and an answer must come within the period of this check.
+  # Without a primary the floating IP does not answer, and this probe must finish within its period.
   timeout --foreground 0.5 redis-cli -e -p "$PORT" -h "$ACTIVE" ping >/dev/null 2>&1 || return 0
   follow "$HERE" "$ACTIVE" # in case a demotion was interrupted
   fail "does not follow the primary yet"

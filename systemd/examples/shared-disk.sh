@@ -6,7 +6,7 @@ state=${STATE_DIRECTORY:-/run/shared-disk}/$MUSTER_WORKLOAD-$MUSTER_NODE
 action=$1
 shift
 case $action in
-  run) # Every start is a standby, which waits for `promote`.
+  run)  # The instance always starts as a standby, and waits for `promote`.
     mkdir -p "$state"
     rm -f "$state/active"
     echo $$ >"$state/pid"
@@ -21,7 +21,7 @@ case $action in
     mountpoint -q "$DIRECTORY" || mount -o "${MOUNT_OPTIONS:-defaults}" "$DEVICE" "$DIRECTORY"
     touch "$state/active"
     ;;
-  release) # The program may still write while muster ends it.
+  release)  # The program may still write while muster stops it.
     while [ -e "$state/user" ] && kill -0 "$(cat "$state/user")" 2>/dev/null; do sleep 0.1; done
     rm -f "$state/user"
     while mountpoint -q "$DIRECTORY" && ! umount "$DIRECTORY"; do sleep 0.1; done

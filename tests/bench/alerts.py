@@ -1,4 +1,4 @@
-"""How soon, how surely and how cheaply is an alert told? Beside Debian's Alertmanager."""
+"""Measures the latency, reliability and cost of alert notifications, and compares them with Debian's Alertmanager."""
 import collections
 import contextlib
 import json
@@ -17,8 +17,9 @@ from prometheus import free_port
 from receiver import Receiver
 
 Say = typing.Callable[[str], None]
-MANY, AT_ONCE, GROUP_WAIT = 10_000, 64, 5  # Prometheus sends so many at once; all are there before the wait ends
-IDLE = 6  # seconds before them, which show what a process takes without them
+# Prometheus sends batches of AT_ONCE alerts. All MANY alerts arrive within GROUP_WAIT seconds.
+MANY, AT_ONCE, GROUP_WAIT = 10_000, 64, 5
+IDLE = 6  # seconds before the alerts are sent, in which the idle CPU use is measured
 
 
 def configuration(receiver: Receiver, wait: str = "500ms", interval: str = "5s") -> dict[str, object]:
@@ -31,10 +32,10 @@ def send(address: str, port: int, path: str, body: object, method: str = "POST")
                                 headers={"Content-Type": "application/json"}).status == 200)
 
 
-def give(cluster: harness.Cluster, path: str, body: object, method: str = "POST") -> None:
-    """Through the last node, until it is taken."""
+def submit(cluster: harness.Cluster, path: str, body: object, method: str = "POST") -> None:
+    """Sends the request to the last node, and repeats it until it is accepted."""
     address = list(cluster.nodes.values())[-1].address
-    cluster.wait_for(lambda: send(address, harness.HTTP, path, body, method), f"{path} to be taken", 20)
+    cluster.wait_for(lambda: send(address, harness.HTTP, path, body, method), f"{path} to be accepted", 20)
 
 
 @contextlib.contextmanager
@@ -42,12 +43,12 @@ def running(masters: int, workers: int, document: dict[str, object],
             interval: str = "10s") -> typing.Iterator[harness.Cluster]:
     with measuring_cluster(masters, workers, interval) as cluster:
         cluster.start().wait_whole(30)
-        give(cluster, "/v1/alerts/document", {"builtin_rules": False, **document}, "PUT")
+        submit(cluster, "/v1/alerts/document", {"builtin_rules": False, **document}, "PUT")
         yield cluster
 
 
-def told_at(receiver: Receiver, name: str, status: str = "firing") -> float:
-    return float(harness.wait_for(lambda: receiver.alerts(name, status), f"{name} to be told", 60)[0][0])
+def notified_at(receiver: Receiver, name: str, status: str = "firing") -> float:
+    return float(harness.wait_for(lambda: receiver.alerts(name, status), f"{name} to be notified", 60)[0][0])
 
 
 def mebibytes(pid: int, field: str) -> float:
@@ -55,13 +56,13 @@ def mebibytes(pid: int, field: str) -> float:
 
 
 def killed(figures: Figures, trials: int, say: Say) -> None:
-    """An alert is taken, and at once who would tell of it is killed."""
+    """Kills the process that would send the notification, right after an alert is accepted."""
     with Receiver() as receiver, running(3, 1, configuration(receiver)) as cluster:
         for trial in range(trials * 5 // 2):
             first = cluster.coordinator()
-            give(cluster, API + "/alerts", [{"labels": {"alertname": f"A{trial}"}}])
+            submit(cluster, API + "/alerts", [{"labels": {"alertname": f"A{trial}"}}])
             begun = cluster.kill_node(first)[1]
-            figures.add("coordinator_killed_to_told", "s", told_at(receiver, f"A{trial}") - begun, p99=2)
+            figures.add("coordinator_killed_to_told", "s", notified_at(receiver, f"A{trial}") - begun, p99=2)
             cluster.start().wait_whole(30)
         for trial in range(3):
             ports = [free_port("127.0.0.1") for _ in range(3)]
@@ -75,12 +76,16 @@ def killed(figures: Figures, trials: int, say: Say) -> None:
                     send(one.address, one.port, "/api/v2/alerts", [{"labels": {"alertname": f"B{trial}"}}])
                 min(peers, key=lambda one: str(one.get("/status")["cluster"]["name"])).process.kill()
                 begun = time.time()
-                figures.add("alertmanager_first_peer_killed_to_told", "s", told_at(receiver, f"B{trial}") - begun)
+                figures.add("alertmanager_first_peer_killed_to_told", "s", notified_at(receiver, f"B{trial}") - begun)
     say("killed: done")
 
 
 def flood(receiver: Receiver, pid: int, post: typing.Callable[[object], object]) -> tuple[float, float, float]:
-    """(MiB added at the peak, seconds of processor added, seconds from group_wait to the notification with all)"""
+    """Posts MANY alerts and measures what they cost the process.
+
+    Returns (added peak memory in MiB, added CPU seconds, seconds from the end of group_wait to the notification
+    that has all alerts).
+    """
     processor = processor_seconds(pid)
     harness.pause(IDLE)
     idle = (processor_seconds(pid) - processor) / IDLE
@@ -92,7 +97,7 @@ def flood(receiver: Receiver, pid: int, post: typing.Callable[[object], object])
               for i in range(first, min(first + AT_ONCE, MANY))])
     at = harness.wait_for(lambda: [one[0] for one in receiver.notifications if len(one[2]["alerts"]) == MANY], "all",
                           60, 0.1)
-    harness.pause(1)  # what follows from the answer belongs to it
+    harness.pause(1)  # the work that follows the receiver's response also counts
     added = processor_seconds(pid) - processor - idle * (time.time() - begun)
     return mebibytes(pid, "VmHWM") - memory, added, at[0] - begun - GROUP_WAIT
 
@@ -119,55 +124,63 @@ def many(figures: Figures, _trials: int, say: Say) -> None:
 
 
 def churn(figures: Figures, trials: int, say: Say) -> None:
-    """Each alert ends once its begin was heard; half of all requests get a 500."""
+    """Kills the coordinator repeatedly, while the receiver answers half of all requests with 500.
+
+    Each alert is resolved as soon as its firing notification has arrived.
+    """
     rng, rounds = random.Random(1), trials * 10
     with Receiver() as receiver, running(3, 1, configuration(receiver, "100ms", "200ms")) as cluster:
         receiver.answers["/alerts"] = lambda asked: asked.answer(500) if random.random() < 0.5 else False
         firing: set[str] = set()
 
-        def heard(status: str) -> set[str]:
+        def received(status: str) -> set[str]:
             return {one["labels"]["alertname"] for _, one in receiver.alerts(status=status)}
 
-        def end_some() -> bool:
-            over = firing & heard("firing")
-            give(cluster, API + "/alerts", [{"labels": {"alertname": name}, "endsAt": stamp(-1)} for name in over])
+        def resolve_notified() -> bool:
+            over = firing & received("firing")
+            submit(cluster, API + "/alerts", [{"labels": {"alertname": name}, "endsAt": stamp(-1)} for name in over])
             firing.difference_update(over)
             return not firing
         for trial in range(rounds):
             firing.add(f"A{trial}")
-            give(cluster, API + "/alerts", [{"labels": {"alertname": f"A{trial}"}, "endsAt": stamp(3600)}])
-            end_some()
-            harness.pause(rng.uniform(0, 0.3))  # so that the blow comes at any point of a notification
+            submit(cluster, API + "/alerts", [{"labels": {"alertname": f"A{trial}"}, "endsAt": stamp(3600)}])
+            resolve_notified()
+            harness.pause(rng.uniform(0, 0.3))  # so that the kill can hit any phase of a notification
             cluster.kill_node(cluster.coordinator())
             cluster.wait_for(cluster.coordinator, "another coordinator", 20)
             cluster.start().wait_whole(30)
         names = {f"A{trial}" for trial in range(rounds)}
-        with contextlib.suppress(harness.Failure):  # what is missing then is counted
-            cluster.wait_for(lambda: end_some() and names <= heard("resolved"), "all ends", 180, 0.2)
+        with contextlib.suppress(harness.Failure):  # notifications that are still missing are counted below
+            cluster.wait_for(lambda: resolve_notified() and names <= received("resolved"),
+                             "all resolved notifications", 180, 0.2)
         keys = collections.defaultdict(list)
         for request in receiver.requests:
             body = json.loads(request.body)
             if body["groupLabels"]["alertname"] in names:
                 keys[body["groupKey"], body["status"]].append(request.headers["Idempotency-Key"])
         say(f"churn: {rounds} coordinators killed, {sum(map(len, keys.values())) - len(keys)} repeats")
-        figures.add("churn_begins_lost", "count", len(names - heard("firing")), max=0)
-        figures.add("churn_ends_lost", "count", len(names - heard("resolved")), max=0)
+        figures.add("churn_begins_lost", "count", len(names - received("firing")), max=0)
+        figures.add("churn_ends_lost", "count", len(names - received("resolved")), max=0)
         figures.add("churn_repeats_with_another_key", "count", sum(len(set(some)) - 1 for some in keys.values()), max=0)
 
 
 def latency(figures: Figures, trials: int, _say: Say) -> None:
-    """history.interval is 2 s and `for` 3 s, which is no multiple of it."""
+    """Measures the time from a metric's change to the notification.
+
+    history.interval is 2 s. `for` is 3 s, which is not a multiple of that interval.
+    """
     rules = [{"alert": f"A{trial}", "metric": f"level{trial}", "above": 1, "for": "3s"} for trial in range(trials)]
     with Receiver() as receiver, running(3, 1, {**configuration(receiver), "rules": rules}, "2s") as cluster:
         for trial in range(trials):
             harness.pause(random.uniform(0, 2))  # at any point between two measurements
             begun = time.time()
             show(cluster.nodes["n4"], f"level{trial} 2")
-            figures.add("value_to_told_beyond_interval_and_for", "s", told_at(receiver, f"A{trial}") - begun - 5, max=1)
+            figures.add("value_to_told_beyond_interval_and_for", "s",
+                        notified_at(receiver, f"A{trial}") - begun - 5, max=1)
 
 
 def cost(figures: Figures, _trials: int, _say: Say) -> None:
-    """Two workers side by side for five minutes: one has a hundred rules, of every kind, and the other none."""
+    """Compares two workers for five minutes. One has 100 rules of all kinds, and the other has none."""
     kinds: list[dict[str, object]] = [
         {"series": "memory_used", "take": "mean"}, {"series": "filesystem_available:*", "take": "trend", "ahead": "1h"},
         {"series": "network_receive:*", "take": "max"}, {"metric": "node_vmstat_pgfault", "take": "rate"}]
@@ -176,11 +189,11 @@ def cost(figures: Figures, _trials: int, _say: Say) -> None:
     with running(1, 2, {"rules": rules}) as cluster:
         pids = [cluster.nodes[name].agent.pid for name in ("n2", "n3")]
 
-        def spent() -> float:  # of all threads, to the nanosecond
+        def spent() -> float:  # from the CPU time of all threads, with nanosecond resolution
             times = [sum(int(task.joinpath("schedstat").read_text().split()[0]) for task in
                          pathlib.Path(f"/proc/{pid}/task").iterdir()) for pid in pids]
             return (times[0] - times[1]) / 1e9
-        harness.pause(20)  # they read their rules once
+        harness.pause(20)  # skips the one-time cost of reading the rules
         before = spent()
         harness.pause(280)
         figures.add("hundred_rules_processor", "% core", (spent() - before) * 100 / 280, max=0.1)

@@ -1,12 +1,15 @@
-"""For how many seconds does a client get no service when something passes, or fails?
+"""Measures how many seconds a client gets no service during transient faults and failures.
 
-Three masters and three workers run a replicated service behind a router, an exclusive workload, a floating IP and the
-PostgreSQL example, at their defaults. keepalived, and Patroni on etcd, run on hosts of their own and get the same
-faults at the same time: etcd those of the masters, Patroni and keepalived those of an agent.
+Three masters and three workers run a replicated service behind an HTTP load balancer, an exclusive workload, a
+floating IP and the PostgreSQL example, all with default settings. keepalived, and Patroni with etcd, run on
+separate hosts and get the same faults at the same time. etcd gets the faults of the masters. Patroni and
+keepalived get the faults of an agent.
 
-down: the time from the last success before a failed request to the next success, summed up.
-late: from the end of the fault until the last such outage is over. killed: processes that were replaced.
-A row is a function (bed, trial, share) that plays its fault, and returns the services that it is about.
+down: the sum of all outages. An outage lasts from the last success before a failed request to the next success.
+late: the time from the end of the fault to the end of the last outage.
+killed: the number of processes that were replaced.
+
+Each fault is a function (bed, trial, share) that injects the fault and returns the services to measure.
 recovery.py has the modes that compare muster with systemd and Nomad.
 """
 import concurrent.futures
@@ -32,7 +35,7 @@ def everything(bed):
 
 
 def one_with_peers(bed, trial):
-    """The leased services take turns."""
+    """Returns one leased service, which rotates with the trial, and the peer systems."""
     return [LEASED[trial % len(LEASED)], *(PEERS if bed.with_peers else ())]
 
 
@@ -48,14 +51,14 @@ def agent_of(bed, host):
 
 def send(bed, hosts, number):
     for host in hosts:
-        # keepalived's work is done by a child
+        # keepalived does its work in a child process
         pids = bed.cluster.hosts[host].pids() if host.startswith("k") else [agent_of(bed, host).pid]
         for pid in pids:
             harness.send(pid, number)
 
 
 def control_plane(bed, count, trial):
-    """So many masters, and as many members of etcd."""
+    """Returns `count` masters and the same number of etcd members."""
     chosen = [(trial + i) % 3 for i in range(count)]
     return [MASTERS[i] for i in chosen] + [patroni.STORE[i] for i in chosen if bed.with_peers]
 
@@ -156,7 +159,7 @@ def cut_off(bed, _trial, _share):
 
 
 def post(bed, path, body, method="POST"):
-    """A client repeats what was not possible at the moment."""
+    """Sends a request to the coordinator, and retries after a 503 as a client would."""
     def taken():
         answer = harness.request(bed.cluster.nodes[leaders(bed)[0]].address, method, path, body, timeout=120)
         return answer.status != 503 and [answer]
@@ -167,11 +170,11 @@ def post(bed, path, body, method="POST"):
 
 
 def restart_master(bed, trial, share):
-    """The exclusive instance runs on a master, and the masters keep 240 MB of values."""
+    """Restarts the master that runs the exclusive instance, while the masters store 240 MB of values."""
     for number in range(480) if trial == 0 else ():
         post(bed, f"/v1/kv/k{number}", os.urandom(250_000).hex(), "PUT")
     if trial == 0:
-        harness.pause(20)  # the restart is not to wait for the snapshots of those writes
+        harness.pause(20)  # so that the restart need not wait for the snapshots of those writes
     host = bed.holder("exclusive")
     if trial % 2 and leaders(bed) != [host]:
         bed.cluster.muster("masters", "transfer", host).check_returncode()
@@ -184,10 +187,13 @@ def restart_master(bed, trial, share):
 
 
 def limits(bed, trial, _share):
-    """1,024 silences with a pattern, 32,768 alerts, and 100,000 workloads with 1,000,000 instances that fit nowhere.
+    """Loads the masters with 1,024 regex silences, 32,768 alerts, and 100,000 workloads with 1,000,000 instances
+    that fit on no node.
 
-    The first trial fills all limits. Each then changes a silence, 8,000 alerts, 1,000 workloads and a node's label,
-    lists the alerts through a worker, and every fourth lists the workloads and hands the lead over."""
+    The first trial fills all limits. Each later trial changes a silence, 8,000 alerts and 1,000 workloads. Every
+    trial changes a node's label and lists the alerts through a worker. Every fourth trial also lists the
+    workloads and transfers the leadership.
+    """
     starts, ends = (time.strftime("%FT%TZ", time.gmtime(time.time() + seconds)) for seconds in (0, 86400))
     if trial:
         post(bed, f"/alertmanager/api/v2/silence/{bed.last_silence}", "", "DELETE")
@@ -198,7 +204,7 @@ def limits(bed, trial, _share):
     for part in [trial % 4] if trial else range(4):
         post(bed, "/alertmanager/api/v2/alerts", json.dumps([
             {"labels": {"alertname": "Disk", "node": f"h{part}-{number}"}, "annotations": {"trial": str(trial)},
-             "endsAt": ends} for number in range(8180)]))  # the rest is left for muster's own
+             "endsAt": ends} for number in range(8180)]))  # leaves room for muster's own alerts
 
     def apply(part):
         post(bed, "/v1/workloads", "".join(
@@ -229,7 +235,7 @@ def ends(bed, trial, _share, in_order):
     for one in hosts:
         agent_of(bed, one).wait(120)
     if not in_order:
-        for one in hosts:  # a machine that boots has forgotten what it was given
+        for one in hosts:  # a reboot would remove the floating IPs
             bed.cluster.hosts[one].ip("address flush dev eth0 secondary")
         bed.cluster.end_silence(*hosts)
     bring_back(bed, hosts)
@@ -237,7 +243,10 @@ def ends(bed, trial, _share, in_order):
 
 
 def sick(bed, trial, share):
-    """The exclusive instance's node dies. The emptier of the other two workers has had a full disk for up to 10 s."""
+    """Kills the exclusive instance's node.
+
+    Of the other two workers, the one with fewer instances has had a full disk for up to 10 s.
+    """
     holder = bed.holder("exclusive")
     load = [one["node"] for name in WORKLOADS.values() for one in bed.cluster.instances(name)]
     node = min((name for name in WORKERS if name != holder), key=load.count)

@@ -1,4 +1,4 @@
-"""The services of availability.py, on one Lan, and the clients that use them from outside."""
+"""The test bed of availability.py: the services on one Lan, and the clients that use them from outside."""
 import contextlib
 import pathlib
 import shutil
@@ -17,15 +17,15 @@ MASTERS, WORKERS, ROUTER = ("n1", "n2", "n3"), ("n4", "n5", "n6"), "n7"
 EXCLUSIVE_IP, FLOATING_IP = f"{lan.NETWORK}51", f"{lan.NETWORK}52"
 WORKLOADS = {"replicated": "web", "exclusive": "only", "floating IP": "lb", "PostgreSQL": "db"}
 PEERS = ("keepalived", "Patroni")
-PERIOD, TIMEOUT = 0.05, 0.3  # of a client's requests
+PERIOD, TIMEOUT = 0.05, 0.3  # seconds, for a client's requests
 
 
 class Client(harness.Background):
-    """Repeats `attempt`, which returns who served it or raises."""
+    """Repeats `attempt`, which returns a true value if the request was served, and may raise if it was not."""
 
     def __init__(self, attempt, errors=(OSError,)):
         super().__init__(self.run)
-        self.attempt, self.errors, self.results = attempt, errors, []  # (when it ended, who served it or None)
+        self.attempt, self.errors, self.results = attempt, errors, []  # (end time, result of `attempt` or None)
 
     def run(self):
         while not self.ended.wait(PERIOD):
@@ -39,7 +39,7 @@ class Client(harness.Background):
         return len(recent) == 10 and all(recent)
 
     def outages(self, since):
-        """(from, until): from the last success before a failure to the next one."""
+        """Returns the outages as (start, end): from the last success before a failure to the next success."""
         found, last, failed = [], since, False
         for at, server in list(self.results):
             if at > since and server and failed:
@@ -56,7 +56,7 @@ def http_attempt(address, port, host="web.example"):
 
 
 def refusal_attempt(address):
-    """keepalived has only the address: its holder's kernel answers."""
+    """keepalived provides only the address, so a refused connection shows that some host has the address."""
     def attempt():
         with contextlib.suppress(ConnectionRefusedError):
             socket.create_connection((address, 9), TIMEOUT).close()
@@ -65,7 +65,7 @@ def refusal_attempt(address):
 
 
 class Inserts:
-    """Commits a row over a connection that it keeps, to whichever of the hosts takes writes."""
+    """Commits a row over a persistent connection to whichever host accepts writes."""
 
     def __init__(self, driver, hosts):
         self.driver, self.hosts, self.connection = driver, list(hosts), None
@@ -89,7 +89,7 @@ class Inserts:
 
 
 class TimedDatabase(postgresql.Database):
-    """Notes when each promote and demote hook began and ended."""
+    """Records the start and end time of each promote and demote hook."""
 
     def prepare(self):
         member = super().prepare()
@@ -101,7 +101,7 @@ class TimedDatabase(postgresql.Database):
         return timed
 
     def hook_seconds(self, since):
-        """Of those that began after that moment of time.monotonic()."""
+        """Returns the total duration of the hooks that started after `since`, a value of time.monotonic()."""
         since += time.clock_gettime(time.CLOCK_BOOTTIME) - time.monotonic() - 0.01  # /proc/uptime is rounded down
         times = [map(float, line.split()) for line in (self.directory / "hooks").read_text().splitlines()]
         return sum(ended - began for began, ended in times if began >= since)
@@ -109,13 +109,17 @@ class TimedDatabase(postgresql.Database):
 
 class Lan(lan.Lan):
     def workload(self, name):
-        """Without listing them all."""
+        """Reads one workload without listing all workloads."""
         return self.get(f"/v1/workloads/{name}", self.coordinator())
 
 
 class Bed(contextlib.ExitStack):
-    """`lease`: of muster's workloads; None: the default. `exclusive_on`: the role of that workload's node.
-    `own_disks`: the nodes whose state directory is on a disk()."""
+    """The cluster, the peer systems and the clients.
+
+    `lease`: the lease duration of muster's workloads, or None for the default.
+    `exclusive_on`: the role of the node that runs the exclusive workload.
+    `own_disks`: the nodes whose state directory is on a disk().
+    """
 
     def __init__(self, lease=None, peers=True, exclusive_on="worker", own_disks=MASTERS):
         super().__init__()
@@ -132,7 +136,7 @@ class Bed(contextlib.ExitStack):
         return self
 
     def disk(self, name):
-        """A file system of its own, which can be made to stall."""
+        """Returns the mount point of a separate file system for the host, which can be frozen."""
         if name not in self.disks:
             image, place = self.scratch / f"{name}.img", self.scratch / f"{name}.disk"
             place.mkdir()
@@ -144,7 +148,7 @@ class Bed(contextlib.ExitStack):
     @contextlib.contextmanager
     def full_disk(self, name):
         filler = self.disk(name) / "filler"
-        subprocess.run(["fallocate", "-l", "4G", filler], check=False, capture_output=True)  # takes what there is
+        subprocess.run(["fallocate", "-l", "4G", filler], check=False, capture_output=True)  # takes all free space
         if shutil.disk_usage(filler).free:
             raise harness.Failure(f"the disk of {name} is not full")
         try:
@@ -212,7 +216,7 @@ class Bed(contextlib.ExitStack):
             harness.wait_for(lambda service=service: self.clients[service].served_since(since), service, 180, 0.1)
 
     def holder(self, service):
-        """The host that serves it now."""
+        """Returns the host that currently provides the service."""
         if service == "Patroni":
             return self.patroni.primary()
         if service == "replicated":
@@ -223,7 +227,7 @@ class Bed(contextlib.ExitStack):
         return next((name for name in hosts if ip in self.cluster.hosts[name].addresses()), None)
 
     def servers(self, service):
-        """The process ids of what does the work; keepalived runs none."""
+        """Returns the process ids of the service's servers. keepalived runs no server."""
         if service == "Patroni":
             files = [self.scratch / name / "postmaster.pid" for name in patroni.MEMBERS]
             return {int(file.read_text().split()[0]) for file in files if file.exists()}

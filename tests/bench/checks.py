@@ -1,4 +1,4 @@
-"""What health checks cost: CPU per HTTP check beside blackbox_exporter, and a node with 10,000 checks."""
+"""Measures the cost of health checks: CPU per HTTP check against blackbox_exporter, and a node with 10,000 checks."""
 import json
 import pathlib
 import time
@@ -16,7 +16,7 @@ def cpu_seconds(pid):
 
 
 def apply_checks(cluster, count, url, period):
-    """All run on n2, which is no master."""
+    """Applies `count` HTTP checks. All run on n2, which is not a master."""
     file = cluster.directory / "checks.yaml"
     for first in range(0, count, 1000):
         file.write_text(documents({
@@ -34,7 +34,7 @@ def cost_per_request(pid, targets, work):
 
 
 def cpu(figures, trials, _):
-    """Both make 200 requests a second to the same nginx, in turns."""
+    """muster and blackbox_exporter take turns sending 200 requests a second to the same nginx."""
     with harness.Cluster(1, 1, label="checks") as cluster, Targets(cluster.network + "200") as targets:
         cluster.start().wait_whole()
         modules = cluster.directory / "blackbox.yml"
@@ -63,7 +63,7 @@ def cpu(figures, trials, _):
 
 
 def many(figures, _trials, _):
-    """One node runs all of them, every 30 s."""
+    """One node runs 10,000 checks, each every 30 s."""
     with harness.Cluster(1, 1, label="checks") as cluster, Targets(cluster.network + "200") as targets:
         cluster.start().wait_whole()
         agents = {"the node": cluster.nodes["n2"].agent.pid, "the coordinator": cluster.nodes["n1"].agent.pid}

@@ -1,6 +1,6 @@
-// How long does it take to write and to read what travels and what masters store? `./run bench
-// codec` prints the medians of many rounds, each long enough to be measured, in processor time:
-// what else runs on the machine matters less.
+// Measures encoding and decoding of network messages and of the data that masters store. `./run
+// bench codec` prints the medians of many rounds, each long enough to be measured. It uses CPU
+// time, so that other load on the machine matters less.
 #include <algorithm>
 #include <cstdio>
 #include <ctime>
@@ -17,14 +17,14 @@ namespace {
 
 using namespace muster;
 
-constexpr double kRoundUs = 2000;  // at least
+constexpr double kRoundUs = 2000;  // minimum length of a round
 constexpr std::size_t kRoundsMin = 9;
 constexpr std::size_t kRounds = 101;
-constexpr double kAllUs = 2e6;  // after which fewer rounds will do
+constexpr double kAllUs = 2e6;  // after this total time, kRoundsMin rounds are enough
 
 Blob blob(std::size_t bytes) { return std::make_shared<const std::string>(bytes, 'v'); }
 
-// Of one call, in microseconds.
+// Returns the median CPU time of one call, in microseconds.
 template <class Work>
 double median(Work work) {
   std::vector<double> rounds;

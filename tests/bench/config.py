@@ -1,4 +1,4 @@
-"""How soon does a change reach the files of copies, and what does that cost?"""
+"""Measures how soon a change reaches the files of instances, and what the change costs."""
 import collections
 import json
 import os
@@ -28,11 +28,11 @@ def everywhere(*constraints):
 
 
 def sent_by(node):
-    """Bytes that others have got on their streams to it, by their process."""
-    said = subprocess.check_output(["ss", "-tinpHO", "state", "established", "dst", f"{node.address}:{harness.RPC}"],
-                                   text=True)
+    """Returns, by process id, the bytes that other processes have received on their streams to the node."""
+    output = subprocess.check_output(["ss", "-tinpHO", "state", "established", "dst", f"{node.address}:{harness.RPC}"],
+                                     text=True)
     sent = collections.Counter()
-    for pid, count in re.findall(r"pid=(\d+),.* bytes_received:(\d+)", said):
+    for pid, count in re.findall(r"pid=(\d+),.* bytes_received:(\d+)", output):
         sent[int(pid)] += int(count)
     return sent
 
@@ -44,7 +44,10 @@ def last_of(process):
 
 
 def key(figures, trials, _):
-    """The thousand are sessions of muster-load, which write no file. n4 is a whole agent without a copy."""
+    """Measures how soon a changed key reaches 1,000 agents, and compares that with 1,000 watchers of etcd.
+
+    The agents are sessions of muster-load, which write no files. n4 is a real agent without an instance.
+    """
     with harness.Cluster(3, 1, label="key") as cluster, peers.Etcd() as etcd:
         cluster.start().wait_whole().muster("kv", "put", "large", "none").check_returncode()
         leader = etcd.start().settled()
@@ -66,7 +69,7 @@ def key(figures, trials, _):
 
 def put_in_turn(figures, cluster, agents, put_to_etcd, watchers):
     coordinator, value = cluster.nodes[cluster.coordinator()], os.urandom(SIZE // 2).hex()
-    harness.pause(0.3)  # each change is a first one, and none is gathered
+    harness.pause(0.3)  # so that each change is sent at once, and is not batched with the previous one
     before, began = sent_by(coordinator), time.monotonic()
     harness.request(coordinator.address, "PUT", "/v1/kv/large", value, timeout=30)
     own = last_of(agents) - began
@@ -76,7 +79,7 @@ def put_in_turn(figures, cluster, agents, put_to_etcd, watchers):
         raise harness.Broken("ss does not show all streams")
     figures.add("64 KiB, last of 1,000 agents", "s", own, p99=1)
     figures.add("bytes sent, of size x nodes", "ratio", used / 1000, max=1.1)
-    figures.add("bytes to a node without a copy, of size", "ratio", other, max=0.01)
+    figures.add("bytes to a node without an instance, of size", "ratio", other, max=0.01)
     harness.pause(0.3)
     began = time.monotonic()
     put_to_etcd(value)
@@ -86,7 +89,7 @@ def put_in_turn(figures, cluster, agents, put_to_etcd, watchers):
 
 
 def kill(figures, trials, _):
-    """Each of the five in turn, masters and the coordinator too."""
+    """Kills each of the five nodes in turn, including the masters and the coordinator."""
     with harness.Cluster(label="files") as cluster:
         cluster.start().wait_whole().apply(backend(cluster, replicas=None, on="every node"))
         wait_listed(cluster, "web", 5)
@@ -99,7 +102,7 @@ def kill(figures, trials, _):
         for trial in range(trials):
             cluster.wait_for(lambda: [len(path.read_text().split()) for path in files().values()] == [5] * 5,
                              "five files of five", 30, 0.1)
-            harness.pause(2 + 0.037 * trial)  # at another moment between two pings
+            harness.pause(2 + 0.037 * trial)  # varies the time of the kill between two pings
             victim = cluster.nodes[f"n{trial % 5 + 1}"]
             others = [path for node, path in files().items() if node != victim.name]
             began, _ = cluster.kill_node(victim.name)
@@ -111,9 +114,9 @@ def kill(figures, trials, _):
 
 def template(figures, *_):
     program = harness.binary("muster", "MUSTER_BINARY").with_name("bench_template")
-    for copies, aim in ((1000, {"median": 5}), (10_000, {})):
-        for took in subprocess.check_output([program, str(copies)]).split():
-            figures.add(f"a template with {copies:,} copies", "ms", float(took), **aim)
+    for instances, aim in ((1000, {"median": 5}), (10_000, {})):
+        for took in subprocess.check_output([program, str(instances)]).split():
+            figures.add(f"a template with {instances:,} instances", "ms", float(took), **aim)
 
 
 MODES = {"key": key, "kill": kill, "template": template, "idle": idle.run}

@@ -1,11 +1,11 @@
-"""Holds processes to a share of a core, each in a control group of its own. It takes root."""
+"""Limits processes to a share of a core, each in its own control group. Requires root."""
 import functools
 import os
 import pathlib
 
 import cluster as harness
 
-PERIOD = 10_000  # microseconds. So short that a process is slow, and not stopped again and again
+PERIOD = 10_000  # microseconds; short, so that a process runs slowly instead of stalling repeatedly
 ROOT = pathlib.Path("/sys/fs/cgroup")
 
 
@@ -29,7 +29,7 @@ class CpuQuota:
             raise harness.Broken(f"no CPU quota can be set: {problem}") from problem
 
     def close(self) -> None:
-        """Pre: the processes have ended."""
+        """Removes the control groups. The processes must have exited."""
         def removed(group: pathlib.Path) -> bool:
             for procs in sorted(group.rglob("cgroup.procs"), key=lambda file: -len(file.parts)):
                 procs.parent.rmdir()

@@ -1,4 +1,7 @@
-"""What does it cost to find and reach a service, and how long does a dead node hurt? As root, on a Lan."""
+"""Measures the cost of finding and reaching a service, and how long a dead node affects clients.
+
+Runs on a Lan and requires root.
+"""
 import contextlib
 import json
 import pathlib
@@ -28,7 +31,7 @@ listen web
   option forwardfor
   balance roundrobin
 """
-# The least that does a router's work: one map, and a GET that is sent again.
+# The minimal configuration that does the work of muster's HTTP load balancer: one map, and retries of GET requests.
 ROUTING = """frontend routes
   bind :81
   option forwardfor
@@ -51,7 +54,10 @@ def mebibytes(pid):
 
 
 def fill(cluster, first, last, each=10, **service):
-    """Services sFIRST up to sLAST, with so many external endpoints; `routed` gives each a host."""
+    """Applies the services s{first} to s{last - 1}, with `each` external endpoints each.
+
+    `routed` gives each service a route with its own host name.
+    """
     routed = service.pop("routed", False)
     for start in range(first, last, 50):
         specs = [external(f"s{i}", [f"10.81.{i % 250}.{j + 1}:80" for j in range(each)], **service,
@@ -64,7 +70,7 @@ def fill(cluster, first, last, each=10, **service):
 
 
 def dns_peers(cluster, stack):
-    """With the same records, each in the quickest form that it has."""
+    """Starts unbound and dnsmasq with the same records as muster, each in its fastest format."""
     inside, directory = cluster.hosts["n1"].inside, cluster.directory
     records = [(f"s{i}.service.muster", f"10.81.{i % 250}.{j + 1}", f"0a51{i % 250:02x}{j + 1:02x}.addr.muster")
                for i in range(1000) for j in range(3)]
@@ -91,9 +97,10 @@ def dns(figures, trials, _):
                 cluster.wait_for(lambda port=port, kind=kind: len(dig("127.0.0.1", "s7.service.muster", kind, port=port,
                                                                       inside=inside).answer) == 3, name)
                 before = processor_seconds(server.pid)
-                said = subprocess.check_output([*inside, "dnsperf", "-s", "127.0.0.1", "-p", str(port), "-l", "2", "-d",
-                                                asked], text=True)
-                took[name] = (processor_seconds(server.pid) - before) * 1e6 / int(re.search(r"NOERROR (\d+)", said)[1])
+                output = subprocess.check_output([*inside, "dnsperf", "-s", "127.0.0.1", "-p", str(port), "-l", "2",
+                                                  "-d", asked], text=True)
+                answers = int(re.search(r"NOERROR (\d+)", output)[1])
+                took[name] = (processor_seconds(server.pid) - before) * 1e6 / answers
                 figures.add(f"DNS {kind}, {name}", "us", took[name])
             figures.add(f"DNS {kind}, against dnsmasq", "ratio", took["muster"] / took["dnsmasq"], median=0.333)
             figures.add(f"DNS {kind}, against unbound", "ratio", took["muster"] / took["unbound"], median=2)
@@ -101,7 +108,7 @@ def dns(figures, trials, _):
 
 @contextlib.contextmanager
 def shop(**keys):
-    """Two copies behind routers and the address 10.96.0.1."""
+    """Yields a cluster with two instances behind HTTP load balancers and the service IP 10.96.0.1."""
     with Routed() as cluster:
         cluster.start().wait_whole().apply(backend(cluster, service=SHOP, constraints=["role == worker"], **keys))
         wait_listed(cluster, "web", 2)
@@ -112,7 +119,7 @@ def shop(**keys):
 def wait_routed(cluster):
     cluster.wait_for(lambda: len({json.loads(harness.request(cluster.nodes["n1"].address, "GET", "/", port=80,
                                                              headers=HOST).body)["node"] for _ in range(4)}) == 2,
-                     "both behind the router", 30, 0.05)
+                     "both instances behind the load balancer", 30, 0.05)
 
 
 def cable(figures, trials, _):
@@ -121,21 +128,21 @@ def cable(figures, trials, _):
         config.write_text(PLAIN + "".join(f"  server {name} {cluster.nodes[name].address}:8080 check\n"
                                           for name in ("n4", "n5")))
         for trial in range(min(trials, 20)):
-            ways = {"router": Clients(cluster.switch, router, 80, 12, 240, headers=HOST),
-                    "virtual address": Clients(cluster.hosts["n3"], "10.96.0.1", 8080, 12, 120, keep=False)}
+            paths = {"router": Clients(cluster.switch, router, 80, 12, 240, headers=HOST),
+                     "service IP": Clients(cluster.hosts["n3"], "10.96.0.1", 8080, 12, 120, keep=False)}
             if trial == 0:
-                ways["HAProxy's own checks"] = Clients(cluster.switch, router, 81, 12, 120)
+                paths["HAProxy's own checks"] = Clients(cluster.switch, router, 81, 12, 120)
             with contextlib.ExitStack() as stack:
                 stack.enter_context(running(*cluster.hosts["n1"].inside, "haproxy", "-f", config))
                 cluster.wait_for(lambda: harness.request(router, "GET", "/", port=81).status == 200, "the peer")
-                for clients in ways.values():
+                for clients in paths.values():
                     stack.enter_context(clients).wait_more(100 + 7 * trial)
                 cluster.cut("n5")
                 cluster.wait_for(lambda: cluster.get("/v1/services/web", "n1")["ready"] == 1, "n5 to be missed")
-                for clients in ways.values():
+                for clients in paths.values():
                     clients.wait_more(200)
-            for way, clients in ways.items():
-                aim = {"router": {"max": 1.3}, "virtual address": {"max": 1.1}}.get(way, {})
+            for way, clients in paths.items():
+                aim = {"router": {"max": 1.3}, "service IP": {"max": 1.1}}.get(way, {})
                 figures.add(f"cable, {way}: longest", "s",
                             clients.longest if clients.keep else clients.longest_connect, **aim)
                 failed = len(clients.failures) if clients.keep else clients.unconnected
@@ -155,7 +162,7 @@ def nginx(cluster, stack, name, number, text):
 
 def request(figures, trials, _):
     with Routed() as cluster, contextlib.ExitStack() as stack:
-        config = cluster.nodes["n3"].config  # set up as its peers are: they write no log
+        config = cluster.nodes["n3"].config  # no access log, as in the peers
         config.write_text(config.read_text() + "router: {http: '0.0.0.0:82', resend: false, access_log: false}\n")
         to = f"{cluster.nodes['n4'].address}:8080"
         cluster.start().wait_whole().apply(external("web", [to], routes=[{"host": "shop.example"}]))
@@ -177,7 +184,7 @@ def request(figures, trials, _):
                     ("routing HAProxy", "n5", 81, [routing.pid])]
         others = [("nginx", "n3", 80, [peer.pid]), ("muster with trusted", "n2", 80, None),
                   ("muster, a POST", "n1", 80, None), ("muster without resend and log", "n3", 82, None)]
-        for turn in range(12 * trials):  # many short turns, in each order: the speed of the machine drifts
+        for turn in range(12 * trials):  # many short turns in random order, because the machine's speed drifts
             took = {}
             for name, node, port, pids in random.sample(compared, 3) + (others if turn % 12 == 0 else []):
                 address = cluster.nodes[node].address
@@ -186,10 +193,10 @@ def request(figures, trials, _):
                 pids = pids or [pid for pid in cluster.haproxies(node) if pid != plain.pid]
                 before = processor_seconds(*pids)
                 script = ["-s", str(cluster.directory / "post.lua")] if "POST" in name else []
-                said = subprocess.check_output(["timeout", "--preserve-status", "-sINT", "0.3", "wrk", "-t1", "-c12",
-                                                "-H", "Host: shop.example", *script, f"http://{address}:{port}/"],
-                                               text=True)
-                took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", said)[1])
+                output = subprocess.check_output(["timeout", "--preserve-status", "-sINT", "0.3", "wrk", "-t1", "-c12",
+                                                  "-H", "Host: shop.example", *script, f"http://{address}:{port}/"],
+                                                 text=True)
+                took[name] = (processor_seconds(*pids) - before) * 1e6 / int(re.search(r"(\d+) requests in", output)[1])
                 figures.add(f"routed request, {name}", "us", took[name])
             for name in ("bare HAProxy", "routing HAProxy"):
                 figures.add(f"against {name}", "ratio", took["muster"] / took[name], median=1.05)
@@ -212,7 +219,7 @@ def reloads(figures, trials, _):
                 began, answered = time.monotonic(), len(clients.answers)
                 cluster.muster("restart", "web")
                 cluster.wait_for(lambda old=old: not old & {one.instance for one in cluster.processes("web")},
-                                 "new copies", 30, 0.1)
+                                 "new instances", 30, 0.1)
                 figures.add("rolling update: rate", "1/s",
                             (len(clients.answers) - answered) / (time.monotonic() - began))
             figures.add("rolling update: failed", "requests", len(clients.failures), max=0)
@@ -220,7 +227,7 @@ def reloads(figures, trials, _):
 
 @contextlib.contextmanager
 def thousand_sessions(cluster, *options):
-    """muster-load, when all of its agents are registered."""
+    """Starts muster-load, and yields its process when all 1,000 agents are registered."""
     words = [word for one in cluster.masters() for word in
              ("--master", f"{one.name}={one.address}:{harness.RPC}", "--seed", f"{one.address}:{harness.GOSSIP}")]
     with subprocess.Popen([cluster.binary.with_name("muster-load"), "agents", "--cluster", cluster.name, *words,
@@ -231,14 +238,14 @@ def thousand_sessions(cluster, *options):
 
 
 def spread(figures, trials, _):
-    """The thousand are sessions of muster-load; n4 is a whole agent."""
+    """Measures how soon a changed service reaches 1,000 sessions of muster-load. n4 is a real agent."""
     with harness.Cluster(3, 1, label="spread") as cluster:
         with thousand_sessions(cluster.start().wait_whole(), "--marker", "marker") as agents:
             costs, coordinator = [], cluster.nodes[cluster.coordinator()]
             for first, last in ((0, 100), (100, 1000)):
                 fill(cluster, first, last)
                 times, before = [], processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid)
-                for trial in range(-3, 5 * trials):  # the first ones wait behind the filling
+                for trial in range(-3, 5 * trials):  # the first three are delayed by fill() and do not count
                     if trial == 0:
                         times, before = [], processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid)
                     began = time.monotonic()
@@ -247,12 +254,12 @@ def spread(figures, trials, _):
                     while "told" not in (line := json.loads(agents.stdout.readline())):
                         pass
                     times.append(line["told"] - began)
-                    harness.pause(0.03 * (trial % 10))  # some meet the pause of news, some do not
+                    harness.pause(0.03 * (trial % 10))  # only some changes fall into the pause between updates
                 for one in times:
                     figures.add(f"99 % of 1,000 know, {10 * last} endpoints", "s", one, p99=0.4)
                 costs.append((processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid) - before,
                               statistics.median(times)))
-            figures.add("ten times the endpoints: processor time", "ratio", costs[1][0] / costs[0][0], max=1.2)
+            figures.add("ten times the endpoints: CPU time", "ratio", costs[1][0] / costs[0][0], max=1.2)
             figures.add("ten times the endpoints: time", "ratio", costs[1][1] / costs[0][1], max=1.2)
 
 
@@ -284,7 +291,7 @@ def size(figures, trials, _):
 
 
 def change_address(figures, trials, cluster):
-    """From the list that says so to the first connection that is taken."""
+    """Measures the time from the API's report of a changed endpoint until connections to the service IP follow it."""
     with socket.create_server((lan.OWN, 9000), backlog=1000):
         for trial in range(2 * trials):
             there = trial % 2 == 0
@@ -295,8 +302,10 @@ def change_address(figures, trials, cluster):
                 began = time.monotonic()
                 while there != connects(address):
                     harness.pause(0.0005)
-            figures.add("one of 1,000 virtual addresses changes", "ms", (time.monotonic() - began) * 1000, median=25)
-            harness.pause(0.2)  # less than between two news: the next change is held back until it is waited for
+            figures.add("one of 1,000 service IPs changes", "ms", (time.monotonic() - began) * 1000, median=25)
+            # Shorter than the pause between two service updates, so that the next change is delayed until this loop
+            # waits for it.
+            harness.pause(0.2)
 
 
 def connects(address):

@@ -1,4 +1,4 @@
-"""On nodes with a real systemd: what do units cost, how soon is their end known, and what does an upgrade touch?"""
+"""Measures on nodes with a real systemd: the cost of units, how soon an exit is known, and the effect of an upgrade."""
 import time
 
 import cluster as harness
@@ -15,10 +15,10 @@ DRIVERS = {"process": {"command": ["/usr/bin/sleep", "infinity"]},
            "podman": {"image": real_podman.IMAGE, "command": ["busybox", "sleep", "86400"]}}
 
 
-def kills(nodes, copies, trials):
-    """Milliseconds from each kill -9 of the victim until a client of the coordinator has heard of it."""
+def kills(nodes, count, trials):
+    """Yields the milliseconds from each kill -9 of the victim until the coordinator's API reports the exit."""
     for _ in range(trials):
-        pid = dict(nodes.ready(copies).values())["victim"]
+        pid = dict(nodes.ready(count).values())["victim"]
         at = time.monotonic()
         nodes.kill(pid)
         nodes.await_end("victim", pid)
@@ -34,7 +34,7 @@ def unit_kill(figures, trials, say):
 
 
 def scopes(figures, trials, say):
-    """From kill -9 of a process, less the back-off, until the next one writes the time in a scope of its own."""
+    """Measures the time from kill -9 until the next process runs in its own scope, minus the back-off."""
     with systemd_nodes.booted() as nodes:
         nodes.apply({"name": "brief", "command": ["sh", "-c", "echo $$ $(date +%s.%N) >>/run/stamps; exec sleep 1d"],
                      "restart": {"initialDelay": "100ms", "maxDelay": "100ms"}})
@@ -52,7 +52,11 @@ def scopes(figures, trials, say):
 
 
 def units(figures, trials, say):
-    """All that the agent uses counts. Where it asked them, systemd and the bus would work, too."""
+    """Measures the cost of UNITS idle units.
+
+    All CPU time of the agent counts. systemd and D-Bus are measured too, because requests by the agent would load
+    them.
+    """
     with systemd_nodes.booted() as nodes:
         at = time.monotonic()
         nodes.apply({"name": "idle", "driver": "systemd", "unit": "idle@.service", "replicas": UNITS - 1}, VICTIM)
@@ -62,7 +66,7 @@ def units(figures, trials, say):
         pids = (nodes.main_pid("muster"), 1, nodes.main_pid("dbus"))
         harness.pause(SETTLE)
         before = [processor_seconds(pid, nodes.proc) for pid in pids]
-        harness.pause(WATCH)  # what is measured is what happens in this time
+        harness.pause(WATCH)  # the measurement period
         agent, *others = ((processor_seconds(pid, nodes.proc) - earlier) * 100 / WATCH
                           for pid, earlier in zip(pids, before))
         figures.add("units_agent_cpu", "% core", agent, max=1)
@@ -77,9 +81,10 @@ def units(figures, trials, say):
 
 
 def upgrade(figures, trials, say):
-    """As the package does it: another file, then a restart, which ends when the agent has registered what it found.
+    """Upgrades as the package does: replaces the binary, then restarts the agent.
 
-    That it watches those, too, shows on one more copy of each driver, which is killed then.
+    The restart returns when the agent has registered the instances that it found. One extra instance of each
+    driver is then killed, to show that the agent also watches the adopted instances.
     """
     with systemd_nodes.booted(podman=True) as nodes:
         workloads = [{"name": f"{driver}-{i:03}", "driver": driver, **keys}

@@ -1,4 +1,4 @@
-"""What do thousands of probes cost one agent, and how soon does it act on what it sees?"""
+"""Measures what thousands of probes cost one agent, and how soon the agent reacts to a failure."""
 import json
 import pathlib
 import random
@@ -12,13 +12,13 @@ import cluster as harness
 import drivers
 from idle import processor_seconds
 from system import wait_for
-from test_busy import Judging
+from test_busy import BusyAwareCluster
 
-COPIES = 2500  # with two probes each
+INSTANCES = 2500  # each has two probes
 WATCH = 60  # seconds
 BACK_OFF = 0.2
 
-# Says when it answered with 500, and when it was told to end.
+# A server that prints the time of each 500 response, and the time at which it gets SIGTERM.
 FAILING = """
 import http.server, os, signal, sys, time
 def say(what):
@@ -46,65 +46,67 @@ def one_node(kind=harness.Cluster):
 
 
 def probes(figures, _trials, say):
-    """What 2,500 copies with two probes each cost, beside one with none."""
-    def measured(copies, seconds):
-        text = subprocess.run([harness.binary("bench_probes", "MUSTER_BENCH_PROBES"), str(copies), str(seconds)],
+    """Compares the cost of 2,500 instances, with two probes each, with a run that has no instances."""
+    def measured(instances, seconds):
+        text = subprocess.run([harness.binary("bench_probes", "MUSTER_BENCH_PROBES"), str(instances), str(seconds)],
                               capture_output=True, text=True, check=True).stdout
-        say(f"{2 * copies} probes: " + ", ".join(text.splitlines()))
+        say(f"{2 * instances} probes: " + ", ".join(text.splitlines()))
         return {what: float(number) for number, what in re.findall(r"^([\d.]+) (.*)$", text, re.MULTILINE)}
-    none, all_of_them = measured(0, 5), measured(COPIES, WATCH)
+    none, all_of_them = measured(0, 5), measured(INSTANCES, WATCH)
     figures.add("probes_cpu", "% core", all_of_them["% of a core"], max=10)
     figures.add("probes_memory", "MiB", all_of_them["MiB resident"] - none["MiB resident"], max=20)
     figures.add("probes_late", "ms", all_of_them["ms late at worst"], max=50)
     figures.add("probes_not_passed", "count", all_of_them.get("failure", 0) + all_of_them.get("error", 0), max=0)
 
 
-def agent_with_copies(probes):
-    """Percent of a core for an agent that runs COPIES real ones, and is their coordinator, too."""
+def agent_cpu_percent(probes):
+    """Returns the CPU use, in percent of a core, of an agent that runs INSTANCES real instances and is also their
+    coordinator.
+    """
     with one_node() as cluster:
         cluster.start().wait_whole(30)
         cluster.apply(cluster.spec("asked", replicas=1, port=8080, readiness=None, liveness=None))
         for part in range(5):
-            cluster.apply(json.dumps({"name": f"many-{part}", "replicas": COPIES // 5, "command": ["sleep", "1d"],
+            cluster.apply(json.dumps({"name": f"many-{part}", "replicas": INSTANCES // 5, "command": ["sleep", "1d"],
                                       **probes}))
-            cluster.wait_for(lambda part=part: cluster.workload(f"many-{part}")["ready"] == COPIES // 5,
-                             "its copies", 120, 1)
+            cluster.wait_for(lambda part=part: cluster.workload(f"many-{part}")["ready"] == INSTANCES // 5,
+                             "its instances", 120, 1)
         pid = cluster.nodes["n1"].agent.pid
         before = processor_seconds(pid)
-        harness.pause(WATCH)  # what is measured is what happens in this time
+        harness.pause(WATCH)  # the measurement period
         return (processor_seconds(pid) - before) * 100 / WATCH
 
 
 def whole_agent(figures, _trials, say):
-    """The same probes on a whole agent, and that agent without them."""
+    """Measures a real agent with and without the same probes."""
     probe = {"httpGet": {"path": "/healthz", "port": 8080}}
-    without, whole = agent_with_copies({}), agent_with_copies({"liveness": probe, "readiness": probe})
-    say(f"{COPIES} copies: {without:.1f} % without probes, {whole:.1f} % with them")
+    without, whole = agent_cpu_percent({}), agent_cpu_percent({"liveness": probe, "readiness": probe})
+    say(f"{INSTANCES} instances: {without:.1f} % without probes, {whole:.1f} % with them")
     figures.add("probes_whole_agent_cpu", "% core", whole, max=10)
     figures.add("probes_whole_agent_added_cpu", "% core", whole - without, max=10)
 
 
 def stress(figures, _trials, say):
-    """Twenty healthy copies with an impatient liveness probe, beside `stress-ng --cpu 4 --vm 2` for a minute."""
-    with one_node(Judging) as cluster:
+    """Runs 20 healthy instances with a short liveness timeout for a minute, beside `stress-ng --cpu 4 --vm 2`."""
+    with one_node(BusyAwareCluster) as cluster:
         cluster.start().wait_whole(30)
         probe = {"httpGet": {"path": "/healthz"}, "periodSeconds": 0.5, "timeoutSeconds": 0.1, "failureThreshold": 2}
         names = [f"web-{number}" for number in range(20)]
         for port, name in enumerate(names, 8100):
             cluster.apply(cluster.spec(name, replicas=1, port=port, liveness=probe))
-        cluster.wait_for(lambda: all(cluster.settled(name) for name in names), "the copies", 60, 0.2)
+        cluster.wait_for(lambda: all(cluster.settled(name) for name in names), "the instances", 60, 0.2)
 
         def pids():
-            return {copy["pid"] for name in names for copy in cluster.instances(name)}
+            return {instance["pid"] for name in names for instance in cluster.instances(name)}
         before = pids()
         subprocess.run(["stress-ng", "--quiet", "--cpu", "4", "--vm", "2", "--timeout", str(WATCH)],
                        cwd=cluster.directory, check=True)
         figures.add("stress_healthy_killed", "count", len(before - pids()), max=0)
-        say(f"stress: {len(before)} copies")
+        say(f"stress: {len(before)} instances")
 
 
 def restarts(figures, trials, say):
-    """From kill -9, less the back-off, until the next process writes the time."""
+    """Measures the time from kill -9 until the next process runs, minus the back-off."""
     trials *= 5
     with one_node() as cluster:
         cluster.start().wait_whole(30)
@@ -117,7 +119,7 @@ def restarts(figures, trials, say):
         for trial in range(trials):
             def begun(count=trial + 1):
                 return len(stamps.read_text().split()) == count and cluster.processes("brief")
-            (process,) = cluster.wait_for(begun, "the copy to run", 20)
+            (process,) = cluster.wait_for(begun, "the instance to run", 20)
             at = time.time()
             harness.send(process.pid, signal.SIGKILL)
             cluster.wait_for(lambda count=trial + 2: len(stamps.read_text().split()) == count, "the next one", 20)
@@ -127,11 +129,11 @@ def restarts(figures, trials, say):
 
 
 def monit(figures, trials, say):
-    """The same of monit at its shortest cycle, a second."""
+    """Measures the restart time of monit at its shortest cycle, one second."""
     with tempfile.TemporaryDirectory(prefix="muster-monit-") as name:
         stamps, pid, start, control = (pathlib.Path(name, file) for file in ("stamps", "pid", "start", "monitrc"))
         stamps.touch()
-        # With a parent that reaps it at once, which not every first process of a machine does.
+        # The process gets a parent that reaps it at once, because not every init process does.
         start.write_text(f"(sh -c 'echo $$ >{pid}; date +%s.%N >>{stamps}; exec sleep 60'; :) >/dev/null 2>&1 &\n")
         control.write_text("set daemon 1\n" + "".join(f"set {x}file {name}/own.{x}\n" for x in ("pid", "id", "state"))
                            + f'check process brief with pidfile {pid}\n  start program = "/bin/sh {start}"\n')
@@ -144,7 +146,8 @@ def monit(figures, trials, say):
             try:
                 started(0)
                 for trial in range(max(1, trials // 2)):
-                    harness.pause(1 + random.random())  # at any moment of a cycle after that of its start
+                    # at a random point of a cycle after the one that started the process
+                    harness.pause(1 + random.random())
                     at = time.time()
                     harness.send(int(pid.read_text()), signal.SIGKILL)
                     figures.add("monit_killed_to_started", "s", started(trial + 1) - at)
@@ -156,7 +159,7 @@ def monit(figures, trials, say):
 
 
 def verdicts(figures, trials, say):
-    """From the answer that is one too many until the process is told to end."""
+    """Measures the time from the response that reaches the failure threshold until the process gets SIGTERM."""
     with one_node() as cluster:
         cluster.start().wait_whole(30)
         cluster.apply(cluster.spec(
@@ -171,8 +174,8 @@ def verdicts(figures, trials, say):
             return [(what, float(at)) for what, at in re.findall(r"^(\w+) ([\d.]+)$", text, re.MULTILINE)]
         cluster.wait_for(lambda: sum(what == "ended" for what, _ in words()) >= trials, "the verdicts",
                          30 + 5 * trials, 0.5)
-        said = words()
-        for (before, answered), (what, ended) in zip(said, said[1:]):
+        entries = words()
+        for (before, answered), (what, ended) in zip(entries, entries[1:]):
             if (before, what) == ("failed", "ended"):
                 figures.add("last_failure_to_signal", "ms", (ended - answered) * 1000, p99=10)
         say(f"verdicts: {trials}")

@@ -1,7 +1,8 @@
-"""./run bench scale: three real masters with thousands of light agents, and two real workers with exclusive work.
+"""./run bench scale: three real masters, thousands of light agents, and two real workers with exclusive workloads.
 
-A light agent (muster-load) has a TLS stream of its own, registers, sends heartbeats and reports its assigned instances
-as ready. It runs no process, and all those of one process answer gossip from one socket.
+A light agent (muster-load) has its own TLS stream. It registers, sends heartbeats and reports its assigned
+instances as ready, but runs no process. All light agents of one muster-load process answer gossip from one
+socket.
 """
 import functools
 import json
@@ -18,15 +19,15 @@ import idle as usage
 import peers
 
 INSTANCES_PER_AGENT = 20
-REPLICAS = 1000  # of one workload
+REPLICAS = 1000  # per workload
 LEASES = (2, 4, 8, 16, 32)  # seconds; one exclusive workload for each
-LOST_PERCENT = 45  # of the light agents are in a second process, which is killed at the end
+LOST_PERCENT = 45  # this share of the light agents runs in a second process, which is killed at the end
 IDLE = 15.0
 CAP = 120.0
 
 
 class Bed:
-    """Use it as a context manager."""
+    """The cluster and its light agents. Use it as a context manager."""
 
     def __init__(self, agents, quota):
         self.agents, self.quota = agents, quota
@@ -68,7 +69,7 @@ class Bed:
                                                stdout=subprocess.PIPE))
 
     def registered_after(self, moment):
-        """Seconds from that moment until all light agents had their assignments."""
+        """Returns the seconds from `moment` until all light agents had their assignments."""
         return max(self.all_of_one_registered_after(load, moment) for load in self.loads)
 
     def all_of_one_registered_after(self, load, moment):
@@ -95,16 +96,16 @@ class Bed:
         return self.cluster.get(path, self.coordinator().name, 10)
 
     def failures(self):
-        """How many of the last events declare a node failed that is not a master."""
+        """Counts the recent node-failed events of nodes that are not masters."""
         masters = {f"node/{node.name}" for node in self.cluster.masters()}
         return sum(one["kind"] == "node-failed" and one["subject"] not in masters
                    for one in self.read("/v1/events")["events"])
 
     def placed(self):
-        """How many instances the coordinator has seen placed since its start."""
+        """Returns how many placements the coordinator has applied since its process started."""
         _, text = self.cluster.request(self.coordinator().name, "GET", "/metrics", timeout=10)
         found = re.search(rb'^muster_commands_total\{kind="place.instance"\} (\d+)', text, re.MULTILINE)
-        return int(found[1]) if found else 0  # one that has started from a snapshot has seen none
+        return int(found[1]) if found else 0  # a master that started from a snapshot has applied none
 
     def term(self):
         return self.read("/v1/status")["term"]
@@ -118,7 +119,7 @@ class Bed:
         return {lease: {one.group for one in self.cluster.processes(f"lease-{lease}")} for lease in LEASES}
 
     def longest_delay(self, node):
-        """Of its control loop so far: the upper bound of the histogram's highest bucket that is in use."""
+        """Returns the longest delay of the node's control loop: the upper bound of the highest bucket in use."""
         _, text = self.cluster.request(node.name, "GET", "/metrics", timeout=10)
         buckets = re.findall(rb'^muster_loop_lag_seconds_bucket\{le="(.+)"\} (\d+)', text, re.MULTILINE)
         return next(float(bound) for bound, count in buckets if count == buckets[-1][1])
@@ -192,7 +193,7 @@ def lose_nodes(bed, add):
 
 
 def measure(agents, share, figures, trials, say):
-    """`share`: of a core, for each master; None: no quota."""
+    """`share` is each master's CPU quota as a fraction of a core, or None for no quota."""
     label = f"{agents}-quota" if share else agents
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))

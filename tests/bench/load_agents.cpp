@@ -316,7 +316,7 @@ void Agent::on_frame(StreamId stream, const rpc::Frame& frame) {
   const auto* news = get_if<ServiceUpdate>(&frame);
   if (news != nullptr && news->changed.contains(all_.marker)) all_.told();
   const auto* supplies = get_if<ConfigUpdate>(&frame);
-  if (supplies != nullptr && supplies->changed.contains(key_supply_name(all_.key))) all_.told();
+  if (supplies != nullptr && supplies->changed.contains(key_item_name(all_.key))) all_.told();
   session_.on_frame(stream, frame, now());
   settle();
 }

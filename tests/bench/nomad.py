@@ -1,7 +1,8 @@
 """./run bench nomad: muster and Nomad start the same instances on three workers, and then lose one worker.
 
-Each has three servers besides. Times are those of the files that the instances create when they start. The benchmark
-runs in a network namespace with only loopback, and Nomad's look-ups of clouds, Consul, Vault and updates are off.
+Each system also has three servers. Every instance creates a file when it starts, and the times of these files are
+measured. The benchmark runs in a network namespace with only loopback. Nomad's lookups of clouds, Consul, Vault
+and updates are disabled.
 """
 import functools
 import json
@@ -46,7 +47,10 @@ class Muster:
 
 
 class Nomad:
-    """n1 to n3 are servers. Each agent has a PID namespace, so that one signal ends all that it runs."""
+    """A Nomad cluster whose servers are n1 to n3.
+
+    Each agent has its own PID namespace, so that one signal kills the agent and all its tasks.
+    """
     interface = "lo"
 
     def __init__(self, **server):
@@ -109,7 +113,7 @@ class Nomad:
 
 
 def starts(folder, count):
-    """The times at which the instances started, once there are so many."""
+    """Waits until `count` instances have started, and returns their start times."""
     harness.wait_for(lambda: len(os.listdir(folder)) >= count, f"{count} starts", CAP, 0.05)
     return sorted(file.stat().st_mtime for file in folder.iterdir())
 

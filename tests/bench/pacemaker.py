@@ -1,8 +1,8 @@
-"""How long until Pacemaker with Corosync has a killed node's service elsewhere, beside muster?
+"""Compares how soon Pacemaker with Corosync, and muster, move a service off a killed node.
 
-Three more hosts of a Lan, at their defaults or with a token of 1 s (to which Corosync adds 0.65 s for the third
-node), but without fencing: there is no device for it, and it would only add time. One clock for both systems: from
-the kill until GET /readyz is answered with 200 by a host that did not answer before.
+Pacemaker runs on three extra hosts of a Lan, with its defaults or with a token timeout of 1 s (Corosync adds 0.65
+s for the third node). Fencing is off, because there is no fencing device and it would only add time. Both systems
+are timed in the same way: from the kill until a host that did not answer before answers GET /readyz with 200.
 """
 import random
 import shutil
@@ -37,8 +37,8 @@ nodelist {{
 {nodes}}}
 """
 NODE = "  node {{\n    name: {name}\n    nodeid: {number}\n    ring0_addr: {address}\n  }}\n"
-# Sticky, so that each trial begins where the last one ended. Never on the designated controller, as muster's copies
-# are on no master: neither system has to elect.
+# The resource is sticky, so that each trial starts where the last one ended. It never runs on the designated
+# controller, just as muster's instances run on no master. Thus neither system needs an election.
 CIB = """<cib validate-with="pacemaker-3.0" admin_epoch="0" epoch="1" num_updates="0"><configuration>
   <crm_config><cluster_property_set id="cib-bootstrap-options">
     <nvpair id="fencing" name="stonith-enabled" value="false"/>
@@ -53,7 +53,7 @@ CIB = """<cib validate-with="pacemaker-3.0" admin_epoch="0" epoch="1" num_update
   </rule></rsc_location></constraints>
 </configuration><status/></cib>
 """
-# ocf:heartbeat:anything would charge Pacemaker with two login shells for each start.
+# A minimal resource agent. ocf:heartbeat:anything would cost Pacemaker two login shells for each start.
 AGENT = f"""#!/bin/sh
 daemon() {{ start-stop-daemon --quiet --pidfile /run/hello.pid "$@"; }}
 case $1 in
@@ -64,7 +64,7 @@ case $1 in
   *) exit 3 ;;
 esac
 """
-# Process 1 of a host, in the Lan's directory. $1: the host's name, $2: the service.
+# PID 1 of a host. It runs in the Lan's directory. $1 is the host's name, and $2 is the service's program.
 BOOT = """
 hostname "$1"
 for place in /run /dev/shm /var/lib/corosync /var/lib/pacemaker /usr/lib/ocf/resource.d; do
@@ -84,7 +84,7 @@ wait
 
 
 class Pacemaker:
-    """Its processes end with the Lan, and what they write is in mounts of their own."""
+    """A Pacemaker cluster. Its processes are killed when the Lan closes, and they write into private mounts."""
 
     def __init__(self, cluster, setting):
         for program in ("corosync", "pacemakerd", "crm_mon"):
@@ -123,10 +123,10 @@ class Pacemaker:
         return ElementTree.fromstring(done.stdout)
 
     def whole(self):
-        """True when one host serves, all are online and the designated controller has nothing left to do."""
+        """Returns True when one host serves, all hosts are online, and the designated controller is idle."""
         for name, process in self.processes.items():
             if process.poll() is not None:
-                raise harness.Broken(f"Pacemaker on {name} ended by itself\n{self.tail()}")
+                raise harness.Broken(f"Pacemaker on {name} exited unexpectedly\n{self.tail()}")
         if len(serving(self.cluster, HOSTS)) != 1:
             return False
         status = self.ask(HOSTS[0], "crm_mon")
@@ -148,17 +148,17 @@ def serving(cluster, names):
 
 
 def trial(cluster, names, period, context):
-    """Kills one of these hosts that serves; (its name, seconds until one more of the others does)."""
+    """Kills one of the hosts that serve. Returns (its name, seconds until an additional host serves)."""
     before = harness.wait_for(lambda: serving(cluster, names), "a host that serves", context=context)
     victim, spare = random.choice(before), [name for name in names if name not in before]
-    harness.pause(random.uniform(0, period))  # so that kills do not keep step with probes or the token
+    harness.pause(random.uniform(0, period))  # so that kills are not in phase with probes or the token
     at = cluster.kill_node(victim)[0]
     harness.wait_for(lambda: serving(cluster, spare), f"the service of {victim} elsewhere", LIMIT, 0.002, context)
     return victim, time.monotonic() - at
 
 
 def compare(bed, figures, trials, say):
-    """For each setting a Lan from bed(), where Pacemaker's turn comes after each of muster's."""
+    """Creates a Lan with bed() for each setting, and alternates between trials of muster and of Pacemaker."""
     trials = min(trials, MOST_TRIALS)
     for name, setting in SETTINGS.items():
         with bed() as cluster:

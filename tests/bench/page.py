@@ -1,4 +1,4 @@
-"""What does the page cost the agents and the binary? What it costs a browser is in page_browser.py."""
+"""Measures what the web UI costs the agents and the binary. page_browser.py measures what it costs a browser."""
 import contextlib
 import gzip
 import http.client
@@ -16,13 +16,13 @@ from idle import processor_seconds, resident_mib
 from made_up_cluster import page_files, ten_a_second
 
 VIEWERS = 60
-TOPICS = "agent,cluster,masters,nodes,workloads,alerts,silences,events"  # those of the overview
+TOPICS = "agent,cluster,masters,nodes,workloads,alerts,silences,events"  # the topics of the overview
 WATCH = 10.0  # seconds
 
 
 @contextlib.contextmanager
 def five_agents():
-    """n4 and n5 are workers. Three copies of a workload run."""
+    """Yields a cluster that runs three instances of a workload. n4 and n5 are workers."""
     with harness.Cluster(3, 2, label="page") as cluster:
         for node in cluster.nodes.values():
             node.config.write_text(cluster.config_text(node) + "failover: {flaps: 0}\n")
@@ -34,7 +34,7 @@ def five_agents():
 
 @contextlib.contextmanager
 def busy(cluster):
-    """A silence gets another comment ten times a second."""
+    """Changes the comment of a silence ten times a second."""
     address, numbers, refused = cluster.nodes[cluster.coordinator()].address, itertools.count(), []
 
     def change():
@@ -54,7 +54,7 @@ def busy(cluster):
 
 @contextlib.contextmanager
 def following(node, count):
-    """So many streams are read. Gives a list with the number of changes that each has had."""
+    """Reads `count` live streams. Yields a list with the number of changes that each stream has received."""
     changes = [0] * count
     with contextlib.ExitStack() as stack:
         selector = stack.enter_context(selectors.DefaultSelector())
@@ -82,10 +82,10 @@ def reads(cluster, coordinator):
 
 
 def watch(cluster, node):
-    """(percent of a core that `node` takes, reads a second at the coordinator)"""
+    """Returns (CPU use of `node` in percent of a core, reads per second at the coordinator)."""
     coordinator = cluster.coordinator()
     asked, used, began = reads(cluster, coordinator), processor_seconds(node.agent.pid), time.monotonic()
-    harness.pause(WATCH)  # what is measured is what happens in this time
+    harness.pause(WATCH)  # the measurement period
     used, took = processor_seconds(node.agent.pid) - used, time.monotonic() - began
     if cluster.coordinator() != coordinator:
         raise harness.Broken("another coordinator was elected meanwhile")
@@ -106,13 +106,13 @@ def viewers(figures, trials, _):
                 figures.add(f"streams: {count}; their agent", "% core", share, **aim)
                 figures.add(f"streams: {count}; events in each, at least", "1/s", fewest / WATCH)
                 figures.add(f"streams: {count}; reads at the coordinator", "1/s", asked[count])
-            # Who counts for 10 s may find a read or two more of the same subscription; a second one doubles them.
+            # In 10 s, the count for one subscription may vary by a read or two. A second subscription would double it.
             figures.add(f"reads for {VIEWERS} streams / for one", "times", asked[VIEWERS] / asked[1], median=1.1)
     with_many_agents(figures)
 
 
 def with_many_agents(figures):
-    """Another master follows the coordinator, at which the agents of muster-load are registered."""
+    """Measures a coordinator with the agents of muster-load registered, while another master subscribes to it."""
     with peers.Muster().start() as members:
         cluster, leader = members.cluster, members.members[members.settled()]
         other = next(node for node in cluster.masters() if node is not leader)
@@ -139,7 +139,7 @@ def size(figures, *_):
 
 
 def in_browser(mode):
-    """Imported late: other benches run without selenium."""
+    """Imports page_browser only when the mode runs, so that other benchmarks do not need selenium."""
     return lambda *given: getattr(importlib.import_module("page_browser"), mode)(*given)
 
 

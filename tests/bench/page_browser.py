@@ -1,4 +1,7 @@
-"""What does the page cost a browser, beside netdata's and with thousands of nodes, and how soon is a change shown?"""
+"""Measures what the web UI costs a browser, against netdata and with thousands of nodes.
+
+Also measures how soon a change is shown.
+"""
 import contextlib
 import json
 import statistics
@@ -15,23 +18,23 @@ FIRST_SECONDS = 8
 FRAME_MS = 1000 / 60
 WATCH = 5.0  # seconds of changes in each trial
 VIEWS = {"overview": ("", ".marks"), "nodes": ("nodes", "#nodes"), "workloads": ("workloads", "#workloads")}
-# What is there when a page stands: a mark for a node; the first of the plots.
-STANDS = {"page": ".chip", "netdata": ".netdata-container-with-legend canvas"}
-# Of netdata's figure, at most.
+# The element that shows that a page has loaded: a node's mark in muster, and the first plot in netdata.
+LOADED_SELECTORS = {"page": ".chip", "netdata": ".netdata-container-with-legend canvas"}
+# The targets: the highest ratio of muster's figure to netdata's.
 AIMS = {"bytes": 1 / 25, "first paint": 1, "main thread": 1 / 5, "heap": 1 / 3}
 
-# A message that is posted while a frame is made arrives when its style, layout and paint are done.
+# A message that is posted during a frame arrives after the frame's style, layout and paint are done.
 AFTER_FRAME = """const afterFrame = (then) => {
   const channel = new MessageChannel();
   channel.port1.onmessage = then;
   channel.port2.postMessage(0);
 };"""
-WHEN_IT_STANDS = """const looks = setInterval(() => {
+RECORD_LOAD_TIME = """const looks = setInterval(() => {
   if (!document.querySelector(%s)) return;
   window.stood = performance.now();
   clearInterval(looks);
 }, 20);"""
-# A change has arrived when the page's read of the stream gives it, and is drawn by the next frame that alters <main>.
+# A change has arrived when the page reads it from the stream. It is drawn by the next frame that alters <main>.
 TIMES = AFTER_FRAME + """
 const seen = window.seen = {frames: [], tasks: []};
 new PerformanceObserver((list) => seen.tasks.push(...list.getEntries().map((one) => one.duration)))
@@ -47,14 +50,14 @@ addEventListener("DOMContentLoaded", () => new MutationObserver(() => {
   const drawn = arrived.splice(0);
   afterFrame(() => seen.frames.push(...drawn.map((at) => performance.now() - at)));
 }).observe(document.querySelector("main"), {subtree: true, childList: true, attributes: true, characterData: true}));"""
-# Down in 120 frames, however long the page is: in a long list each has other rows.
+# Scrolls to the bottom in 120 frames, whatever the page's length. In a long list, each frame shows different rows.
 SCROLL = """const done = arguments[0];
 let frame = 0;
 (function step() {
   scrollTo(0, document.documentElement.scrollHeight * ++frame / 120);
   requestAnimationFrame(frame < 120 ? step : done);
 })();"""
-WHEN_IT_FAILS = AFTER_FRAME + """
+RECORD_FAILURE_TIME = AFTER_FRAME + """
 window.marked = 0;
 const watcher = new MutationObserver(() => {
   if (!document.querySelector('.chip.bad[href="#/nodes/n5"]')) return;
@@ -64,19 +67,19 @@ const watcher = new MutationObserver(() => {
 watcher.observe(document.querySelector("main"), {subtree: true, childList: true, attributes: true});"""
 
 
-def is_calm():
-    """Less than a tenth of the processors was used in half a second. A Chromium that starts takes two whole ones."""
+def is_machine_idle():
+    """Returns True if CPU use was below 10 % for half a second. Chromium uses two full cores while it starts."""
     load = Load()
-    harness.pause(0.5)  # what is measured is what happens in this time
+    harness.pause(0.5)  # the measurement period
     return load.percent() < 10
 
 
 class Bench(Browser):
-    """Only with `logs` does Chromium tell of each request, which takes it time and memory."""
+    """A browser for benchmarks. Only with `logs` does Chromium log each request, which costs time and memory."""
 
     def __init__(self, logs=False):
         self.driver = chromium("--window-size=1280,800", logs=logs)
-        harness.wait_for(is_calm, "Chromium to have started, on a machine that does nothing else", 60)
+        harness.wait_for(is_machine_idle, "Chromium to have started, on a machine that does nothing else", 60)
 
     def __enter__(self):
         return self
@@ -86,14 +89,14 @@ class Bench(Browser):
 
     @contextlib.contextmanager
     def cold(self, url, script=""):
-        """In a new tab, with nothing kept of an earlier visit. `script` runs before the page's own."""
+        """Opens the URL in a new tab, with an empty cache and storage. `script` runs before the page's scripts."""
         first = self.driver.current_window_handle
         self.driver.switch_to.new_window("tab")
         self.size(1280)
-        self.tell("Network.clearBrowserCache")
-        self.tell("Storage.clearDataForOrigin", origin="/".join(url.split("/")[:3]), storageTypes="all")
-        self.tell("Page.addScriptToEvaluateOnNewDocument", source=f"{{{script}}}")
-        self.tell("Performance.enable", timeDomain="threadTicks")
+        self.cdp("Network.clearBrowserCache")
+        self.cdp("Storage.clearDataForOrigin", origin="/".join(url.split("/")[:3]), storageTypes="all")
+        self.cdp("Page.addScriptToEvaluateOnNewDocument", source=f"{{{script}}}")
+        self.cdp("Performance.enable", timeDomain="threadTicks")
         self.driver.get(url)
         yield
         self.driver.close()
@@ -103,49 +106,50 @@ class Bench(Browser):
         harness.wait_for(lambda: self.run("return !!document.querySelector(arguments[0])", selector), selector, 30, 0.1)
 
     def until_second(self, second):
-        harness.pause(second - self.run("return performance.now()") / 1000)  # what happens until then is measured
+        harness.pause(second - self.run("return performance.now()") / 1000)  # the measurement period
 
     def metric(self, name):
-        return next(one["value"] for one in self.tell("Performance.getMetrics")["metrics"] if one["name"] == name)
+        return next(one["value"] for one in self.cdp("Performance.getMetrics")["metrics"] if one["name"] == name)
 
     def heap(self):
-        """In MB, of what is still in use."""
-        self.tell("HeapProfiler.collectGarbage")
-        return self.tell("Runtime.getHeapUsage")["usedSize"] / 1e6
+        """Returns the size of the heap after garbage collection, in MB."""
+        self.cdp("HeapProfiler.collectGarbage")
+        return self.cdp("Runtime.getHeapUsage")["usedSize"] / 1e6
 
     def traffic(self, url, since, until):
-        """(requests, bytes with headers) of those to `url` that began between two moments in Unix seconds."""
+        """Returns (count, bytes including headers) of the requests to `url` that started between two Unix times."""
         sizes = {}
         for line in self.driver.get_log("performance"):
             message = json.loads(line["message"])["message"]
-            method, said = message["method"], message["params"]
+            method, params = message["method"], message["params"]
             if method == "Network.requestWillBeSent":
-                if said["request"]["url"].startswith(url) and since <= said["wallTime"] <= until:
-                    sizes[said["requestId"]] = 0
-            elif said.get("requestId") not in sizes:
+                if params["request"]["url"].startswith(url) and since <= params["wallTime"] <= until:
+                    sizes[params["requestId"]] = 0
+            elif params.get("requestId") not in sizes:
                 continue
             elif method == "Network.responseReceived":
-                sizes[said["requestId"]] += said["response"]["encodedDataLength"]
+                sizes[params["requestId"]] += params["response"]["encodedDataLength"]
             elif method == "Network.dataReceived":  # a stream never finishes, and its last part may not be counted yet
-                sizes[said["requestId"]] += said["encodedDataLength"] or said["dataLength"]
+                sizes[params["requestId"]] += params["encodedDataLength"] or params["dataLength"]
             elif method == "Network.loadingFinished":
-                sizes[said["requestId"]] = said["encodedDataLength"]
+                sizes[params["requestId"]] = params["encodedDataLength"]
         return len(sizes), sum(sizes.values())
 
 
 def visit(browser, who, url):
-    """{figure: (unit, value)}"""
+    """Loads the page and returns {figure: (unit, value)}."""
     began = time.time()
-    with browser.cold(f"{url}/", WHEN_IT_STANDS % json.dumps(STANDS[who])):
+    with browser.cold(f"{url}/", RECORD_LOAD_TIME % json.dumps(LOADED_SELECTORS[who])):
         browser.until_second(FIRST_SECONDS)
         thread = browser.metric("TaskDuration")
-        stood = browser.wait(lambda: browser.run("return window.stood"), f"{who} to stand", 60)
+        stood = browser.wait(lambda: browser.run("return window.stood"), f"{who} to load", 60)
         origin = browser.run("return performance.timeOrigin")
         painted = browser.run("return performance.getEntriesByName('first-paint')[0].startTime")
-        # The icon may be asked for a moment after that, and the page asks for nothing else later: all of it counts.
+        # muster's page may request its icon just after it has loaded. It requests nothing else later, so all of its
+        # traffic counts.
         requests, size = browser.traffic(url, began, time.time() if who == "page" else (origin + stood) / 1000)
         return {"bytes": ("KB", size / 1000), "requests": ("", requests), "first paint": ("ms", painted),
-                "stands after": ("ms", stood), "main thread": ("s", thread), "heap": ("MB", browser.heap())}
+                "loaded after": ("ms", stood), "main thread": ("s", thread), "heap": ("MB", browser.heap())}
 
 
 def load(figures, trials, _):
@@ -171,7 +175,10 @@ def load(figures, trials, _):
 
 
 def many(figures, trials, say):
-    """Chromium tells only of tasks of more than 50 ms, so that the longest is 0 where there is none."""
+    """Measures each view with 1,000 and 5,000 nodes.
+
+    Chromium reports only tasks longer than 50 ms. If there is none, the longest task counts as 0.
+    """
     with Bench() as browser:
         for count in (1000, 5000):
             with MadeUpCluster(count) as cluster, changing(cluster):
@@ -181,7 +188,7 @@ def many(figures, trials, say):
                         browser.drawn()
                         tasks = {"loading": browser.run("seen.frames.length = 0; return seen.tasks.splice(0)")}
                         used = browser.metric("TaskDuration")
-                        harness.pause(WATCH)  # what is measured is what happens in this time
+                        harness.pause(WATCH)  # the measurement period
                         used = browser.metric("TaskDuration") - used
                         frames, tasks["changing"] = browser.run("return [seen.frames.splice(0), seen.tasks.splice(0)]")
                         browser.driver.execute_async_script(SCROLL)
@@ -192,13 +199,16 @@ def many(figures, trials, say):
                     say(f"many: {count} nodes, {view}: tasks over 50 ms {tasks}")
                     for took in frames:
                         figures.add(f"{count:,}, {view}: change -> frame", "ms", took, median=FRAME_MS)
-                    figures.add(f"{count:,}, {view}: processor for each", "ms", 1000 * used / len(frames))
+                    figures.add(f"{count:,}, {view}: CPU per change", "ms", 1000 * used / len(frames))
                     longest = max(sum(tasks.values(), [0]))
                     figures.add(f"{count:,}, {view}: longest task over 50", "ms", longest, max=50)
 
 
 def hour(figures, trials, say):
-    """`trials`: minutes, after a first one. Each has 20 s of each view, and ends in the overview."""
+    """Measures heap growth over `trials` minutes, after one minute of warm-up.
+
+    Each minute shows every view for 20 s, and ends with the overview.
+    """
     minutes = trials or 60
     with MadeUpCluster(5000) as cluster, changing(cluster), Bench() as browser, browser.cold(f"{cluster.url}/"):
         heaps, began = [], time.monotonic()
@@ -206,7 +216,7 @@ def hour(figures, trials, say):
             for third, (place, selector) in enumerate(reversed(VIEWS.values()), 1):
                 browser.go(f"#/{place}")
                 browser.has(selector)
-                harness.pause(began + 60 * minute + 20 * third - time.monotonic())  # what happens meanwhile counts
+                harness.pause(began + 60 * minute + 20 * third - time.monotonic())  # the measurement period
             browser.live()
             heaps.append(browser.heap())
             say(f"hour: {heaps[-1]:.3f} MB, {browser.metric('Nodes'):.0f} DOM nodes after {minute + 1} min")
@@ -216,11 +226,14 @@ def hour(figures, trials, say):
 
 
 def until_marked(cluster, browser):
-    """Milliseconds from the time in the event to the end of the frame. Both go by this machine's clock."""
+    """Returns the milliseconds from the node-failed event to the end of the frame that shows it.
+
+    Both times come from this machine's clock.
+    """
     browser.has('.chip.good[href="#/nodes/n5"]')
-    harness.pause(1)  # so that no limit on the rate holds anything back for the sake of its return
+    harness.pause(1)  # so that no rate limit, triggered by the return of n5, delays the next update
     since = cluster.last_event()
-    browser.run(WHEN_IT_FAILS)
+    browser.run(RECORD_FAILURE_TIME)
     cluster.kill_node("n5")
     marked = harness.wait_for(lambda: browser.run("return window.marked"), "the mark of n5 to change", 15, 0.5)
     failed = cluster.wait_event("node-failed", since, "node/n5")

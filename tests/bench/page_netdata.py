@@ -1,4 +1,4 @@
-"""How is Debian's netdata run beside the page? From a directory of its own, on a loopback that leads nowhere."""
+"""Runs Debian's netdata for comparison with the web UI, in a temporary directory and with only loopback."""
 import contextlib
 import json
 import os
@@ -13,7 +13,7 @@ from peers import BOUND
 
 PORT = 19999
 URL = f"http://127.0.0.1:{PORT}"
-# Its directory of plugins is empty: the scripts there ask clouds and container engines what this machine is.
+# The plugin directory is empty, because netdata's scripts query clouds and container engines about this machine.
 SETTINGS = """[global]
 run as user = root
 [directories]

@@ -1,4 +1,4 @@
-"""Patroni on etcd beside muster, at their defaults: six more hosts of a Lan."""
+"""Runs Patroni and etcd with default settings on six extra hosts of a Lan, for comparison with muster."""
 import json
 import os
 import shutil
@@ -11,7 +11,10 @@ MEMBERS, STORE = ("p1", "p2", "p3"), ("e1", "e2", "e3")
 
 
 class Patroni:
-    """Its processes end with the Lan. `directory_of(name)`: where a member of etcd keeps its data."""
+    """Three Patroni members and three etcd members. Their processes are killed when the Lan closes.
+
+    `directory_of(name)` returns the directory in which an etcd member stores its data.
+    """
 
     def __init__(self, cluster, directory, directory_of):
         if not shutil.which("patroni") or not shutil.which("etcd"):
@@ -45,7 +48,7 @@ class Patroni:
                 "--initial-cluster", ",".join(f"{one}=http://{self.at[one]}:2380" for one in STORE)]
 
     def start(self, *names):
-        """Those that do not run."""
+        """Starts those of the named members that are not running."""
         for name in names:
             if name in self.processes and self.processes[name].poll() is None:
                 continue
@@ -69,10 +72,10 @@ class Patroni:
     def store_leader(self):
         for name in STORE:
             try:
-                said = json.loads(harness.request(self.at[name], "POST", "/v3/maintenance/status", "{}", port=2379,
-                                                  timeout=0.2).body)
+                status = json.loads(harness.request(self.at[name], "POST", "/v3/maintenance/status", "{}", port=2379,
+                                                    timeout=0.2).body)
             except OSError:
                 continue
-            if said.get("leader") == said["header"]["member_id"]:
+            if status.get("leader") == status["header"]["member_id"]:
                 return name
         return None

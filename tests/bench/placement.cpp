@@ -1,4 +1,5 @@
-// How long does the coordinator plan? `./run bench placement`; one core, no IO.
+// Measures how long the coordinator takes to plan, on one core and without IO.
+// Run it with `./run bench placement`.
 #include "failover/placement.h"
 
 #include <algorithm>
@@ -19,7 +20,8 @@ void commit(ClusterState& state, CommandBody body) {
   CHECK(apply(state, state.index + 1, Command{std::move(body), {}, {}}));
 }
 
-// Three zones. A fifth of the workloads wants a label that half of the nodes have, a third a port.
+// Builds a cluster with three zones. A fifth of the workloads require a label that half of the
+// nodes have, and a third require a port.
 ClusterState cluster(unsigned nodes, unsigned workloads) {
   ClusterState state;
   for (unsigned i = 0; i < nodes; ++i) {
@@ -42,11 +44,11 @@ ClusterState cluster(unsigned nodes, unsigned workloads) {
   return state;
 }
 
-double milliseconds_of(Planner& planner, const ClusterState& state, Plan& made) {
+double milliseconds_of(Planner& planner, const ClusterState& state, Plan& plan_result) {
   const std::clock_t begun = std::clock();
   Plan decided = planner.plan(state, {});
   const double took = 1000.0 * static_cast<double>(std::clock() - begun) / CLOCKS_PER_SEC;
-  made = std::move(decided);
+  plan_result = std::move(decided);
   return took;
 }
 
@@ -54,22 +56,23 @@ constexpr std::array kCases{"from nothing", "by a new coordinator", "with nothin
                             "after a node's failure"};
 using Times = std::array<double, kCases.size()>;
 
-// One planner, as a coordinator has it; but for the second case.
+// Times each of kCases. The first case has its own planner. The others share one, as on a
+// coordinator.
 Times trial(ClusterState state, unsigned number) {
   Times times{};
-  Plan made;
-  times[0] = milliseconds_of(*std::make_unique<Planner>(), state, made);
-  for (CommandBody& body : made.commands) commit(state, std::move(body));
+  Plan plan_result;
+  times[0] = milliseconds_of(*std::make_unique<Planner>(), state, plan_result);
+  for (CommandBody& body : plan_result.commands) commit(state, std::move(body));
   CHECK(state.placements.size() == state.workloads.size());
   state.placements.edit_if([](const Placement&) { return true; },
-                           [](Placement& copy) { copy.status.phase = Phase::Ready; });
+                           [](Placement& placement) { placement.status.phase = Phase::Ready; });
   Planner planner;
-  times[1] = milliseconds_of(planner, state, made);
-  times[2] = milliseconds_of(planner, state, made);
-  CHECK(made.commands.empty());
+  times[1] = milliseconds_of(planner, state, plan_result);
+  times[2] = milliseconds_of(planner, state, plan_result);
+  CHECK(plan_result.commands.empty());
   commit(state, NodeFailed{"node-" + std::to_string(number), ""});
-  times[3] = milliseconds_of(planner, state, made);
-  CHECK(!made.commands.empty());
+  times[3] = milliseconds_of(planner, state, plan_result);
+  CHECK(!plan_result.commands.empty());
   return times;
 }
 
@@ -78,7 +81,7 @@ double median(std::vector<double> values) {
   return values[values.size() / 2];
 }
 
-// The two sizes take turns, so that both meet the same machine.
+// Alternates between the two sizes, so that both run under the same load of the machine.
 void bench() {
   constexpr unsigned kTrials = 51;
   const ClusterState small = cluster(100, 1'000);
@@ -93,8 +96,8 @@ void bench() {
       ratios.at(i).push_back(ten.at(i) / one.at(i));
     }
   }
-  std::printf("ms of processor for a plan, medians of %u; nodes x workloads\n%-24s%14s%16s%8s\n",
-              kTrials, "", "100 x 1,000", "1,000 x 10,000", "ratio");
+  std::printf("ms of CPU for a plan, medians of %u; nodes x workloads\n%-24s%14s%16s%8s\n", kTrials,
+              "", "100 x 1,000", "1,000 x 10,000", "ratio");
   for (std::size_t i = 0; i < kCases.size(); ++i) {
     std::printf("%-24s%14.3f%16.3f%8.1f\n", kCases.at(i), median(of_small.at(i)),
                 median(of_large.at(i)), median(ratios.at(i)));

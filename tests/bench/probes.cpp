@@ -1,7 +1,8 @@
-// What do thousands of HTTP probes cost one agent?
+// Measures what thousands of HTTP probes cost one agent.
 //
-// bench_probes [COPIES [SECONDS]]: so many copies that run already, 2,500, with two probes each
-// every 10 s, through the production core and prober, against a server of its own on loopback.
+// Usage: bench_probes [INSTANCES [SECONDS]]. INSTANCES (default 2,500) running instances have two
+// probes each, with a period of 10 s. The probes go through the production core and prober to a
+// server that this program starts on loopback.
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -34,7 +35,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kPeriod = 10s;
-constexpr Duration kSettle = 12s;  // every copy has been asked twice
+constexpr Duration kSettle = 12s;  // by then, both probes of every instance have run
 constexpr Duration kLate = 50ms;
 
 double cpu_seconds() {
@@ -54,7 +55,7 @@ double resident_mib() {
   return static_cast<double>(resident * ::sysconf(_SC_PAGESIZE)) / (1 << 20);
 }
 
-// Answers every request with 200, for ever.
+// Answers every request with 200, forever.
 [[noreturn]] void serve(int listener) {
   constexpr std::string_view kOk =
       "HTTP/1.1 200 OK\r\nContent-Length: 3\r\nConnection: close\r\n\r\nok\n";
@@ -102,14 +103,14 @@ Server start_server() {
   return {child, ntohs(at.sin_port)};
 }
 
-std::vector<RecoveredInstance> running(int copies, std::uint16_t port) {
+std::vector<RecoveredInstance> running(int instances, std::uint16_t port) {
   ProbeSpec probe;
   probe.kind = ProbeKind::Http;
   probe.host = "127.0.0.1";
   probe.port = port;
   probe.period = kPeriod;
   probe.timeout = 1s;
-  std::vector<RecoveredInstance> all(static_cast<std::size_t>(copies));
+  std::vector<RecoveredInstance> all(static_cast<std::size_t>(instances));
   for (std::size_t at = 0; at < all.size(); ++at) {
     all[at].running = true;
     all[at].age = 100s;
@@ -124,34 +125,35 @@ std::vector<RecoveredInstance> running(int copies, std::uint16_t port) {
 
 class Probing {
  public:
-  Probing(int copies, std::uint16_t port)
-      : supervisor_("bench", "n1", "127.0.0.1", wall_, rng_, running(copies, port), control_now()) {
+  Probing(int instances, std::uint16_t port)
+      : supervisor_("bench", "n1", "127.0.0.1", wall_, rng_, running(instances, port),
+                    control_now()) {
     carry_out();
   }
 
-  // Prints what the next seconds cost, once all have settled.
-  void measure(Duration seconds_long) {
+  // Waits for kSettle, and then prints the cost of the following period.
+  void measure(Duration period) {
     io_.run_for(kSettle);
     results_.clear();
     worst_ = Duration::zero();
     late_ = 0;
     const double before = cpu_seconds();
-    io_.run_for(seconds_long);
+    io_.run_for(period);
     std::printf(
         "%.2f %% of a core\n%.1f MiB resident\n%.1f ms late at worst\n%ld later than %lld ms\n",
-        (cpu_seconds() - before) / seconds(seconds_long) * 100, resident_mib(),
-        seconds(worst_) * 1000, late_, static_cast<long long>(kLate / 1ms));
+        (cpu_seconds() - before) / seconds(period) * 100, resident_mib(), seconds(worst_) * 1000,
+        late_, static_cast<long long>(kLate / 1ms));
     for (const auto& [result, count] : results_) std::printf("%ld %s\n", count, result.c_str());
   }
 
  private:
   void carry_out() {
     for (const InstanceEffect& effect : supervisor_.take_effects()) {
-      const auto* check = get_if<RunProbe>(&effect);
-      if (check == nullptr) continue;
-      prober_.run({check->probe}, [this, instance = check->instance, role = check->role,
-                                   probe = check->probe,
-                                   id = check->id](const health::ProbeResult& found) {
+      const auto* run_probe = get_if<RunProbe>(&effect);
+      if (run_probe == nullptr) continue;
+      prober_.run({run_probe->probe}, [this, instance = run_probe->instance, role = run_probe->role,
+                                       probe = run_probe->probe,
+                                       id = run_probe->id](const health::ProbeResult& found) {
         auto [result, text] = health::for_workload(probe, found);
         asio::post(io_, [this, event = ProbeEnded{instance, role, id, result, std::move(text)}] {
           ++results_[std::string(to_text(event.result))];
@@ -185,11 +187,11 @@ class Probing {
 }  // namespace muster::agent
 
 int main(int argc, char** argv) {
-  const int copies = argc > 1 ? std::atoi(argv[1]) : 2500;
+  const int instances = argc > 1 ? std::atoi(argv[1]) : 2500;
   const int seconds = argc > 2 ? std::atoi(argv[2]) : 60;
-  if (copies < 0 || seconds <= 0) return 2;
+  if (instances < 0 || seconds <= 0) return 2;
   const auto server = muster::agent::start_server();
-  muster::agent::Probing(copies, server.port).measure(std::chrono::seconds(seconds));
+  muster::agent::Probing(instances, server.port).measure(std::chrono::seconds(seconds));
   ::kill(server.process, SIGKILL);
   return 0;
 }

@@ -58,16 +58,16 @@ UNIT = "[Service]\nExecStart=/opt/program /opt/hello\nRestart=always\n"
 @dataclasses.dataclass(frozen=True)
 class Fault:
     name: str
-    aim: float  # muster's seconds without service
+    aim: float  # target for muster's seconds without service
     node_dies: bool = True
     replacement: str = ""  # a case of PROGRAM
 
 
 @dataclasses.dataclass(frozen=True)
 class Service:
-    """A deployed service. `targets`: by the name of a figure, the addresses and ports of which one must answer."""
+    """A deployed service. `targets` maps a figure's name to addresses and ports, of which one must answer."""
     targets: dict[str, list[tuple[str, int]]]
-    strike: Callable[[Fault], float]  # returns the moment of the fault, by time.monotonic()
+    strike: Callable[[Fault], float]  # injects the fault and returns its time.monotonic()
     verify: Callable[[Fault], None] = lambda _: None  # raises if the trial did not go as planned
 
 
@@ -82,7 +82,7 @@ class Workers:
         self.targets = [(network.hosts[name].address, PORT) for name in WORKERS]
 
     def instance(self) -> tuple[str, int]:
-        """Its host and its process id."""
+        """Returns the host and the process id of the only instance."""
         servers = {process for process in harness.pids() if self.is_server(process)}
         found = [(name, pid) for name in WORKERS for pid in servers.intersection(self.network.hosts[name].pids())]
         if len(found) != 1:
@@ -92,7 +92,7 @@ class Workers:
     def is_server(self, pid: int) -> bool:
         try:
             return os.path.samefile(f"/proc/{pid}/exe", self.network.hello)
-        except (FileNotFoundError, ProcessLookupError, PermissionError):  # ended, a kernel thread, or not ours
+        except (FileNotFoundError, ProcessLookupError, PermissionError):  # exited, a kernel thread, or not ours
             return False
 
     def strike(self, fault: Fault) -> float:
@@ -130,7 +130,7 @@ def on_muster() -> Iterator[Service]:
 
 
 class NomadOnLan(nomad.Nomad):
-    """The Lan has no route to any other network."""
+    """Nomad on a Lan, which has no route to any other network."""
     interface = "eth0"
 
     def __init__(self, network: lan.Lan) -> None:
@@ -145,7 +145,7 @@ class NomadOnLan(nomad.Nomad):
         return str(self.ask("GET", "/v1/agent/self")["stats"]["raft"]["term"])
 
     def run_service(self, command: Sequence[str]) -> None:
-        """Nomad has no default period and timeout for a check, so the check gets muster's."""
+        """Nomad's checks have no default period and timeout, so this check gets muster's defaults."""
         check = {"Type": "http", "Path": "/readyz", "Interval": 10 * 10**9, "Timeout": 10**9}
         task = {"Name": "web", "Driver": "raw_exec", "Env": {"MUSTER_NODE": "${node.unique.name}"},
                 "Config": {"command": command[0], "args": command[1:]}}
@@ -165,7 +165,7 @@ def on_nomad() -> Iterator[Service]:
         term = peer.term()
 
         def verify(fault: Fault) -> None:
-            """A new leader waits five minutes for a node's heartbeat, which would be measured instead."""
+            """Rejects a trial with an election, because a new leader waits five minutes for a node's heartbeat."""
             if peer.term() != term:
                 raise harness.Broken(f"{fault.name}: Nomad had an election during the trial. Is the machine busy?")
             workers.verify(fault)
@@ -196,7 +196,7 @@ def on_systemd() -> Iterator[Service]:
 
 
 def served_at(clients: Sequence[Client], since: float) -> float | None:
-    """The earliest success after `since` with which one of the clients began IN_A_ROW of them."""
+    """Returns the earliest time after `since` at which a client began IN_A_ROW successful requests."""
     found = []
     for client in clients:
         results = [(at, served) for at, served in list(client.results) if at > since]
@@ -206,7 +206,7 @@ def served_at(clients: Sequence[Client], since: float) -> float | None:
 
 
 def trial(service: Service, fault: Fault) -> dict[str, float | None]:
-    """The seconds without service by the name of a figure. None: not served within LIMIT."""
+    """Returns the seconds without service for each figure name, or None if not served within LIMIT."""
     with contextlib.ExitStack() as stack:
         clients = {name: [stack.enter_context(Client(http_attempt(*target))) for target in targets]
                    for name, targets in service.targets.items()}
@@ -216,7 +216,7 @@ def trial(service: Service, fault: Fault) -> dict[str, float | None]:
         harness.wait_for(lambda: all_served(0), "the first requests to succeed", LIMIT, 0.1)
         peers.steady(GOOD_RUN + random.random())  # at any point between two heartbeats
         began = service.strike(fault)
-        # A response that was on its way belongs to the time before the fault.
+        # A response that was already in flight belongs to the time before the fault.
         struck = harness.wait_for(lambda: all(not one.results[-1][1] for some in clients.values() for one in some)
                                   and time.monotonic(), "the requests to fail")
         harness.wait_for(lambda: all_served(struck) or time.monotonic() > began + LIMIT, "the trial", 2 * LIMIT, 0.25)

@@ -1,4 +1,4 @@
-"""How long do roll-outs, autoscalers and jobs take, what do schedules cost, and how even is a rebalance?"""
+"""Measures the duration of rollouts, autoscaling and jobs, the cost of schedules, and the result of a rebalance."""
 import contextlib
 import json
 import math
@@ -19,12 +19,12 @@ Say = Callable[[str], None]
 Json = dict[str, Any]
 
 AT_ONCE = 10  # workloads whose load doubles in one round; jobs in one minute
-TARGET = 100  # requests a second for one copy
-FILE_MAX = 1000  # workloads
+TARGET = 100  # requests per second for one instance
+FILE_MAX = 1000  # workloads per request
 
 
 def started(label: str, workers: int) -> harness.Cluster:
-    """Three masters that take no workloads, so that they do a master's work alone."""
+    """Starts a cluster whose three masters run no workloads, so that they do only a master's work."""
     cluster = harness.Cluster(3, workers, label=label)
     for node in cluster.masters():
         node.config.write_text(cluster.config_text(node) + "allow_workloads: false\n")
@@ -42,7 +42,7 @@ def apply_all(cluster: harness.Cluster, specs: list[Json]) -> None:
 
 
 def roll(cluster: harness.Cluster, kill_after: float | None = None) -> float | None:
-    """Seconds from rollout-began to rollout-done. None: it was done before the coordinator died."""
+    """Returns the seconds from rollout-began to rollout-done, or None if the rollout ended before the kill."""
     since, victim, killed_at = cluster.last_event(), cluster.coordinator(), 0.0
     cluster.apply(cluster.spec(replicas=4, port="auto", env={"VERSION": str(since)}, liveness=None,
                                update={"maxSurge": 1, "minReady": "300ms"}, service={"drain": "0s"}))
@@ -56,7 +56,7 @@ def roll(cluster: harness.Cluster, kill_after: float | None = None) -> float | N
 
 
 def election(figures: Figures, trials: int, say: Say) -> None:
-    """In each turn one roll-out is left alone, and in the next the coordinator dies at a random moment."""
+    """Compares an undisturbed rollout with a rollout in which the coordinator is killed at a random time."""
     with started("roll", 3) as cluster:
         cluster.apply(cluster.spec(replicas=4, port="auto", liveness=None, service={"drain": "0s"}))
         cluster.wait_whole()
@@ -67,13 +67,16 @@ def election(figures: Figures, trials: int, say: Say) -> None:
                 moment = random.uniform(0, alone)
                 disturbed = roll(cluster, moment)
             say(f"election: {alone:.2f} s; {disturbed:.2f} s with a kill after {moment:.2f} s")
-            figures.add("a roll-out of four copies", "s", alone)
+            figures.add("a rollout of four instances", "s", alone)
             figures.add("the same, the coordinator is killed", "s", disturbed)
             figures.add("longer by", "s", disturbed - alone, p99=1.5)
 
 
 class Load:
-    """Requests that the ready copies of a workload share. They are only counted, in the file that each serves."""
+    """Simulated requests, shared among the ready instances of a workload.
+
+    No request is sent. Only the counter in the metrics file that each instance serves is increased.
+    """
 
     def __init__(self, name: str, directory: pathlib.Path, doubles_at: float) -> None:
         self.name, self.directory, self.doubles_at = name, directory, doubles_at
@@ -87,20 +90,24 @@ class Load:
                 "readiness": {"tcpSocket": {}, "periodSeconds": 0.5},
                 "scale": {"min": 2, "max": 20, "metrics": [{"metric": "requests_total", "target": TARGET}]}}
 
-    def share(self, copies: list[Json]) -> None:
+    def share(self, instances: list[Json]) -> None:
         now = time.time()
         requests = 2 * TARGET * (now - self.until + max(0, now - max(self.until, self.doubles_at)))
         self.until = now
-        ready = [one["instance"] for one in copies if one["phase"] == "ready"]
-        for copy in ready:
-            self.counted[copy] = self.counted.get(copy, 0) + requests / len(ready)
-            fresh = self.directory / str(copy) / "fresh"
-            fresh.write_text(f"requests_total {self.counted[copy]:.0f}\n")
+        ready = [one["instance"] for one in instances if one["phase"] == "ready"]
+        for instance in ready:
+            self.counted[instance] = self.counted.get(instance, 0) + requests / len(ready)
+            fresh = self.directory / str(instance) / "fresh"
+            fresh.write_text(f"requests_total {self.counted[instance]:.0f}\n")
             fresh.replace(fresh.with_name("metrics"))
 
 
 def double(figures: Figures, cluster: harness.Cluster, names: list[str]) -> None:
-    """Each has two copies at their target for 15 s and a random part of the 5 s between two samples."""
+    """Doubles the load of each workload, and measures how soon new instances are placed.
+
+    Each workload first runs two instances at their target for 15 s, plus a random part of the 5 s sampling
+    interval.
+    """
     loads = [Load(name, cluster.directory, math.inf) for name in names]
     apply_all(cluster, [load.spec() for load in loads])
     cluster.wait_whole()
@@ -114,15 +121,15 @@ def double(figures: Figures, cluster: harness.Cluster, names: list[str]) -> None
         for load in loads:
             load.share(workloads[load.name]["instances"])
         return all(len(workloads[name]["instances"]) >= 4 for name in names)
-    cluster.wait_for(all_have_four, "four copies of each", 90, 0.05)
+    cluster.wait_for(all_have_four, "four instances of each", 90, 0.05)
     placed = [event for event in cluster.events(since) if event["kind"] == "placed"]
     for load in loads:
         after = [event["at_ms"] / 1000 - load.doubles_at for event in placed if f" of {load.name} on " in event["text"]]
         if after[0] < 0:
-            raise harness.Broken(f"{load.name} got a copy {-after[0]:.1f} s before its load doubled")
-        figures.add("load doubles -> a new copy is placed", "s", after[0], max=10)
+            raise harness.Broken(f"{load.name} got an instance {-after[0]:.1f} s before its load doubled")
+        figures.add("load doubles -> a new instance is placed", "s", after[0], max=10)
         figures.add("load doubles -> twice as many are placed", "s", after[1], max=10)
-        figures.add("copies placed, where 2 are needed", "copies", len(after))
+        figures.add("instances placed, where 2 are needed", "instances", len(after))
 
 
 def scale(figures: Figures, trials: int, _: Say) -> None:
@@ -133,7 +140,7 @@ def scale(figures: Figures, trials: int, _: Say) -> None:
 
 @contextlib.contextmanager
 def private_cron(directory: pathlib.Path, lines: list[str]) -> Iterator[None]:
-    """Debian's cron, to which these lines are the only crontab, with a /run of its own."""
+    """Runs Debian's cron with a private /run, and with these lines as its only crontab."""
     if os.geteuid() != 0:
         raise harness.Broken("cron needs root")
     crontab = directory / "crontab"
@@ -150,7 +157,7 @@ def private_cron(directory: pathlib.Path, lines: list[str]) -> Iterator[None]:
 
 
 def cron(figures: Figures, trials: int, _: Say) -> None:
-    """Both run the same shell command in the same minutes, which writes down when it ran."""
+    """muster and cron run the same shell command in the same minutes. The command records its start time."""
     with started("cron", 2) as cluster:
         files = {who: cluster.directory / f"{who}.stamps" for who in ("muster", "cron")}
         commands = {who: f"/bin/date +%s.%N >> {file}" for who, file in files.items()}
@@ -160,7 +167,7 @@ def cron(figures: Figures, trials: int, _: Say) -> None:
                                  "job": {"schedule": "* * * * *"}} for i in range(AT_ONCE)])
             first = int(time.time() + 2) // 60 + 1
             minutes = range(first, first + math.ceil(trials / AT_ONCE))
-            harness.pause(60 * minutes[-1] + 15 - time.time())  # what is measured is what happens in this time
+            harness.pause(60 * minutes[-1] + 15 - time.time())  # the measurement period
         p99 = {}
         for who, file in files.items():
             stamps = [float(word) for word in file.read_text().split()] if file.exists() else []
@@ -175,7 +182,7 @@ def cron(figures: Figures, trials: int, _: Say) -> None:
 
 
 def schedules(figures: Figures, _: int, say: Say) -> None:
-    """Daily jobs: none due, for a minute; spread evenly over the day, for two."""
+    """Measures the CPU cost of daily jobs: for one minute with none due, and for two with jobs spread over the day."""
     for count, spread in ((0, False), (1000, False), (10_000, False), (10_000, True)):
         with started("daily", 2) as cluster:
             far = (time.gmtime().tm_hour + 6) * 60
@@ -187,18 +194,18 @@ def schedules(figures: Figures, _: int, say: Say) -> None:
             coordinator, since, watch = cluster.coordinator(), cluster.last_event(), 120 if spread else 60
             pid = cluster.nodes[coordinator].agent.pid
             before = processor_seconds(pid)
-            harness.pause(watch)  # what is measured is what happens in this time
+            harness.pause(watch)  # the measurement period
             used = processor_seconds(pid) - before
             kinds = [event["kind"] for event in cluster.events(since)]
             if "coordinator-elected" in kinds or ("run-began" in kinds) != spread:
                 raise harness.Broken(f"with {count} schedules there were the events {sorted(set(kinds))}")
-            say(f"schedules: {count}, {kinds.count('run-began')} runs, {used:.2f} s of processor in {watch} s")
+            say(f"schedules: {count}, {kinds.count('run-began')} runs, {used:.2f} s of CPU in {watch} s")
             figures.add(f"coordinator, {count:,} schedules, {'spread' if spread else 'none due'}", "% core",
                         100 * used / watch, max=1)
 
 
 def shares(cluster: harness.Cluster) -> list[float]:
-    """Of each node, in percent: that of processors or of memory, whichever is higher."""
+    """Returns each node's reserved share of CPU or of memory, whichever is higher, in percent."""
     return [max(100 * node["reserved"][what] / node["capacity"][what] for what in ("cpu_millis", "memory_bytes"))
             for node in cluster.node_records().values()]
 
@@ -213,26 +220,26 @@ def moves_of_rebalance(cluster: harness.Cluster) -> int:
 
 
 def rebalance(figures: Figures, trials: int, _: Say) -> None:
-    """Each turn has other workloads: 20 of 2 to 8 copies, which reserve 2 to 10 % of a node."""
+    """Each turn has different workloads: 20 with 2 to 8 instances each, which reserve 2 to 10 % of a node."""
     for turn in range(math.ceil(trials / 5)):
-        dice = random.Random(turn)
+        rng = random.Random(turn)
         with harness.Cluster(3, 8, label="even") as cluster:
             for node in cluster.nodes.values():
                 node.config.write_text(cluster.config_text(node) + "resources: {cpu: 10, memory: 10000MiB}\n")
             cluster.start(*list(cluster.nodes)[:10])
             cluster.wait_for(lambda: len(cluster.node_records()) == 10, "ten nodes", 30, 0.05)
-            specs = [{"name": f"app{i}", "replicas": dice.randint(2, 8), "command": ["/bin/sleep", "1h"],
-                      "resources": {"cpu": f"{dice.randint(200, 1000)}m", "memory": f"{dice.randint(200, 1000)}MiB"}}
+            specs = [{"name": f"app{i}", "replicas": rng.randint(2, 8), "command": ["/bin/sleep", "1h"],
+                      "resources": {"cpu": f"{rng.randint(200, 1000)}m", "memory": f"{rng.randint(200, 1000)}MiB"}}
                      for i in range(20)]
             apply_all(cluster, specs)
-            cluster.wait_for(lambda: all(cluster.settled(one["name"]) for one in specs), "all copies", 60, 0.2)
+            cluster.wait_for(lambda: all(cluster.settled(one["name"]) for one in specs), "all instances", 60, 0.2)
             cluster.start().wait_whole()
             before = shares(cluster)
             figures.add("shares differ before a rebalance", "points", max(before) - min(before))
-            figures.add("moved", "copies", moves_of_rebalance(cluster))
+            figures.add("moved", "instances", moves_of_rebalance(cluster))
             after = shares(cluster)
             figures.add("shares differ after it", "points", max(after) - min(after), max=10)
-            figures.add("moved by a second call", "copies", moves_of_rebalance(cluster), max=0)
+            figures.add("moved by a second call", "instances", moves_of_rebalance(cluster), max=0)
 
 
 MODES = {"election": election, "scale": scale, "cron": cron, "schedules": schedules, "rebalance": rebalance}

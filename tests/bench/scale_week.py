@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""How does an operator's week scale? Simulates whole agents at several sizes and draws docs/week-scale.svg.
+"""Simulates an operator's week with complete agents at several cluster sizes, and draws docs/week-scale.svg.
 
-Every size is one `muster-sim --mode week --nodes N --json`. Events are the same on every machine, times are not.
+Each size is one run of `muster-sim --mode week --nodes N --json`. Event counts are the same on every machine, but
+times are not.
 """
 import argparse
 import json
@@ -18,12 +19,12 @@ NODES = (32, 100, 320, 1000)
 PLOT = """
 set terminal svg size 900,900 dynamic font 'sans-serif,13' background '#ffffff'
 set output '{svg}'
-set multiplot layout 3,1 title 'A week of N whole agents, ten copies each (simulated)'
+set multiplot layout 3,1 title 'A week of N agents with ten instances each (simulated)'
 set logscale xy
 set grid
 set key left top
 set xtics (32, 100, 320, 1000, 3200)
-set ylabel 'processor, ms'
+set ylabel 'CPU, ms'
 plot '{data}' using 1:2 with linespoints lw 2 title 'the busiest master, for each node', \\
      '' using 1:3 with linespoints lw 2 title 'another agent'
 set ylabel 'messages and timers'
@@ -60,7 +61,7 @@ def row(week: Week) -> list[float]:
 def compare(small: Week, large: Week) -> None:
     few, many = small["nodes"], large["nodes"]
     print(f"from {few} to {many} agents N log N grows {many * math.log(many) / (few * math.log(few)):.1f} times")
-    print(f"{'act':28}{'virtual seconds':>16}{'processor of the master':>26}{'times':>7}")
+    print(f"{'act':28}{'virtual seconds':>16}{'CPU of the master':>26}{'times':>7}")
     for one, other in zip(small["acts"], large["acts"]):
         was, now = one["master_cpu_seconds"], other["master_cpu_seconds"]
         print(f"{one['name']:28}{one['seconds']:8.2f}{other['seconds']:8.2f}{was:17.3f}{now:9.3f}{now / was:7.1f}")
@@ -74,11 +75,11 @@ def main() -> None:
     parser.add_argument("--svg", type=pathlib.Path, default=ROOT / "docs/week-scale.svg")
     arguments = parser.parse_args()
     weeks = []
-    print("agents; then of a master for each node, and of an agent: processor in ms, events, heap in KiB")
+    print("agents; then of a master for each node, and of an agent: CPU in ms, events, heap in KiB")
     for nodes in arguments.nodes:
         weeks.append(measure(arguments.binaries.resolve(), nodes))
         print(*(f"{value:9.1f}" for value in row(weeks[-1])), flush=True)
-    if len(weeks) > 1:  # with the size that is nearest to a tenth
+    if len(weeks) > 1:  # compare the largest size with the size that is nearest to a tenth of it
         compare(min(weeks[:-1], key=lambda week: abs(week["nodes"] - weeks[-1]["nodes"] / 10)), weeks[-1])
     if arguments.json:
         arguments.json.write_text(json.dumps(weeks, indent=1) + "\n")

@@ -1,7 +1,7 @@
-"""When does a copy run? It writes that down itself: stamps.py DIRECTORY.
+"""A workload that records when it runs. Usage: stamps.py DIRECTORY.
 
-Its file has two readings of CLOCK_BOOTTIME: its start, and the last moment at which it ran. So there is an end
-also of one that is killed. It ignores SIGTERM, as the worst of copies would.
+Its file has two readings of CLOCK_BOOTTIME: the start, and the last moment at which the process ran. So the end
+is known even if the process is killed. It ignores SIGTERM, as a badly behaved instance would.
 """
 import os
 import signal

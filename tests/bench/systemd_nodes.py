@@ -1,4 +1,4 @@
-"""Two nodes with a real systemd (tests/systemd/bed.sh), to measure on: n1 is the master, n2 runs the copies."""
+"""Two nodes with a real systemd (tests/systemd/bed.sh) for benchmarks. n1 is the master, and n2 runs the instances."""
 import contextlib
 import ctypes
 import json
@@ -26,9 +26,9 @@ def enter_network(file):
 
 
 def put(disk, path, text=None):
-    """Onto the disk of a node that is off: the text, else this machine's file."""
+    """Writes `text`, or else this machine's file at `path`, to the disk of a node that is powered off."""
     path = pathlib.Path(path)
-    place = str(path.parent.resolve() / path.name)[1:]  # /lib is a link
+    place = str(path.parent.resolve() / path.name)[1:]  # /lib is a symbolic link
     (disk / place).parent.mkdir(parents=True, exist_ok=True)
     if text is not None:
         (disk / place).write_text(text)
@@ -37,10 +37,12 @@ def put(disk, path, text=None):
 
 
 def install_podman(disk):
-    """This machine's. An overlay does not stack on a node's own, hence vfs."""
+    """Installs this machine's podman. It uses vfs storage, because an overlay cannot be stacked on the node's
+    overlay.
+    """
     programs = [shutil.which(name) for name in ("busybox", "podman", "conmon", "runc")]
     if not all(programs):
-        raise harness.Broken("containers take podman, runc and busybox-static")
+        raise harness.Broken("containers need podman, runc and busybox-static")
     for program in programs[1:]:
         bed.Bed.copy_libraries(program, disk)
     for path in (*programs, "/etc/containers/policy.json",
@@ -68,23 +70,23 @@ class SystemdNodes:
 
     @staticmethod
     def ask(path):
-        """The coordinator."""
+        """Sends a GET request to the coordinator and returns the JSON response."""
         answer = harness.request("10.77.0.1", "GET", path, timeout=30)
         if answer.status != 200:
             raise harness.Broken(f"{path}: {answer.status} {answer.body}")
         return json.loads(answer.body)
 
     def ready(self, count):
-        """Waits for so many copies. {instance: (workload, process id)}"""
+        """Waits until `count` instances are ready. Returns {instance: (workload, process id)}."""
         def all_there():
-            found = {copy["instance"]: (workload["name"], copy["pid"])
+            found = {one["instance"]: (workload["name"], one["pid"])
                      for workload in self.ask("/v1/workloads")["workloads"]
-                     for copy in workload["instances"] if copy["phase"] == "ready"}
+                     for one in workload["instances"] if one["phase"] == "ready"}
             return len(found) == count and found
-        return wait_for(all_there, f"{count} copies to be ready", 240, 0.5)
+        return wait_for(all_there, f"{count} instances to be ready", 240, 0.5)
 
     def kill(self, pid):
-        """Without a program in between, whose start would be measured."""
+        """Kills the process directly, because the start of a helper program would be included in the measurement."""
         process = os.open(self.proc / str(pid), os.O_DIRECTORY)
         try:
             signal.pidfd_send_signal(process, signal.SIGKILL)
@@ -92,14 +94,14 @@ class SystemdNodes:
             os.close(process)
 
     def await_end(self, workload, pid):
-        """Until the coordinator says so. It is asked again and again: who waits for news hears it 10 ms later."""
-        wait_for(lambda: all(copy["pid"] != pid for copy in self.ask(f"/v1/workloads/{workload}")["instances"]),
+        """Polls until the coordinator reports the exit. A long poll would return 10 ms later."""
+        wait_for(lambda: all(one["pid"] != pid for one in self.ask(f"/v1/workloads/{workload}")["instances"]),
                  f"the end of {workload}", 30, 0.001)
 
 
 @contextlib.contextmanager
 def empty_disks() -> Iterator[pathlib.Path]:
-    """Yields the disk of n2. No node runs at first, and all are removed at the end."""
+    """Yields the disk of n2. No node runs at first, and all nodes are removed at the end."""
     if os.geteuid() != 0:
         raise harness.Broken("only root can boot nodes with systemd")
     bed.Bed.bed("wipe")
@@ -123,7 +125,7 @@ def network_of(node: str) -> Iterator[None]:
 
 @contextlib.contextmanager
 def booted(podman=False):
-    """Meanwhile this thread is in the network of n1."""
+    """Boots both nodes and starts their agents. Inside the context, this thread is in the network namespace of n1."""
     with empty_disks() as disk:
         for i in (1, 2):
             bed.Bed.install(bed.Bed.directory / f"n{i}/upper", i)

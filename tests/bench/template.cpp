@@ -1,5 +1,5 @@
-// How long does a template with so many copies take? Prints the milliseconds of each of 100 turns,
-// from the list of services to the text, for ./run bench config.
+// Measures the rendering of a template with the given number of instances, for ./run bench config.
+// Prints the milliseconds of each of 100 turns, from the list of services to the text.
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
@@ -19,7 +19,7 @@ int main(int argc, char** argv) {
   }
   const auto list = discovery::Directory(discovery::StoredServices{services}, {}).list();
   const configuration::Sources sources{
-      {}, {}, [&](const std::string& name) { return configuration::ready_copies(list, name); }};
+      {}, {}, [&](const std::string& name) { return configuration::ready_instances(list, name); }};
   for (int turn = 0; turn < 100; ++turn) {
     const auto began = std::chrono::steady_clock::now();
     const Result<std::string> made = configuration::render_template(

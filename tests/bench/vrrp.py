@@ -1,4 +1,4 @@
-"""How does keepalived hold an address beside muster? Two more hosts of a Lan, an advertisement a second."""
+"""Runs keepalived on two extra hosts of a Lan, with one advertisement a second, for comparison with muster."""
 import shutil
 import signal
 import subprocess
@@ -7,7 +7,7 @@ import cluster as harness
 import lan
 
 ADDRESS = f"{lan.NETWORK}70"
-# Equals, of which neither takes the address back: each trial begins where the last one ended.
+# Both hosts have the same priority and do not preempt, so each trial starts where the last one ended.
 CONFIGURATION = f"""vrrp_instance bench {{
   state BACKUP
   nopreempt
@@ -23,7 +23,7 @@ CONFIGURATION = f"""vrrp_instance bench {{
 
 
 class Keepalived:
-    """Its processes end with the Lan."""
+    """keepalived on the hosts k1 and k2. Its processes are killed when the Lan closes."""
     address = ADDRESS
 
     def __init__(self, cluster):
@@ -39,7 +39,7 @@ class Keepalived:
         self.start("k2")
 
     def start(self, name):
-        """Unless it runs; returns when it stands by."""
+        """Starts keepalived unless it is running, and waits until it is in the BACKUP state."""
         directory = self.cluster.directory
         log = directory / f"{name}.log"
         if name not in self.processes or self.processes[name].poll() is not None:

@@ -1,4 +1,4 @@
-"""When is all that an agent has said in its log? A thread writes it, a moment later."""
+"""Reads an agent's log after its journal thread, which writes with a short delay, has caught up."""
 import contextlib
 import pathlib
 import re
@@ -7,11 +7,11 @@ from system import Failure, wait_for
 
 
 def await_journal(agent):
-    """Until that thread of the agent (a Popen, or None) has no work."""
+    """Waits until the journal thread of the agent is idle. `agent` is a Popen or None."""
     def writes():
         threads = pathlib.Path(f"/proc/{agent.pid}/task").glob("*/stat")
         return any(re.search(r"\(muster-journal\) [RD]", one.read_text()) for one in threads)
-    with contextlib.suppress(Failure):  # a frozen one looks busy
+    with contextlib.suppress(Failure):  # the thread of a frozen agent looks busy
         wait_for(lambda: agent is None or agent.poll() is not None or not writes(), "the journal", 2, 0.002)
 
 

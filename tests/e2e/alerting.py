@@ -1,4 +1,4 @@
-"""What do the tests of alerting share? A cluster that measures every second, and ways to make it alarmed."""
+"""Shared code of the alerting tests: a cluster that samples metrics every second, and ways to fire alerts."""
 import datetime
 import json
 import pathlib
@@ -16,13 +16,13 @@ QUICK = {"group_wait": "100ms", "group_interval": "200ms"}
 
 
 def stamp(seconds: float) -> str:
-    """So many seconds from now, as RFC 3339."""
+    """Returns the time `seconds` from now, in RFC 3339 format."""
     return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=seconds)).isoformat()
 
 
 def certificate(directory: pathlib.Path, name: str, days: int = 30,
                 names: str = "IP:127.0.0.1") -> tuple[pathlib.Path, pathlib.Path]:
-    """A self-signed one and its key."""
+    """Creates a self-signed certificate. Returns the paths of the certificate and its key."""
     pem, key = directory / f"{name}.pem", directory / f"{name}.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                     "-subj", f"/CN={name}", "-addext", f"subjectAltName={names}", "-days", str(days),
@@ -40,7 +40,7 @@ def serving(pem: pathlib.Path, key: pathlib.Path, clients: pathlib.Path | None =
 
 
 def measuring_cluster(masters: int, workers: int, interval: str = "1s") -> harness.Cluster:
-    """Not started yet. Each node shows the files *.prom of its directory."""
+    """Returns a cluster that is not started yet. Each node exports the *.prom files in its directory as metrics."""
     cluster = harness.Cluster(masters=masters, workers=workers, label="alerting")
     for node in cluster.nodes.values():
         with open(node.config, "a", encoding="utf-8") as config:
@@ -50,14 +50,14 @@ def measuring_cluster(masters: int, workers: int, interval: str = "1s") -> harne
 
 
 def show(node: harness.Node, text: str) -> None:
-    """From now on the node has these lines on /metrics."""
+    """Makes the node serve these lines on /metrics, in place of those of the previous call."""
     draft = node.directory / "values.new"
     draft.write_text(text + "\n")
     draft.rename(node.directory / "values.prom")
 
 
 class AlertingCase(unittest.TestCase):
-    """A cluster for the class; for each test a receiver, a directory and no alert."""
+    """The tests of a class share a cluster. Each test gets a new receiver and directory, and starts without alerts."""
     MASTERS, WORKERS = 1, 1
 
     @classmethod
@@ -72,11 +72,11 @@ class AlertingCase(unittest.TestCase):
         self.addCleanup(self.receiver.close)
         self.files = pathlib.Path(tempfile.mkdtemp(prefix="muster-alerting-"))
         self.addCleanup(shutil.rmtree, self.files)
-        self.addCleanup(self.calm)
+        self.addCleanup(self.reset_alerting)
 
-    def calm(self):
+    def reset_alerting(self):
         self.cluster.start().wait_whole(30, workloads=False)
-        self.wait(lambda: self.ask("DELETE", "/v1/alerts/document").status == 200, "the document to go")
+        self.wait(lambda: self.ask("DELETE", "/v1/alerts/document").status == 200, "the configuration's removal")
         for node in self.cluster.nodes.values():
             show(node, "")
         self.post(*[one["labels"] for one in self.listed() if one["source"] == "outside"], ends=-1)
@@ -93,7 +93,7 @@ class AlertingCase(unittest.TestCase):
         return self.cluster.wait_for(condition, what, timeout, 0.02)
 
     def ask(self, method, path, body=None):
-        """Through a node that is no master."""
+        """Sends an API request to a worker."""
         text = body if body is None or isinstance(body, str) else json.dumps(body)
         return harness.request(self.cluster.nodes[self.worker].address, method, path, text and text.encode(),
                                timeout=10)
@@ -118,7 +118,7 @@ class AlertingCase(unittest.TestCase):
             "receivers": receivers, **more}))
 
     def post(self, *alerts, ends=600, **annotations):
-        """Alerts with these labels begin, as Prometheus says it; with a negative `ends` they are over."""
+        """Posts alerts with these labels, as Prometheus does. A negative `ends` resolves them."""
         answer = self.ask("POST", API + "/alerts", [
             {"labels": labels, "annotations": annotations, "endsAt": stamp(ends)} for labels in alerts])
         self.assertEqual(answer.status, 200, answer.body)
@@ -127,23 +127,23 @@ class AlertingCase(unittest.TestCase):
         alerts = self.cluster.get("/v1/alerts", self.cluster.coordinator())["alerts"]
         return [one for one in alerts if name in (None, one["labels"].get("alertname"))]
 
-    def told(self, name, status="firing", since=0.0, **labels):
+    def wait_alert(self, name, status="firing", since=0.0, **labels):
         return self.wait(lambda: self.receiver.alerts(name, status, since, **labels),
-                         f"{name} {labels} to be told as {status}")[0][1]
+                         f"{name} {labels} to be notified as {status}")[0][1]
 
     def came(self, path, count=1):
-        """The last of so many requests."""
+        """Waits until the receiver has `count` requests at `path`, and returns request number `count`."""
         self.wait(lambda: len(self.receiver.at(path)) >= count, f"request {count} at {path}")
         return self.receiver.at(path)[count - 1]
 
     def drain(self):
-        """Whatever was due for the receiver "hook" has come when this returns."""
+        """Waits until the receiver "hook" has all notifications that were due."""
         self.marks = getattr(self, "marks", 0) + 1
         mark = {"alertname": f"Mark{self.marks}"}
         self.post(mark)
-        self.told(mark["alertname"])
+        self.wait_alert(mark["alertname"])
         self.post(mark, ends=-1)
-        self.told(mark["alertname"], "resolved")
+        self.wait_alert(mark["alertname"], "resolved")
 
     def metric(self, series, node=None):
         address = self.cluster.nodes[node or self.cluster.coordinator()].address

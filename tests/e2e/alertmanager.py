@@ -1,4 +1,4 @@
-"""What does a real Alertmanager make of it? Debian's, on loopback."""
+"""Runs a real Alertmanager (Debian's package) on loopback, to compare muster with."""
 import json
 import pathlib
 import subprocess
@@ -8,7 +8,7 @@ from prometheus import free_port
 
 
 class Alertmanager:
-    """With this configuration, in `directory`; `more`: further arguments. Use it as a context manager."""
+    """A context manager that runs Alertmanager with its files in `directory`. `more` are extra arguments."""
 
     def __init__(self, directory: pathlib.Path, configuration: dict[str, object], *more: str):
         self.address, self.port = "127.0.0.1", free_port("127.0.0.1")

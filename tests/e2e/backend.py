@@ -1,8 +1,9 @@
-"""A service that says who it is and what it was asked: python3 -I backend.py
+"""A test service that answers with its identity and the request that it received: python3 -I backend.py
 
-At MUSTER_ADDRESS:MUSTER_PORT. HTTP/1.1 with kept connections; a WebSocket at /ws and datagrams get the name of its
-node. POST /hang is noted in BACKEND_NOTES and never answered. /unready and /ready set what /readyz says.
-The body of /download/N comes N seconds after its headers.
+It listens on MUSTER_ADDRESS:MUSTER_PORT and speaks HTTP/1.1 with keep-alive. It answers UDP datagrams, and
+WebSocket messages at /ws, with the name of its node. POST /hang is recorded in the file BACKEND_NOTES and never
+answered. /unready and /ready set the status of /readyz. The body of /download/N comes N seconds after the
+headers.
 """
 import base64
 import hashlib
@@ -74,11 +75,11 @@ class Server(http.server.ThreadingHTTPServer):
     address_family = socket.AF_INET6 if ":" in PLACE[0] else socket.AF_INET
     request_queue_size = 128
 
-    def server_bind(self):  # without asking DNS for its own name
+    def server_bind(self):  # skips the DNS lookup of the server's own name
         self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.socket.bind(PLACE)
 
-    def handle_error(self, *_):  # clients are cut off on purpose
+    def handle_error(self, *_):  # tests disconnect clients on purpose
         pass
 
 

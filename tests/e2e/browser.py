@@ -1,4 +1,4 @@
-"""How do tests and benchmarks look at the page? In Debian's Chromium, which asks only the hosts it is sent to."""
+"""Opens the web UI in Debian's Chromium, for tests and benchmarks. Chromium contacts only the hosts it is given."""
 import json
 import os
 import pathlib
@@ -13,12 +13,12 @@ from system import ROOT, Failure, wait_for
 AXE = ROOT / "build/axe/node_modules/axe-core/axe.min.js"
 WORDS = ("--headless=new", "--disable-background-networking", "--disable-component-update", "--disable-sync",
          "--no-proxy-server", "--disable-dev-shm-usage")
-# Loopback is written in numbers; no name leads anywhere unless a test says so.
+# Loopback is addressed by IP. No host name resolves unless a test maps it.
 NO_NAMES = "MAP * ~NOTFOUND, EXCLUDE 127.*"
 
 
 def chromium(*words, names="", logs=False):
-    """`names`: such as "MAP shop.example 10.0.0.1"."""
+    """Starts Chromium. `names` holds host resolver rules, such as "MAP shop.example 10.0.0.1"."""
     options = webdriver.ChromeOptions()
     rules = ", ".join(filter(None, (names, NO_NAMES)))
     for word in (*WORDS, f"--host-resolver-rules={rules}", *words, *["--no-sandbox"] * (os.geteuid() == 0)):
@@ -40,17 +40,17 @@ class Browser:
     def run(self, script, *arguments):
         return self.driver.execute_script(script, *arguments)
 
-    def tell(self, command, **parameters):
+    def cdp(self, command, **parameters):
         return self.driver.execute_cdp_cmd(command, parameters)
 
     def size(self, width, height=800):
-        self.tell("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
+        self.cdp("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=False)
 
     def scheme(self, name):
-        self.tell("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": name}])
+        self.cdp("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": name}])
 
     def open(self, url):
-        """Anew, also where only what follows the # differs."""
+        """Loads the URL from scratch, even if it differs from the current URL only after the #."""
         self.driver.get("about:blank")
         self.driver.get(url)
 
@@ -105,7 +105,7 @@ class Browser:
         self.drawn()
 
     def asked(self):
-        """Every request so far, as the protocol of Chromium's tools has it: url, method, headers."""
+        """Returns all HTTP requests so far, in the format of the DevTools protocol: url, method, headers."""
         for line in self.driver.get_log("performance"):
             message = json.loads(line["message"])["message"]
             if message["method"] == "Network.requestWillBeSent":
@@ -113,12 +113,12 @@ class Browser:
         return [one for one in self.requests if one["url"].startswith("http")]
 
     def complaints(self):
-        """Of scripts and of the policy, since the last call; not of requests that failed."""
+        """Returns the script and Content Security Policy errors since the last call, but no failed requests."""
         return [line["message"] for line in self.driver.get_log("browser")
                 if line["level"] == "SEVERE" and line["source"] != "network"]
 
     def barriers(self):
-        """What axe-core finds against WCAG 2.1 A and AA."""
+        """Returns the violations of WCAG 2.1 A and AA that axe-core finds."""
         if not self.run("return !!window.axe"):
             self.run(AXE.read_text())
         return self.driver.execute_async_script("""
@@ -128,7 +128,7 @@ class Browser:
                      problem => [String(problem)]).then(arguments[0])""")
 
     def picture(self, binary, name):
-        """Into `screenshots` beside the binary."""
+        """Saves a screenshot in the folder `screenshots` next to the binary."""
         folder = pathlib.Path(binary).parent / "screenshots"
         folder.mkdir(exist_ok=True)
         width = self.run("return innerWidth")

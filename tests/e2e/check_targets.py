@@ -42,10 +42,10 @@ HEAD = b"HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\n\r\n"
 
 
 class Script(socketserver.StreamRequestHandler):
-    """Runs the method that its server names."""
+    """Serves a connection with the method that `server.script` names."""
 
     def handle(self):
-        with contextlib.suppress(OSError):  # a probe hangs up when it has seen enough
+        with contextlib.suppress(OSError):  # a probe disconnects when it has read enough
             getattr(self, self.server.script)()
 
     def talk(self, *replies):
@@ -108,7 +108,7 @@ class Script(socketserver.StreamRequestHandler):
 
 
 class Targets(contextlib.ExitStack):
-    """`ca` has signed their certificates, for the address and for shop.test."""
+    """Runs all the servers. `ca` is the CA file for their certificates, which name the address and shop.test."""
 
     def __init__(self, address):
         super().__init__()
@@ -137,7 +137,7 @@ class Targets(contextlib.ExitStack):
             f"http://{self.address}:{WEB}{path}"
 
     def requests(self):
-        """How many nginx has answered."""
+        """Returns the number of requests that nginx has served."""
         return int(harness.request(self.address, "GET", "/count", port=WEB, timeout=10).body.split()[9])
 
     def openssl(self, *words, check=True):
@@ -192,7 +192,7 @@ class Targets(contextlib.ExitStack):
         harness.wait_for(lambda: dig(self.address, "shop.test", port=DNS).answer, "unbound to answer")
 
     def start_grpc(self):
-        """Without TLS and with it. The service `web` is serving."""
+        """Starts two gRPC servers, one plain and one with TLS. Their service `web` reports SERVING."""
         (self.directory / "web").write_text("1")
         for port, files in ((GRPC, ()), (GRPC_TLS, ("good.key", "good.pem"))):
             self.enter_context(running("/usr/bin/python3", "-I", harness.ROOT / "tests/e2e/grpc_health.py", ".", *files,
@@ -211,12 +211,12 @@ class Targets(contextlib.ExitStack):
         self.callback(server.closing.set)
 
     def secrets(self):
-        """nginx also answers requests that are meant for a proxy."""
+        """Returns the secrets for passing_probes(). nginx also acts as the proxy."""
         return {**SECRETS, "proxy": f"http://ann:s3cret@{self.address}:{WEB}",
                 "client": "".join((self.directory / f"client.{part}").read_text() for part in ("pem", "key"))}
 
     def passing_probes(self):
-        """Together they have every key of every kind. Needs start_grpc(), and secrets()."""
+        """Returns probes that together use every key of every probe kind. They need start_grpc() and secrets()."""
         host, times = {"host": self.address}, {"warnResponseTime": "8s", "maxResponseTime": "9s", "ipFamily": "ipv4"}
         tls = {"verifyCertificate": True, "caFile": self.ca, "serverName": "shop.test", "warnDays": 30, "failDays": 7,
                "clientCertificate": {"secret": "client"}, **times}

@@ -11,12 +11,12 @@ PLUGINS = "/usr/lib/nagios/plugins"
 
 
 def documents(checks):
-    """`checks`: {name: keys}"""
+    """Returns a YAML file with one document for each check. `checks` is {name: keys}."""
     return "\n---\n".join(json.dumps({"kind": "Check", "name": name, **keys}) for name, keys in checks.items())
 
 
 def samples(text):
-    """{metric: [(labels, value)]} of a scrape."""
+    """Parses a Prometheus scrape into {metric: [(labels, value)]}."""
     found = {}
     for name, labels, value in re.findall(r"(?m)^(\w+)(?:\{(.*)\})? (\S+)$", text):
         found.setdefault(name, []).append((dict(re.findall(r'(\w+)="((?:[^"\\]|\\.)*)"', labels)), float(value)))
@@ -25,7 +25,7 @@ def samples(text):
 
 @contextlib.contextmanager
 def fake_systemd(cluster):
-    """Agents that start meanwhile use it. cron.service is active, dead.service is not."""
+    """Agents that start in the with block use a fake systemd: cron.service is active, dead.service is not."""
     with subprocess.Popen([cluster.binary.with_name("made-up-systemd")], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           text=True) as systemd:
         environment = {**cluster.environment(), "DBUS_SYSTEM_BUS_ADDRESS": systemd.stdout.readline().strip()}
@@ -34,7 +34,7 @@ def fake_systemd(cluster):
 
 
 class Checking(Configuring):
-    """For a TestCase with self.cluster."""
+    """A mixin for a TestCase that has self.cluster."""
 
     def apply_checks(self, checks, *options, **common):
         text = documents({name: {**common, **keys} for name, keys in checks.items()})
@@ -59,7 +59,7 @@ class Checking(Configuring):
         return self.wait(reached, f"check {name} to be {state} {text}", 20)
 
     def results(self, timeout=30):
-        """All checks, as soon as each has a result."""
+        """Waits until every check has a result, and returns all checks."""
         def complete():
             found = self.checks()
             return all(one["has_result"] for one in found.values()) and found

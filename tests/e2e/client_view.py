@@ -1,4 +1,4 @@
-"""A cluster with a load balancer, a service that fails in ways that its probe does not show, and its clients."""
+"""A cluster with a load balancer, a service whose failures its probe does not detect, and clients of that service."""
 import collections
 import http.client
 import itertools
@@ -23,7 +23,7 @@ Request = collections.namedtuple("Request", "sent path status seconds instance")
 
 
 class Clients(Background):
-    """Sends requests at a fixed rate, whether the earlier ones were answered or not. The paths take turns."""
+    """Sends requests at a fixed rate, without waiting for earlier answers. Cycles through `paths`."""
 
     def __init__(self, address, port, host, rate=50, paths=("/",)):
         self.target, self.host, self.rate, self.paths, self.requests = (address, port), host, rate, paths, []
@@ -57,7 +57,7 @@ class Clients(Background):
 @unittest.skipUnless(lan.possible() and shutil.which("haproxy") and shutil.which("nft"),
                      "it takes root, haproxy and nftables")
 class ClientViewCase(Configuring, unittest.TestCase):
-    """Three masters and three workers. Each test has a cluster of its own, with default settings."""
+    """Each test gets its own cluster of three masters and three workers, with default settings."""
 
     def setUp(self):
         self.prepare()
@@ -83,7 +83,7 @@ class ClientViewCase(Configuring, unittest.TestCase):
                                    timeout=120)
 
     def deploy(self, name="shop", **keys):
-        """Returns its instances by node."""
+        """Applies the workload and waits until it is ready. Returns {node: instance ID}."""
         spec = self.spec(name, **keys)
         done = self.release(spec)
         self.assertEqual(done.returncode, 0, done.stderr)
@@ -102,7 +102,7 @@ class ClientViewCase(Configuring, unittest.TestCase):
         return {one["node"]: one["instance"] for one in self.cluster.instances(name) if one["phase"] == "ready"}
 
     def clients(self, name="shop", floating=False, **options):
-        """Returns when they have been answered for a while."""
+        """Starts clients, and returns them after about four seconds of requests."""
         target = (FLOATING_IP, PORT) if floating else (self.cluster.nodes[BALANCER].address, BALANCER_PORT)
         self.wait(lambda: (probe := Clients(*target, name), probe.ask("/"), probe.requests[0].instance)[-1], "a route")
         clients = self.enterContext(Clients(*target, name, **options))
@@ -115,12 +115,12 @@ class ClientViewCase(Configuring, unittest.TestCase):
         self.wait(lambda: len(observers()) >= 4, "other nodes to probe it")
 
     def behave(self, who, behaviour):
-        """Returns the moment."""
+        """Sets the behaviour of the instance with the ID `who`, or of "all". Returns the monotonic time."""
         self.write("behaviour", behaviour).rename(self.here / str(who))
         return time.monotonic()
 
     def problems(self):
-        """As one text. The election of the first coordinator is a note, and no problem."""
+        """Returns the critical problems and warnings as one string. The first election is only a note."""
         return " | ".join(f"{one['title']}: {one['cause']}" for one in self.cluster.get("/v1/problems")["problems"]
                           if one["severity"] in ("critical", "warning"))
 
@@ -141,7 +141,7 @@ class ClientViewCase(Configuring, unittest.TestCase):
         self.during(seconds, lambda: self.assertEqual((self.taken_out(name), self.ready(name)), ([], before)))
 
     def assert_outlier_is_taken_out(self, behaviour, words):
-        """Returns the instance."""
+        """Returns the ID of the instance that was made to misbehave."""
         bad = self.deploy()["n5"]
         clients = self.clients()
         began = self.behave(bad, behaviour)

@@ -1,4 +1,4 @@
-"""What do tests of configuration share? Words of the command line, and a workload that says what it has read."""
+"""Shared code of the configuration tests: wrappers for CLI commands, and a workload that logs what it has read."""
 import json
 import pathlib
 import tempfile
@@ -7,7 +7,7 @@ import unittest
 import cluster as harness
 import shared
 
-# Notes `start` and `hup` with what its file `conf` has; a file with "die" in it ends it.
+# Logs `start` and `hup` to $NOTES, with the content of its file `conf`. Exits if that file contains "die".
 READER = """
 say() { text=$(cat "$(MUSTER_FILES)/conf"); echo "$MUSTER_NODE $MUSTER_INSTANCE_ID $$ $1" $text >> "$NOTES"
         case $text in *die*) exit 3;; esac; }
@@ -29,7 +29,7 @@ def variables(pid):
 
 
 class Configuring:
-    """Of a TestCase with self.cluster."""
+    """A mixin for a TestCase that has self.cluster."""
 
     def prepare(self):
         self.here = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-sets-")))
@@ -42,7 +42,7 @@ class Configuring:
         return self.cluster.muster(*words, node=node or next(n.name for n in self.cluster.nodes.values() if n.alive()))
 
     def muster(self, *words, status=0, node=None):
-        """What it prints; of a failure, what it complains of."""
+        """Runs a command and asserts its exit status. Returns stdout, or stderr if `status` is not 0."""
         done = self.run_muster(*words, node=node)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stderr if status else done.stdout
@@ -66,8 +66,8 @@ class Configuring:
     def start(self, spec):
         self.cluster.apply(spec)
         workload = json.loads(spec)
-        self.wait(lambda: self.cluster.settled(workload["name"]), "its copies to be ready")
-        # Without a probe, a reader is ready before its first line has run.
+        self.wait(lambda: self.cluster.settled(workload["name"]), "its instances to be ready")
+        # A READER instance without a probe is ready before its script has run its first line.
         if READER in workload.get("command", ()) and str(self.notes) in spec:
             self.wait(lambda: self.have_read(workload["name"]), "its instances to read their file")
 
@@ -76,7 +76,7 @@ class Configuring:
         return all(str(one["instance"]) in started for one in self.cluster.instances(name) if not one["lost"])
 
     def noted(self, what=None, text=None):
-        """(node, instance, pid, what, text) of each line that readers have written."""
+        """Returns (node, instance, pid, what, text) for each line that READER instances have logged."""
         lines = [(*line.split(" ", 4), "")[:5] for line in self.notes.read_text().splitlines()]
         return [line for line in lines if what in (None, line[3]) and text in (None, line[4])]
 
@@ -91,7 +91,7 @@ class Configuring:
 
 
 class SharedCase(Configuring, shared.ClusterCase):
-    """On the shared cluster, which it leaves without sets, secrets and keys."""
+    """A test on the shared cluster. Afterwards it deletes all config sets and secrets, and the keys under conf/."""
 
     def setUp(self):
         super().setUp()

@@ -8,7 +8,7 @@ PORT = 8500
 
 
 class Writable(harness.Cluster):
-    """Every agent takes writes at its Consul port, except those in `read_only`."""
+    """Every agent accepts writes on its Consul port, except the agents in `read_only`."""
     read_only = ()
 
     def config_text(self, node, **changes):
@@ -33,7 +33,7 @@ class Client:
         return self.json("PUT", "kv/" + key, value)
 
     def get(self, key):
-        """Its entry, with the value decoded."""
+        """Returns the entry of the key, with the value decoded."""
         entry, = self.json("GET", "kv/" + key)
         return {**entry, "Value": base64.b64decode(entry["Value"] or "")}
 

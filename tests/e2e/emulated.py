@@ -1,6 +1,7 @@
-"""Does an agent for another architecture run and restart a workload? emulated.py PROGRAM; `./run test-arm64`.
+"""Tests that an agent built for another architecture runs and restarts a workload: emulated.py PROGRAM
 
-PROGRAM runs muster under qemu-user. There the agent cannot start itself as a helper, so it records no output.
+`./run test-arm64` calls this script. PROGRAM runs muster under qemu-user. There the agent cannot start its own
+binary as a helper, so it does not record the output of workloads.
 """
 import os
 import signal

@@ -1,7 +1,7 @@
-"""A podman for tests: its REST socket, behind which containers are plain processes.
+"""A fake podman for tests. It serves podman's REST socket and runs containers as plain processes.
 
-It answers as podman 4.3 does, as far as muster asks. A container is there as long as this object,
-also while nobody listens on the socket: so it is with podman's service.
+It answers like podman 4.3, for the requests that muster sends. A container exists as long as the FakePodman
+object, even while the socket is closed. Real containers outlive podman's service in the same way.
 """
 import base64
 import http.server
@@ -38,10 +38,10 @@ class Container:
         self.status, self.code, self.process, self.pumps = "created", 0, None, []
 
     def initialise(self):
-        """Its process is there, and waits for start()."""
+        """Creates the container's process, which waits for start()."""
         argv = [*self.image.get("entrypoint", []), *self.order.get("command", [])]
         self.process = subprocess.Popen(
-            ["/usr/bin/env", "--default-signal=INT",  # which whoever began the tests may ignore
+            ["/usr/bin/env", "--default-signal=INT",  # the parent of the tests may ignore SIGINT
              "/bin/sh", "-c", 'read -r _; exec "$@" </dev/null', "sh", *argv], bufsize=0,
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             env={"PATH": os.environ["PATH"], **self.order["env"]}, start_new_session=True)
@@ -57,7 +57,7 @@ class Container:
     def await_end(self, log):
         code = self.process.wait()
         try:
-            os.killpg(self.process.pid, signal.SIGKILL)  # a container ends with its first process
+            os.killpg(self.process.pid, signal.SIGKILL)  # a container exits with its first process
         except ProcessLookupError:
             pass
         for pump in self.pumps:
@@ -86,15 +86,15 @@ class Container:
 
 
 class FakePodman:
-    """`images` are here, `registry` has others, by name; a text there is why one cannot be had."""
+    """`images` holds the local images by name, `registry` the remote ones. A string in `registry` is a pull error."""
 
     def __init__(self, path, images=(), registry=()):
         self.path, self.images, self.registry = str(path), dict(images), dict(registry)
         self.containers, self.execs, self.asked, self.logins = {}, {}, [], []
         self.pulls_go_on = threading.Event()
         self.pulls_go_on.set()
-        self.loses_execs = ""  # "before" or "after" their start, as when its service ends
-        self.busy = set()  # ports of the node that others have
+        self.loses_execs = ""  # "before" or "after" an exec starts: drops it, as if the service had exited
+        self.busy = set()  # host ports that other programs use
         self.lock = threading.RLock()
         self.server = None
         self.listen()
@@ -138,7 +138,7 @@ class FakePodman:
             daemon_threads = True
             request_queue_size = 128
 
-            def handle_error(self, request, client_address):  # who asked is gone
+            def handle_error(self, request, client_address):  # the client has disconnected
                 pass
 
         if os.path.exists(self.path):
@@ -147,7 +147,7 @@ class FakePodman:
         threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
 
     def go_away(self):
-        """Nobody listens any more. Containers run on."""
+        """Closes the socket. The containers keep running."""
         os.unlink(self.path)
         self.server.shutdown()
         self.server.server_close()
@@ -159,7 +159,7 @@ class FakePodman:
         for container in self.containers.values():
             container.kill(signal.SIGKILL)
 
-    # --- what it answers ---------------------------------------------------------------------
+    # --- request handling --------------------------------------------------------------------
     def find(self, name):
         for container in self.containers.values():
             if name in (container.id, container.order["name"]):
@@ -258,12 +258,12 @@ class FakePodman:
 
     # --- for tests ---------------------------------------------------------------------------
     def running(self, workload=None):
-        """Containers of muster's that run."""
+        """Returns the running containers, or only those of `workload`."""
         return [one for one in list(self.containers.values()) if one.status == "running" and
                 workload in (None, (one.order.get("labels") or {}).get("muster.workload"))]
 
-    def add_strange(self, name, **order):
-        """Somebody else's container, which runs."""
+    def add_foreign(self, name, **order):
+        """Starts a container that does not belong to muster."""
         order = {"name": name, "env": {}, "command": ["sleep", "600"], "log_configuration": {},
                  **order}
         container = Container(order, {})

@@ -48,7 +48,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 128
 
-    def handle_error(self, *_):  # a client that has given up
+    def handle_error(self, *_):  # the client has disconnected
         pass
 
 

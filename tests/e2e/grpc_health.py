@@ -1,8 +1,8 @@
-"""A real gRPC server that says how it is: python3 -I grpc_health.py STATES [KEY CERTIFICATE]
+"""A real gRPC server with the health service: python3 -I grpc_health.py STATES [KEY CERTIFICATE]
 
-Listens at MUSTER_ADDRESS:MUSTER_PORT. STATES is a directory with a file for each service (`all`: the server as
-a whole), which holds the number of its ServingStatus; what has no file is not known. -I: beside this file lie
-others that are called as modules of gRPC's.
+It listens on MUSTER_ADDRESS:MUSTER_PORT. STATES is a directory with one file for each service, which holds the
+number of its ServingStatus. The file `all` is for the whole server. A service without a file is unknown. -I is
+needed because files in this folder have the same names as modules that gRPC imports.
 """
 import os
 import pathlib
@@ -15,7 +15,7 @@ STATES = pathlib.Path(sys.argv[1])
 
 
 def check(asked, context):
-    """Both messages have one field, so that nobody needs generated code: a text, and a number."""
+    """Needs no generated code: the request has only one string field, the response one number."""
     state = STATES / (asked[2:].decode() or "all")
     if not state.exists():
         context.abort(grpc.StatusCode.NOT_FOUND, "unknown service")

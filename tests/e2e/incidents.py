@@ -1,4 +1,4 @@
-"""Faults to stage in a cluster, and the four places that must name their causes."""
+"""Faults to stage in a cluster. The web UI, status, doctor and a notification must each name the cause."""
 import collections
 import datetime
 import json
@@ -15,15 +15,15 @@ from configured import Configuring
 from receiver import Receiver
 from test_page_incidents import FIRST_SCREEN
 
-Cause = collections.namedtuple("Cause", "subject words")  # every place must have the subject and all the words
-PHONE = (390, 664)  # less its browser's bars
+Cause = collections.namedtuple("Cause", "subject words")  # each report must contain the subject and all words
+PHONE = (390, 664)  # the screen size without the browser's bars
 QUICK_ROLLOUT = {"minReady": "100ms", "deadline": "3s", "onFailure": "pause"}
 CA = ("[ca]\ndefault_ca = c\n[c]\ndatabase = index\nnew_certs_dir = .\nrand_serial = yes\ndefault_md = sha256\n"
       "policy = p\n[p]\ncommonName = supplied\n")
 
 
 def make_certificate(folder, days_left):
-    """shop.pem and shop.key, valid for 90 days."""
+    """Creates shop.pem and shop.key, valid for 90 days of which `days_left` remain. Returns both as one text."""
     def date(days):
         return (datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(days)).strftime("%y%m%d%H%M%SZ")
     folder.mkdir(exist_ok=True)
@@ -49,7 +49,7 @@ class IncidentCase(Configuring, unittest.TestCase):
         self.certificates.mkdir()
         self.configure("n5", f'router: {{https: "0.0.0.0:8443", certificates: {self.certificates}}}')
         self.cluster.start().wait_whole()
-        # The node rules would tell of the machine that runs the tests.
+        # The built-in node rules would fire for problems of the machine that runs the tests.
         self.document = {
             "builtin_rules": False, "route": {"receiver": "chat", "group_wait": "1s", "group_interval": "1s"},
             "receivers": [{"name": "chat", "slack_configs": [{"api_url": f"{self.receiver.root}/chat"}],
@@ -81,7 +81,7 @@ class IncidentCase(Configuring, unittest.TestCase):
         return self.cluster.get("/v1/problems", node)["problems"]
 
     def chat(self):
-        """(title, text) of each message."""
+        """Returns (title, text) of each chat message."""
         return [(one["title"], one["text"]) for request in self.receiver.at("/chat")
                 for one in json.loads(request.body)["attachments"]]
 
@@ -94,7 +94,9 @@ class IncidentCase(Configuring, unittest.TestCase):
         self.cluster.wait_for(has_all, f"{causes} in {place}", timeout, 0.3)
 
     def incident(self, *faults):
-        """Stages the faults. The first screen of a phone, status, doctor and a notification name each cause."""
+        """Stages the faults. Asserts that status, doctor, a notification and the web UI's first screen on a phone
+        name each cause.
+        """
         browser = Browser(names=f"EXCLUDE {lan.NETWORK}*")
         self.addCleanup(browser.close)
         browser.size(*PHONE)

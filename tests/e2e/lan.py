@@ -1,7 +1,7 @@
-"""Where can an address float? On a Lan: a cluster whose nodes are network namespaces on one bridge.
+"""Lan: a cluster whose nodes are network namespaces on one bridge, for tests of floating IPs and network faults.
 
-The thread that makes a Lan moves into a namespace of its own, with the bridge, and is back after close(). So
-the machine's own network sees nothing of it. It takes root.
+The thread that creates a Lan enters a new namespace, which holds the bridge, and returns in close(). The
+machine's own network is therefore not affected. Needs root.
 """
 import collections
 import contextlib
@@ -17,7 +17,7 @@ import time
 import cluster as harness
 
 NETWORK, NETWORK6, BRIDGE = "10.80.0.", "fd80::", "lan0"
-OWN, OWN6 = f"{NETWORK}254", f"{NETWORK6}254"  # of the bridge, where tests are the client
+OWN, OWN6 = f"{NETWORK}254", f"{NETWORK6}254"  # the bridge's addresses; tests connect from here
 CLONE_NEWNET = 0x40000000
 LIBC = ctypes.CDLL(None, use_errno=True)
 
@@ -27,12 +27,12 @@ def present_namespace():
 
 
 def enter(namespace):
-    if LIBC.setns(namespace, 0) != 0:  # of any kind
+    if LIBC.setns(namespace, 0) != 0:  # 0 allows any type of namespace
         raise harness.Broken(f"setns: {os.strerror(ctypes.get_errno())}")
 
 
 def new_namespace():
-    """A descriptor that holds it; None: this process may make none."""
+    """Creates a network namespace and returns its descriptor, or None if this process is not allowed to."""
     before = present_namespace()
     try:
         if LIBC.unshare(CLONE_NEWNET) != 0:
@@ -45,7 +45,7 @@ def new_namespace():
 
 
 def serves(address):
-    """Whether muster-hello is ready there, on port 8080."""
+    """Returns whether muster-hello is ready on port 8080 of this address."""
     try:
         return harness.request(address, "GET", "/readyz", port=8080, timeout=0.2).status == 200
     except OSError:
@@ -60,7 +60,7 @@ def possible():
 
 
 class Host:
-    """A network namespace; with a number, its eth0 is on the bridge. Without one it is the bridge's."""
+    """A network namespace. A host with a number has its eth0 on the bridge. The host without one holds the bridge."""
 
     def __init__(self, number=None):
         self.namespace = new_namespace()
@@ -81,7 +81,7 @@ class Host:
         return json.loads(done.stdout or "[]")
 
     def filter(self, rule=""):
-        """Its firewall has this one rule for what comes in, or none."""
+        """Sets the host's only firewall rule for incoming packets. An empty rule removes it."""
         subprocess.run([*self.inside, "nft", "-f", "-"], text=True, check=True, input=(
             "table inet test\ndelete table inet test\n"
             f"table inet test {{\n chain input {{\n type filter hook input priority 0\n {rule}\n }}\n}}\n"))
@@ -90,7 +90,7 @@ class Host:
         return {one["local"]: one for link in self.ip("address show") for one in link["addr_info"]}
 
     def pids(self):
-        """Of all that was started in it."""
+        """Returns the IDs of all processes in this namespace."""
         def inside(pid):
             try:
                 return os.stat(f"/proc/{pid}/ns/net").st_ino == os.fstat(self.namespace).st_ino
@@ -100,7 +100,7 @@ class Host:
 
 
 class Lan(harness.Cluster):
-    """`settings`: more lines for every muster.yaml."""
+    """`settings` holds extra lines for every muster.yaml."""
 
     def __init__(self, masters=3, workers=2, settings="", label="lan"):
         self.switch, self.outside, self.hosts = Host(), present_namespace(), {}
@@ -123,7 +123,7 @@ class Lan(harness.Cluster):
         return host
 
     def replace_host(self, name):
-        """With one that has its addresses, and knows nothing else."""
+        """Replaces the host with a new namespace that has the same addresses and no other state."""
         old = self.hosts[name]
         self.switch.ip(f"link delete {old.port}")
         self.add_host(name, list(self.hosts).index(name) + 1)
@@ -136,23 +136,23 @@ class Lan(harness.Cluster):
         return next(name for name, host in self.hosts.items() if host.mac == mac)
 
     def cut(self, name):
-        """Pulls a host's cable; returns the moment before, as kill_node() does."""
+        """Takes the host's link down, like a pulled cable. Returns the time just before, as kill_node() does."""
         port = struct.pack("16sH22x", self.hosts[name].port.encode(), 0)
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as any_socket:
             at = time.monotonic(), time.time()
-            if LIBC.ioctl(any_socket.fileno(), 0x8914, port) != 0:  # SIOCSIFFLAGS: `ip` would take its time
+            if LIBC.ioctl(any_socket.fileno(), 0x8914, port) != 0:  # SIOCSIFFLAGS; running `ip` is too slow
                 raise harness.Broken(f"cannot cut {name}: {os.strerror(ctypes.get_errno())}")
         return at
 
     def silence(self, *names):
-        """The switch forwards nothing for these hosts, or for all. Their links stay up."""
+        """Stops forwarding packets for these hosts, or for all hosts if none is given. Their links stay up."""
         self.switch.ip(*(f"link set {self.hosts[name].port} nomaster" for name in names or self.hosts))
 
     def end_silence(self, *names):
         self.switch.ip(*(f"link set {self.hosts[name].port} master {BRIDGE}" for name in names or self.hosts))
 
     def part(self, name, others, parted=True):
-        """No packet passes between one host and the others, as by a firewall; or they pass again."""
+        """Blocks all packets between one host and `others`, like a firewall. `parted=False` unblocks them."""
         verb, host = "add" if parted else "delete", self.hosts[name]
         host.ip(*(f"route {verb} {self.hosts[other].address} dev lo" for other in others))
         for other in others:
@@ -160,22 +160,22 @@ class Lan(harness.Cluster):
 
     def plug(self, name):
         self.switch.ip(f"link set {self.hosts[name].port} up")
-        flush = "neighbour flush dev eth0"  # what it has asked for in vain, it would not for a second
+        flush = "neighbour flush dev eth0"  # otherwise a failed lookup is not repeated for a second
         for _ in range(3):
-            with contextlib.suppress(harness.Broken):  # `ip` gives up when the host asks anew as fast as it flushes
+            with contextlib.suppress(harness.Broken):  # `ip` fails if the host adds entries as fast as they are flushed
                 self.hosts[name].ip(flush)
                 return
         self.hosts[name].ip(flush)
 
     def kill_node(self, *names):
-        """Also what is no workload, such as a second fencer. The hosts' kernels go on."""
-        doomed = [pid for name in names for pid in self.hosts[name].pids()]
+        """Kills all processes of these hosts, even a second fencer. The network namespaces remain."""
+        victims = [pid for name in names for pid in self.hosts[name].pids()]
         nodes = [self.nodes[name] for name in names if name in self.nodes]
         for node in nodes:
             node.wanted = False
         at = time.monotonic(), time.time()
-        for number in (signal.SIGSTOP, signal.SIGKILL):  # none acts on the end of another
-            for pid in doomed:
+        for number in (signal.SIGSTOP, signal.SIGKILL):  # stop all first, so that none reacts to another's death
+            for pid in victims:
                 harness.send(pid, number)
         for node in nodes:
             if node.agent:
@@ -203,7 +203,7 @@ Round = collections.namedtuple("Round", "at macs")
 
 
 class Asker(harness.Background):
-    """Asks all hosts of a Lan who has an address, every 10 ms, by ARP or neighbour solicitation."""
+    """Asks every 10 ms, by ARP or neighbour solicitation, which hosts of a Lan have an IP address."""
 
     def __init__(self, ip):
         self.ip, self.six = ip, ":" in ip
@@ -227,7 +227,7 @@ class Asker(harness.Background):
         self.socket.setblocking(False)
 
     def answers(self):
-        """MACs of those who have answered; announcements are no answers."""
+        """Yields the MAC addresses of the hosts that have answered. Ignores unsolicited announcements."""
         while True:
             try:
                 packet = self.socket.recv(200)
@@ -250,12 +250,12 @@ class Asker(harness.Background):
         self.socket.close()
 
     def holder(self):
-        """The MAC of the one host that answers now, or None."""
+        """Returns the MAC address of the host that answered in the last round, or None unless exactly one did."""
         macs = self.rounds[-1].macs if self.rounds else ()
         return min(macs) if len(macs) == 1 else None
 
     def holders(self):
-        """Who has answered, in turn; two at once are one entry."""
+        """Returns the MAC addresses of the successive holders. Simultaneous holders form one entry, joined by +."""
         found = []
         for one in list(self.rounds):
             if one.macs and found[-1:] != [one.macs]:
@@ -266,7 +266,7 @@ class Asker(harness.Background):
         return sum(len(one.macs) > 1 for one in list(self.rounds))
 
     def unanswered(self):
-        """The longest time between two answers with a question in between that had none."""
+        """Returns the longest time between two answers that have an unanswered query between them."""
         rounds = list(self.rounds)
         answered = [number for number, one in enumerate(rounds) if one.macs]
         return max((rounds[after].at - rounds[before].at for before, after in zip(answered, answered[1:])

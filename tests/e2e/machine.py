@@ -1,4 +1,4 @@
-"""What is a machine to a test? A network, processes and a file system that nobody else sees."""
+"""A simulated machine for tests, with its own network, processes and mounts."""
 import os
 import pathlib
 import shutil
@@ -13,7 +13,7 @@ setsid muster agent --config /etc/muster/muster.yaml </dev/null >>"$AGENT_LOG" 2
 
 
 class Machine:
-    """A network, /etc and /var/lib of its own, held by a process that ends when this one does."""
+    """Has its own network, /etc and /var/lib. A child process holds the namespaces, and exits with this process."""
 
     def __init__(self, address, directory):
         self.address, self.directory = address, directory
@@ -36,7 +36,7 @@ class Machine:
                    "mount -t proc proc /proc && ip link set lo up")
 
     def shell(self, command, timeout=20):
-        """What it printed. Pre: it ends well."""
+        """Runs a shell command on the machine and returns its stdout. Raises Failure if the command fails."""
         environment = {"PATH": f"{self.directory}/bin:{os.environ['PATH']}",
                        "AGENT_LOG": str(self.log), "HOME": "/root"}
         done = subprocess.run(

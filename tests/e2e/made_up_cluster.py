@@ -1,6 +1,6 @@
-"""How is the page shown thousands of nodes? By a server with GET /v1/live alone, whose rows are made up.
+"""A fake cluster for testing the web UI with thousands of nodes. Its only API is GET /v1/live, with generated rows.
 
-It serves the page as it is in the working tree, so that no muster has to be built.
+It serves the web UI from the working tree, so muster does not have to be built.
 """
 import functools
 import http.server
@@ -16,14 +16,14 @@ from cluster import Background
 from system import ROOT
 
 POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self'"
-EVENTS = 100  # that the stream has
-DOWN = 5  # nodes that are failed at once while it changes
+EVENTS = 100  # number of events in the stream
+DOWN = 5  # number of nodes that changing() keeps failed at a time
 GIB = 2 ** 30
 
 
 @functools.cache
 def page_files():
-    """(path, type, content), as the build embeds them."""
+    """Returns (path, type, content) of each file of the web UI, as the build embeds them."""
     spec = importlib.util.spec_from_file_location("embed", ROOT / "cmake/embed.py")
     embed = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(embed)
@@ -46,7 +46,7 @@ def problems_row(nodes):
 
 
 def first_rows(count):
-    """Nodes n1 and so on, in three zones and in no order; two workloads of three copies for every five."""
+    """Generates nodes n1, n2, ... in three zones and random order. Five nodes get two workloads of three instances."""
     dice, now = random.Random(count), now_ms()
     nodes = {f"n{i}": {"state": "alive", "since_ms": now - dice.randrange(10 ** 9), "zone": "abc"[(i - 1) % 3],
                        "version": "0.9.0", "master": i <= 3, "registered": True, "parting": None, "maintenance": "none",
@@ -57,19 +57,20 @@ def first_rows(count):
                              "done": 0, "last_run": None,
                              "waiting": None, "unmanaged": False, "has_active": False, "active_node": None,
                              "rollout_state": "done"} for i in range(1, count * 2 // 5 + 1)}
-    copies = {}
+    instances = {}
     for name in workloads:
         for i in dice.sample(range(1, count + 1), 3):
             nodes[f"n{i}"]["instances"] += 1
-            copies[str(len(copies) + 1)] = {"workload": name, "node": f"n{i}", "phase": "ready", "lost": False,
-                                            "failed": False, "restarts": 0, "at_ms": now - dice.randrange(10 ** 8)}
+            instances[str(len(instances) + 1)] = {"workload": name, "node": f"n{i}", "phase": "ready", "lost": False,
+                                                  "failed": False, "restarts": 0,
+                                                  "at_ms": now - dice.randrange(10 ** 8)}
     return {
         "agent": {"n4": {"cluster": "made-up", "version": "0.9.0", "page": "read", "page_digest": "0", "source": "n1",
                          "stale": False, "as_of_ms": None, "problem": "", "masters": None}},
         "cluster": {"made-up": {"coordinator": "n1", "term": 2, "quorum": True, "alerts": 0, "brake_engaged": False}},
         "masters": {f"n{i}": {"role": "follower" if i > 1 else "coordinator", "member": "alive", "lag": 0,
                               "disk_failing": False} for i in (1, 2, 3)},
-        "nodes": nodes, "workloads": workloads, "copies": copies, "silences": {}, "problems": problems_row(nodes),
+        "nodes": nodes, "workloads": workloads, "copies": instances, "silences": {}, "problems": problems_row(nodes),
         "alerts": {f"a{i}": {"labels": {"alertname": "DiskSlow", "severity": "warning", "node": f"n{i}"},
                              "summary": f"the disk of n{i} is slow", "state": "active",
                              "starts_ms": now - 60_000 * i, "silenced_by": None, "acknowledged": None}
@@ -113,7 +114,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             while said := self.next_of(waiting, {"agent", *topics.split(",")}):
                 self.wfile.write(said.encode())
         except ConnectionError:
-            pass  # the page has gone
+            pass  # the browser has disconnected
         finally:
             with cluster.lock:
                 cluster.streams.remove(waiting)
@@ -133,7 +134,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class MadeUpCluster(http.server.ThreadingHTTPServer):
-    """Listens on loopback for the time of a with block. Rows are replaced, never changed."""
+    """Listens on loopback during a with block. Rows are replaced, never modified in place."""
 
     def __init__(self, count):
         page_files()
@@ -151,7 +152,9 @@ class MadeUpCluster(http.server.ThreadingHTTPServer):
         self.server_close()
 
     def turn(self, name, state):
-        """One change: the node is "failed" or "alive", a workload lacks a copy or has it again; and an event."""
+        """Sets a node to "failed" or "alive". In the same change, a workload loses or regains an instance and an
+        event is added.
+        """
         failed = state == "failed"
         workload = f"app{int(name[1:]) % len(self.rows['workloads']) + 1}"
         with self.lock:
@@ -173,7 +176,11 @@ class MadeUpCluster(http.server.ThreadingHTTPServer):
 
 
 def ten_a_second(change):
-    """For a with block. At uneven distances: 100 ms are six frames, so even ones would all meet the same moment."""
+    """Calls `change` about ten times a second during a with block.
+
+    The intervals are random. 100 ms are exactly six frames, so a fixed interval would always hit the same point
+    of a frame.
+    """
     def loop():
         due = time.monotonic()
         while not background.ended.wait(max(0, (due := due + random.uniform(0.05, 0.15)) - time.monotonic())):
@@ -183,7 +190,7 @@ def ten_a_second(change):
 
 
 def changing(cluster):
-    """For a with block, in which workers fail and come back."""
+    """Makes workers fail and recover during a with block."""
     down = []
 
     def change():

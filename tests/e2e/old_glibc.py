@@ -1,7 +1,8 @@
-"""Does the tarball run on glibc 2.34? old_glibc.py TARBALL GLIBC; `./run test-old-glibc`.
+"""Tests that the tarball runs on glibc 2.34: old_glibc.py TARBALL GLIBC
 
-GLIBC is a directory with that glibc's loader and libraries. They are copied beside the bundled libraries, and the
-binary is given that loader, so that the helpers which the agent starts from its own file use them too.
+`./run test-old-glibc` calls this script. GLIBC is a directory with that glibc's loader and libraries. They are
+copied next to the bundled libraries, and the binary is patched to use that loader. The helpers that the agent
+starts from its own binary therefore use the old glibc too.
 """
 import ctypes
 import os
@@ -42,7 +43,7 @@ class OldGlibc(OwnCase):
         agent = self.cluster.nodes["n1"].agent
         self.start(self.spec(self.publish("app.tgz", release("1"))))
         self.printed("version 1")
-        # yaml-cpp throws, and the agent catches.
+        # yaml-cpp throws an exception, which the agent must catch.
         self.assertRegex(str(harness.request(self.cluster.nodes["n1"].address, "POST", "/v1/workloads", b"name: [")),
                          "400.*end of sequence")
         self.assertIsNone(agent.poll())

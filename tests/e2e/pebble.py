@@ -1,4 +1,4 @@
-"""Let's Encrypt's test CA, on the workstation of a recipe. All machines trust it, and resolve shop.example."""
+"""Runs Pebble, Let's Encrypt's test CA, on a recipe's workstation. All machines trust it and resolve shop.example."""
 import json
 
 DIRECTORY = "https://10.0.0.254:14000/dir"
@@ -13,7 +13,7 @@ class Pebble:
         self.workstation.run("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble "
                              "-addext subjectAltName=IP:10.0.0.254 -out /srv/shared/pebble.pem -keyout pebble.key")
         for host in (self.workstation, *recipe.nodes.values()):
-            host.run('install "$(command -v muster)" /usr/local/bin')  # where the job's user may run it
+            host.run('install "$(command -v muster)" /usr/local/bin')  # so that the job's user can run it
             host.run(f"cat /srv/shared/pebble.pem >>{TRUSTED}")
             host.run("cat >>/etc/hosts", "".join(f"{address} shop.example\n" for address in load_balancers))
         self.workstation.run("cat >pebble.json", json.dumps({"pebble": SETTINGS}))
@@ -26,7 +26,7 @@ class Pebble:
         self.workstation.run(f"sed -i 's|ACME_SERVER: .*|ACME_SERVER: {DIRECTORY}|' {file}")
 
     def served_serial(self):
-        """Of the certificate that all load balancers serve; None if they differ."""
+        """Returns the serial number of the certificate that the load balancers serve, or None if they differ."""
         serials = {self.workstation.run(f"openssl s_client -verify_return_error -connect {address}:443 -servername "
                                         "shop.example </dev/null | openssl x509 -noout -serial")
                    for address in self.load_balancers}

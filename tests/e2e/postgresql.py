@@ -1,4 +1,4 @@
-"""How do tests and the bench run systemd/examples/postgresql-group.yaml? With real servers, on a Lan's workers."""
+"""Runs systemd/examples/postgresql-group.yaml with real servers on the workers of a Lan, for tests and benchmarks."""
 import itertools
 import json
 import os
@@ -21,7 +21,7 @@ PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), defau
 
 
 def ask(host, question, timeout=10.0):
-    """The answer; None: there was none."""
+    """Runs an SQL statement. Returns its output, or None if it fails or times out."""
     try:
         done = subprocess.run([PROGRAMS / "psql", "-XAtq", "-h", host, "-U", "postgres", "-c", question],
                               capture_output=True, text=True, timeout=timeout, check=False)
@@ -31,7 +31,7 @@ def ask(host, question, timeout=10.0):
 
 
 class Database:
-    """Applies the example, with `keys` besides. All nodes share one disk, so each gets a directory."""
+    """Applies the example, with `keys` added. All nodes share one disk, so each node gets its own data directory."""
 
     def __init__(self, cluster, script=SCRIPT, **keys):
         self.cluster, self.script = cluster, script
@@ -41,7 +41,7 @@ class Database:
         cluster.apply(json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys}))
 
     def prepare(self):
-        """Makes the data on the first worker. Returns the command of a member."""
+        """Initializes the database on the first worker. Returns the command that runs a member."""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-postgresql-"))
         shutil.chown(self.directory, "postgres")
         for name in self.members:
@@ -62,14 +62,14 @@ class Database:
         staged.rename(self.directory / f"member-{name}.sh")
 
     def close(self):
-        """After the cluster."""
+        """Removes the data. Call this after closing the cluster."""
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def primary(self):
         return next((one["node"] for one in self.cluster.instances("db") if one["standing"] == "active"), None)
 
     def wait_whole(self):
-        """Until two standbys follow; the primary's node."""
+        """Waits until two standbys replicate. Returns the node of the primary."""
         followers = "select count(*) from pg_stat_replication where state = 'streaming'"
         return self.cluster.wait_for(
             lambda: self.cluster.workload("db")["ready"] == 3 and ask(ADDRESS, followers, 2) == "2" and self.primary(),
@@ -77,12 +77,12 @@ class Database:
 
 
 class Writer:
-    """Begins an insert at the floating address every `period` seconds, whatever became of those before."""
+    """Starts an insert at the floating IP every `period` seconds, without waiting for earlier inserts."""
 
     def __init__(self, period):
         ask(ADDRESS, "create table if not exists written (number bigint)")
         self.period, self.first = period, time.time_ns()
-        self.acknowledged = []  # (when it began, when it was acknowledged, its number)
+        self.acknowledged = []  # (start time, acknowledgement time, number) of each insert
         self.ended = threading.Event()
         self.threads = [threading.Thread(target=self.write, daemon=True)]
 
@@ -108,7 +108,7 @@ class Writer:
             thread.join()
 
     def first_after(self, moment):
-        """When the first insert was acknowledged that began after it; None: none yet."""
+        """Returns the earliest acknowledgement time of the inserts that started after `moment`, or None."""
         return min((done for began, done, _ in list(self.acknowledged) if began > moment), default=None)
 
     def lost(self):

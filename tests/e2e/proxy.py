@@ -1,4 +1,4 @@
-"""What stands between a browser and an agent? A reverse proxy on loopback that a test can make misbehave."""
+"""A reverse proxy on loopback, between a browser and an agent. A test can make it misbehave."""
 import contextlib
 import socket
 import threading
@@ -7,8 +7,11 @@ from system import HTTP
 
 
 class Proxy:
-    """Passes bytes on to `address`. With `holds` an answer that is a stream only when it has ended, as nginx does
-    that buffers; with `swallows` nothing, as a connection does whose other end went away during a sleep."""
+    """Forwards bytes to `address`.
+
+    With `holds`, it forwards an event stream only after the stream has ended, like nginx with buffering. With
+    `swallows`, it drops all bytes, like a connection whose peer disappeared while the machine was asleep.
+    """
 
     def __init__(self, address):
         self.address, self.holds, self.swallows = address, False, False

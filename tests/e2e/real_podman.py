@@ -1,7 +1,7 @@
-"""A real podman for tests: its service, with a directory of its own and one small image.
+"""Runs a real podman service for tests, with its own directory and one small image.
 
-Its containers have no network, unless it runs in a namespace of its own: so nothing of this machine's is changed, and
-no registry is asked.
+Containers get a network only if podman runs in its own network namespace. So this machine is not changed, and no
+registry is contacted.
 """
 import io
 import os
@@ -28,7 +28,7 @@ exit_command_delay = 20
 
 
 class RealPodman:
-    """close() ends and removes everything."""
+    """close() stops the service, and removes all containers and files."""
 
     def __init__(self, inside=()):
         self.inside = inside
@@ -48,7 +48,7 @@ class RealPodman:
                               timeout=120, **options)
 
     def trouble(self):
-        """Why containers cannot be tried on this machine, in one line; empty: they can."""
+        """Returns in one line why containers cannot run on this machine, or an empty string if they can."""
         if os.geteuid() != 0:
             return "only root may try containers here"
         missing = [one for one in ("podman", "runc", "busybox") if not shutil.which(one)]
@@ -68,17 +68,17 @@ class RealPodman:
         return f"podman cannot run a container here: {said[-1:]}" if tried.returncode else ""
 
     def start(self, socket=None):
-        """Its service, which listens at `socket`; later where it did before."""
+        """Starts the service on `socket`, or on the previous socket if none is given."""
         self.socket = pathlib.Path(socket or self.socket)
         with open(self.directory / "service.log", "ab") as log:
             self.service = subprocess.Popen(
                 self.command("system", "service", "--time", "0", f"unix://{self.socket}"),
                 env=self.environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
-                start_new_session=True, cwd=self.directory)  # conmon leaves a file where it works
+                start_new_session=True, cwd=self.directory)  # conmon leaves a file in its working directory
         wait_for(self.socket.exists, "podman to listen", 30)
 
     def stop(self):
-        """The service alone: containers run on."""
+        """Stops only the service. The containers keep running."""
         self.service.send_signal(signal.SIGKILL)
         self.service.wait()
         self.socket.unlink(missing_ok=True)

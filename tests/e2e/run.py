@@ -54,7 +54,7 @@ HEAVY = ("test_slow_links_large", "test_incidents_all", "test_client_view_all", 
 # These wait for timers of a minute or so. In a whole run they have a second process, beside the others.
 WAITING = ("test_long_life.", "test_consul_catalog.Reaping.", "test_steps_outlive_their_coordinator_and_files",
            "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.",
-           "test_json_output.EveryCommand.", "test_every_way_obeys_both_settings", "test_problems.",
+           "test_json_output.EveryCommand.", "test_every_action_obeys_both_settings", "test_problems.",
            "test_client_view.Faults.", "test_without_a_quorum_a_ping_is_kept")
 
 

@@ -6,7 +6,7 @@ from system import request
 
 
 class Background:
-    """Runs `loop` in a thread for the time of a with block; it returns once self.ended is set."""
+    """Runs `loop` in a thread during a with block. `loop` must return when self.ended is set."""
 
     def __init__(self, loop):
         self.ended = threading.Event()
@@ -22,11 +22,13 @@ class Background:
 
 
 class Sampler(Background):
-    """Watches, from outside, how many copies of a workload run and answer that they are ready."""
+    """Samples, from outside the cluster, how many instances of a workload run and how many answer that they are
+    ready.
+    """
 
     def __init__(self, cluster, workload, port=8080):
         self.cluster, self.workload, self.port = cluster, workload, port
-        # (monotonic, nodes with a process, those of them that answer /readyz with 200 or None: not known)
+        # (monotonic time, nodes with a process, those of them that answer /readyz with 200 or None if unknown)
         self.samples = []
         super().__init__(self.watch)
 
@@ -44,8 +46,8 @@ class Sampler(Background):
                         ready.append(node)
                 except OSError:
                     pass
-            # Who went meanwhile could not answer any more, and who came was not asked. Listing the
-            # processes takes time too, so it can miss both an old one and its replacement.
+            # A process that exited during this sample could not answer, and a new process was not asked. Listing the
+            # processes also takes time, so the list can miss both an old process and its replacement.
             most = max(most, len(running))
             if len(ready) < most and set(self.cluster.processes(self.workload)) != set(processes):
                 ready = None

@@ -1,4 +1,4 @@
-"""What do tests of services ask, and with which clients?"""
+"""Shared code of the service tests: DNS and API queries, workload specs and HTTP clients."""
 import collections
 import contextlib
 import http.client
@@ -20,7 +20,7 @@ Record = collections.namedtuple("Record", "name ttl type data")
 
 
 def dig(server, *words, port=8600, inside=()):
-    """The status is None where nobody answers."""
+    """Runs dig and parses its output. The status is None if the server does not answer."""
     text = subprocess.run([*inside, "dig", f"@{server}", "-p", str(port), "+tries=1", "+time=1", *words],
                           capture_output=True, text=True, check=False).stdout
 
@@ -51,7 +51,7 @@ def ready_nodes(cluster, name, at):
 
 
 def wait_listed(cluster, name, count):
-    """Until every agent that runs has so many ready."""
+    """Waits until every running agent lists `count` ready endpoints of the service."""
     cluster.wait_for(lambda: all(len(ready_nodes(cluster, name, node.name)) == count
                                  for node in cluster.nodes.values() if node.alive()),
                      f"{count} of {name} in every list", 20, 0.02)
@@ -63,13 +63,13 @@ def metric(cluster, node, series):
 
 
 def parts(cluster, node):
-    """Why each part does not work; empty: it does."""
+    """Returns {part of the agent: why it does not work}. The reason is empty for a part that works."""
     return {one["name"]: one["why"] for one in cluster.status(node)["parts"]}
 
 
 @contextlib.contextmanager
 def within(host):
-    """Sockets that this thread makes meanwhile are that host's."""
+    """Sockets that this thread creates in the with block belong to the host's network namespace."""
     with contextlib.ExitStack() as stack:
         before = lan.present_namespace()
         stack.callback(os.close, before)
@@ -80,7 +80,9 @@ def within(host):
 
 @contextlib.contextmanager
 def running(*command, **options):
-    """In a session of its own, as a service is: the kernel shares processors between sessions."""
+    """Runs a command during a with block. Like a service, it gets its own session: the kernel shares CPU time by
+    session.
+    """
     with subprocess.Popen([str(word) for word in command], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
                           stderr=subprocess.DEVNULL, start_new_session=True, **options) as process:
         try:
@@ -90,12 +92,12 @@ def running(*command, **options):
 
 
 class Clients:
-    """Ask from `host` all the time, `rate` a second together; over kept connections, or each over a new one."""
+    """Send `rate` requests a second in total from `host`. With `keep` they reuse their connections."""
 
     def __init__(self, host, address, port, count=4, rate=100, keep=True, headers=None):
         self.place, self.keep, self.headers, self.pause = (address, port), keep, headers or {}, count / rate
         self.failures, self.longest, self.answers = [], 0.0, []
-        self.unconnected, self.longest_connect = 0, 0.0  # failures and seconds before there was a connection
+        self.unconnected, self.longest_connect = 0, 0.0  # failed connects; the slowest connect in seconds
         self.ended = threading.Event()
         self.threads = [threading.Thread(target=self.ask, args=(host,), daemon=True) for _ in range(count)]
 

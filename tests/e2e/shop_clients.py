@@ -1,6 +1,6 @@
-"""The customers of systemd/examples/shop: shop_clients.py ADDRESS...
+"""Simulates the customers of systemd/examples/shop: shop_clients.py ADDRESS...
 
-Prints a line `TIME KIND NUMBER RESULT` for each request, until the file `stop` exists. No request is repeated.
+Prints a line `TIME KIND NUMBER RESULT` for each request, until the file `stop` exists. No request is retried.
 """
 import http.client
 import itertools
@@ -15,7 +15,7 @@ import time
 CONTEXT = ssl.create_default_context()
 NUMBERS = itertools.count(1)
 DOWNLOAD_SECONDS = 25
-# The kind, its method and path, the number of clients, and the pause of each.
+# (kind, method, path, number of clients, each client's mean pause in seconds)
 KINDS = (("version", "GET", "/version", 2, 0.1), ("download", "GET", f"/catalog/{DOWNLOAD_SECONDS}", 4, 1),
          ("order", "POST", "/orders/{}", 1, 0.2), ("invoice", "POST", "/invoices/{}", 1, 5))
 

@@ -1,7 +1,8 @@
-"""A web server with the habits of real sites: python3 -I site_backend.py [CERTIFICATE KEY]
+"""A web server that behaves like real sites: python3 -I site_backend.py [CERTIFICATE KEY]
 
-It listens on each of its ports and responds with what it was asked. /crash is noted in BACKEND_NOTES and closes the
-connection, /silent never responds, /cookies/N sets N bytes of cookies, and /login wants NTLM, once for a connection.
+It listens on each of its ports and echoes the request. /crash is recorded in the file BACKEND_NOTES and closes
+the connection. /silent never responds. /cookies/N sets N bytes of cookies. /login requires NTLM, once per
+connection.
 """
 import base64
 import http.server
@@ -25,7 +26,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 
     def setup(self):
-        time.sleep(float(os.environ.get("HANDSHAKE_DELAY", 0)))  # a busy server
+        time.sleep(float(os.environ.get("HANDSHAKE_DELAY", 0)))  # simulates a busy server
         super().setup()
 
     def login(self):
@@ -66,11 +67,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 128
 
-    def server_bind(self):  # without asking DNS for its own name
+    def server_bind(self):  # skips the DNS lookup of the server's own name
         http.server.socketserver.TCPServer.server_bind(self)
         self.server_port = self.server_address[1]
 
-    def handle_error(self, *_):  # clients are cut off on purpose
+    def handle_error(self, *_):  # tests disconnect clients on purpose
         pass
 
 

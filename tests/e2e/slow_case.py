@@ -1,4 +1,4 @@
-"""A cluster with lines of 10 Mbit/s and 50 ms, and exclusive workloads that cannot be paused. As root."""
+"""A cluster with links of 10 Mbit/s and a 50 ms round trip, and exclusive workloads that cannot pause. Needs root."""
 import concurrent.futures
 import json
 import os
@@ -15,7 +15,7 @@ MIB = 1 << 20
 
 @unittest.skipUnless(slow_lan.possible(), "network namespaces and taps take root")
 class SlowCase(unittest.TestCase):
-    """n4 is the only worker, and takes the operator's requests."""
+    """n4 is the only worker, and receives the operator's requests."""
 
     settings = ""
 
@@ -56,7 +56,7 @@ class SlowCase(unittest.TestCase):
         self.muster("apply", "-f", file)
 
     def largest_set(self, name):
-        """Writes its files, and returns the command that stores them."""
+        """Writes the files of a config set of the maximum size. Returns the arguments of the command that stores it."""
         files = self.lan.directory / name
         files.mkdir()
         for file in "ab":
@@ -65,7 +65,7 @@ class SlowCase(unittest.TestCase):
 
     def reset_streams(self):
         subprocess.run([*self.lan.hosts["n4"].inside, "ss", "--kill", "dport", f":{harness.RPC}"], check=False,
-                       capture_output=True)  # where the kernel can
+                       capture_output=True)  # not every kernel supports --kill
 
     def request(self, method, path, body=None, node="n4"):
         answer = harness.request(self.lan.nodes[node].address, method, path, body, timeout=90)
@@ -73,7 +73,7 @@ class SlowCase(unittest.TestCase):
         return answer.body
 
     def slowest_write_until(self, is_over):
-        """Of small writes at the coordinator, one after the other."""
+        """Sends small writes to the coordinator, one at a time, until is_over(). Returns the seconds of the slowest."""
         slowest = 0
 
         def write():

@@ -1,4 +1,4 @@
-"""A Lan whose hosts can be given slow lines (slow_line.py), with a round trip of 50 ms between them."""
+"""A Lan whose hosts can have slow links (slow_line.py), with a round trip of 50 ms between two hosts."""
 import fcntl
 import os
 import pathlib
@@ -40,12 +40,12 @@ class SlowLan(lan.Lan):
         return host
 
     def set_rate(self, bits_per_second, *names):
-        """Of these hosts, or of all. 0: no limit and no delay."""
+        """Sets the bandwidth of these hosts, or of all hosts if none is given. 0 means no limit and no delay."""
         for name in names or self.lines:
             self.lines[name].stdin.write(b"%d\n" % bits_per_second)
 
     def received(self, name):
-        """Bytes, since the start."""
+        """Returns the number of bytes that the host has received since its start."""
         lines = subprocess.run([*self.hosts[name].inside, "cat", "/proc/net/dev"], capture_output=True, text=True,
                                check=True).stdout.splitlines()
         return next(int(line.split()[1]) for line in lines if "eth0:" in line)

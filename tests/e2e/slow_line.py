@@ -1,7 +1,8 @@
-"""A host's line with a bandwidth and a delay, between two taps; not every kernel has netem.
+"""Simulates a link with limited bandwidth and a delay between two tap devices, because not every kernel has netem.
 
-slow_line.py TAP TAP, as descriptors. Each line of its input sets the bits per second; 0 is no limit. The queue is long,
-as in many routers. Frames from and to the bridge itself, where tests are the client, pass at once.
+Usage: slow_line.py TAP TAP, with two file descriptors. Each line on stdin sets the bits per second; 0 means no
+limit. The queue is long, as in many routers. Frames from and to the bridge itself, which the tests use, pass
+without delay.
 """
 import collections
 import contextlib
@@ -10,7 +11,7 @@ import select
 import sys
 import time
 
-DELAY = 0.0125  # seconds, each way. Between two hosts a round trip passes four of them
+DELAY = 0.0125  # seconds in each direction; a round trip between two hosts has four such delays
 QUEUED_MAX = 1000  # frames
 BRIDGE_MAC = bytes.fromhex("0200000000fe")
 
@@ -21,11 +22,11 @@ class Direction:
         self.queue, self.free_at = collections.deque(), 0.0
 
     def deliver(self, frame):
-        with contextlib.suppress(OSError):  # its link is down
+        with contextlib.suppress(OSError):  # the target's link is down
             os.write(self.target, frame)
 
     def take(self, rate):
-        with contextlib.suppress(OSError):  # nothing more waits, or its host has gone
+        with contextlib.suppress(OSError):  # no more frames are waiting, or the host is gone
             for _ in range(64):
                 frame = os.read(self.source, 2048)
                 if not rate or BRIDGE_MAC in (frame[:6], frame[6:12]):
@@ -35,7 +36,7 @@ class Direction:
                     self.queue.append((self.free_at + DELAY, frame))
 
     def pass_on(self):
-        """Returns when the next frame is due."""
+        """Delivers the frames that are due. Returns the time at which the next frame is due."""
         while self.queue and self.queue[0][0] <= time.monotonic():
             self.deliver(self.queue.popleft()[1])
         return self.queue[0][0] if self.queue else time.monotonic() + 60
@@ -45,7 +46,7 @@ def main():
     first, second = map(int, sys.argv[1:])
     directions, rate = {first: Direction(first, second), second: Direction(second, first)}, 0
     with contextlib.suppress(PermissionError):
-        os.nice(-15)  # a real line does not wait for a CPU
+        os.nice(-15)  # a real link does not wait for a CPU
     while True:
         due = min(one.pass_on() for one in directions.values())
         for ready in select.select([0, *directions], [], [], max(0.0, due - time.monotonic()))[0]:

@@ -1,4 +1,4 @@
-"""What do tests of roll-outs, scaling, jobs and nodes share? Workloads that change, and ways to look at them."""
+"""Shared code of the tests of rollouts, scaling, jobs and nodes: versioned workloads, and ways to observe them."""
 import functools
 import json
 import unittest
@@ -18,7 +18,7 @@ IDLE = {"command": ["/bin/sleep", "600"], "port": None, **NO_PROBES}
 BUSY = {**IDLE, "command": ["/bin/sh", "-c", "while :; do i=0; while [ $i -lt 5000 ]; do i=$((i+1)); done; "
                                              "sleep 0.2; done"]}
 ON_WORKERS = ["role == worker"]
-# Serves the lines `series value` of the file PAGE, at one path; what ends with _total grows by its value each second.
+# Serves the `series value` lines of the file PAGE at one path. A _total series grows by its value each second.
 EXPORTER = """
 import http.server, os, socketserver, time
 began, env = time.monotonic(), os.environ
@@ -36,7 +36,7 @@ socketserver.TCPServer((env["MUSTER_ADDRESS"], int(env.get("PAGE_PORT") or env["
 
 
 def version(cluster, number, name="web", replicas=3, update=(), env=(), **keys):
-    """The spec of the hello service, of which each number is another."""
+    """Returns a spec of the hello service. Each `number` gives a different spec."""
     return cluster.spec(name, replicas, **{
         "port": "auto", "env": {"VERSION": str(number), **dict(env)},
         "update": None if update is None else {**QUICK, **dict(update)},
@@ -44,7 +44,7 @@ def version(cluster, number, name="web", replicas=3, update=(), env=(), **keys):
 
 
 def exporter(cluster, name, page, port=None, path="/metrics"):
-    """The keys of a workload that serves this page; at a port that is not the workload's, if one is given."""
+    """Returns the keys of a workload that serves `page` as its metrics, on `port` if given, or else on its own port."""
     file = cluster.directory / f"{name}.page"
     file.write_text(page)
     return {"name": name, "command": ["/usr/bin/python3", "-IS", "-c", EXPORTER], "liveness": None,
@@ -57,8 +57,8 @@ def description():
     return yaml.load((harness.ROOT / "docs/openapi.yaml").read_text(), used.LOADER)
 
 
-class Course(harness.Background):
-    """Each state of a workload's copies that is seen for the time of a with block."""
+class InstanceHistory(harness.Background):
+    """Records the states of a workload's instances during a with block."""
 
     def __init__(self, cluster, name="web"):
         self.cluster, self.name, self.seen = cluster, name, []
@@ -67,20 +67,20 @@ class Course(harness.Background):
     def watch(self):
         while not self.ended.wait(0.02):
             try:
-                copies = self.cluster.get(f"/v1/workloads/{self.name}", timeout=0.5)["instances"]
-            except harness.Failure:  # an election
+                instances = self.cluster.get(f"/v1/workloads/{self.name}", timeout=0.5)["instances"]
+            except harness.Failure:  # for example, during an election
                 continue
-            self.seen.append([one for one in copies if not one["lost"] and one["phase"] != "stopped"])
+            self.seen.append([one for one in instances if not one["lost"] and one["phase"] != "stopped"])
 
-    def counts(self, fits=lambda copy: True):
-        return [sum(map(fits, copies)) for copies in self.seen]
+    def counts(self, fits=lambda instance: True):
+        return [sum(map(fits, instances)) for instances in self.seen]
 
     def fewest_ready(self):
-        return min(self.counts(lambda copy: copy["phase"] == "ready" and copy["wanted"] == "run"))
+        return min(self.counts(lambda instance: instance["phase"] == "ready" and instance["wanted"] == "run"))
 
 
 class Steering(Configuring, Described):
-    """Of a TestCase with self.cluster and self.receiver."""
+    """A mixin for a TestCase that has self.cluster and self.receiver."""
 
     def prepare(self):
         super().prepare()
@@ -96,7 +96,7 @@ class Steering(Configuring, Described):
         return harness.request(address, method, path, body, timeout=15, headers=headers)
 
     def read(self, template, query="", **names):
-        """What is answered, held against the API's description."""
+        """Sends a GET request, validates the response against docs/openapi.yaml, and returns its JSON."""
         return json.loads(self.check("GET", template, query=query, **names).body)
 
     def run_muster(self, *words, node=None):
@@ -112,10 +112,10 @@ class Steering(Configuring, Described):
         self.wait(lambda: self.cluster.settled(name), f"{name} to be ready")
 
     def refused(self, spec, *said):
-        """By the command line, and by the masters where somebody else sends it."""
-        told = self.apply(spec, status=78), self.check("POST", "/v1/workloads", spec, 400).body.decode()
+        """Asserts that the CLI refuses the spec, and that the masters refuse it when it is posted directly."""
+        errors = self.apply(spec, status=78), self.check("POST", "/v1/workloads", spec, 400).body.decode()
         for words in said:
-            for text in told:
+            for text in errors:
                 self.assertIn(words, text)
 
     def versions(self, name="web"):
@@ -124,14 +124,14 @@ class Steering(Configuring, Described):
     def nodes_of(self, workload="web"):
         return sorted(one.node for one in self.cluster.processes(workload))
 
-    def told(self, kind, name="web"):
-        """The texts of a workload's events of one kind."""
+    def event_texts(self, kind, name="web"):
+        """Returns the texts of the workload's events of one kind."""
         return [one["text"] for one in self.cluster.events(self.since)
                 if (one["kind"], one["subject"]) == (kind, f"workload/{name}")]
 
     def wait_metric(self, family, name, fits):
         series = f'{family}{{workload="{name}"}}'
-        self.wait(lambda: fits(metric(self.cluster, self.cluster.coordinator(), series)), f"{series} to tell")
+        self.wait(lambda: fits(metric(self.cluster, self.cluster.coordinator(), series)), f"the expected {series}")
 
     def wait_alert(self, alert, name, status="firing"):
         return self.wait(lambda: self.receiver.alerts(alert, status, workload=name),
@@ -139,7 +139,7 @@ class Steering(Configuring, Described):
 
 
 class ClassCase(Steering, unittest.TestCase):
-    """On a cluster of its class, so that what takes long can be begun in setUpClass and go on beside the tests."""
+    """The tests of a class share a cluster, so slow scenarios can start in setUpClass and run during the tests."""
     workers = 2
 
     @classmethod

@@ -1,4 +1,4 @@
-"""What does a program show to somebody who sits at a terminal? It is run on a pseudo terminal."""
+"""Runs a program on a pseudo terminal, to test what an interactive user sees."""
 import os
 import pty
 import select
@@ -9,10 +9,10 @@ from system import SCALE, Failure
 
 
 def on_terminal(command, environment, timeout=15.0, until=None, prompt="", typed=""):
-    """Everything that it wrote to its terminal, as text with plain line ends; and its exit status.
+    """Returns the program's terminal output, with LF line endings, and its exit status.
 
-    With `until`, a function of what was written so far, it is ended as soon as that holds. `typed`
-    is typed when the prompt is there.
+    `until` is a function of the output so far. The program is terminated as soon as that function returns true.
+    `typed` is sent as input when `prompt` appears.
     """
     ours, theirs = pty.openpty()
     with subprocess.Popen(["setsid", "--ctty", *[str(word) for word in command]], stdin=theirs,
@@ -28,7 +28,7 @@ def on_terminal(command, environment, timeout=15.0, until=None, prompt="", typed
                     continue
                 try:
                     piece = os.read(ours, 65536)
-                except OSError:  # EIO: nobody has the other side any more
+                except OSError:  # EIO: no process has the other side open
                     break
                 if not piece:
                     break

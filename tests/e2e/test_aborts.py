@@ -1,4 +1,4 @@
-"""No command aborts the masters, and a master that keeps aborting runs without its planner."""
+"""Tests that no command aborts the masters, and that a master that aborts repeatedly runs without its planner."""
 import json
 import resource
 import signal
@@ -13,7 +13,7 @@ def sleeper(name, **keys):
 
 
 class Aborts(OwnCase):
-    def test_a_rollback_after_the_node_of_a_failed_canary_was_removed(self):
+    def test_a_rollback_works_after_the_node_of_a_failed_canary_was_removed(self):
         cluster = self.begin(1, 2)
         keys = {"on": "every node", "constraints": ["role == worker"],
                 "restart": {"attempts": 1, "initialDelay": "100ms"}, "update": {"onFailure": "pause", "minReady": "1s"}}
@@ -33,7 +33,7 @@ class Aborts(OwnCase):
                   "the record of the canary to be dropped")
 
     def abort_master(self, number):
-        """Aborts n1 while it coordinates, and starts it again."""
+        """Aborts n1 with the signal `number` while it is the coordinator, and starts it again."""
         node = self.cluster.nodes["n1"]
         self.wait(lambda: self.cluster.workloads(self.cluster.coordinator()), "n1 to coordinate")
         resource.prlimit(node.agent.pid, resource.RLIMIT_CORE, (0, 0))
@@ -52,7 +52,7 @@ class Aborts(OwnCase):
             self.abort_master(signal.SIGABRT)
         self.wait(cluster.whole, "the cluster to be whole")
         self.assertEqual(cluster.get("/v1/alerts")["alerts"], [])
-        # The record as the third abort leaves it when it comes in the planner: posix_abort_record_test has that.
+        # Fakes the record that a third abort inside the planner leaves. posix_abort_record_test tests the real record.
         self.abort_master(signal.SIGABRT)
         cluster.kill_agent("n1")
         record = cluster.nodes["n1"].data / "aborts"
@@ -70,7 +70,7 @@ class Aborts(OwnCase):
         cluster.kill_node(cluster.processes("web")[0].node)
         cluster.wait_event("node-failed", since, timeout=20)
         self.muster("kv", "put", "still", "replicated")
-        cluster.apply(sleeper("web", constraints=["role == worker"]))  # unchanged
+        cluster.apply(sleeper("web", constraints=["role == worker"]))  # the spec is unchanged
         self.muster("snapshot", "save", self.here / "snapshot")
         self.assertIn("aborted 3 times", self.muster("plan", "--drain", "n1", status=1))
         self.assertEqual(self.kinds(since, "placed"), [])

@@ -1,4 +1,4 @@
-"""What users of keepalived ask of a floating IP: lists, hooks, and two nodes. On a Lan, as root."""
+"""Tests the floating IP features that keepalived users expect: address lists, hooks and two nodes. Needs root."""
 import signal
 import unittest
 
@@ -36,7 +36,7 @@ class TwoNodes(unittest.TestCase):
         self.wait(lambda: self.lan.settled("lb") and self.lan.muster("group", "switch", "lb", name).returncode == 0 and
                   self.holders() == [name], f"{name} to have the address")
 
-    def test_a_list_without_prefixes_moves_together_between_its_hooks(self):
+    def test_a_list_of_ips_without_prefixes_moves_together_between_the_hooks(self):
         said = self.lan.directory / "said"
 
         def hook(word):
@@ -53,7 +53,7 @@ class TwoNodes(unittest.TestCase):
             f"{word} {node} {FIRST} {SECOND} 0" for word, node in (("acquire", first), ("release", first),
                                                                    ("acquire", second))])
 
-    def test_an_instance_whose_on_acquire_fails_is_passed_over(self):
+    def test_an_instance_whose_on_acquire_hook_fails_is_skipped(self):
         self.apply(onAcquire=["sh", "-c", "test $MUSTER_NODE = n2"]).check_returncode()
         self.wait(lambda: self.holders() == ["n2"], "n2 to have the address")
         since = self.lan.last_event()
@@ -61,7 +61,7 @@ class TwoNodes(unittest.TestCase):
         self.lan.wait_event("member-unfit", since, text="onAcquire failed")
         self.wait(lambda: self.holders() == ["n2"], "n2 to have it again")
 
-    def test_the_keeper_kills_on_acquire_when_the_lease_of_a_frozen_agent_runs_out(self):
+    def test_the_lease_keeper_kills_the_on_acquire_hook_when_the_lease_of_a_frozen_agent_expires(self):
         file = self.lan.directory / "hook"
         hook = ["sh", "-c", f"test -s {file} || {{ echo $$ >{file}; exec sleep 25; }}"]
         self.apply(replicas=1, constraints=["node == n2"], onAcquire=hook).check_returncode()
@@ -74,7 +74,7 @@ class TwoNodes(unittest.TestCase):
     def test_apply_warns_that_the_address_depends_on_the_only_master(self):
         self.assertIn("or write withoutQuorum: takeover", self.apply().stderr)
 
-    def test_with_takeover_the_other_node_has_the_address_when_the_master_dies_and_keeps_it(self):
+    def test_with_takeover_the_other_node_takes_and_keeps_the_address_when_the_master_dies(self):
         self.assertNotIn("warning", self.apply(withoutQuorum="takeover").stderr)
         self.switch_to("n1")
         with lan.Asker(FIRST) as asker:
@@ -97,7 +97,7 @@ class TwoNodes(unittest.TestCase):
         self.wait(lambda: sorted(one["node"] for one in self.lan.instances("lb")) == ["n1", "n2"],
                   "one instance on each node")
 
-    def test_what_has_no_effect_or_is_unsafe_is_refused(self):
+    def test_useless_or_unsafe_settings_are_refused(self):
         for keys, why in (({"floatingAddress": [FLOATING, FLOATING]}, "has the same IP twice"),
                           ({"floatingAddress": []}, "is an empty list"),
                           ({"floatingAddress": None, "onAcquire": ["true"]}, "has no meaning without floatingAddress"),

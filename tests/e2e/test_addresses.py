@@ -1,4 +1,4 @@
-"""Does one host at a time answer for a floating address, whatever becomes of it? On a Lan, as root."""
+"""Tests that only one host at a time answers for a floating IP, whatever fails. Runs on a Lan and needs root."""
 import contextlib
 import json
 import signal
@@ -10,7 +10,7 @@ import lan
 from receiver import Receiver
 
 LEASE = 2 + harness.SCALE  # seconds
-PATIENCE = 15
+TIMEOUT = 15
 FOUR, SIX, COORDINATORS = f"{lan.NETWORK}50", f"{lan.NETWORK6}50", f"{lan.NETWORK}60"
 SETTINGS = "failover: " + json.dumps({"coordinator_address": {"ip": f"{COORDINATORS}/24", "interface": "eth0"},
                                       "flaps": 0, "brake_percent": 100}) + "\n"
@@ -18,7 +18,7 @@ SETTINGS = "failover: " + json.dumps({"coordinator_address": {"ip": f"{COORDINAT
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class FloatingAddresses(unittest.TestCase):
-    """n4 and n5 take the workloads. `other` is no node: it only hears what is announced."""
+    """n4 and n5 run the workloads. The host `other` is not a node; it only receives the address announcements."""
 
     @classmethod
     def setUpClass(cls):
@@ -27,7 +27,7 @@ class FloatingAddresses(unittest.TestCase):
         cls.other = cls.lan.add_host("other")
 
     def setUp(self):
-        self.lan.restore(PATIENCE)
+        self.lan.restore(TIMEOUT)
         self.stack = contextlib.ExitStack()
         self.addCleanup(self.stack.close)
 
@@ -41,7 +41,7 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.apply(self.spec(name, ip, **keys))
 
     def wait(self, condition, what):
-        return self.lan.wait_for(condition, what, PATIENCE, 0.02)
+        return self.lan.wait_for(condition, what, TIMEOUT, 0.02)
 
     def asker(self, ip):
         return self.stack.enter_context(lan.Asker(ip))
@@ -67,15 +67,15 @@ class FloatingAddresses(unittest.TestCase):
                   "a host that asks nothing to learn of the move")
 
     def second_network(self, name):
-        """eth1, whose other end is far1, on the same host."""
+        """Adds the interface eth1 to the host. Its veth peer, far1, is on the same host."""
         host = self.lan.hosts[name]
         host.ip("link add eth1 type veth peer name far1", "link set far1 up", "link set eth1 up")
         self.addCleanup(host.ip, "link delete eth1")
         return host
 
-    def test_an_exclusive_copy_serves_at_its_address_which_moves_when_the_link_is_cut(self):
+    def test_an_exclusive_instance_serves_at_its_address_which_moves_when_the_link_is_cut(self):
         asker = self.asker(FOUR)
-        self.place("one", FOUR, port=8080, restart={"policy": "never"},  # it could not bind what is not there
+        self.place("one", FOUR, port=8080, restart={"policy": "never"},  # the bind would fail if the IP came late
                    command=["sh", "-c", f"MUSTER_ADDRESS=$MUSTER_FLOATING_ADDRESS exec {self.lan.hello}"])
 
         def served_by(name):
@@ -98,7 +98,7 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.wait_whole()
         self.answered_in_turn(asker, first, second)
 
-    def test_the_kernel_takes_an_ipv6_address_from_a_node_whose_processes_are_killed(self):
+    def test_the_kernel_removes_an_ipv6_address_from_a_node_whose_processes_are_killed(self):
         asker = self.asker(SIX)
         self.place("six", SIX)
         first = self.holder(asker)
@@ -111,7 +111,7 @@ class FloatingAddresses(unittest.TestCase):
         self.answered_in_turn(asker, first, second)
         self.assertEqual([route.get("expires") for route in host.ip(f"route show table all {lan.NETWORK6}/64")], [None])
 
-    def test_one_of_two_copies_has_the_address_until_its_node_is_drained_or_its_agent_freezes(self):
+    def test_one_of_two_instances_has_the_address_until_its_node_is_drained_or_its_agent_freezes(self):
         asker = self.asker(FOUR)
         self.place("two", FOUR, replicas=2, exclusive=None, port=8080)
         first = self.holder(asker)
@@ -130,12 +130,12 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.wait_whole()
         self.answered_in_turn(asker, first, second, first)
 
-    def test_a_restarted_agent_keeps_the_address_and_a_stop_takes_it_away(self):
+    def test_a_restarted_agent_keeps_the_address_and_a_stop_removes_it(self):
         asker = self.asker(FOUR)
         self.place("kept", FOUR, lease=f"{4 * LEASE:g}s")
         name = self.holder(asker)
         self.lan.wait_whole()
-        host, copies = self.lan.hosts[name], self.lan.processes("kept")
+        host, processes = self.lan.hosts[name], self.lan.processes("kept")
         self.lan.nodes[name].wanted = False
         self.lan.nodes[name].agent.send_signal(signal.SIGUSR1)
         self.lan.nodes[name].agent.wait(10 * harness.SCALE)
@@ -143,12 +143,12 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.start(name)
         self.wait(lambda: host.addresses()[FOUR]["valid_life_time"] <= 4 * LEASE, "the new agent to renew it")
         self.lan.wait_whole()
-        self.assertEqual(self.lan.processes("kept"), copies)
-        self.assertLess(asker.unanswered(), 0.15)  # which a check would take
+        self.assertEqual(self.lan.processes("kept"), processes)
+        self.assertLess(asker.unanswered(), 0.15)  # a new test for address conflicts would take that long
         self.lan.remove("kept")
         self.assertNotIn(FOUR, host.addresses())
 
-    def test_what_others_do_to_the_interface_is_mended_and_no_address_takes_another_along(self):
+    def test_when_the_interface_is_changed_from_outside_it_is_repaired_and_the_other_addresses_stay(self):
         host = self.second_network("n4")
         subprocess.run([*host.inside, "sh", "-c", "cd /proc/sys/net/ipv4/conf && echo 0 | tee */promote_secondaries"],
                        capture_output=True, check=True)
@@ -157,7 +157,7 @@ class FloatingAddresses(unittest.TestCase):
             self.place(name, ip, interface="eth1", on="node == n4")
             self.wait(lambda: ip in host.addresses(), f"{ip} to be there")
         self.lan.wait_whole()
-        copies = self.lan.processes()
+        processes = self.lan.processes()
 
         def all_there():
             self.wait(lambda: set(wanted.values()) <= set(host.addresses()), "every address to be there")
@@ -167,13 +167,13 @@ class FloatingAddresses(unittest.TestCase):
         host.ip(f"address delete {wanted['a']}/24 dev eth1")
         self.assertIn(wanted["b"], host.addresses())
         all_there()
-        host.ip("link set eth1 down", "address flush dev eth1")  # as a network manager that begins anew
+        host.ip("link set eth1 down", "address flush dev eth1")  # like a network manager that restarts
         host.ip("link set eth1 up")
         all_there()
-        host.ip("address add 10.81.0.4/24 dev eth1")  # the node's own comes late, and is the source all the same
+        host.ip("address add 10.81.0.4/24 dev eth1")  # the node's own address is added last, but must be the source
         self.wait(lambda: host.ip("route get 10.81.0.9")[0]["prefsrc"] == "10.81.0.4", "its own address to lead")
         all_there()
-        self.assertEqual(self.lan.processes(), copies)
+        self.assertEqual(self.lan.processes(), processes)
         for name in wanted:
             self.lan.remove(name)
         self.assertEqual({*wanted.values(), "10.81.0.4"} & set(host.addresses()), {"10.81.0.4"})
@@ -206,7 +206,7 @@ class FloatingAddresses(unittest.TestCase):
         self.other.ip(f"address delete {FOUR}/24 dev eth0", f"address delete {SIX}/64 dev eth0")
         self.wait(lambda: not conflicts(), "the alerts to resolve")
 
-    def test_a_missing_interface_and_a_link_that_is_down_are_named_until_they_are_mended(self):
+    def test_a_missing_interface_and_a_link_that_is_down_are_reported_until_they_are_fixed(self):
         self.place("late", "10.81.0.1", interface="eth1", on="node == n4")
         self.assertEqual(self.says("late", "this node has no interface eth1")["phase"], "refused")
         host = self.lan.hosts["n4"]
@@ -241,13 +241,13 @@ class FloatingAddresses(unittest.TestCase):
         self.place("old", FOUR, on="node == n4", lease="8s")
         self.holder(asker)
         self.addCleanup(self.lan.plug, "n4")
-        self.lan.cut("n4")  # so it answers no probe
+        self.lan.cut("n4")  # so n4 cannot answer a probe for the address
         self.lan.muster("stop", "old", check=True)
         self.place("new", FOUR, on="node == n5")
         self.holder(asker, besides="n4")
         self.assertNotIn(FOUR, self.lan.hosts["n4"].addresses())
 
-    def test_an_agent_without_the_right_says_which_it_lacks(self):
+    def test_an_agent_reports_the_capability_that_it_lacks(self):
         usual = self.lan.command
         self.stack.callback(lambda: [self.lan.stop(name) for name in ("n4", "n5")])
         self.stack.callback(vars(self.lan).pop, "command")
@@ -262,7 +262,7 @@ class FloatingAddresses(unittest.TestCase):
         for name, right in lacks.items():
             self.says(name, f"that takes CAP_{right.upper()}")
 
-    def test_the_coordinator_has_its_address_and_the_next_one_takes_it(self):
+    def test_the_coordinator_address_moves_to_the_next_coordinator(self):
         asker = self.asker(COORDINATORS)
         self.wait(lambda: self.holder(asker) == self.lan.coordinator(), "the coordinator to answer")
         first = self.holder(asker)

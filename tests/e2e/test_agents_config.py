@@ -1,4 +1,4 @@
-"""Does the configuration of agents go to one node first, hold without a restart, and come back when it is bad?"""
+"""Tests the config set `agents`: it goes to a canary first, needs no restart, and is rolled back if it is bad."""
 import contextlib
 import signal
 import time
@@ -40,7 +40,7 @@ class Agents(OwnCase):
             self.muster("config", "promote")
             self.wait(lambda: self.rollout()["stage"] != now, "the next step")
 
-    def test_later_documents_win_the_own_file_wins_over_all_and_nothing_restarts(self):
+    def test_later_documents_win_the_local_file_wins_over_all_and_nothing_restarts(self):
         cluster = self.begin(1, 2, lambda node: "logs: {keep: 9}\n" if node.name == "n3" else "")
         self.agents(LAYERS, "--canary", "n3")
         self.wait(lambda: self.versions() == [0, 0, 1], "the canary alone to use it")
@@ -64,14 +64,14 @@ class Agents(OwnCase):
         self.wait(lambda: "load1" in str(cluster.get("/v1/history/series", "n2")), "a history")
         self.assertEqual(self.settings("n2")["logs.keep"][0], "7")
         self.assertIn("put an empty file first", self.muster("config", "delete", "agents", status=1))
-        # It is kept: an agent begins with it where no master is.
+        # The agent stores the configuration, and starts with it even if no master is reachable.
         self.wait(lambda: cluster.get("/v1/settings", "n2")["last"]["verdict"] == "good", "it to be good")
         cluster.stop("n1")
         cluster.stop("n2")
         cluster.start("n2")
         self.assertEqual(self.wait(lambda: self.settings("n2"), "it to start")["logs.keep"][0], "7")
 
-    def test_what_is_no_shared_setting_is_refused_with_the_reason(self):
+    def test_a_setting_that_cannot_be_shared_is_refused_with_the_reason(self):
         self.begin(1, 0)
         for text, complaint in (("membership: {profile: wan}", "all.yaml:1:1: membership: .* equal on all nodes"),
                                 ("log: {}\nlisten: {http_port: 1}", "all.yaml:2:1: listen: .* belongs to each node"),
@@ -84,7 +84,7 @@ class Agents(OwnCase):
         self.assertIn("n9 is no node", self.agents("log: {}", "--canary", "n9", status=3))
         self.agents("\ufefflog:\r\n  level: debug\r\n")
 
-    def test_a_refusal_takes_it_back_and_people_are_told(self):
+    def test_a_version_that_a_node_refuses_is_rolled_back_and_fires_an_alert(self):
         receiver = self.enterContext(Receiver())
         own = "metrics: {netdev: {device_exclude: veth}}\n"
         cluster = self.begin(1, 4, lambda node: own if node.name == "n3" else "", receivers=[("hook", receiver.url)])
@@ -105,7 +105,7 @@ class Agents(OwnCase):
         self.wait(lambda: receiver.alerts("ConfigurationReverted", "resolved"), "its end")
         self.wait(lambda: set(self.versions()) == {3}, "all to have it")
 
-    def test_a_canary_that_crashes_or_is_lost_and_two_lost_nodes_take_it_back(self):
+    def test_a_crashed_or_lost_canary_or_two_lost_nodes_cause_a_rollback(self):
         cluster = self.begin(1, 4)
 
         def tried(count):
@@ -117,9 +117,9 @@ class Agents(OwnCase):
             cluster.start().wait_whole()
         self.agents("nodes: [node == n4]\nlogs: {keep: 4}")
         tried(1)
-        self.assertEqual(self.rollout()["nodes"], ["n4"])  # to the others it says nothing
+        self.assertEqual(self.rollout()["nodes"], ["n4"])  # the configuration does not affect the other nodes
         cluster.nodes["n4"].wanted = False
-        cluster.nodes["n4"].agent.send_signal(signal.SIGUSR1)  # a restart is no crash
+        cluster.nodes["n4"].agent.send_signal(signal.SIGUSR1)  # a restart does not count as a crash
         cluster.nodes["n4"].agent.wait(10)
         cluster.start("n4")
         tried(1)
@@ -140,7 +140,7 @@ class Agents(OwnCase):
         self.wait(lambda: set(self.versions()) == {0}, "those two to return as well")
 
     def test_steps_outlive_their_coordinator_and_files_a_minute_without_masters(self):
-        """Both take their minute, and so share it."""
+        """Both scenarios take a minute, so they run at the same time."""
         with self.without_masters():
             cluster = self.begin(3, 2)
             self.agents("logs: {keep: 4}")
@@ -176,7 +176,7 @@ class Agents(OwnCase):
                          (before, ["ks"] * 2, [0, 0]))
         self.assertIn("found no coordinator", other.muster("config", "agent", "n2"))
         harness.send(cluster.processes("app", "n3")[0].group, signal.SIGKILL, group=True)
-        other.wait(lambda: len(other.noted("start", "ks")) == 3, "a copy to start again with what its agent has kept")
+        other.wait(lambda: len(other.noted("start", "ks")) == 3, "an instance to restart with the stored files")
         cluster.start("n1").wait_whole()
         other.wait(lambda: other.rollout()["stage"] == "reverted", "the masters to know")
         self.assertEqual(len(other.noted()), 3)

@@ -1,4 +1,4 @@
-"""Does one document tell every coordinator who hears of what, and when?"""
+"""Tests that the alerting configuration decides, on every coordinator, who is notified of which alert and when."""
 import datetime
 import json
 import threading
@@ -11,11 +11,11 @@ from alerting import API, AlertingCase
 WRONG = {
     "route: {receiver: nobody}": "1:19: route.receiver: no receiver is called \"nobody\"",
     "rules: [{alert: A, series: memory_usd, above: 1}]": "1:28: rules[0].series: no series is called",
-    "rules: [{alert: A, series: filesystem_used, above: 1%}]": "there is one for each device",
+    "rules: [{alert: A, series: filesystem_used, above: 1%}]": "there is one series for each device",
     "rules: [{alert: A, series: memory_used, above: 90}]": "write 90%",
-    "rules: [{alert: A, series: load1, above: 1, clear: 2}]": "it would end where it begins",
+    "rules: [{alert: A, series: load1, above: 1, clear: 2}]": "would resolve as soon as it fires",
     "rules: [{alert: A, series: load1, over: 5m, above: 1}]": "needs take",
-    "rules: [{alert: A, expr: up == 0}]": "PromQL is not spoken",
+    "rules: [{alert: A, expr: up == 0}]": "PromQL is not supported",
     "rules: [{alert: A, metric: 'rate(x[5m])', above: 1}]": "no PromQL beyond that",
     "rules: [{alert: NodeFailed, series: load1, above: 1}]": "the cluster itself has an alert of this name",
     "rules: [{alert: A, series: load1, above: 1, annotations: {s: '{{devise}}'}}]": "there is no name \"devise\"",
@@ -25,10 +25,10 @@ WRONG = {
     "time_intervals: [{name: a, time_intervals: [{location: /etc/passwd}]}]": "no time zone is called",
     "time_intervals: [{name: a, time_intervals: [{times: [{start_time: '22:00', end_time: '06:00'}]}]}]":
         "over midnight write two",
-    "alertmanagers: ['<secret>']": "this is how a secret is shown",
+    "alertmanagers: ['<secret>']": "the placeholder for a hidden secret",
     '{"route": {"receiver": "\\ud83d\\ude42"}}': "write the character itself",
     "{route: {receiver: a}, receivers: [{name: a, email_configs: [{to: a@b.test, from: a@b.test, smarthost: 'b:25', "
-    "headers: {BCC: c@b.test}}]}]}": "all would see it",
+    "headers: {BCC: c@b.test}}]}]}": "every recipient would see",
     "templates: a.tmpl": "1:12: templates: expected a list of paths",
     "{route: {receiver: a}, receivers: [{name: a, wechat_configs: [{}]}]}": "muster has no such receiver",
     "{route: {receiver: a, matchers: [a=b]}, receivers: [{name: a}]}": "the top route takes every alert",
@@ -38,7 +38,7 @@ WRONG = {
     "{{/alerts}}{{/alerts}}'}]}]}": "stands within itself",
     "rules: [{alert: A, series: load1, above: 1, annotations: {s: '" + "{{#node}}" * 500 + "'}}]": "at most",
     "# " + "x" * 140_000: "at most 131072 bytes",
-    "": "it says nothing",
+    "": "the configuration is empty",
 }
 
 
@@ -46,7 +46,7 @@ class Documents(AlertingCase):
     def document(self):
         return json.loads(self.ask("GET", "/v1/alerts/document").body)
 
-    def test_what_is_wrong_is_refused_with_its_place_and_the_one_before_stays(self):
+    def test_wrong_configurations_are_refused_with_the_position_and_the_previous_one_stays(self):
         self.apply()
         before = self.document()
         for text, why in WRONG.items():
@@ -62,7 +62,7 @@ class Documents(AlertingCase):
         self.assertIn("needs quotes", self.muster("alerts", "check", self.file("route: {{title}}\n"), status=78))
         self.assertEqual(self.document(), before)
 
-    def test_a_receiver_that_refuses_or_fails_is_not_shown_as_told(self):
+    def test_a_receiver_that_refuses_or_fails_is_not_shown_as_notified(self):
         self.receiver.answers["/gone"] = lambda asked: asked.answer(404, b"revoked")
         self.receiver.answers["/down"] = lambda asked: asked.answer(503, b"later")
         hooks = [{"url": self.receiver.root + path} for path in ("/gone", "/down", "/alerts")]
@@ -72,21 +72,21 @@ class Documents(AlertingCase):
         alert = self.wait(lambda: self.listed("A"), "it to fire")[0]["fingerprint"]
         self.wait(lambda: "HTTP 503" in self.muster("alerts", "show", alert), "the third attempt")
         self.assertRegex(self.muster("alerts", "show", alert),
-                         r'\[0\] .* REFUSED at .*HTTP 404 "revoked"\n.*\[1\] .* tried since .*\n.*\[2\] .* told at')
+                         r'\[0\] .* REFUSED at .*HTTP 404 "revoked"\n.*\[1\] .* tried since .*\n.*\[2\] .* notified at')
         self.assertNotIn("warning", self.muster("silence", "add", "Never", "team=db", "pod=p"))
         del self.receiver.answers["/down"]
-        self.wait(lambda: self.muster("alerts", "show", alert).count("told at") == 2, "it to be told after all")
+        self.wait(lambda: self.muster("alerts", "show", alert).count("notified at") == 2, "the retry to succeed")
         self.post(*[{"alertname": "A", "pod": str(number)} for number in range(40)])
         first = [one["fingerprint"][0] for one in self.listed("A")]
         self.assertIn("several alerts", self.muster("alerts", "show", max(first, key=first.count), status=3))
 
-    def test_a_file_as_windows_saves_it_is_taken(self):
+    def test_a_file_with_a_bom_and_crlf_is_accepted(self):
         text = "\ufeffrules:\r\n  - {alert: Größe, series: load1, above: -1}\r\n"
         self.assertIn("expected letters, digits and _", self.muster("alerts", "check", self.file(text), status=78))
         self.assertEqual(self.ask("PUT", "/v1/alerts/document", text.replace("öß", "oss")).status, 200)
         self.wait(lambda: len(self.listed("Grosse")) == 2, "its rule to fire on both nodes")
 
-    def test_a_dry_run_shows_the_difference_and_no_read_a_secret(self):
+    def test_a_dry_run_shows_the_difference_and_no_output_reveals_a_secret(self):
         receivers = [self.hook("hook", "/s3cret-path", headers={"X-Key": "s3cret-header"}, payload={"t": "s3cret"},
                                http_config={"authorization": {"credentials": "s3cret-token"}})]
         self.receiver.answers["/s3cret-path"] = lambda asked: asked.answer(404, b"no /s3cret-path for s3cret-token")
@@ -112,7 +112,7 @@ class Documents(AlertingCase):
         self.assertIn("muster.yaml counts again", self.muster("alerts", "withdraw"))
         self.assertIn("none is applied", self.muster("alerts", "document"))
 
-    def test_routes_lead_to_their_receivers_in_their_groups(self):
+    def test_routes_send_alerts_to_their_receivers_in_their_groups(self):
         self.apply({"repeat_interval": "1h", "routes": [
             {"matchers": ['severity="critical"'], "receiver": "pager", "continue": True, "group_by": ["..."]},
             {"match": {"team": "db"}, "match_re": {"site": "a|b"}, "receiver": "chat", "group_by": ["site"]}]},
@@ -124,24 +124,24 @@ class Documents(AlertingCase):
         chat = json.loads(self.came("/chat").body)
         self.assertEqual((chat["groupKey"], chat["notification_reason"]),
                          ('{}/{site=~"^(?:a|b)$",team="db"}:{site="a"}', "first notification"))
-        self.told("B")
+        self.wait_alert("B")
         self.assertEqual(self.receiver.alerts("A"), [])
         for more in ((), ("--file", self.files / "alerts.yaml")):
             self.assertRegex(self.muster("alerts", "routes", "severity=critical", "team=db", "site=b", *more),
                              r'\npager +{}/{severity="critical"} +yes +-\nchat ')
         self.assertEqual(json.loads(self.ask("GET", "/v1/alerts/routes").body)["routes"][0]["receiver"], "hook")
 
-    def test_a_route_to_nobody_inherits_no_escalation_and_may_have_its_own(self):
+    def test_a_route_to_an_empty_receiver_inherits_no_escalation_and_may_have_its_own(self):
         boss = [{"after": "1s", "receiver": "boss"}]
         self.apply({"escalate": boss, "routes": [
             {"matchers": ["alertname=Noise"], "receiver": "nobody"},
             {"matchers": ["alertname=Slow"], "receiver": "nobody", "escalate": [{**boss[0], "after": "2s"}]}]},
             [self.hook("hook"), self.hook("boss"), {"name": "nobody"}])
         self.post({"alertname": "Noise"}, {"alertname": "Slow"})
-        self.told("Slow")
+        self.wait_alert("Slow")
         self.assertEqual(self.receiver.alerts("Noise"), [])
 
-    def test_a_route_outside_its_hours_waits(self):
+    def test_a_route_outside_its_time_intervals_waits(self):
         now = datetime.datetime.now(zoneinfo.ZoneInfo("Asia/Kathmandu"))
         days = [now, now + datetime.timedelta(hours=1)]
         always = {"times": [{"start_time": "00:00", "end_time": "24:00"}], "location": "Asia/Kathmandu",
@@ -155,36 +155,36 @@ class Documents(AlertingCase):
                   {"matchers": ["alertname=Open"], "active_time_intervals": ["now"], "mute_time_intervals": ["then"]}]
         self.apply({"routes": routes}, time_intervals=intervals)
         self.post(*[{"alertname": name} for name in ("Muted", "Idle", "Open")])
-        self.told("Open")
+        self.wait_alert("Open")
         self.drain()
         self.assertEqual(self.receiver.alerts("Muted") + self.receiver.alerts("Idle"), [])
-        self.assertIn("not now: its time intervals",
+        self.assertIn("not now: muted by a time interval",
                       self.muster("alerts", "show", self.listed("Idle")[0]["fingerprint"]))
         self.apply({"routes": routes}, time_intervals=[{"name": "now", "time_intervals": [{"years": [1999]}]},
                                                        {"name": "then", "time_intervals": [always]}])
-        self.told("Muted")
-        self.told("Idle")
+        self.wait_alert("Muted")
+        self.wait_alert("Idle")
 
-    def test_what_is_inhibited_is_told_when_its_source_ends_and_its_end_in_any_case(self):
+    def test_while_inhibited_an_alert_is_held_until_its_source_resolves_but_its_own_resolution_is_sent(self):
         self.apply(inhibit_rules=[
             {"source_matchers": ["alertname=Down"], "target_matchers": ["alertname=~Slow|Late"], "equal": ["site"]},
             {"source_match": {"a": "b"}, "source_match_re": {"c": "d"}, "target_match": {"e": "f"},
              "target_match_re": {"g": "h"}}])
         late, slow, down = ({"alertname": name, "site": "a"} for name in ("Late", "Slow", "Down"))
         self.post(late)
-        self.told("Late")
+        self.wait_alert("Late")
         self.post(down, slow, {"alertname": "Slow", "site": "b"})
-        self.told("Slow", site="b")
+        self.wait_alert("Slow", site="b")
         self.assertRegex(self.muster("alerts", "--state", "inhibited", "--filter", "alertname=Slow"),
                          r"^ALERT.*\nSlow .* inhibited .*\n$")
         self.assertEqual(self.metric('muster_alerts{state="inhibited"}'), 2)
         self.post(late, ends=-1)
-        self.told("Late", "resolved")
+        self.wait_alert("Late", "resolved")
         self.assertEqual(self.receiver.alerts("Slow", site="a"), [])
         self.post(down, ends=-1)
-        self.told("Slow", site="a")
+        self.wait_alert("Slow", site="a")
 
-    def test_a_listing_waits_for_news(self):
+    def test_a_listing_with_an_index_waits_for_a_change(self):
         index = json.loads(self.ask("GET", "/v1/alerts").body)["index"]
         answers = []
         waiting = threading.Thread(target=lambda: answers.append(
@@ -204,19 +204,19 @@ class Failovers(AlertingCase):
         self.wait(lambda: self.ask("GET", "/v1/alerts").status == 200, "another coordinator")
         return first
 
-    def test_an_escalation_and_an_acknowledgement_outlast_their_coordinator(self):
+    def test_an_escalation_and_an_acknowledgement_survive_a_change_of_coordinator(self):
         self.apply({"routes": [{"matchers": ["alertname=~Seen|Unseen"], "repeat_interval": "1h",
                                 "escalate": [{"after": "3s", "receiver": "boss"}]}]},
                    [self.hook("hook"), self.hook("boss", "/boss")])
         since = self.cluster.last_event()
         self.post({"alertname": "Seen"}, {"alertname": "Unseen"}, summary="look")
-        seen, unseen = (self.told(name)["fingerprint"] for name in ("Seen", "Unseen"))
+        seen, unseen = (self.wait_alert(name)["fingerprint"] for name in ("Seen", "Unseen"))
         self.assertIn("acknowledged for 2h",
                       self.muster("alerts", "ack", seen[:8], "--for", "2h", "--comment", "on it"))
         self.muster("alerts", "ack", "ffffffffff", status=3)
         self.cluster.start(self.fail_over())
         self.assertEqual(json.loads(self.came("/boss").body)["commonLabels"], {"alertname": "Unseen"})
-        self.wait(lambda: self.muster("alerts", "show", unseen).count("told at") == 2, "that to be written down")
+        self.wait(lambda: self.muster("alerts", "show", unseen).count("notified at") == 2, "that to be written down")
         self.cluster.wait_whole(30)
         self.fail_over()
         self.drain()
@@ -232,14 +232,14 @@ class Failovers(AlertingCase):
         self.assertEqual(kinds, ["alert-firing", "alert-escalated", "alert-resolved"])
         self.assertIn("Unseen is resolved", self.muster("why", "alert", unseen))
 
-    def test_without_a_quorum_the_last_document_counts_and_the_heartbeat_stops(self):
+    def test_without_a_quorum_the_last_configuration_applies_and_the_heartbeat_stops(self):
         (self.files / "ping").write_text(self.receiver.root + "/ping\r\n")
         self.apply(heartbeat={"url_file": str(self.files / "ping"), "interval": "1s"})
         self.assertEqual(self.came("/ping", 3).method, "GET")
         last = self.cluster.coordinator()
         since = time.time()
         self.cluster.kill_node(*[node.name for node in self.cluster.masters() if node.name != last])
-        self.told("QuorumLost", since=since, node=last)
+        self.wait_alert("QuorumLost", since=since, node=last)
         self.assertEqual([one for one in self.receiver.at("/ping") if one.at > since + 1.1 * harness.SCALE], [])
         self.cluster.start()
         self.came("/ping", len(self.receiver.at("/ping")) + 1)

@@ -1,4 +1,4 @@
-"""Does each key of `http_config` have its effect? Proxies and the authorization server are mocks on loopback."""
+"""Tests each key of `http_config`. The proxies and the authorization server are mocks on loopback."""
 import json
 import select
 import socket
@@ -10,7 +10,7 @@ from receiver import Receiver
 
 
 def tunnel(asked):
-    """Answers CONNECT as a proxy does."""
+    """Handles a CONNECT request like a proxy."""
     with socket.create_connection(("127.0.0.1", int(asked.path.rpartition(":")[2]))) as server:
         asked.send_response(200)
         asked.end_headers()
@@ -29,7 +29,7 @@ class HttpConfig(AlertingCase):
             {"url": url, **({"http_config": one} if one else {})} for url, one in configs.items()]}],
             **{"global": {"http_config": defaults or {}}})
 
-    def test_the_global_one_counts_where_a_receiver_has_none(self):
+    def test_the_global_http_config_applies_where_a_receiver_has_none(self):
         root = self.receiver.root
         headers = {"X-A": {"values": ["a"]}, "X-B": {"secrets": ["s3cret-b"]},
                    "X-C": {"files": [self.secret("c", "c")]}}
@@ -53,14 +53,14 @@ class HttpConfig(AlertingCase):
                     secure.root + "/tls": {**through, "proxy_connect_header": {"X-Proxy": ["p"]},
                                            "tls_config": {"ca_file": str(pem)}}})
         said = self.muster("alerts", "test", "hook", status=1)
-        self.assertRegex(said, r"\[0\] took it.*\n.*\[1\] took it.*\n.*\[2\] did not take it .*HTTP 503")
+        self.assertRegex(said, r"\[0\] accepted it.*\n.*\[1\] accepted it.*\n.*\[2\] did not accept it .*HTTP 503")
         self.assertEqual([one.path for one in self.receiver.requests], ["/near"])
         self.assertEqual(proxy.at(self.receiver.root + "/far")[0].headers["Proxy-Authorization"], "Basic dTpzM2NyZXQ=")
         self.assertEqual(proxy.at(target)[0].headers["X-Proxy"], "p")
         self.assertFalse({"X-Proxy", "Proxy-Authorization"} & set(secure.at("/tls")[0].headers))
         self.assertNotIn("s3cret", said + self.muster("alerts", "document") + self.journals())
 
-    def test_no_proxy_takes_ports(self):
+    def test_no_proxy_accepts_ports(self):
         proxy, root = self.enterContext(Receiver()), self.receiver.root
         self.hooks({root + "/near": {"proxy_url": proxy.root, "no_proxy": "a.test, " + root.removeprefix("http://")},
                     root + "/far": {"proxy_url": proxy.root, "no_proxy": "127.0.0.1:1"}})
@@ -84,12 +84,12 @@ class HttpConfig(AlertingCase):
         self.assertEqual([one.path for one in proxy.requests + self.receiver.requests],
                          [self.receiver.root + "/far", "/near"])
 
-    def test_a_token_of_oauth2_is_kept_until_it_is_refused(self):
+    def test_a_token_of_oauth2_is_reused_until_it_is_refused(self):
         issued, revoked = [], set()
 
         def issue(asked):
             form = dict(urllib.parse.parse_qsl(asked.came.body.decode()))
-            if form.get("client_secret") != "s3cret":  # this server takes no Basic
+            if form.get("client_secret") != "s3cret":  # this server does not accept Basic authentication
                 return asked.answer(401, b'{"error": "invalid_client"}')
             issued.append(form)
             return asked.answer(200, json.dumps({"access_token": f"token{len(issued)}", "expires_in": 600}).encode())
@@ -102,7 +102,7 @@ class HttpConfig(AlertingCase):
         for name in "ABC":
             revoked.update(["Bearer token1"] if name == "C" else [])
             self.post({"alertname": name})
-            self.told(name)
+            self.wait_alert(name)
         self.assertEqual([one.headers["Authorization"] for one in self.receiver.at("/alerts")],
                          ["Bearer token1"] * 3 + ["Bearer token2"])
         self.assertEqual(issued, [{"grant_type": "client_credentials", "scope": "a b", "audience": "x y",
@@ -122,7 +122,7 @@ class HttpConfig(AlertingCase):
         self.muster("alerts", "test", "hook")
         self.assertEqual(self.came("/alerts").headers["Authorization"], "Bearer far")
 
-    def test_a_token_is_fetched_with_its_own_tls(self):
+    def test_a_token_is_fetched_with_its_own_tls_config(self):
         pem, key = certificate(self.files, "login.test", names="DNS:login.test")
         own, own_key = certificate(self.files, "client")
         server = self.enterContext(Receiver(tls=serving(pem, key, own)))
@@ -134,7 +134,7 @@ class HttpConfig(AlertingCase):
         self.muster("alerts", "test", "hook")
         self.assertEqual(self.came("/alerts").headers["Authorization"], "Bearer proved")
 
-    def test_the_name_the_versions_and_the_protocols_of_tls(self):
+    def test_the_name_of_the_server_and_the_versions_and_protocols_of_tls_are_configurable(self):
         pem, key = certificate(self.files, "hooks.test", names="DNS:hooks.test")
         context, seen = serving(pem, key), {}
         context.set_alpn_protocols(["http/1.1"])

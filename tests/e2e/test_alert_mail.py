@@ -1,4 +1,4 @@
-"""Does mail reach a real server, and only in the way that was asked for?"""
+"""Tests that mail reaches a real SMTP server, and only with the configured TLS and authentication."""
 import base64
 import email
 import email.policy
@@ -19,7 +19,7 @@ logging.getLogger("mail.log").setLevel(logging.CRITICAL)
 class Mailbox:
     def __init__(self):
         self.mails = []
-        self.busy = 0  # so often it says 451
+        self.busy = 0  # number of mails still to answer with 451
         self.asked = 0
 
     async def handle_RCPT(self, _server, _session, envelope, address, _options):
@@ -40,7 +40,7 @@ class Mailbox:
 
 
 class GuardedMailbox(Mailbox):
-    plain = None  # what AUTH PLAIN has sent
+    plain = None  # the credentials that the client sent with AUTH PLAIN
 
     async def auth_CRAM__MD5(self, server, _arguments):
         answer = await server.challenge_auth("<1@example.org>")
@@ -55,7 +55,7 @@ class GuardedMailbox(Mailbox):
 class Mail(AlertingCase):
     def server(self, box=Mailbox, **options):
         self.box = box()
-        warnings.simplefilter("ignore")  # of AUTH without TLS
+        warnings.simplefilter("ignore")  # aiosmtpd warns about AUTH without TLS
         controller = Controller(self.box, hostname="127.0.0.1", port=free_port("127.0.0.1"), **options)
         controller.start()
         self.addCleanup(controller.stop)
@@ -69,7 +69,7 @@ class Mail(AlertingCase):
         self.wait(lambda: len(self.box.mails) >= count, "a mail")
         return self.box.mails[count - 1]
 
-    def test_a_mail_comes_after_a_451_and_beside_a_recipient_that_is_unknown(self):
+    def test_a_mail_arrives_despite_a_451_and_an_unknown_recipient(self):
         self.mail_to('gone@example.org, "Ops, all" <ops@example.org>,Jörg <j@example.org>', self.server(),
                      require_tls=False, send_resolved=True)
         self.box.busy = 2
@@ -87,20 +87,20 @@ class Mail(AlertingCase):
         self.assertIn("[RESOLVED]", self.mail(2)[2]["Subject"])
         self.assertNotEqual(self.mail(2)[2]["Message-ID"], mail["Message-ID"])
 
-    def test_who_is_put_off_gets_it_later_and_the_others_once(self):
+    def test_with_a_greylisted_recipient_only_that_recipient_is_retried(self):
         self.mail_to("ops@example.org, grey@example.org", self.server(), require_tls=False)
         self.post({"alertname": "A"})
         self.assertEqual([self.mail(count)[0].rcpt_tos for count in (1, 2)],
                          [["ops@example.org"], ["grey@example.org"]])
 
-    def test_a_mail_that_nobody_can_get_is_not_sent_again(self):
+    def test_a_mail_without_a_valid_recipient_is_not_sent_again(self):
         since = self.cluster.last_event()
         self.mail_to("gone@example.org", self.server(), require_tls=False)
         self.post({"alertname": "A"})
         self.assertIn("it is not sent again", self.cluster.wait_event("notification-failed", since, text="550")["text"])
         self.assertEqual(self.box.asked, 1)
 
-    def test_starttls_and_auth_also_from_global(self):
+    def test_starttls_and_auth_work_with_receiver_and_global_settings(self):
         pem, key = certificate(self.files, "server")
         own, own_key = certificate(self.files, "client")
         (self.files / "password").write_text("s3cret\n")
@@ -149,7 +149,7 @@ class Mail(AlertingCase):
         self.assertEqual([part.get_content() for part in mail.iter_parts()],
                          ["<b>", '<a href="/?q=%3cb%3e">&lt;b&gt;</a>'])
 
-    def test_placeholders_are_a_warning_and_a_failed_delivery(self):
+    def test_placeholders_cause_a_warning_and_a_failed_delivery(self):
         for to, host, why in (("${TO}", self.server(), "no recipient"), ("a@example.org", "${H}:${P}", "smarthost")):
             self.mail_to(to, host, require_tls=False)
             self.assertIn("valid, with warnings", self.muster("alerts", "check", self.files / "alerts.yaml"))

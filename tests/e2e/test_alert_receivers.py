@@ -1,4 +1,4 @@
-"""Does each kind of receiver get what it understands, whatever an alert holds and however it answers?"""
+"""Tests that each kind of receiver gets a valid message, for any alert content and any response of the receiver."""
 import base64
 import hashlib
 import hmac
@@ -35,10 +35,10 @@ class Receivers(AlertingCase):
                 "telegram_configs": [{"api_url": root, "bot_token": "1:T", "chat_id": -100}],
                 "webhook_configs": [{"url": root + "/alerts"}, {"url": root + "/few", "max_alerts": 3}]}
 
-    def test_each_service_gets_its_own_words_and_an_alerts_text_stays_text(self):
+    def test_each_service_gets_its_own_format_and_alert_text_is_escaped(self):
         self.apply(receivers=[self.all_kinds()])
         self.post({"alertname": "A", "severity": "critical", "node": "nö"}, summary=NASTY)
-        self.assertEqual(self.told("A")["annotations"]["summary"], NASTY)
+        self.assertEqual(self.wait_alert("A")["annotations"]["summary"], NASTY)
         slack = self.body("/slack")["attachments"][0]
         self.assertEqual((slack["title"], slack["color"], slack["mrkdwn_in"]), ("[FIRING:1] A nö", "danger", []))
         self.assertIn("&lt;!channel&gt; &lt;b&gt;&amp;\\ {{title}}", slack["text"])
@@ -116,7 +116,7 @@ class Receivers(AlertingCase):
         for path in ("/slack2", "/pd2", "/bot3:T/sendMessage"):
             self.came(path)
 
-    def test_a_test_says_what_each_way_has_answered(self):
+    def test_a_test_notification_reports_the_result_of_each_integration(self):
         root = self.receiver.root
         self.apply(receivers=[self.hook("a/b c"), {
             "name": "some", "slack_configs": [{}], "pagerduty_configs": [{"routing_key": "R"}],
@@ -124,21 +124,21 @@ class Receivers(AlertingCase):
             **{"global": {"slack_api_url_file": self.secret("s", root + "/slack"),
                           "pagerduty_url_file": f"{self.files}/none",
                           "telegram_api_url_file": self.secret("t", root)}})
-        self.assertEqual(self.muster("alerts", "test", "a/b c"), "a/b c/webhook[0] took it from n1\n")
-        self.told("TestAlert")
+        self.assertEqual(self.muster("alerts", "test", "a/b c"), "a/b c/webhook[0] accepted it from n1\n")
+        self.wait_alert("TestAlert")
         self.assertRegex(self.muster("alerts", "test", "some", status=1),
-                         r"pagerduty\[0\] did not take it from n1: cannot read .*/none on this master.*\n"
+                         r"pagerduty\[0\] did not accept it from n1: cannot read .*/none on this master.*\n"
                          r"some/slack\[0\] took")
         self.muster("alerts", "test", "nobody", status=3)
         self.assertEqual(self.ask("POST", "/v1/receivers/some/test").status, 200)
 
-    def test_slack_refuses_in_the_body_of_a_200(self):
+    def test_slack_errors_in_the_body_of_a_200_are_detected(self):
         self.apply(receivers=[{"name": "bot", "slack_configs": [{"api_url": self.receiver.root + "/slack"}]}])
         self.receiver.answers["/slack"] = lambda asked: asked.answer(200, b'{"ok":false,"error":"not_in_channel"}')
         self.assertIn("not_in_channel", self.muster("alerts", "test", "bot", status=1))
         for body in (b'{"ok":true}', b"ok"):
             self.receiver.answers["/slack"] = lambda asked, body=body: asked.answer(200, body)
-            self.assertIn("took it", self.muster("alerts", "test", "bot"))
+            self.assertIn("accepted it", self.muster("alerts", "test", "bot"))
 
     def test_a_transient_error_of_slack_is_tried_again(self):
         self.apply(receivers=[{"name": "bot", "slack_configs": [{"api_url": self.receiver.root + "/slack"}]}])
@@ -158,14 +158,14 @@ class Receivers(AlertingCase):
         self.post({"alertname": "A"}, summary="ü")
         return self.came("/alerts")
 
-    def test_a_signature_is_over_id_timestamp_and_body(self):
+    def test_a_signature_covers_id_timestamp_and_body(self):
         came = self.signed()
         signed = "{webhook-id}.{webhook-timestamp}.".format(**came.headers).encode() + came.body
         self.assertEqual(came.headers["webhook-signature"],
                          "v1," + base64.b64encode(hmac.digest(KEY, signed, "sha256")).decode())
         self.assertEqual(came.headers["webhook-id"], came.headers["Idempotency-Key"])
 
-    def test_the_library_of_standard_webhooks_takes_the_signature(self):
+    def test_the_library_of_standard_webhooks_accepts_the_signature(self):
         install = ["npm", "install", "--ignore-scripts", "--no-audit", "--fetch-retries=0", "--fetch-timeout=20000",
                    "--prefix", self.files, "standardwebhooks@1.0.0"]
         if not shutil.which("npm") or subprocess.run(install, capture_output=True).returncode != 0:
@@ -176,7 +176,7 @@ class Receivers(AlertingCase):
                                                     "headers": came.headers}))
         self.assertEqual(verified.stdout, "firing\n", verified.stderr)
 
-    def test_each_that_is_in_trouble_waits_by_its_own_rules_and_delays_no_other(self):
+    def test_each_unhealthy_integration_retries_by_its_own_rules_and_delays_no_other(self):
         over = threading.Event()
         self.addCleanup(over.set)
 
@@ -211,7 +211,7 @@ class Receivers(AlertingCase):
         self.assertEqual(self.metric('muster_notifications_total{outcome="rejected",receiver="hook"}'), rejected + 1)
         self.assertGreater(self.metric("muster_notification_seconds_sum"), 6)
 
-    def test_https_is_verified_unless_told_otherwise(self):
+    def test_https_is_verified_unless_verification_is_disabled(self):
         pem, key = certificate(self.files, "server")
         own, own_key = certificate(self.files, "client")
         with Receiver(tls=serving(pem, key, own)) as secure:
@@ -222,5 +222,5 @@ class Receivers(AlertingCase):
                 for path, tls in (("/trusted", {"ca_file": str(pem), **proof}), ("/unknown", proof),
                                   ("/any", {"insecure_skip_verify": True, **proof}))]}])
             begun = time.time()
-            self.assertRegex(self.muster("alerts", "test", "hook", status=1), r"\[1\] did not take it .*certificate")
+            self.assertRegex(self.muster("alerts", "test", "hook", status=1), r"\[1\] did not accept it .*certificate")
             self.assertEqual({one.path for one in secure.requests if one.at >= begun}, {"/trusted", "/any"})

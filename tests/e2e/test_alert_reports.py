@@ -1,4 +1,4 @@
-"""Does alerting hold where users commonly get hurt: new documents, flapping, odd times, odd texts and odd values?"""
+"""Tests common alerting pitfalls: configuration changes, flapping, and unusual times, texts and values."""
 import calendar
 import datetime
 import json
@@ -14,7 +14,7 @@ from prometheus import free_port
 from test_alert_mail import Mailbox
 from test_alert_rules import RuleCase
 
-SLOW = f"{2 * harness.SCALE:g}s"  # long enough to apply a document or two meanwhile
+SLOW = f"{2 * harness.SCALE:g}s"  # long enough to apply one or two configurations meanwhile
 
 
 class ReportCase(AlertingCase):
@@ -25,32 +25,32 @@ class ReportCase(AlertingCase):
         return json.loads(self.came(path, count).body)
 
 
-class NewDocuments(ReportCase):
-    def test_a_new_document_repeats_nothing_and_does_not_cut_group_interval_short(self):
+class NewConfigurations(ReportCase):
+    def test_a_new_configuration_repeats_nothing_and_does_not_shorten_group_interval(self):
         route = {"routes": [{"matchers": ["alertname=A"], "group_interval": "1h"}]}
         self.apply(route)
         self.post(*[{"alertname": "A", "tag": str(i)} for i in range(20)])
-        self.told("A")
+        self.wait_alert("A")
         self.post({"alertname": "A", "tag": "late"})
         self.apply({"routes": [{"matchers": ["alertname=B"]}, *route["routes"]]})
         self.drain()
         self.assertEqual(self.statuses("A"), ["firing"] * 20)
 
-    def test_documents_in_a_row_do_not_keep_back_what_waits_for_its_group(self):
+    def test_configurations_in_a_row_do_not_delay_an_alert_in_group_wait(self):
         self.apply({"group_wait": "1s"})
         self.post({"alertname": "A"})
         hours = iter(range(1, 8000))
         self.wait(lambda: self.apply({"group_wait": "1s", "repeat_interval": f"{next(hours)}h"}) and self.statuses("A"),
-                  "the alert to be told while documents come")
+                  "a notification while configurations are applied")
         self.assertEqual(self.statuses("A"), ["firing"])
 
-    def test_an_end_that_waits_is_told_although_its_route_gets_another_matcher(self):
+    def test_a_pending_resolution_is_sent_although_its_route_gets_another_matcher(self):
         self.apply({"routes": [{"matchers": ["team=db"], "group_interval": SLOW}]})
         self.post({"alertname": "A", "team": "db"})
-        self.told("A")
+        self.wait_alert("A")
         self.post({"alertname": "A", "team": "db"}, ends=-1)
         self.apply({"routes": [{"matchers": ['team=~"db|web"'], "group_interval": SLOW}]})
-        self.told("A", "resolved")
+        self.wait_alert("A", "resolved")
 
     def test_no_incident_stays_open_after_its_route_got_another_matcher(self):
         def still_open():
@@ -67,7 +67,7 @@ class NewDocuments(ReportCase):
 
 
 class Corrections(ReportCase):
-    def test_a_corrected_url_gets_at_once_what_the_wrong_one_refused_or_put_off(self):
+    def test_a_corrected_url_immediately_gets_the_notifications_that_failed_at_the_wrong_url(self):
         self.receiver.answers["/404"] = lambda handler: handler.answer(404)
         self.receiver.answers["/429"] = lambda handler: handler.answer(429, Retry_After=600)
         for status, outcome in (("404", "rejected"), ("429", "failed")):
@@ -75,17 +75,17 @@ class Corrections(ReportCase):
             self.post({"alertname": "A" + status})
             self.wait(lambda: self.metric(f'muster_notifications_total{{outcome="{outcome}",receiver="hook"}}'), status)
             self.apply()
-            self.told("A" + status)
+            self.wait_alert("A" + status)
         self.assertEqual(self.statuses("A404"), ["firing"])
 
 
 class Sent(ReportCase):
-    """By scripts, which write JSON and times as they come."""
+    """Alerts from scripts, whose JSON and timestamps are often sloppy."""
 
     def shown(self, name, path="/alerts"):
         return json.loads(self.ask("GET", f"{API}{path}?filter=alertname={name}").body)
 
-    def test_a_text_that_was_cut_within_a_character_costs_no_alert(self):
+    def test_a_text_that_is_cut_within_a_character_loses_no_alert(self):
         self.apply()
         texts = {rb'"a\ud83d"': "a\ufffd", rb'"\uDE42\ud83d\ud83d\ude42"': "\ufffd\ufffd🙂", b'"caf\xe9"': "caf\ufffd",
                  b'"\xf0\x9f"': "\ufffd\ufffd", rb'"\\ud83d"': r"\ud83d", b"null": None}
@@ -94,21 +94,21 @@ class Sent(ReportCase):
         answer = harness.request(self.cluster.nodes[self.worker].address, "POST", API + "/alerts", b"[%s]" % body)
         self.assertEqual(answer.status, 200, answer.body)
         for i, text in enumerate(texts.values()):
-            self.assertEqual(self.told("A", i=str(i))["annotations"].get("s"), text)
+            self.assertEqual(self.wait_alert("A", i=str(i))["annotations"].get("s"), text)
 
-    def test_times_without_zone_or_seconds_are_utc_and_an_empty_one_is_none(self):
+    def test_times_without_zone_or_seconds_are_utc_and_an_empty_time_is_unset(self):
         for i, text in enumerate(("2020-11-11 17:25:00", "2020-11-11T17:25Z", "2020-11-12T01:25:00+0800")):
             answer = self.ask("POST", API + "/alerts", [{"labels": {"alertname": f"A{i}"}, "startsAt": text,
                                                          "endsAt": ""}])
             self.assertEqual(answer.status, 200, answer.body)
             self.assertEqual(self.shown(f"A{i}")[0]["startsAt"], "2020-11-11T17:25:00.000Z")
 
-    def test_a_start_beyond_resolve_timeout_is_now(self):
+    def test_a_start_time_beyond_resolve_timeout_becomes_the_current_time(self):
         self.ask("POST", API + "/alerts", [{"labels": {"alertname": "A"}, "startsAt": stamp(3600)}])
         alert = self.shown("A")[0]
         self.assertTrue(alert["startsAt"] < stamp(1) < alert["endsAt"], alert)
 
-    def test_what_is_refused_is_counted_and_said_in_the_journal(self):
+    def test_wrong_alerts_are_counted_and_logged(self):
         series = 'muster_http_dropped_total{reason="wrong_alerts"}'
         self.post({"alertname": "A"})
         self.assertEqual(self.metric(series, self.worker), 0)
@@ -126,7 +126,7 @@ class Sent(ReportCase):
         self.post(*reversed(order))
         self.assertEqual([one["labels"] for one in self.body("/alerts")["alerts"]], order)
 
-    def test_filters_take_commas_without_quotes_and_false_in_any_spelling(self):
+    def test_filters_accept_commas_without_quotes_and_false_in_any_spelling(self):
         self.post({"alertname": "A", "port": "80", "list": "a,b"}, {"alertname": "A", "port": "8080"})
         for query, count in (({"filter": "port=~[0-9]{1,3}"}, 1), ({"filter": "list=a,b"}, 1),
                              ({"filter": "alertname=A,port=80"}, 1), ({"active": "False"}, 0), ({"active": "0"}, 0),
@@ -142,14 +142,14 @@ class Sent(ReportCase):
         self.assertEqual({one["labels"]["tag"]: one["status"]["state"] for one in self.shown("A")},
                          {"a": "active", "b": "suppressed"})
 
-    def test_two_routes_that_are_alike_are_two_groups(self):
+    def test_two_identical_routes_make_two_groups(self):
         self.apply({"routes": [{"matchers": ["team=x"], "continue": True}, {"matchers": ["team=x"]}]})
         self.post({"alertname": "A", "team": "x"})
         self.assertEqual([len(group["alerts"]) for group in self.shown("A", "/alerts/groups")], [1, 1])
 
 
 class Posted(ReportCase):
-    def test_who_hears_of_no_ends_hears_of_each_new_begin(self):
+    def test_without_send_resolved_each_new_firing_is_notified(self):
         self.apply(receivers=[self.hook("hook", send_resolved=False)])
         for count in (1, 2, 3):
             self.post({"alertname": "A"})
@@ -158,42 +158,42 @@ class Posted(ReportCase):
             self.wait(lambda: not self.listed("A"), "the alert to end")
         self.assertEqual(self.statuses("A"), ["firing"] * 3)
 
-    def test_flapping_within_group_interval_leaves_the_last_word_true(self):
+    def test_flapping_within_group_interval_notifies_only_the_final_state(self):
         self.apply({"routes": [{"matchers": ["alertname=A"], "group_interval": SLOW}]})
         self.post({"alertname": "A", "tag": "stays"}, {"alertname": "A", "tag": "ends"})
-        self.told("A")
+        self.wait_alert("A")
         for ends in (-1, 600) * 3:
             self.post({"alertname": "A", "tag": "stays"}, {"alertname": "A", "tag": "ends"}, ends=ends)
         self.post({"alertname": "A", "tag": "ends"}, ends=-1)
-        self.told("A", "resolved", tag="ends")
+        self.wait_alert("A", "resolved", tag="ends")
         self.assertEqual(self.statuses("A", tag="ends"), ["firing", "resolved"])
         self.assertNotIn("resolved", self.statuses("A", tag="stays"))
 
-    def test_an_end_that_is_posted_again_and_again_is_told_once(self):
+    def test_an_end_time_that_is_posted_repeatedly_is_notified_once(self):
         self.apply({"repeat_interval": "300ms"})
         self.post({"alertname": "A"})
-        self.told("A")
+        self.wait_alert("A")
         for _ in range(3):
             self.post({"alertname": "A"}, ends=-1)
             self.drain()
         self.assertEqual(self.statuses("A").count("resolved"), 1)
 
-    def test_an_end_without_a_begin_counts_and_one_before_its_begin_costs_no_other_alert(self):
+    def test_an_end_time_without_a_start_resolves_and_one_before_its_start_loses_no_other_alert(self):
         self.apply()
         self.post({"alertname": "A"})
-        self.told("A")
+        self.wait_alert("A")
         answer = self.ask("POST", API + "/alerts", [
             {"labels": {"alertname": "Backwards"}, "startsAt": stamp(600), "endsAt": stamp(60)},
             {"labels": {"alertname": "A"}, "startsAt": "0001-01-01T00:00:00Z", "endsAt": stamp(-30)},
             {"labels": {"alertname": "B"}, "startsAt": stamp(0), "endsAt": "0001-01-01T00:00:00Z"}])
         self.assertEqual(answer.status, 400)
         self.assertIn(b"alert 1: it ends before it begins", answer.body)
-        over = self.told("A", "resolved")
+        over = self.wait_alert("A", "resolved")
         self.assertLessEqual(*[datetime.datetime.fromisoformat(over[key]) for key in ("startsAt", "endsAt")])
-        self.told("B")
+        self.wait_alert("B")
         self.assertEqual(self.listed("Backwards"), [])
 
-    def test_a_posted_alert_of_another_shape_is_named_and_unknown_keys_are_passed_over(self):
+    def test_a_malformed_alert_is_reported_and_unknown_keys_are_ignored(self):
         good = '{"x": {"labels": {"a": "b"}, "y": [{}]}, "labels": {"z": "", "alertname": "Good"}, "endsAt": null}'
         for item, words in (('{"labels": {"a": {"b": "c"}, "d": "e"}}', 'alert 1: labels: "a": expected a text'),
                             ('{"labels": {"a": "b"}, "annotations": ["c"]}', "annotations: expected an object"),
@@ -217,25 +217,25 @@ class Posted(ReportCase):
         self.assertEqual([one["labels"] for one in self.listed() if one["source"] == "outside"],
                          [{"alertname": "Good"}])
 
-    def test_an_empty_label_is_none_for_alerts_and_for_filters(self):
+    def test_an_empty_label_counts_as_missing_in_alerts_and_filters(self):
         self.apply()
         self.post({"alertname": "A", "site": ""}, {"alertname": "A"}, {"alertname": "A", "site": "b"})
         for matcher, count in (('site=""', 1), ('site=~"b|"', 2), ('site=~".*"', 2), ('site!=""', 1)):
             query = urllib.parse.urlencode([("filter", "alertname=A"), ("filter", matcher)])
             self.assertEqual(len(json.loads(self.ask("GET", f"{API}/alerts?{query}").body)), count, matcher)
 
-    def test_a_label_that_both_lack_is_equal_and_one_that_only_one_has_is_not(self):
+    def test_a_label_that_both_alerts_lack_is_equal_for_inhibition_but_one_that_only_one_has_is_not(self):
         self.apply(inhibit_rules=[{"source_matchers": ["alertname=Down"], "target_matchers": ['alertname=~"Down|Slow"'],
                                    "equal": ["site"]}])
         self.post({"alertname": "Down"}, {"alertname": "Slow"}, {"alertname": "Slow", "site": "a"})
-        self.told("Down")
-        self.told("Slow")
+        self.wait_alert("Down")
+        self.wait_alert("Slow")
         self.drain()
         self.assertEqual([one["labels"].get("site") for _, one in self.receiver.alerts("Slow")], ["a"])
 
     def test_days_count_from_the_months_end_in_their_own_zone_and_a_range_over_midnight_is_refused(self):
         now = datetime.datetime.now(datetime.timezone.utc)
-        ahead = 12 - now.hour  # to where it is noon
+        ahead = 12 - now.hour  # the UTC offset of a zone where it is noon now
         there = now + datetime.timedelta(hours=ahead)
         today = there.day - calendar.monthrange(there.year, there.month)[1] - 1
         days = {"Today": today, "Other": today + 1 or -2}
@@ -244,7 +244,7 @@ class Posted(ReportCase):
                        {"days_of_month": [str(day)], "times": [{"start_time": "12:00", "end_time": "14:00"}],
                         "location": f"Etc/GMT{-ahead:+d}"}]} for name, day in days.items()])
         self.post(*[{"alertname": name} for name in days])
-        self.told("Other")
+        self.wait_alert("Other")
         self.drain()
         self.assertEqual(self.statuses("Today"), [])
         night = {"name": "night", "time_intervals": [{"times": [{"start_time": "22:00", "end_time": "07:00"}]}]}
@@ -263,16 +263,16 @@ class Silences(ReportCase):
         return sorted(one["labels"]["tag"] for one in json.loads(self.ask("GET", API + "/alerts").body)
                       if one["status"]["silencedBy"])
 
-    def test_a_silence_for_later_begins_and_ends_with_nothing_else_happening(self):
+    def test_a_scheduled_silence_starts_and_ends_without_any_other_event(self):
         self.apply({"repeat_interval": "200ms"})
         self.post({"alertname": "A", "tag": "a"})
-        self.told("A")
+        self.wait_alert("A")
         begins = time.time() + 1
         self.silence("a", startsAt=stamp(1), endsAt=stamp(3))
-        self.told("A", since=begins + 2)
+        self.wait_alert("A", since=begins + 2)
         self.assertEqual([at for at, _ in self.receiver.alerts("A") if begins + 1 < at < begins + 2], [])
 
-    def test_a_silence_is_made_longer_or_shorter_and_outlasts_an_edit_that_is_refused(self):
+    def test_a_silence_can_be_extended_or_shortened_and_survives_a_refused_edit(self):
         self.apply()
         made = self.silence("a")["silenceID"]
         self.post({"alertname": "A", "tag": "a"})
@@ -283,9 +283,9 @@ class Silences(ReportCase):
         self.drain()
         self.assertEqual((self.statuses("A"), self.silenced()), ([], ["a"]))
         self.silence("a", id=made, startsAt=begun, endsAt=stamp(1))
-        self.told("A")
+        self.wait_alert("A")
 
-    def test_commas_quotes_and_backslashes_come_back_from_a_silence_as_they_went_in(self):
+    def test_commas_quotes_and_backslashes_in_a_silence_are_returned_unchanged(self):
         self.apply()
         values = ["a,b", '"q"', "C:\\new", " größe 🔥 ", "{x}"]
         self.post(*[{"alertname": "A", "tag": tag} for tag in (*values, "db-1.lan", "db-1xlan")])
@@ -340,7 +340,7 @@ class Texts(ReportCase):
         self.assertTrue("parse_mode" not in sent or sent["text"].endswith("</b>"), sent["text"][-40:])
         self.assertIn("🔥", sent["text"])
 
-    def test_telegram_gets_words_where_a_template_leaves_only_tags(self):
+    def test_telegram_gets_text_when_a_template_produces_only_tags(self):
         sent = self.telegram("<b>{{commonAnnotations.summary}}</b>\n<i>{{commonAnnotations.description}}</i>")
         self.assertNotEqual(re.sub("<[^>]*>", "", sent["text"]).strip(), "", sent)
 
@@ -352,7 +352,7 @@ class Texts(ReportCase):
         payload = self.body("/pd")["payload"]
         self.assertEqual((payload["severity"], payload["summary"]), ("error", "[FIRING:2] A"))
 
-    def test_a_mail_with_a_long_foreign_subject_and_long_lines_is_seven_bits_in_short_lines(self):
+    def test_a_mail_with_a_long_unicode_subject_and_long_lines_is_sent_as_short_ascii_lines(self):
         box = Mailbox()
         server = Controller(box, hostname="127.0.0.1", port=free_port("127.0.0.1"))
         server.start()
@@ -400,15 +400,15 @@ class Pagers(ReportCase):
 class Certificates(ReportCase):
     RULES = [{"alert": "Ends", "series": "certificate_left:*", "below": "14d", "nodes": ["node=n2"]}]
 
-    def test_files_whose_names_differ_only_in_odd_characters_are_told_apart(self):
+    def test_files_whose_names_differ_only_in_special_characters_are_distinguished(self):
         soon, late = (certificate(self.files, str(days), days)[0].read_bytes() for days in (5, 90))
         for name, text in {"1ä": soon, "1ö": late, "2ä": late, "2ö": soon, "3 ": soon, "3_": soon}.items():
             (self.files / f"{name}.crt").write_bytes(text)
         self.apply(certificates=[f"{self.files}/*.crt"], rules=self.RULES)
-        self.told("Ends")
+        self.wait_alert("Ends")
         self.assertEqual(len(self.listed("Ends")), 4)
 
-    def test_more_files_than_a_node_reads_are_a_warning(self):
+    def test_more_files_than_a_node_reads_cause_a_warning(self):
         pem = certificate(self.files, "one")[0]
         for number in range(1001):
             (self.files / f"{number}.crt").symlink_to(pem)
@@ -417,68 +417,68 @@ class Certificates(ReportCase):
 
 
 class Values(RuleCase, ReportCase):
-    def test_not_a_number_is_beyond_nothing_and_spoils_no_mean_and_infinity_is_told(self):
+    def test_nan_crosses_no_threshold_and_spoils_no_mean_but_infinity_fires(self):
         self.show('level{of="nan"} NaN\nlevel{of="up"} +Inf\nlevel{of="down"} -Inf')
         self.apply(rules=[{"alert": "High", "metric": "level", "above": 1},
                           {"alert": "Low", "metric": "level", "below": 1},
                           {"alert": "Mean", "metric": 'level{of="nan"}', "take": "mean", "over": "1m", "above": 1}])
-        self.told("High", of="up")
-        self.told("Low", of="down")
+        self.wait_alert("High", of="up")
+        self.wait_alert("Low", of="down")
         self.assertIn("High", self.muster("alerts"))
         self.assertEqual(self.statuses(None, of="nan"), [])
         self.show('level{of="nan"} 5')
-        self.told("Mean")
+        self.wait_alert("Mean")
 
-    def test_one_infinite_value_is_not_the_least_of_a_minute(self):
+    def test_one_infinite_value_is_not_the_minimum_of_a_minute(self):
         self.show("latency 1")
         self.apply(rules=[{"alert": "Always", "metric": "latency", "take": "min", "over": "1m", "above": 5},
                           {"alert": "Now", "metric": "latency", "above": 5}])
         self.evaluated()
         self.show("latency +Inf")
-        self.told("Now")
+        self.wait_alert("Now")
         self.drain()
         self.assertEqual(self.statuses("Always"), [])
 
-    def test_a_counter_that_begins_anew_makes_no_spike_and_no_dip(self):
+    def test_a_counter_reset_causes_no_spike_and_no_dip(self):
         rate = {"metric": "jobs_total", "take": "rate", "over": "1m"}
         self.show("# TYPE jobs_total counter\njobs_total 4000000000")
         self.apply(rules=[{"alert": "Spike", **rate, "above": 100}, {"alert": "Dip", **rate, "below": 0},
                           {"alert": "Moves", **rate, "above": 0}])
         self.evaluated()
         self.show("# TYPE jobs_total counter\njobs_total 3")
-        self.told("Moves")
+        self.wait_alert("Moves")
         self.drain()
         self.assertEqual(self.statuses("Spike") + self.statuses("Dip"), [])
 
-    def test_other_words_a_longer_for_and_a_changing_value_do_not_end_what_fires(self):
+    def test_other_annotations_a_longer_for_and_a_changing_value_do_not_resolve_a_firing_alert(self):
         rule = {"alert": "A", "metric": "level", "above": 1, "annotations": {"summary": "{{value}}"}}
         self.show("level 5")
         self.apply(rules=[rule])
-        self.told("A")
+        self.wait_alert("A")
         self.show("level 6")
         self.apply(rules=[{**rule, "alert": "B", "above": 9}, {**rule, "for": "1h", "annotations": {"summary": "new"}}])
-        self.wait(lambda: [one["annotations"] for one in self.listed("A")] == [{"summary": "new"}], "the new words")
+        self.wait(lambda: [one["annotations"] for one in self.listed("A")] == [{"summary": "new"}], "the new text")
         self.drain()
         self.assertEqual(self.statuses("A"), ["firing"])
 
-    def test_a_rule_fires_on_when_one_of_the_same_name_is_put_before_it(self):
+    def test_a_rule_keeps_firing_when_a_rule_of_the_same_name_is_inserted_before_it(self):
         hot = {"alert": "OutOfRange", "metric": "degrees", "above": 30, "clear": 25}
         self.show("degrees 35")
         self.apply(rules=[hot])
-        self.told("OutOfRange")
+        self.wait_alert("OutOfRange")
         self.show("degrees 28")
         self.apply(rules=[{"alert": "OutOfRange", "metric": "degrees", "below": 10}, hot])
         self.evaluated()
         self.drain()
         self.assertEqual(self.statuses("OutOfRange"), ["firing"])
 
-    def test_samples_that_a_rules_label_makes_alike_are_one_alert_until_the_last_is_well(self):
+    def test_samples_merged_by_a_rule_label_are_one_alert_until_the_last_recovers(self):
         self.show('level{team="a"} 5\nlevel{team="b"} 5')
         self.apply(rules=[{"alert": "A", "metric": "level", "above": 1, "labels": {"team": "ops"}}])
-        self.told("A", team="ops")
+        self.wait_alert("A", team="ops")
         for values in ((0, 5), (5, 0)):
             self.show('level{team="a"} %d\nlevel{team="b"} %d' % values)
             self.evaluated()
         self.show('level{team="a"} 0\nlevel{team="b"} 0')
-        self.told("A", "resolved")
+        self.wait_alert("A", "resolved")
         self.assertEqual(self.statuses("A"), ["firing", "resolved"])

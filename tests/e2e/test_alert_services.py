@@ -1,4 +1,4 @@
-"""Do Discord, Opsgenie, Pushover, Slack, PagerDuty and Telegram get what their APIs document? All are mocks."""
+"""Tests that Discord, Opsgenie, Pushover, Slack, PagerDuty and Telegram get what their APIs document, using mocks."""
 import hashlib
 import json
 import urllib.parse

@@ -1,4 +1,4 @@
-"""Do files that were written for Alertmanager work unchanged: their templates, their YAML and their inhibit rules?"""
+"""Tests that files written for Alertmanager work unchanged: their templates, YAML and inhibit rules."""
 import json
 
 from alerting import AlertingCase, show
@@ -55,13 +55,13 @@ class Templates(AlertingCase):
         self.assertEqual([self.attachment()[key] for key in ("title", "footer")], ["[FIRING:1] A", "chat"])
         self.assertIn("FIRING: look", self.attachment()["text"])
         self.wait(lambda: "took a notification, but the template of title failed" in self.journals(), "the journal")
-        self.assertRegex(self.muster("alerts", "test", "chat"), r"took it .*title failed.*\(and 1 more\)")
+        self.assertRegex(self.muster("alerts", "test", "chat"), r"accepted it .*title failed.*\(and 1 more\)")
 
-    def test_a_template_without_end_delays_nobody(self):
+    def test_a_template_with_huge_loops_delays_no_notification(self):
         loops = "{{ range $.Alerts }}" * 8 + "{{ end }}" * 8
         self.apply(receivers=[{**self.slack({"text": loops})[0], **self.hook("chat")}])
         self.post(*[{"alertname": "A", "n": str(number)} for number in range(50)])
-        self.told("A")
+        self.wait_alert("A")
         self.assertIn("FIRING: A", self.attachment()["text"])
 
     def test_a_webhook_has_templates_in_its_url_and_payload(self):
@@ -88,7 +88,7 @@ class Templates(AlertingCase):
                     "wechat_configs: muster has no such receiver", "webhook_url: is missing"):
             self.assertIn(one, said)
 
-    def test_aliases_empty_values_and_older_spellings(self):
+    def test_aliases_empty_values_and_older_spellings_are_accepted(self):
         (self.files / "token").write_text("s3cret\n")
         said = self.muster("alerts", "apply", "-f", self.file(f"""
 builtin_rules: no
@@ -125,7 +125,7 @@ receivers:
         self.assertEqual(self.receiver.alerts("Muted"), [])
         self.assertNotRegex(said + self.muster("alerts", "document"), "s3cret|/other")
 
-    def test_a_template_is_tried_without_an_agent(self):
+    def test_a_template_is_rendered_without_an_agent(self):
         (self.files / "a.tmpl").write_text('{{ define "x" }}<b>{{ .CommonLabels.x }}</b>{{ end }}')
         (self.files / "data.json").write_text('{"commonLabels": {"x": "a<b"}}')
         words = ["alerts", "render", "--template", self.files / "*.tmpl", "--data", self.files / "data.json",
@@ -134,8 +134,10 @@ receivers:
         self.assertEqual(self.muster("alerts", "render", "--template-text", "{{ len .Alerts.Firing }}"), "1")
         self.assertIn("text:1:", self.muster("alerts", "render", "--template-text", "{{ end }}", status=78))
 
-    def test_equal_instance_means_the_node_and_changes_no_identity(self):
-        """Fingerprints, group keys and silences rest on the labels, which are those of earlier releases."""
+    def test_equal_instance_in_an_inhibit_rule_means_the_node_and_changes_no_fingerprint(self):
+        """Fingerprints, group keys and silences depend on the labels, so the labels must stay as in earlier
+        releases.
+        """
         rules = [{"alert": "Low", "metric": "left_ratio", "below": below, "labels": {"severity": severity}}
                  for below, severity in (("20%", "warning"), ("5%", "critical"))]
         receivers = [{**self.slack({"text": "{{ range .Alerts }}{{ .Labels.instance }} {{ end }}"})[0],
@@ -144,15 +146,15 @@ receivers:
             {"name": "usual", "source_match": {"severity": "critical"}, "target_match": {"severity": "warning"},
              "equal": ["alertname", "instance"]}])
         show(self.cluster.nodes["n1"], "left_ratio 0.01")
-        critical = self.told("Low", node="n1", severity="critical")
+        critical = self.wait_alert("Low", node="n1", severity="critical")
         self.assertEqual(self.attachment()["text"], "n1 ")
         show(self.cluster.nodes["n2"], "left_ratio 0.1")
-        self.told("Low", node="n2", severity="warning")
+        self.wait_alert("Low", node="n2", severity="warning")
         self.assertEqual([one["labels"]["node"] for one in self.listed("Low") if one["state"] == "inhibited"], ["n1"])
         self.assertLessEqual(set(critical["labels"]), {"alertname", "cluster", "node", "severity", "zone"})
         self.assertEqual(critical["fingerprint"], fingerprint(critical["labels"]))
         self.assertNotIn("instance", "".join(body["groupKey"] for _, _, body in self.receiver.notifications))
-        self.wait(lambda: all(self.muster("alerts", "show", one["fingerprint"]).count("told at") == 2
+        self.wait(lambda: all(self.muster("alerts", "show", one["fingerprint"]).count("notified at") == 2
                               for one in self.listed("Low") if one["state"] == "active"), "that to be written down")
         before = len(self.receiver.alerts("Low"))
         self.restart("n1")

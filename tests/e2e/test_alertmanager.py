@@ -1,4 +1,4 @@
-"""Do Prometheus and amtool take muster for an Alertmanager, and does a real one take its alerts?"""
+"""Tests that Prometheus and amtool can use muster as an Alertmanager, and that a real one accepts muster's alerts."""
 import json
 import random
 import subprocess
@@ -28,7 +28,7 @@ def random_route(rng, names, depth):
     return route
 
 
-class Beside(AlertingCase):
+class Compatibility(AlertingCase):
     def amtool(self, *words, status=0):
         url = f"http://{self.cluster.nodes[self.worker].address}:{harness.HTTP}/alertmanager"
         done = subprocess.run(["amtool", f"--alertmanager.url={url}", *map(str, words)], capture_output=True, text=True,
@@ -36,7 +36,7 @@ class Beside(AlertingCase):
         self.assertEqual(done.returncode, status, done.stderr)
         return done.stdout + done.stderr
 
-    def test_random_routes_lead_where_amtool_says(self):
+    def test_random_routes_select_the_same_receivers_as_amtool(self):
         rng = random.Random(19)
         for _ in range(15):
             names = ["top"]
@@ -56,7 +56,7 @@ class Beside(AlertingCase):
                               "--comment=two\nlines", "--duration=1h").strip()
         self.amtool("alert", "add", "Loud", "team=db", "--annotation=summary=hear")
         self.post({"alertname": "Quiet", "instance": "a b:9100"})
-        self.assertEqual(self.told("Loud")["annotations"], {"summary": "hear"})
+        self.assertEqual(self.wait_alert("Loud")["annotations"], {"summary": "hear"})
         self.assertRegex(self.amtool("alert", "query", "--receiver=db"), r"\nLoud .* hear +active")
         self.assertRegex(self.amtool("alert", "query", "--silenced", "instance=a b:9100"), r"\nQuiet .* suppressed")
         self.assertRegex(self.amtool("silence", "query", "alertname=Quiet"), silence + r" .* ann +two lines")
@@ -65,11 +65,11 @@ class Beside(AlertingCase):
         self.assertIn("no silence has the id", self.ask("GET", API + "/silence/none").body.decode())
         self.assertIn("the silence would be over", self.ask("POST", API + "/silences", {
             "matchers": [{"name": "a", "value": "b"}], "startsAt": stamp(-9), "endsAt": stamp(-5)}).body.decode())
-        self.told("Loud", "resolved")  # nobody has sent it again
+        self.wait_alert("Loud", "resolved")  # it was not sent again within resolve_timeout
         self.amtool("silence", "update", silence, "--duration=2h")
         self.assertEqual(self.receiver.alerts("Quiet"), [])
         self.amtool("silence", "expire", silence)
-        self.told("Quiet")
+        self.wait_alert("Quiet")
 
     def test_amtool_reads_routes_with_an_emoji(self):
         file = self.files / "emoji.yaml"
@@ -77,7 +77,7 @@ class Beside(AlertingCase):
         self.muster("alerts", "apply", "-f", file)
         self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "ops\U0001f525\n")
 
-    def test_status_has_waits_and_inhibitions_and_metrics_have_the_version(self):
+    def test_status_shows_intervals_and_inhibit_rules_and_metrics_show_the_version(self):
         rule = {"source_matchers": ['{a="1"}'], "target_matchers": ['{b=~"2|3"}'], "equal": ["node"]}
         self.apply({"routes": [{"matchers": ["team=db"], "repeat_interval": "1h30m"}]}, inhibit_rules=[rule])
         status = json.loads(self.ask("GET", API + "/status").body)
@@ -86,11 +86,11 @@ class Beside(AlertingCase):
         self.assertEqual([child[key] for key in ("group_wait", "group_interval", "repeat_interval")],
                          ["100ms", "200ms", "90m"])
         self.assertEqual(shown["inhibit_rules"], [rule])
-        self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "hook\n")  # it reads all of that
+        self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "hook\n")  # amtool can parse all of that
         self.assertIn(f'\nalertmanager_build_info{{version="{status["versionInfo"]["version"]}"}} 1\n',
                       self.ask("GET", "/alertmanager/metrics").body.decode())
 
-    def test_answers_have_what_alertmanagers_have(self):
+    def test_api_responses_have_the_same_shape_as_those_of_alertmanager(self):
         def shape(value):
             if isinstance(value, dict):
                 return {key: shape(inner) for key, inner in value.items() if key not in ("mutedBy", "generatorURL")}
@@ -115,7 +115,7 @@ class Beside(AlertingCase):
 
     def test_prometheus_sends_its_alerts(self):
         self.apply()
-        (self.files / "rules.yml").write_text(  # it finds its Alertmanagers after 5 s
+        (self.files / "rules.yml").write_text(  # Prometheus discovers its Alertmanagers after 5 s
             "groups: [{name: g, rules: [{alert: Always, expr: vector(1), for: 6s}]}]")
         prometheus = Prometheus(self.cluster, configuration=json.dumps({
             "global": {"evaluation_interval": "500ms"}, "rule_files": [f"{self.files}/rules.yml"],
@@ -123,11 +123,11 @@ class Beside(AlertingCase):
                 f"{node.address}:{harness.HTTP}" for node in self.cluster.nodes.values()]}]}]}}))
         self.addCleanup(prometheus.close)
         self.wait(lambda: self.receiver.alerts("Always"), "Prometheus to send", 90)
-        self.assertIn("/graph?", self.told("Always")["generatorURL"])
+        self.assertIn("/graph?", self.wait_alert("Always")["generatorURL"])
         self.drain()
         self.assertEqual(len(self.receiver.alerts("Always")), 1, "it came through both nodes")
 
-    def test_each_alertmanager_gets_every_alert_and_its_end(self):
+    def test_each_alertmanager_gets_every_alert_and_its_resolution(self):
         configuration = {"route": {"receiver": "hook", "group_wait": "0s", "group_interval": "200ms"},
                          "receivers": [self.hook("hook")]}
         (self.files / "url").write_text(self.receiver.root + "/second")
@@ -136,16 +136,16 @@ class Beside(AlertingCase):
             rules = [{"alert": "Busy", "series": "load1", "above": -1, "nodes": ["node=n2"]}]
             others = [real.url + "/", {"url": self.receiver.root + "/first"}, {"url_file": f"{self.files}/url"}]
             self.apply(receivers=[{"name": "nobody"}], rules=rules, alertmanagers=others)
-            self.assertEqual(self.told("Busy")["fingerprint"], self.listed("Busy")[0]["fingerprint"])
+            self.assertEqual(self.wait_alert("Busy")["fingerprint"], self.listed("Busy")[0]["fingerprint"])
             ends = json.loads(self.came("/second/api/v2/alerts").body)[0]["endsAt"]
             self.assertTrue(stamp(200) < ends < stamp(241), ends)
             since = time.time()
             self.apply(receivers=[{"name": "nobody"}], alertmanagers=others)
-            self.told("Busy", "resolved", since)
+            self.wait_alert("Busy", "resolved", since)
 
 
-class WithoutADocument(unittest.TestCase):
-    def test_amtool_is_led_to_each_receiver_of_the_agents_file(self):
+class WithoutAlertingConfiguration(unittest.TestCase):
+    def test_amtool_routes_to_each_receiver_in_the_agent_configuration(self):
         with harness.Cluster(masters=1, workers=0, label="receivers") as cluster, Receiver() as hook:
             node = cluster.nodes["n1"]
             with open(node.config, "a", encoding="utf-8") as config:

@@ -1,4 +1,4 @@
-"""Do agents download, verify, unpack and cache the artifacts of workloads?"""
+"""Tests that agents download, verify, unpack and cache the artifacts of workloads."""
 import hashlib
 import io
 import json
@@ -58,7 +58,7 @@ class Artifacts(OwnCase):
     def printed(self, text):
         return self.wait(lambda: text in (said := self.run_muster("logs", "app").stdout) and said, text)
 
-    def test_archives_and_plain_files_are_where_the_program_its_probe_and_its_directory_name_them(self):
+    def test_archives_and_plain_files_are_available_to_the_command_probe_and_working_directory(self):
         self.begin(1, 0)
         zipped = io.BytesIO()
         with zipfile.ZipFile(zipped, "w") as archive:
@@ -95,7 +95,7 @@ class Artifacts(OwnCase):
         self.enterContext(mock.patch.object(harness.Cluster, "environment", lambda one: {**usual(one), **variables}))
         self.begin(1, 0)
 
-    def test_each_redirect_takes_the_proxy_of_its_scheme_and_host(self):
+    def test_each_redirect_uses_the_proxy_of_its_scheme_and_host(self):
         plain, secure, near = (self.enterContext(Receiver(address)) for address in ("127.0.0.1",) * 2 + ("127.0.0.2",))
         self.begin_with(http_proxy=plain.root.replace("//", "//u:s3cret@"), ALL_PROXY=secure.root,
                         no_proxy="a.test, 127.0.0.2")
@@ -116,7 +116,7 @@ class Artifacts(OwnCase):
         near.answers["/second"] = lambda handler: handler.answer(302, Location=artifact["url"])
         self.wait(lambda: self.cluster.settled("app"), "the instance to be ready")
         self.assertEqual(self.server.requests, [])
-        self.assertEqual({one.path for one in plain.requests}, {first, artifact["url"]})  # and no probe
+        self.assertEqual({one.path for one in plain.requests}, {first, artifact["url"]})  # no probe went to the proxy
 
     def test_a_download_waits_for_a_proxy_that_refuses_the_password(self):
         proxy = self.enterContext(Receiver())
@@ -148,7 +148,7 @@ class Artifacts(OwnCase):
         self.cluster.apply(self.spec(artifact))
         self.printed("version 1")
 
-    def test_gnu_tar_may_store_holes_and_name_a_file_twice(self):
+    def test_gnu_tar_archives_may_have_sparse_files_and_duplicate_entries(self):
         self.begin(1, 0)
         program = self.write("tree/bin/app", PROGRAM)
         program.chmod(0o755)
@@ -221,7 +221,7 @@ class Artifacts(OwnCase):
         self.assertIn("artifacts.max_bytes, 3MiB", self.muster("apply", "--wait", "-f", file, status=1))
         self.assertIn("3", self.cached())
 
-    def test_what_nobody_has_used_for_a_week_is_removed(self):
+    def test_artifacts_that_are_unused_for_a_week_are_removed(self):
         self.begin(1, 0)
         for version in "123":
             self.start(self.spec(self.publish(f"{version}.tgz", release(version))))

@@ -1,4 +1,4 @@
-"""Does a fault that passes cost no process and no failover? On a Lan, as root."""
+"""Tests that a transient fault kills no process and causes no failover. Runs on a Lan and needs root."""
 import os
 import pathlib
 import signal
@@ -15,7 +15,7 @@ HAS_FREEZER = " cgroup2 " in pathlib.Path("/proc/mounts").read_text()
 
 @unittest.skipUnless(lan.possible() and HAS_FREEZER, "takes root, and control groups of version 2")
 class Availability(Stamping, unittest.TestCase):
-    """n4 and n5 take the workloads."""
+    """n4 and n5 run the workloads."""
     max_pause = None
 
     @classmethod
@@ -33,7 +33,7 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: now() > moment, "the time to pass")
 
     def wait_paused(self, life, since):
-        """Within one lease of a moment from which none was renewed."""
+        """Asserts that the process is paused within one lease period after `since`, when the renewals stopped."""
         self.wait_until(since + LEASE + 0.2)
         self.assertLess(max(one.last for one in self.lives() if one.pid == life.pid), since + LEASE)
         self.assertTrue(runs(life.pid))
@@ -52,7 +52,7 @@ class Availability(Stamping, unittest.TestCase):
         self.cluster.silence(*names)
         return now()
 
-    def test_a_silent_network_pauses_the_instance_and_takes_its_address_until_it_is_back(self):
+    def test_a_short_network_outage_pauses_the_instance_and_removes_its_address_until_the_network_is_back(self):
         life = self.place(floatingAddress=FLOATING)
         host = self.cluster.hosts[life.node]
         self.wait_paused(life, self.silence())
@@ -62,7 +62,7 @@ class Availability(Stamping, unittest.TestCase):
         self.assert_goes_on(life)
         self.wait(lambda: ADDRESS in host.addresses(), "its address")
 
-    def test_the_keeper_pauses_it_without_its_agent_and_the_next_agent_thaws_it(self):
+    def test_the_lease_keeper_pauses_the_instance_without_its_agent_and_the_next_agent_resumes_it(self):
         life = self.place(constraints=["node == n4"])
         self.cluster.kill_agent("n4")
         self.wait_paused(life, now())
@@ -78,9 +78,9 @@ class Availability(Stamping, unittest.TestCase):
         self.assertNotEqual(self.wait_life(2).node, first.node)
         self.cluster.end_silence()
         self.wait(lambda: not runs(first.pid), "it to be killed")
-        self.assert_in_turn()
+        self.assert_no_overlap()
 
-    def test_the_keeper_kills_it_after_max_pause(self):
+    def test_the_lease_keeper_kills_the_instance_after_max_pause(self):
         life = self.place(constraints=["node == n4"], maxPause="2s")
         self.cluster.kill_agent("n4")
         since = now()
@@ -88,7 +88,7 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: not runs(life.pid), "it to be killed")
         self.assertLess(self.lives()[0].last, since + LEASE)
 
-    def test_a_verdict_of_membership_ends_no_lease(self):
+    def test_a_worker_that_gossip_declares_failed_keeps_its_lease(self):
         life = self.place(lease="30s")
         since = self.cluster.last_event()
         self.silence(life.node)
@@ -122,7 +122,7 @@ class Availability(Stamping, unittest.TestCase):
         self.wait_until(now() + LEASE)
         self.assertNotIn(ADDRESS, self.cluster.hosts[life.node].addresses())
 
-    def test_a_coordinator_that_no_worker_reaches_gives_way(self):
+    def test_a_coordinator_that_no_worker_reaches_steps_down(self):
         life = self.place()
         coordinator = self.cluster.coordinator()
         self.cluster.part(coordinator, ["n4", "n5"])
@@ -132,7 +132,7 @@ class Availability(Stamping, unittest.TestCase):
         self.assertIn("no worker reaches this node", self.cluster.nodes[coordinator].log.read_text())
         self.assert_goes_on(life)
 
-    def test_without_a_quorum_an_address_stays_while_the_others_promise_unless_it_is_to_be_released(self):
+    def test_without_a_quorum_an_address_stays_while_peers_promise_no_takeover_unless_set_to_release(self):
         cluster, other = self.cluster, f"{lan.NETWORK}51"
         for name, ip, rule in (("stays", ADDRESS, None), ("goes", other, "release")):
             cluster.apply(self.spec(name=name, replicas=2, exclusive=None, command=["sleep", "1d"], withoutQuorum=rule,
@@ -142,14 +142,14 @@ class Availability(Stamping, unittest.TestCase):
         def holders(ip):
             return [name for name in ("n4", "n5") if ip in cluster.hosts[name].addresses()]
         holder, = self.wait(lambda: holders(other) and holders(ADDRESS), "both addresses")
-        self.wait_until(now() + LEASE)  # an agent that has just started promises nothing
+        self.wait_until(now() + LEASE)  # a newly started agent does not yet promise not to take over
         cluster.kill_node("n1", "n2")
         self.wait_until(now() + 2 * LEASE)
         self.assertEqual((holders(ADDRESS), holders(other)), ([holder], []))
         cluster.kill_node("n4" if holder == "n5" else "n5")
         self.wait(lambda: not holders(ADDRESS), "the address to go without the promise")
 
-    def test_a_node_that_boots_without_a_quorum_starts_what_needs_no_lease(self):
+    def test_a_node_that_boots_without_a_quorum_starts_the_workloads_that_need_no_lease(self):
         cluster = self.cluster
         cluster.apply(cluster.spec(replicas=1, constraints=["node == n4"]))
         self.wait(lambda: cluster.settled("web"), "web")

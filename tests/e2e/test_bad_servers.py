@@ -1,4 +1,4 @@
-"""What do probes make of servers that misbehave, and of a node that cannot ask?"""
+"""Tests probes against servers that misbehave, and on an agent that cannot open sockets."""
 import contextlib
 import os
 import re
@@ -44,10 +44,10 @@ class BadServers(Asleep, unittest.TestCase):
         self.address = self.cluster.nodes["n1"].address
 
     def probe_of(self, answer, timeout=20, **keys):
-        """A probe of a new server, which calls `answer` with each connection and its request."""
+        """Starts a server that calls `answer` with each connection and its request. Returns a probe of that server."""
         class Handler(socketserver.BaseRequestHandler):
             def handle(self):
-                with contextlib.suppress(ConnectionError):  # the agent has heard enough
+                with contextlib.suppress(ConnectionError):  # the agent disconnects when it has read enough
                     answer(self.request, self.request.recv(4096))
 
         server = socketserver.ThreadingTCPServer((self.address, 0), Handler)
@@ -58,7 +58,7 @@ class BadServers(Asleep, unittest.TestCase):
         return {"httpGet": {"port": server.server_address[1], **keys}, "periodSeconds": 0.1,
                 "timeoutSeconds": timeout, "failureThreshold": 1}
 
-    def test_who_gives_no_whole_answer_is_restarted_and_the_reason_is_told(self):
+    def test_a_server_without_a_complete_response_is_restarted_and_the_reason_is_reported(self):
         servers = {"hangs": (self.probe_of(hangs, 0.3), "timed out after 300 ms"),
                    "drips": (self.probe_of(drips, 1.5), "timed out after 1500 ms"),
                    "resets": (self.probe_of(resets), "reset by peer"),
@@ -70,10 +70,10 @@ class BadServers(Asleep, unittest.TestCase):
                                                  liveness=probe, restart={"initialDelay": "300s"}))
         for name, (_, why) in servers.items():
             with self.subTest(name):
-                self.cluster.wait_for(lambda name=name: self.copy(name)["phase"] == "backoff", "its end", 30, 0.05)
-                self.assertRegex(self.copy(name)["why"], f"^liveness probe failed: .*{why}")
+                self.cluster.wait_for(lambda name=name: self.instance(name)["phase"] == "backoff", "its end", 30, 0.05)
+                self.assertRegex(self.instance(name)["why"], f"^liveness probe failed: .*{why}")
 
-    def test_a_gigabyte_passes_and_is_not_read(self):
+    def test_a_gigabyte_response_passes_and_is_not_read(self):
         sent = [0]
 
         def floods(peer, _):
@@ -95,14 +95,14 @@ class BadServers(Asleep, unittest.TestCase):
         for line in (b"GET /there HTTP/1.1\r\n", b"Host: shop.test\r\n", b"Connection: close\r\n"):
             self.assertIn(line, asked[1])
 
-    def test_a_redirect_to_another_host_passes_and_that_is_said(self):
+    def test_a_redirect_to_another_host_passes_with_a_warning(self):
         for role in ("startup", "liveness", "readiness"):
             self.apply(role, **{role: self.probe_of(says(MOVED % b"http://other.invalid/"))})
-            self.cluster.wait_for(lambda role=role: "redirected to another host" in self.copy(role)["why"],
+            self.cluster.wait_for(lambda role=role: "redirected to another host" in self.instance(role)["why"],
                                   "the warning", 30, 0.05)
-            self.assertEqual(self.copy(role)["phase"], "ready")
+            self.assertEqual(self.instance(role)["phase"], "ready")
 
-    def test_only_a_redirect_is_followed(self):
+    def test_only_a_redirect_status_is_followed(self):
         for status, result in ((300, "success"), (304, "success"), (303, "failure"), (308, "failure")):
             first = MOVED.replace(b"302", b"%d" % status) % b"/there"
 
@@ -111,10 +111,10 @@ class BadServers(Asleep, unittest.TestCase):
             self.apply(f"says-{status}", readiness=self.probe_of(answers))
             self.wait_result(result, 1, "readiness", f"says-{status}")
 
-    def test_an_agent_without_descriptors_blames_nobody(self):
+    def test_an_agent_without_file_descriptors_counts_no_probe_failure(self):
         self.apply(liveness=self.probe_of(says(OK % 0)))
         self.wait_result("success", 1)
-        pid, node = self.copy()["pid"], self.cluster.nodes["n1"]
+        pid, node = self.instance()["pid"], self.cluster.nodes["n1"]
         limits = resource.prlimit(node.agent.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(node.agent.pid, resource.RLIMIT_NOFILE, (5, limits[1]))
         self.cluster.wait_for(lambda: re.search("liveness unknown: .*no socket can be opened", node.log.read_text()),

@@ -1,4 +1,4 @@
-"""Is any one agent enough for an operator, and does every command say what it lacks or waits for?"""
+"""Tests that an operator needs access to only one agent, and that commands report what they lack or wait for."""
 import json
 import socket
 import ssl
@@ -12,12 +12,12 @@ from test_secured import SecuredCase
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Bastion(Configuring, unittest.TestCase):
-    """The operator reaches n2 only, which is no master."""
+    """The operator can reach only n2, which is a worker."""
 
     def run_muster(self, *words, node=None):
         return self.cluster.muster(*words, node="n2", timeout=30)
 
-    def test_everything_goes_through_the_agent_that_is_asked(self):
+    def test_all_commands_work_through_one_agent(self):
         self.prepare()
         self.cluster = self.enterContext(lan.Lan(1, 2, "history: {interval: 1s}\n")).start().wait_whole()
         self.start(json.dumps({"name": "app", "command": ["sh", "-c", "echo hi; exec sleep 1000"],
@@ -32,7 +32,7 @@ class Bastion(Configuring, unittest.TestCase):
         everywhere = self.muster("run", "--on", "every node", "--wait", "--", "sh", "-c", "echo from $MUSTER_NODE")
         self.assertEqual([name for name in self.cluster.nodes if f"from {name}\n" not in everywhere], [])
         self.assertIn("n3\n", self.muster("run", "--on", "n3", "--wait", "--", "printenv", "MUSTER_NODE"))
-        self.muster("run", "--on", "n3", "--wait", "--", "true")  # no output is not missing output
+        self.muster("run", "--on", "n3", "--wait", "--", "true")  # empty output is not reported as missing
         self.assertIn("n9", self.muster("run", "--on", "n9", "--wait", "--", "true", status=3))
         self.muster("snapshot", "save", self.here / "saved")
         self.assertIn(self.cluster.name, self.muster("snapshot", "inspect", self.here / "saved"))

@@ -1,4 +1,4 @@
-"""Do the brakes hold moves back as they are set, tell of it once, and let an operator overrule them?"""
+"""Tests that the limits on failover moves work as configured, notify once, and can be overridden by an operator."""
 import json
 import time
 
@@ -11,7 +11,7 @@ SETTINGS = {"brake_percent": 30, "brake_nodes": 2, "brake_within": "20s", "moves
 
 
 class Brakes(test_maintenance.OperatorCase):
-    """The tests go in the order of their names: what takes long begins before the first and is seen by the last."""
+    """The tests run in the order of their names. setUpClass starts a slow scenario, which the last test examines."""
 
     @classmethod
     def setUpClass(cls):
@@ -46,7 +46,7 @@ class Brakes(test_maintenance.OperatorCase):
                                            self.receiver.alerts("NodeFailed")}.values(), "earlier alerts to end")
         self.since = time.time()
 
-    def told(self, name, status="firing", **labels):
+    def wait_alert(self, name, status="firing", **labels):
         return self.wait(lambda: self.receiver.alerts(name, status, self.since, **labels), f"{name} {status}")
 
     def kill(self, *names):
@@ -67,19 +67,19 @@ class Brakes(test_maintenance.OperatorCase):
         self.settings(moves_per_minute=0, brake_percent=100)
         self.wait(lambda: len(self.cluster.processes(node="n5")) == 3, "the third")
 
-    def test_a_spent_flap_budget_is_told_and_holds_until_it_is_acknowledged(self):
+    def test_a_spent_flap_budget_fires_an_alert_and_blocks_moves_until_it_is_acknowledged(self):
         self.settings(flaps=1, brake_percent=100)
         self.sleeper("db", constraints=["role == worker", "zone != a"])
         first = self.node_of("db")
         self.kill(first)
-        self.told("NodeFlapping", node=first)
-        self.told("WorkloadFlapping", workload="db")
+        self.wait_alert("NodeFlapping", node=first)
+        self.wait_alert("WorkloadFlapping", workload="db")
         self.cluster.start(first).wait_whole(workloads=False)
         self.assertRegex(self.muster("nodes"), r"FAILURES")
-        self.assertNotEqual(self.wished_for(first), first)
+        self.assertNotEqual(self.planned_node(first), first)
         self.assertIn(f"1 failure of {first} acknowledged", self.muster("acknowledge", "node", first))
-        self.told("NodeFlapping", "resolved", node=first)
-        self.assertEqual(self.wished_for(first), first)
+        self.wait_alert("NodeFlapping", "resolved", node=first)
+        self.assertEqual(self.planned_node(first), first)
         self.wait(lambda: self.cluster.settled("db"), "db to run elsewhere")
         self.kill(self.node_of("db"))
         self.assertIn("acknowledge", self.wait(lambda: self.cluster.workload("db")["waiting"], "db to wait"))
@@ -87,13 +87,13 @@ class Brakes(test_maintenance.OperatorCase):
         self.muster("acknowledge", "workload", "db")
         self.wait(lambda: self.cluster.processes("db"), "db to be moved")
 
-    def wished_for(self, node):
-        """Where a copy would go that wishes for this node."""
+    def planned_node(self, node):
+        """Returns the node that the planner would choose for an instance with an affinity for `node`."""
         file = self.cluster.directory / "wish.yaml"
         file.write_text(self.cluster.spec("wish", replicas=1, affinity=[f"node == {node}"]))
         return next(there for _, name, there in self.steps(self.plan("--apply", file), "place") if name == "wish")
 
-    def test_many_deaths_at_once_move_nothing_until_the_brake_is_released(self):
+    def test_many_node_failures_at_once_move_nothing_until_the_brake_is_released(self):
         self.settings()
         self.assertIn("not engaged\nengages  when more than 30 % of the nodes, and 2 at least, fail within 20s",
                       self.muster("brake"))
@@ -102,7 +102,7 @@ class Brakes(test_maintenance.OperatorCase):
         foreseen = self.plan("--zone-fails", "b")
         self.assertEqual((foreseen["brake"], self.steps(foreseen, "place")), (True, []))
         self.kill("n2", "n5")
-        self.assertIn("n2; n5", self.told("BrakeEngaged")[-1][1]["annotations"]["description"])
+        self.assertIn("n2; n5", self.wait_alert("BrakeEngaged")[-1][1]["annotations"]["description"])
         self.assertEqual([one for one in self.alerts("NodeFailed") if one["silenced_by"] != "brake"], [])
         self.assertRegex(self.muster("brake", node="n3"), r"ENGAGED for \d+s, since n2, n5 failed")
         for node in ("n1", "n3"):
@@ -115,16 +115,16 @@ class Brakes(test_maintenance.OperatorCase):
         released = self.muster("brake", "release", "--comment", "rack 2 is without power", "-o", "json", node="n3")
         self.assertIs(json.loads(released)["changed"], True)
         self.cluster.wait_event("brake-released", last, text="rack 2 is without power")
-        self.wait(lambda: len(self.nodes_of()) == 4, "the copies to be moved")
-        self.told("BrakeEngaged", "resolved")
+        self.wait(lambda: len(self.nodes_of()) == 4, "the instances to be moved")
+        self.wait_alert("BrakeEngaged", "resolved")
         for node in ("n2", "n5"):
-            self.told("NodeFailed", node=node)
+            self.wait_alert("NodeFailed", node=node)
         self.assertNotIn("BRAKE", self.muster("status"))
 
-    def test_members_that_all_fail_their_promotion_are_one_alert(self):
+    def test_members_that_all_fail_their_promotion_cause_one_alert(self):
         self.since = 0
-        self.wait(lambda: self.alerts("NoActiveCopy"), "the time without an active copy", 30)
-        self.told("NoActiveCopy", workload="headless")
+        self.wait(lambda: self.alerts("NoActiveCopy"), "the time without an active instance", 30)
+        self.wait_alert("NoActiveCopy", workload="headless")
         self.assertEqual(self.receiver.alerts("NoActiveCopy", "resolved"), [])
         self.assertIn("none active", self.muster("workloads", "headless"))
         self.assertIn('muster_workload_active{workload="headless"} 0', self.metrics())

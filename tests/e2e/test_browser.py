@@ -1,4 +1,4 @@
-"""Does a browser notice an update, a reload or the death of the router's agent? On a Lan, as root."""
+"""Tests that a browser does not notice an update, a reload or the death of the load balancer's agent. Needs root."""
 import cluster as harness
 import test_traffic
 from browser import chromium
@@ -24,10 +24,10 @@ new PerformanceObserver(list => seen.kept += list.getEntries().filter(one => one
 
 
 class Browser(test_traffic.Case):
-    def test_fetches_and_a_websocket_outlive_an_update_a_reload_and_the_agent(self):
+    def test_fetches_and_a_websocket_survive_an_update_a_reload_and_the_death_of_the_agent(self):
         self.shop(port="auto", update=harness.AT_ONCE)
         self.place("chat", 1, {"routes": [{"host": "shop.example", "path": "/ws"}], "drain": "0s"}, port="auto")
-        self.wait(lambda: self.said("/ws/who")["workload"] == "chat", "the route of the WebSocket")
+        self.wait(lambda: self.get_json("/ws/who")["workload"] == "chat", "the route of the WebSocket")
         browser = chromium(names=f"MAP shop.example {self.router}")
         self.addCleanup(browser.quit)
         browser.get("http://shop.example/")
@@ -46,7 +46,7 @@ class Browser(test_traffic.Case):
         old = {one["instance"] for one in self.lan.instances("web")}
         self.assertEqual(self.lan.muster("restart", "web").returncode, 0)
         self.wait(lambda: self.lan.settled("web") and not old & {one.instance for one in self.lan.processes("web")},
-                  "new copies")
+                  "new instances")
         goes_on("after an update")
         reloads = self.reloads()
         self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))
@@ -56,7 +56,7 @@ class Browser(test_traffic.Case):
         goes_on("without the agent")
         self.lan.start("n1")
         self.lan.wait_whole()
-        self.wait(lambda: parts(self.lan, "n1")["router"] == "", "the router to be adopted")
+        self.wait(lambda: parts(self.lan, "n1")["router"] == "", "the load balancer to be adopted")
         goes_on("after the adoption")
         last = seen()
         self.assertGreater(last["kept"], 0.9 * last["fetched"])

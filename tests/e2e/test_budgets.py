@@ -1,4 +1,4 @@
-"""Clients that do not read their answers, or that are refused without end, cost an agent only so much."""
+"""Tests the limits on an agent's resources for clients that do not read responses or are refused again and again."""
 import contextlib
 import http.client
 import json
@@ -35,7 +35,7 @@ class Budgets(unittest.TestCase):
         return client
 
     def register(self, numbers):
-        """30 KB each."""
+        """Registers one service instance of 30 KB for each number."""
         for i in numbers:
             service = json.dumps({"name": "web", "id": f"web-{i}", "port": 1000 + i,
                                   "tags": [f"{k}" + "t" * 2000 for k in range(15)]})
@@ -43,7 +43,7 @@ class Budgets(unittest.TestCase):
                                              port=8500, timeout=10).status, 200)
 
     def unsent_mib(self):
-        """In the kernel's buffers."""
+        """Returns the MiB that wait in the kernel's send buffers."""
         sockets = subprocess.run(["ss", "-Htn", "src", self.node.address], capture_output=True, text=True, check=True)
         return sum(int(line.split()[2]) for line in sockets.stdout.splitlines()) >> 20
 
@@ -69,7 +69,7 @@ class Budgets(unittest.TestCase):
             peak = max(peak, self.resident_mib())
             if i == 30:
                 self.assert_is_served()
-        if not harness.SCALE > 1:  # sanitizers keep what is freed
+        if not harness.SCALE > 1:  # sanitizers keep freed memory
             self.assertLess(peak - before + self.unsent_mib(), 128)
 
     def assert_is_served(self):

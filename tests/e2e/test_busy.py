@@ -1,4 +1,4 @@
-"""Is nobody killed for what a busy machine keeps from answering, and is what hangs killed all the same?"""
+"""Tests that probe failures on a busy machine kill no instance, and that a hung instance is still killed later."""
 import pathlib
 import threading
 import time
@@ -6,18 +6,18 @@ import unittest
 
 import cluster as harness
 
-# Four for each of two processors, and memory that is written all the time.
+# The load: four busy loops for each of two CPUs, and a program that writes to memory all the time.
 SPIN = ["/bin/sh", "-c", "while :; do :; done"]
 TOUCH = ["/usr/bin/python3", "-c", "data = bytearray(1 << 28)\nwhile True: data[::4096] = bytes(len(data) // 4096)"]
 EXCUSE = "liveness probe fails, which does not count while this machine is short of CPU time"
 
 
-class Judging(harness.Cluster):
+class BusyAwareCluster(harness.Cluster):
     busy_percent = 80
 
 
 class Pressure:
-    """The machine's /proc, but for what the kernel says of waiting: that is `share` of the time, for processors."""
+    """A mirror of /proc with a fake pressure/cpu, which reports that tasks wait for a CPU for `share` of the time."""
 
     def __init__(self, directory):
         self.directory, self.share, self.total = directory, 0.0, 0.0
@@ -26,10 +26,10 @@ class Pressure:
             if not entry.name.isdigit() and entry.name != "pressure":
                 (directory / entry.name).symlink_to(entry)
         self.ended = threading.Event()
-        self.thread = threading.Thread(target=self.tell, daemon=True)
+        self.thread = threading.Thread(target=self.write_pressure, daemon=True)
         self.thread.start()
 
-    def tell(self):
+    def write_pressure(self):
         last = time.monotonic()
         while not self.ended.wait(0.02):
             now = time.monotonic()
@@ -44,8 +44,8 @@ class Pressure:
 
 
 class Busy(unittest.TestCase):
-    def test_what_fails_while_the_machine_is_busy_lives_until_that_is_over(self):
-        cluster = Judging(masters=1, workers=0, label="busy")
+    def test_an_instance_that_fails_its_probe_on_a_busy_machine_is_restarted_only_after_the_load_ends(self):
+        cluster = BusyAwareCluster(masters=1, workers=0, label="busy")
         self.addCleanup(cluster.close)
         pressure = Pressure(cluster.directory / "proc")
         self.addCleanup(pressure.close)
@@ -57,34 +57,34 @@ class Busy(unittest.TestCase):
         cluster.apply(cluster.spec(replicas=1, port=None, readiness=None, command=["/bin/sleep", "3600"],
                                    liveness=probe))
         cluster.wait_for(lambda: cluster.settled("web"), "the instance", 20, 0.05)
-        (copy,) = cluster.instances("web")
+        (instance,) = cluster.instances("web")
 
         pressure.share = 1.0
-        harness.pause(2.5)  # the agent looks once a second
+        harness.pause(2.5)  # the agent reads the pressure once a second
         fails.touch()
         cluster.wait_for(lambda: cluster.instances("web")[0]["why"] == EXCUSE, "its excuse", 20, 0.05)
-        harness.pause(3)  # fifteen failures
-        self.assertEqual(cluster.instances("web")[0]["pid"], copy["pid"])
+        harness.pause(3)  # long enough for fifteen probe failures
+        self.assertEqual(cluster.instances("web")[0]["pid"], instance["pid"])
         self.assertEqual(node.log.read_text().count(EXCUSE), 1)
-        self.assertIn(EXCUSE, cluster.muster("why", "instance", str(copy["instance"])).stdout)
+        self.assertIn(EXCUSE, cluster.muster("why", "instance", str(instance["instance"])).stdout)
         pressure.share = 0.0
         event = cluster.wait_event("instance-running", 0, text="liveness probe failed", timeout=150)
-        self.assertIn(f"instance/{copy['instance']}", event["subject"])
+        self.assertIn(f"instance/{instance['instance']}", event["subject"])
 
     def test_a_healthy_program_survives_a_real_load(self):
-        cluster = Judging(masters=1, workers=0, label="busy")
+        cluster = BusyAwareCluster(masters=1, workers=0, label="busy")
         self.addCleanup(cluster.close)
         cluster.start().wait_whole()
         quick = {"httpGet": {"path": "/healthz"}, "periodSeconds": 0.5, "timeoutSeconds": 0.1, "failureThreshold": 3}
         cluster.apply(cluster.spec(replicas=1, liveness=quick))
         cluster.wait_for(lambda: cluster.settled("web"), "the instance", 20, 0.05)
-        (copy,) = cluster.instances("web")
+        (instance,) = cluster.instances("web")
         keys = {"port": None, "readiness": None, "liveness": None, "resources": None}
         cluster.apply(cluster.spec("spin", replicas=8, command=SPIN, **keys))
         cluster.apply(cluster.spec("touch", replicas=2, command=TOUCH, **keys))
         cluster.wait_for(lambda: len(cluster.processes("touch")) == 2, "the load", 20, 0.05)
-        harness.pause(10)  # of it
-        self.assertEqual([(one["pid"], one["restarts"]) for one in cluster.instances("web")], [(copy["pid"], 0)])
+        harness.pause(10)  # let the load run
+        self.assertEqual([(one["pid"], one["restarts"]) for one in cluster.instances("web")], [(instance["pid"], 0)])
 
 
 if __name__ == "__main__":

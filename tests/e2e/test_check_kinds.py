@@ -1,4 +1,4 @@
-"""Every kind of probe against real servers: in checks, in workloads, and beside blackbox_exporter."""
+"""Tests every kind of probe against real servers: in checks, in workloads, and compared with blackbox_exporter."""
 import json
 import os
 import time
@@ -122,7 +122,7 @@ def other_situations(at):
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Kinds(Checking, unittest.TestCase):
-    """One agent, on a network that leads nowhere else."""
+    """One agent, on an isolated network."""
 
     @classmethod
     def setUpClass(cls):
@@ -153,7 +153,7 @@ class Kinds(Checking, unittest.TestCase):
             with futures.ThreadPoolExecutor(8) as pool:
                 return dict(zip(situations, pool.map(probe, situations)))
 
-    def test_verdicts_and_metrics_are_those_of_blackbox_exporter(self):
+    def test_verdicts_and_metrics_match_blackbox_exporter(self):
         situations = {**http_situations(self.targets), **other_situations(self.targets)}
         self.apply_checks({name: one[1] for name, one in situations.items()}, **ONCE)
         theirs, checks = self.exporter_results(situations), self.results()
@@ -169,7 +169,7 @@ class Kinds(Checking, unittest.TestCase):
                         self.assertEqual(ours[metric, name], theirs[name][metric][0][1], metric)
         self.assertEqual(self.check_metric("n1", "probe_tls_version_info", "https-good",
                                            **theirs["https-good"]["probe_tls_version_info"][0][0]), 1)
-        # The intermediate certificate ends before that of the server.
+        # The intermediate certificate expires before the server's certificate.
         self.assertAlmostEqual(ours["probe_ssl_last_chain_expiry_timestamp_seconds", "tls-chained"],
                                time.time() + 60 * 86400, delta=3600)
 
@@ -272,7 +272,7 @@ class Kinds(Checking, unittest.TestCase):
         if harness.SCALE == 1:  # sanitizers keep freed memory
             self.assertLess(memory() - before, 48 * 2**20)
 
-    def test_what_a_target_sends_stays_text(self):
+    def test_with_control_characters_the_output_of_a_target_is_escaped(self):
         plugin = ["/bin/sh", "-c", r"printf '\033[2J\377 | a\042b=1'; exit 2"]
         self.apply_checks({"noisy": {"tcpSocket": {"host": lan.OWN, "port": SCRIPTS["greet"], "expect": "xyz"}},
                            "plugin": {"exec": {"command": plugin}}}, **ONCE)
@@ -300,7 +300,7 @@ class Kinds(Checking, unittest.TestCase):
 
 @unittest.skipUnless(os.geteuid() == 0, "ICMP may need root")
 class EveryKey(Checking, unittest.TestCase):
-    """On loopback, where a plain cluster accepts secrets."""
+    """Runs on loopback, because a plain cluster accepts secrets there."""
 
     def setUp(self):
         self.prepare()

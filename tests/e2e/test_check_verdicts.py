@@ -1,4 +1,6 @@
-"""When several nodes run a check: which state it gets, who is notified and when, and what is stored."""
+"""Tests checks that run on several nodes: the resulting state, the notifications and their timing, and what is
+stored.
+"""
 import threading
 import time
 import unittest
@@ -22,7 +24,7 @@ receivers: [{{name: hook, webhook_configs: [{{url: "http://{lan.OWN}:9093/alerts
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Verdicts(Checking, unittest.TestCase):
-    """Three masters and n4, which allows no programs as root. Notifications have their default delays."""
+    """Three masters and the worker n4, which forbids programs as root. Notifications have their default delays."""
 
     @classmethod
     def setUpClass(cls):
@@ -42,7 +44,7 @@ class Verdicts(Checking, unittest.TestCase):
         self.addCleanup(self.cluster.restore)
 
     def watch_target(self, name):
-        """A passing check of a server that hangs while self.up is not set."""
+        """Applies a passing check of a server that hangs while self.up is not set."""
         self.up = threading.Event()
         self.up.set()
         server = self.enterContext(Receiver(TARGET))
@@ -53,7 +55,7 @@ class Verdicts(Checking, unittest.TestCase):
                                   "timeoutSeconds": TIMEOUT * harness.SCALE,
                                   "severity": "page", "labels": {"team": "web"}}}, "--wait")
 
-    def told(self, alert, name, status="firing", **labels):
+    def wait_alert(self, alert, name, status="firing", **labels):
         return self.wait(lambda: self.receiver.alerts(alert, status, check=name, **labels),
                          f"{alert} of {name} to be {status}", 30)[0]
 
@@ -73,7 +75,7 @@ class Verdicts(Checking, unittest.TestCase):
         self.assertRegex(self.muster("checks"), rf"\ncut +http +passing .* 2/3 .* {checkers[0]}: ")
         second = time.time()
         self.cut_off(checkers[1])
-        at, alert = self.told("CheckFailed", "cut")
+        at, alert = self.wait_alert("CheckFailed", "cut")
         self.assertGreater(at - second, PERIOD * (THRESHOLD - 1), "the first alert needs the second vote")
         self.assertEqual(self.changes("cut"), ["check-failing"])
         self.assertEqual(alert["labels"], {"alertname": "CheckFailed", "check": "cut", "cluster": self.cluster.name,
@@ -89,20 +91,20 @@ class Verdicts(Checking, unittest.TestCase):
         if coordinator_dies_after is not None:
             harness.pause(coordinator_dies_after)
             self.cluster.kill_node(coordinator)
-        at, _ = self.told("CheckFailed", name)
+        at, _ = self.wait_alert("CheckFailed", name)
         self.assertLess(at - began, (PERIOD * THRESHOLD + TIMEOUT + 2) * harness.SCALE)
         self.up.set()
-        self.told("CheckFailed", name, "resolved")
+        self.wait_alert("CheckFailed", name, "resolved")
         self.assertEqual([(one["labels"]["alertname"], one["status"]) for _, one in self.receiver.alerts(check=name)],
                          [("CheckFailed", "firing"), ("CheckFailed", "resolved")])
 
     def test_a_target_that_goes_down_gives_one_alert_in_time(self):
         self.goes_down("down")
 
-    def test_also_when_the_coordinator_dies_with_the_target(self):
+    def test_an_alert_is_in_time_when_the_coordinator_dies_with_the_target(self):
         self.goes_down("together", 0)
 
-    def test_also_when_the_coordinator_dies_while_the_failures_are_counted(self):
+    def test_an_alert_is_in_time_when_the_coordinator_dies_while_the_failures_are_counted(self):
         self.goes_down("meanwhile", PERIOD * (THRESHOLD - 1))
 
     def test_a_second_failing_check_does_not_wait_for_the_group_interval(self):
@@ -110,9 +112,9 @@ class Verdicts(Checking, unittest.TestCase):
         self.apply_checks({name: {"file": {"path": str(flag)}} for name, flag in flags.items()}, "--wait",
                           periodSeconds=0.1, failureThreshold=1, timeoutSeconds=10, constraints=["node == n2"])
         flags["first"].unlink()
-        first, _ = self.told("CheckFailed", "first")
+        first, _ = self.wait_alert("CheckFailed", "first")
         flags["second"].unlink()
-        self.assertLess(self.told("CheckFailed", "second")[0] - first, 4)
+        self.assertLess(self.wait_alert("CheckFailed", "second")[0] - first, 4)
 
     def test_a_checker_that_dies_is_replaced_without_an_alert(self):
         self.watch_target("replaced")
@@ -138,18 +140,18 @@ class Verdicts(Checking, unittest.TestCase):
                 self.assertTrue(before[window] < after[window] < 1, (before, after))
         self.assertRegex(self.muster("checks", "kept"), r"Uptime: +\d\d?\.\d\d% in 24 hours")
 
-    def test_each_node_has_its_own_state_and_warnings_and_unknown_states_are_told(self):
+    def test_each_node_has_its_own_state_and_warning_and_unknown_states_fire_alerts(self):
         for node, code in (("n1", 0), ("n2", 1), ("n3", 3)):
             self.write(node, str(code))
         self.apply_checks({"each": {"exec": {"command": ["/bin/sh", "-c", f"exit $(cat {self.here}/$MUSTER_NODE)"]},
                                     "periodSeconds": 0.2, "timeoutSeconds": 10, "constraints": ["role == master"]},
                            "nowhere": {"icmp": {"host": TARGET}, "constraints": ["role == none"]}})
-        self.told("CheckWarning", "each", node="n2")
-        self.told("CheckUnknown", "each", node="n3")
+        self.wait_alert("CheckWarning", "each", node="n2")
+        self.wait_alert("CheckUnknown", "each", node="n3")
         self.assertEqual(self.votes("each"), {"n1": "passing", "n2": "warning", "n3": "unknown"})
-        self.assertIn("no node can run it", self.told("CheckUnknown", "nowhere")[1]["annotations"]["description"])
+        self.assertIn("no node can run it", self.wait_alert("CheckUnknown", "nowhere")[1]["annotations"]["description"])
         self.assertIn("deleted", self.muster("check", "delete", "each"))
-        self.told("CheckWarning", "each", "resolved")
+        self.wait_alert("CheckWarning", "each", "resolved")
         self.wait(lambda: self.check_metric("n2", "probe_success", "each") is None, "n2 to drop the check")
 
     def test_a_plugin_with_a_count_votes_and_a_unix_socket_does_not(self):
@@ -158,7 +160,7 @@ class Verdicts(Checking, unittest.TestCase):
         self.assertEqual({name: one["per_node"] for name, one in self.checks().items()},
                          {"plugin": False, "socket": True})
 
-    def test_actions_repair_on_the_node_concerned_and_give_up(self):
+    def test_actions_run_on_the_affected_node_and_give_up_after_their_attempts(self):
         def script(text):
             return ["/bin/sh", "-c", text]
         flag = self.here / "flag"
@@ -201,7 +203,7 @@ class Verdicts(Checking, unittest.TestCase):
 
     def test_a_heartbeat_fails_without_pings_and_passes_with_one(self):
         self.apply_checks({"backup": {"heartbeat": {}, "periodSeconds": 1, "timeoutSeconds": 0.5}})
-        self.assertIn("never pinged", self.told("CheckFailed", "backup")[1]["annotations"]["description"])
+        self.assertIn("never pinged", self.wait_alert("CheckFailed", "backup")[1]["annotations"]["description"])
         self.apply_checks({"backup": {"heartbeat": {}, "periodSeconds": 3, "timeoutSeconds": 1}})
         pinged = time.time()
         self.muster("check", "ping", "backup", node="n4")

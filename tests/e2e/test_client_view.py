@@ -1,4 +1,4 @@
-"""Does muster act on what clients see? A share of the situations; test_client_view_all.py has the others."""
+"""Tests that muster reacts to the failures that clients see. test_client_view_all.py has more scenarios."""
 import json
 import re
 
@@ -32,7 +32,7 @@ class Faults(client_view.ClientViewCase):
 
 
 class Keys(client_view.ClientViewCase):
-    def test_each_key_switches_its_rule_off_and_gates_and_the_autoscaler_read_the_requests(self):
+    def test_each_key_disables_its_rule_and_gates_and_the_autoscaler_use_the_request_statistics(self):
         keys = {"service": {"outlierThreshold": "off", "lossThreshold": "off"},
                 "update": {"errorThreshold": "off", "minReady": "5s", "gates": [{"traffic": "errors", "max": 0.6}]},
                 "scale": {"min": 2, "max": 3, "metrics": [{"traffic": "requests", "target": 20}]}}

@@ -1,4 +1,4 @@
-"""The situations of docs/reference/traffic.md that test_client_view.py leaves out: ./run test-client-view."""
+"""Tests the scenarios of docs/reference/traffic.md that test_client_view.py omits: ./run test-client-view."""
 import concurrent.futures
 import subprocess
 import time
@@ -18,22 +18,22 @@ class Outliers(client_view.ClientViewCase):
 
     def test_an_instance_that_stays_bad_is_replaced(self):
         bad = self.assert_outlier_is_taken_out("1", "it answers")
-        self.wait(lambda: f"instance {bad} on n5 is not ready: it answers" in self.problems(), "a failed trial", 40)
+        self.wait(lambda: f"instance {bad} on n5 is not ready: it answers" in self.problems(), "a failed retry", 40)
         self.wait(lambda: len(self.cluster.instances("shop")) == 3 and bad not in
                   [one["instance"] for one in self.cluster.instances("shop")], "its replacement", 60)
 
     def test_an_instance_that_recovers_gets_requests_again(self):
         bad = self.assert_outlier_is_taken_out("1", "it answers")
         self.behave(bad, "0")
-        self.wait(lambda: not self.taken_out() and not self.problems(), "its trial to pass", 60)
+        self.wait(lambda: not self.taken_out() and not self.problems(), "its retry to pass", 60)
         self.assertEqual(self.ready()["n5"], bad)
 
-    def test_every_third_request_is_a_bad_one(self):
+    def test_bad_requests_from_clients_take_no_instance_out(self):
         self.deploy()
         self.clients(paths=("/", "/", "/bad"))
         self.assert_left_alone(60)
 
-    def test_a_shared_database_is_down(self):
+    def test_a_failure_of_a_shared_database_takes_no_instance_out(self):
         self.deploy()
         self.clients()
         for behaviour in ("1", "0", "hang"):
@@ -62,7 +62,7 @@ class Canaries(client_view.ClientViewCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn("before the change, the workload failed 0% of", done.stdout + done.stderr)
 
-    def test_twenty_good_releases_while_all_instances_fail_a_twentieth(self):
+    def test_twenty_good_releases_succeed_while_all_instances_fail_five_percent_of_requests(self):
         self.behave("all", "0.05")
         names = [f"shop{number}" for number in range(4)]
         for name in names:
@@ -82,7 +82,7 @@ class Reach(client_view.ClientViewCase):
     def test_a_floating_ip_leaves_a_node_that_loses_a_quarter_of_its_packets(self):
         self.assert_floating_ip_moves("iif eth0 numgen random mod 4 0 drop", "loses")
 
-    def test_a_firewall_blocks_all_siblings_alike(self):
+    def test_a_firewall_that_blocks_all_instances_takes_none_out(self):
         self.deploy(port=PORT)
         self.clients()
         for name in WORKERS:
@@ -93,13 +93,13 @@ class Reach(client_view.ClientViewCase):
             self.cluster.hosts[name].filter()
         self.wait(lambda: "EndpointUnreachable" not in self.alerts(), "the alert to resolve", 30)
 
-    def test_the_program_listens_on_loopback(self):
+    def test_a_program_that_listens_on_loopback_is_not_taken_out(self):
         self.deploy(port=PORT, env={"LISTEN": "127.0.0.1"},
                     readiness={"httpGet": {"host": "127.0.0.1", "path": "/health"}})
         self.assert_left_alone(30)
         self.assertEqual(self.problems(), "")
 
-    def test_one_observer_has_a_broken_link(self):
+    def test_one_observer_with_a_broken_link_does_not_move_the_floating_ip(self):
         holder = self.deploy_floating()
         clients = self.clients(floating=True, rate=10)
         began = time.monotonic()

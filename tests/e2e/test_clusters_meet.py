@@ -1,4 +1,4 @@
-"""Do two clusters of one name that meet stay two? And what becomes of nodes that moved?"""
+"""Tests that two clusters with the same name stay separate when they meet, and that nodes can change their address."""
 import os
 import re
 import signal
@@ -10,7 +10,9 @@ from test_secured import SecuredCase
 
 
 class TwoClusters(unittest.TestCase):
-    """Production and a larger staging: plain, of one name, with nodes called n1 and n2 in both."""
+    """A production cluster and a larger staging cluster. Both are plain, have the same name, and have nodes n1 and
+    n2.
+    """
 
     def setUp(self):
         self.production = harness.Cluster(masters=1, workers=1, label="production")
@@ -22,23 +24,25 @@ class TwoClusters(unittest.TestCase):
             node.config.write_text(self.staging.config_text(node))
 
     def seed(self, node, of):
-        """Its `join` names the first node of another cluster, too."""
+        """Adds the first node of the cluster `of` to the node's `join` list."""
         address = of.nodes["n1"].address
         text = node.config.read_text()
         node.config.write_text(text.replace("join:\n", f"join:\n  - {address}:{harness.GOSSIP}\n"))
 
     def addresses(self, cluster, name):
-        """Where an agent sees living members, by their names."""
+        """Returns {name: address} of the members that the agent sees as alive or suspect."""
         return {member["name"]: member["address"] for member in cluster.members(name).values()
                 if member["state"] in ("alive", "suspect")}
 
     def alone(self, cluster, names):
-        """Every one of these agents sees these, at their addresses, and nobody else."""
+        """Returns whether each of these agents sees exactly these agents, at their correct addresses."""
         whole = {name: f"{cluster.nodes[name].address}:{harness.GOSSIP}" for name in names}
         return all(self.addresses(cluster, name) == whole for name in names)
 
     def formed(self, cluster, names):
-        """Each of these agents knows its cluster's id and, having probed all others twice since, theirs."""
+        """Waits until each agent knows its cluster ID, and then has probed all others twice and so knows their IDs
+        too.
+        """
         cluster.wait_for(lambda: all(cluster.status(name)["cluster_id"] for name in names), "an id for all", 20)
 
         def probed():
@@ -49,7 +53,7 @@ class TwoClusters(unittest.TestCase):
                          "all to probe all", 20)
 
     def no_strangers(self, cluster, newcomer):
-        """A newcomer to two clusters brings nobody of one to the other."""
+        """Asserts that a new node that contacts both clusters brings no member of the other cluster into this one."""
         own = {f"{node.address}:{harness.GOSSIP}" for node in [*cluster.nodes.values(), newcomer]}
         for name in cluster.nodes:
             self.assertLessEqual(set(self.addresses(cluster, name).values()), own)
@@ -57,7 +61,7 @@ class TwoClusters(unittest.TestCase):
 
     def undisturbed(self, cluster, since):
         kinds = {event["kind"] for event in cluster.events(since)
-                 if event["subject"] != "node/n5"}  # which the test restarts
+                 if event["subject"] != "node/n5"}  # the test restarts n5
         self.assertFalse(kinds & {"node-failed", "node-left", "node-suspected"}, kinds)
         for node in cluster.nodes.values():
             self.assertTrue(not node.wanted or node.alive(), cluster.tail(node.name))
@@ -77,31 +81,31 @@ class TwoClusters(unittest.TestCase):
         staging.start("n5")
         staging.wait_for(lambda: self.no_strangers(production, late) and staging.whole(),
                          "staging to be whole", 20, 0.02)
-        # It goes on to ask where `join` says; production tells its operator, and nothing else.
+        # n5 keeps contacting the addresses in `join`. Production logs that for its operator, and does nothing else.
         log = production.nodes["n1"].log
         for _ in range(2):
             said = production.wait_for(
                 lambda: [line for line in log.read_text().splitlines()
                          if "belongs to another cluster" in line], "production to say so", 15)
-            late.agent.send_signal(signal.SIGTERM)  # from the second start on it knows whose it is
+            late.agent.send_signal(signal.SIGTERM)  # from its second start on, n5 knows its cluster
             late.agent.wait(10 * harness.SCALE)
             staging.start("n5")
             staging.wait_whole(20)
         self.assertEqual(len(said), 1, said)
         for part in ("n5", production.name, production.status("n1")["cluster_id"]):
             self.assertIn(part, said[0])
-        # Until n5 knew its cluster it was a newcomer to both, and what it had heard went with it.
-        production.wait_for(lambda: self.alone(production, ["n1", "n2"]), "production to part", 5)
+        # Until n5 knew its cluster, it was a new member of both, and it spread the gossip that it had received.
+        production.wait_for(lambda: self.alone(production, ["n1", "n2"]), "the separation", 5)
         for cluster, sequence in since.items():
             self.undisturbed(cluster, sequence)
-        # The last that was heard of each other cluster: n5 goes on to ask.
+        # `outsiders` lists the node last seen of each other cluster. That is n5, which keeps contacting production.
         production.wait_for(lambda: [one["name"] for one in production.status("n1")["outsiders"]]
                             == ["n5"], "n5 to be the outsider", 60)
         status = production.status("n1")
         self.assertNotEqual(status["cluster_id"], staging.status("n1")["cluster_id"])
         self.assertIn("another cluster", production.muster("status").stdout)
 
-    def test_two_that_begin_at_once_and_hear_each_other_part(self):
+    def test_two_clusters_that_start_at_once_and_contact_each_other_separate(self):
         production, staging = self.production, self.staging
         for name in ("n2", "n4"):
             self.seed(staging.nodes[name], production)
@@ -113,31 +117,33 @@ class TwoClusters(unittest.TestCase):
                              "both to be by themselves", 40, 0.05)
             cluster.wait_whole()
 
-    def test_agents_of_equal_names_adopt_and_end_nothing_of_each_other(self):
+    def test_agents_with_the_same_name_do_not_adopt_or_kill_each_others_processes(self):
         production, staging = self.production, self.staging
 
-        def copy(cluster):
-            """The one that is ready; the processes of both look alike to `settled`."""
+        def ready_instance(cluster):
+            """Returns the ready instance. `settled` cannot be used, because it confuses the processes of the two
+            clusters.
+            """
             return cluster.wait_for(lambda: [one for one in cluster.instances("web")
-                                             if one["phase"] == "ready"], "a ready copy", 20)[0]
+                                             if one["phase"] == "ready"], "a ready instance", 20)[0]
 
         for cluster in (production, staging):
             cluster.start().wait_whole()
             cluster.apply(cluster.spec(replicas=1, constraints=["node == n2"]))
-        ours, theirs = copy(production), copy(staging)
+        ours, theirs = ready_instance(production), ready_instance(staging)
         self.assertEqual((ours["instance"], ours["token"]), (theirs["instance"], theirs["token"]))
         production.kill_agent("n2")
-        os.killpg(ours["pid"], signal.SIGKILL)  # the next agent looks for what it has left
+        os.killpg(ours["pid"], signal.SIGKILL)  # the next agent searches for its leftover processes
         production.start("n2")
-        production.wait_for(lambda: copy(production)["pid"] != ours["pid"], "another instance", 20)
-        self.assertNotEqual(copy(production)["pid"], theirs["pid"])
+        production.wait_for(lambda: ready_instance(production)["pid"] != ours["pid"], "another instance", 20)
+        self.assertNotEqual(ready_instance(production)["pid"], theirs["pid"])
         staging.kill_agent("n2")
         staging.start("n2")
         staging.wait_for(lambda: staging.status("n2")["registered"], "n2 to be back", 20)
-        self.assertEqual(copy(staging)["pid"], theirs["pid"])
+        self.assertEqual(ready_instance(staging)["pid"], theirs["pid"])
 
-    def test_a_worker_whose_masters_address_another_cluster_has_now_goes_on(self):
-        """Its own master comes back later: a worker that had ended would not."""
+    def test_a_worker_keeps_running_when_another_cluster_takes_the_address_of_its_master(self):
+        """The worker must keep running, so that it can reconnect when its own master returns."""
         production, staging = self.production, self.staging
         production.start().wait_whole()
         master, worker = production.nodes["n1"], production.nodes["n2"]
@@ -157,7 +163,7 @@ class TwoClusters(unittest.TestCase):
 
 
 class Moved(unittest.TestCase):
-    def test_an_agent_that_is_back_at_another_address_at_once_keeps_its_name(self):
+    def test_an_agent_that_returns_immediately_at_another_address_keeps_its_name(self):
         cluster = harness.Cluster(masters=1, workers=3, label="moved")
         self.addCleanup(cluster.close)
         cluster.start().wait_whole()
@@ -165,7 +171,7 @@ class Moved(unittest.TestCase):
         for last, leaves in (("44", False), ("45", False), ("46", True)):
             node.address = cluster.network + last
             node.config.write_text(cluster.config_text(node, listen=node.address))
-            if leaves:  # SIGINT: it says goodbye, which not all have heard yet
+            if leaves:  # SIGINT: the agent announces that it leaves, which not all members have received yet
                 node.wanted = False
                 node.agent.send_signal(signal.SIGINT)
                 self.assertEqual(node.agent.wait(20 * harness.SCALE), 0)
@@ -180,18 +186,19 @@ class Moved(unittest.TestCase):
 
 
 class LostMasters(SecuredCase):
-    """n4 joined when n1 was the only master: its configuration names no other."""
+    """n4 joined when n1 was the only master, so its configuration names no other master."""
     joining = (("n4", "agent"), ("n2", "master"), ("n3", "master"))
 
-    def test_a_worker_finds_the_masters_that_it_heard_of_when_the_first_is_gone(self):
+    def test_a_worker_finds_the_masters_that_joined_later_when_the_first_is_gone(self):
         configured = (self.directory / "n4.yaml").read_text()
         self.assertIn(self.address("n1"), configured)
         self.assertNotIn(self.address("n2"), configured)
         self.assertNotIn(self.address("n3"), configured)
         remembered = self.directory / "n4" / "masters"
         self.wait(lambda: self.address("n3") in remembered.read_text(), "n4 to know all of them")
-        # What is agreed on comes after n3's vote in the log: that is agreed on, too, were it by two
-        # of whom n1 is one. The other one or n3 itself may not have heard of it.
+        # This write follows n3's promotion to voter in the log. Once the write is committed, the promotion is too, even
+        # if n1 was one of only two masters that stored it. Without the write, the other master or n3 itself might not
+        # know of the promotion.
         self.ask("kv", "put", "after", "that", status=0)
         for name in ("n1", "n4"):
             self.agents[name].kill()

@@ -1,4 +1,4 @@
-"""What does an operator get who types by reflex? Every word and flag through the real binary."""
+"""Tests the commands and flags that an operator types out of habit, using the real binary."""
 import json
 import os
 import pathlib
@@ -15,19 +15,19 @@ from shared import ClusterCase
 import used
 from terminal import on_terminal
 
-EVIL = "ann\u202etxt\x1b[2J\u00e4"  # turns the direction of reading, and clears a screen
+EVIL = "ann\u202etxt\x1b[2J\u00e4"  # reverses the text direction and clears the screen
 SHOWN = "ann\\u202etxt\\x1b[2J\u00e4"
 
 
 def run(*words, **options):
-    """The command line without any agent."""
+    """Runs a command without an agent."""
     environment = {key: value for key, value in os.environ.items() if not key.startswith("MUSTER_")}
     return subprocess.run([harness.binary("muster", "MUSTER_BINARY"), *words], capture_output=True,
                           text=True, env=environment | options.pop("env", {}), timeout=20, **options)
 
 
-class Words(unittest.TestCase):
-    """What needs no agent."""
+class WithoutAgent(unittest.TestCase):
+    """Commands that need no agent."""
 
     def refused(self, *words):
         done = run(*words)
@@ -35,21 +35,21 @@ class Words(unittest.TestCase):
         self.assertNotIn("--help", done.stderr)
         return done.stderr
 
-    def test_a_mistyped_word_or_flag_names_the_nearest(self):
+    def test_a_mistyped_subcommand_or_flag_suggests_the_nearest(self):
         self.assertIn("did you mean status?", self.refused("statsu"))
         self.assertIn("did you mean get?", self.refused("kv", "gte", "a"))
         self.assertIn("did you mean --follow?", self.refused("logs", "web", "--folow"))
         self.assertIn("did you mean --ttl?", self.refused("lease", "take", "a", "--tll", "5s"))
         self.assertIn("it has get, put", self.refused("kv", "describe"))
 
-    def test_what_is_missing_is_named(self):
+    def test_missing_and_extra_arguments_are_reported(self):
         self.assertIn("get, put, delete, list or watch", self.refused("kv"))
         self.assertIn("--holder NAME", self.refused("lease", "take", "a"))
         self.assertIn("muster stop name", self.refused("stop"))
         self.assertIn("status", self.refused())
         self.assertIn("one argument too many: muster stop name", self.refused("stop", "a", "b"))
 
-    def test_help_of_a_word_is_that_of_its_flag(self):
+    def test_help_subcommand_prints_the_same_as_the_help_flag(self):
         self.assertEqual(run("help", "kv", "put").stdout, run("kv", "put", "--help").stdout)
         for words in (("help",), ("help", "--help")):
             self.assertEqual(run(*words).stdout, run("--help").stdout)
@@ -98,7 +98,7 @@ class Words(unittest.TestCase):
                    input="{node: {name: n1}, masters: [{name: n1, rpc: 127.0.0.1}], join: [127.0.0.2]}")
         self.assertEqual(done.returncode, 0, done.stderr)
 
-    def test_scripts_for_shells_are_taken_by_them(self):
+    def test_completion_scripts_are_valid_in_their_shells(self):
         for shell in ("bash", "zsh", "fish"):
             with self.subTest(shell):
                 script = run("completion", shell).stdout
@@ -108,7 +108,7 @@ class Words(unittest.TestCase):
 
 
 class OwnConfiguration(unittest.TestCase):
-    """A machine whose /etc and /var/lib are its own, with an agent at an address of its own."""
+    """Runs in namespaces with a private /etc, /var/lib and network, so the agent has its own address."""
 
     def setUp(self):
         if os.geteuid() != 0:
@@ -120,10 +120,10 @@ class OwnConfiguration(unittest.TestCase):
         (self.directory / "etc/muster").mkdir()
 
     def machine(self, script):
-        """What the script prints, which ends with its agent."""
+        """Runs a shell script in the namespaces and returns its output. The agent is killed when the script exits."""
         binary = harness.binary("muster", "MUSTER_BINARY")
         head = (f"set -e; mount -t tmpfs none /var/lib; mount --bind {self.directory}/etc /etc; "
-                "set +e; ip link set lo up; "  # nothing is written into the real ones
+                "set +e; ip link set lo up; "  # `set -e` above protects the real directories
                 f"muster() {{ {binary} \"$@\"; }}; up() {{ for _ in $(seq 200); do "
                 "muster status >/dev/null 2>&1 && return; sleep 0.1; done; return 1; }; ")
         environment = {key: value for key, value in os.environ.items()
@@ -144,13 +144,13 @@ class OwnConfiguration(unittest.TestCase):
         self.assertIn("no agent answers at 127.0.0.1:7948", said)
         self.assertIn("is 4", said)
 
-    def test_who_speaks_tls_to_an_insecure_agent_is_told_so(self):
+    def test_tls_to_an_insecure_agent_gives_a_clear_error(self):
         said = self.machine("muster agent --dev 2>/dev/null & up && "
                             "muster --address https://127.0.0.1:7948 status; echo is $?")
         self.assertIn("127.0.0.1:7948 does not speak TLS", said)
         self.assertIn("is 4", said)
 
-    def test_root_needs_no_flag_and_others_are_told_which(self):
+    def test_root_needs_no_flag_and_other_users_get_a_hint(self):
         said = self.machine(
             "muster init --name n1 --cluster prod --advertise 127.0.5.1 >/dev/null; "
             "muster agent -c /etc/muster/muster.yaml 2>/dev/null & up && muster nodes && "
@@ -190,7 +190,7 @@ class Commands(ClusterCase):
                            **options)[0]
 
     def following(self, *words):
-        """A command that goes on, and the lines that it has written."""
+        """Starts a long-running command. Returns its process and a list that collects its output lines."""
         address = f"{self.cluster.nodes['n1'].address}:{harness.HTTP}"
         process = subprocess.Popen([self.cluster.binary, "--address", address, *words],
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
@@ -215,7 +215,7 @@ class Commands(ClusterCase):
         path.write_text(text)
         return self.muster("apply", "-f", path, *flags, status=status, timeout=60)
 
-    def test_listings_go_on_and_are_json_by_a_short_flag(self):
+    def test_listings_have_short_flags_for_watch_and_json(self):
         self.assertIn("nodes", json.loads(self.muster("nodes", "-o", "json")))
         _, lines = self.following("workloads", "-w")
         self.wait(lambda: lines, "the head of the table")
@@ -233,7 +233,7 @@ class Commands(ClusterCase):
                 self.wait(lambda: lines, "what there is")  # pylint: disable=cell-var-from-loop
                 self.assertIsNone(process.poll())
 
-    def test_events_are_of_one_workload_or_of_late(self):
+    def test_events_can_be_filtered_by_workload_or_age(self):
         self.run_web(replicas=1)
         before = self.cluster.last_event()
         self.run_web(name="api", replicas=1, port=8081)
@@ -268,12 +268,12 @@ class Commands(ClusterCase):
         shown = json.loads(self.apply(other, "--dry-run", "-o", "json"))["workloads"][0]
         self.assertIn({"path": "replicas", "before": 1, "after": 2}, shown["differences"])
 
-    def test_waiting_ends_when_all_is_ready_or_cannot_be(self):
+    def test_waiting_ends_when_all_instances_are_ready_or_on_failure_or_timeout(self):
         self.assertIn("web: 2 of 2 ready, revision 1", self.apply(self.cluster.spec(replicas=2),
                                                                   "--wait"))
         self.assertEqual(self.cluster.workload("web")["ready"], 2)
         changed = self.apply(self.cluster.spec(replicas=2, env={"A": "b"}, update=harness.AT_ONCE), "--wait")
-        self.assertRegex(changed, r"[01] of 2 at revision 2")  # while it changed
+        self.assertRegex(changed, r"[01] of 2 at revision 2")  # progress during the rollout
         self.assertIn("web: 2 of 2 ready, revision 2", changed)
         job = "name: job\ncommand: [/bin/sh, -c, 'exit 3']\nrestart: {policy: never}\n"
         self.assertIn("exit 3", self.apply(job, "--wait", status=1))
@@ -281,13 +281,13 @@ class Commands(ClusterCase):
         self.assertIn("not finished after 500ms", self.apply(late, "--wait", "--timeout", "500ms",
                                                              status=1))
 
-    def test_restarting_replaces_every_copy(self):
+    def test_restarting_replaces_every_instance(self):
         self.run_web(replicas=2, update=harness.AT_ONCE)
         before = {process.pid for process in self.cluster.processes("web")}
         self.assertIn("restarted", self.muster("restart", "web"))
         self.wait(lambda: self.cluster.settled("web") and
                   not before & {process.pid for process in self.cluster.processes("web")},
-                  "two other copies", 30)
+                  "two new instances", 30)
         self.assertIn("no workload", self.muster("restart", "nobody", status=3))
 
     def test_a_dead_node_is_forgotten_by_its_name(self):
@@ -300,7 +300,7 @@ class Commands(ClusterCase):
         self.assertNotIn("n5", self.cluster.node_records())
         self.assertNotIn("NodeFailed", self.muster("alerts"))
 
-    def test_a_job_that_failed_says_so_and_why(self):
+    def test_a_job_that_failed_shows_the_failure_and_its_reason(self):
         self.apply("name: migrate\ncommand: [/bin/sh, -c, 'echo cannot lock; exit 3']\n"
                    "restart: {policy: never}\n")
         self.wait(lambda: "failed" in self.muster("workloads", "migrate"), "it to fail")
@@ -310,14 +310,14 @@ class Commands(ClusterCase):
         self.assertIn('"muster restart migrate" runs it again', again.stderr)
         self.assertEqual(self.muster("logs", "migrate"), "cannot lock\n")
         self.cluster.remove("migrate")
-        self.assertEqual(self.muster("logs", "migrate"), "cannot lock\n")  # until it is cleared away
+        self.assertEqual(self.muster("logs", "migrate"), "cannot lock\n")  # the log stays until cleanup
 
-    def test_a_copy_that_is_not_ready_shows_what_its_probe_says(self):
+    def test_a_bad_probe_result_is_shown_for_an_instance_that_is_not_ready(self):
         self.apply(self.cluster.spec(replicas=1, readiness={"httpGet": {"path": "/nowhere"},
                                                             "periodSeconds": 0.1}))
         self.wait(lambda: "404" in self.muster("workloads", "web"), "its answer")
 
-    def test_logs_go_on_over_rotation_and_with_copies_that_replace_others(self):
+    def test_logs_continue_across_rotation_and_replaced_instances(self):
         count = ("name: count\ncommand: [/bin/sh, -c, 'i=0; while [ $i -lt 200000 ]; do i=$((i+1)); "
                  "echo $MUSTER_INSTANCE_ID.$i.xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx; [ $((i % 500)) "
                  "= 0 ] && sleep 0.1; done']\n")
@@ -335,7 +335,7 @@ class Commands(ClusterCase):
         self.wait(lambda: process.poll() is not None, "the end of what is over")
         self.assertEqual(process.returncode, 0)
 
-    def test_logs_are_followed_from_before_the_first_copy_on(self):
+    def test_logs_can_be_followed_before_the_first_instance_starts(self):
         soon = "name: soon\ncommand: [/bin/sh, -c, 'echo begun; exec sleep 600']\nupdate: {minReady: 0s}\n"
         self.apply(soon + 'constraints: ["disk == none"]\n')
         self.assertIn("no instance of soon runs", self.muster("logs", "soon", status=3))
@@ -345,7 +345,7 @@ class Commands(ClusterCase):
         self.wait(lambda: lines == ["begun\n"], "its first line")
         self.assertIsNone(process.poll())
 
-    def test_logs_are_of_late_or_the_last_lines(self):
+    def test_logs_can_be_limited_by_age_or_line_count(self):
         self.apply("name: talk\ncommand: [/bin/sh, -c, 'echo early; sleep 12; echo late; exec sleep "
                    "600']\n", "--wait")
         self.wait(lambda: "late" in self.muster("logs", "talk"), "both lines", 30)
@@ -360,7 +360,7 @@ class Commands(ClusterCase):
         self.assertEqual(self.muster("logs", "--since", "1ms", "talk"), "")
         self.assertEqual(self.muster("logs", "--since", "1h", "talk"), "early\nlate\n")
 
-    def test_text_of_others_is_shown_on_a_terminal_and_whole_in_a_pipe(self):
+    def test_text_from_users_is_escaped_on_a_terminal_and_unchanged_in_a_pipe(self):
         self.muster("kv", "put", "evil", EVIL)
         self.assertEqual(self.muster("kv", "get", "evil"), EVIL)
         self.assertEqual(self.terminal("kv", "get", "evil"), SHOWN)
@@ -386,7 +386,7 @@ class Commands(ClusterCase):
         self.assertEqual(time.mktime(local) - time.mktime(utc), 5.5 * 3600)
         self.assertTrue(self.terminal("events").splitlines()[-1].startswith(last))
 
-    def test_the_shell_completes_words_flags_and_names(self):
+    def test_the_shell_completes_subcommands_flags_and_names(self):
         self.run_web(replicas=1)
         address = f"{self.cluster.nodes['n1'].address}:{harness.HTTP}"
 
@@ -405,7 +405,7 @@ class Commands(ClusterCase):
         self.assertEqual(completed("muster -o ''"), ["table", "json"])
 
     def test_each_shell_completes_at_its_own_prompt(self):
-        """Set up as its users do it, in the file that it reads when it starts."""
+        """Sets up completion as users do, in the startup file of each shell."""
         setups = {
             "bash": (".bashrc", "PS1='ready> '; . <(muster completion bash)"),
             "zsh": (".zshrc", "PS1='ready> '; autoload -Uz compinit; compinit -u; "
@@ -419,7 +419,7 @@ class Commands(ClusterCase):
                 path = pathlib.Path(home, file)
                 path.parent.mkdir(exist_ok=True)
                 path.write_text(text + "\n")
-                # Without it fish leaves a program behind that reads every manual page and writes there.
+                # Without this directory, fish leaves a process behind that reads every man page and writes there.
                 pathlib.Path(home, "fish/generated_completions").mkdir(parents=True)
                 environment = self.cluster.environment() | {
                     "HOME": home, "ZDOTDIR": home, "XDG_CONFIG_HOME": home, "XDG_DATA_HOME": home, "TERM": "xterm",

@@ -1,4 +1,4 @@
-"""Do Consul's clients register services, report their health, and find them in the catalog and in DNS?"""
+"""Tests that Consul clients can register services, report their health, and find them in the catalog and in DNS."""
 import concurrent.futures
 import http.server
 import json
@@ -213,7 +213,7 @@ class Registration(Case):
         self.put(CHECK + "fail/service:api")
         self.wait_nodes("api?passing", ["n5"])
 
-    def test_what_cannot_be_registered_is_refused_with_the_reason(self):
+    def test_unsupported_or_invalid_registrations_are_refused_with_the_reason(self):
         for body, status, words in (
                 ({"name": "a", "check": {"args": ["/bin/true"], "interval": "1s"}}, 501, "script checks"),
                 ({"name": "a", "check": {"script": "true", "interval": "1s"}}, 501, "script checks"),

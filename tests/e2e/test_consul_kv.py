@@ -1,4 +1,4 @@
-"""Consul's keys, sessions and locks work through every agent, and only for those who may use them."""
+"""Tests that Consul's keys, sessions and locks work through every agent, and only for authorized clients."""
 import concurrent.futures
 import contextlib
 import http.client
@@ -80,7 +80,7 @@ class ConsulKeys(unittest.TestCase):
         self.assertEqual(self.at("n1").get("txn/b")["Value"], b"b")
         self.worker.json("DELETE", "kv/txn/?recurse")
 
-    def test_what_is_refused_says_why(self):
+    def test_refused_requests_get_a_reason(self):
         for client, method, path, body, status, words in (
                 (self.at("n5"), "PUT", "kv/no", "v", 403, "consul.write"),
                 (self.at("n5"), "PUT", "session/create", None, 403, "consul.write"),
@@ -214,7 +214,8 @@ class ConsulTokens(SecuredCase):
         for name in ("n1", "n2"):
             def status(method, token=None, header="X-Consul-Token", query="", name=name):
                 return Client(self.address(name), token and {header: token}).ask(method, f"kv/{name}{query}").status
-            self.wait(lambda: status("GET", operator) == 404, "the token to be known")  # a write would be audited
+            # polls with a read, because a write would be audited
+            self.wait(lambda: status("GET", operator) == 404, "the token to be known")
             self.assertEqual([status("PUT", operator), status("PUT", f"Bearer {operator}", "Authorization"),
                               status("PUT", query=f"?token={operator}"), status("GET", viewer)], [200] * 4)
             self.assertEqual([status("GET"), status("PUT"), status("DELETE", viewer),

@@ -1,4 +1,4 @@
-"""muster answers as the real Consul does, also to its command line. MUSTER_CONSUL names its binary."""
+"""Tests that muster answers like a real Consul, also to Consul's CLI. MUSTER_CONSUL is the path of Consul's binary."""
 import base64
 import json
 import os
@@ -12,14 +12,14 @@ import cluster as harness
 from consul_api import PORT, Client, Writable
 
 CONSUL = os.environ.get("MUSTER_CONSUL")
-QUIET = {"PATH": os.environ["PATH"], "CHECKPOINT_DISABLE": "1"}  # no check for updates
+QUIET = {"PATH": os.environ["PATH"], "CHECKPOINT_DISABLE": "1"}  # disables Consul's update check
 KEYS = ("a", "a/", "a/b", "a/b/c", "a/c", "ab", "b", "b/ü +?%")
 PREFIXES = ("", "a", "a/", "a/b", "b/", "c")
 NO_SESSION = "00000000-0000-0000-0000-000000000000"
 
 
 class Side:
-    """One server. Sessions are named by their number, and indexes by the call that made them."""
+    """One of the two compared servers. Replaces session IDs by their number, and indexes by the call that made them."""
 
     def __init__(self, address):
         self.client = Client(address)
@@ -45,12 +45,12 @@ class Side:
         return text.replace("<old index>", str(self.key_indexes[len(self.key_indexes) // 2]))
 
     def call(self, method, path, body):
-        """The answer, and all keys and sessions after it."""
+        """Sends a request. Returns the response, and all keys and sessions that exist afterwards."""
         self.calls += 1
         path = self.resolved(path)
         body = self.resolved(body) if path == "txn" else body
         answer = self.client.ask(method, path, body)
-        said = None  # errors have their own words
+        said = None  # the texts of errors differ, and are not compared
         if answer.status == 200:
             said = json.loads(answer.body) if "raw" not in path else answer.body
         if path == "txn" and answer.status in (200, 409):
@@ -74,7 +74,7 @@ class Side:
 
 
 def transaction_outcome(answer):
-    """Without indexes: a key that the same transaction deletes again has none that could be compared."""
+    """Omits the indexes, because a key that the same transaction deletes again has no comparable index."""
     return {"failed": tuple(one["OpIndex"] for one in answer["Errors"] or ()),
             "results": [{key: value for key, value in one["KV"].items() if key not in ("CreateIndex", "ModifyIndex")}
                         for one in answer["Results"] or ()]}
@@ -95,7 +95,7 @@ def random_session(rng):
               "Node": ["n1"] * 5 + ["nobody"], "Behavior": ["release", "delete", "delete", "", "delete", "keep"],
               rng.choice(["Checks", "NodeChecks"]): [[], [], ["serfHealth"], ["serfHealth"], ["missing"]]}
     chosen = {name: rng.choice(values) for name, values in fields.items() if rng.random() < 0.5}
-    chosen["LockDelay"] = rng.choice(["0s", 0, "0ms", "0s", "1m", 60])  # none ends within a sequence
+    chosen["LockDelay"] = rng.choice(["0s", 0, "0ms", "0s", "1m", 60])  # no delay expires within a sequence
     return json.dumps({rng.choice([name, name.lower()]): value for name, value in chosen.items()})
 
 
@@ -165,7 +165,7 @@ class Reference(unittest.TestCase):
         self.assertEqual(process.returncode, 0, process.args)
         return text
 
-    def test_its_command_line_stores_keys_and_takes_turns_under_a_lock(self):
+    def test_the_consul_cli_stores_keys_and_takes_turns_under_a_lock(self):
         self.output(self.consul("kv", "put", "-flags=3", "app/colour", "blue"))
         exported = self.output(self.consul("kv", "export", "app/"))
         self.output(self.consul("kv", "delete", "-recurse", "app"))
@@ -177,7 +177,7 @@ class Reference(unittest.TestCase):
             self.output(process)
         self.assertEqual(log.read_text().split(), ["in", "out"] * 3)
 
-    def test_its_command_line_registers_services_and_reads_the_catalog(self):
+    def test_the_consul_cli_registers_services_and_reads_the_catalog(self):
         def said(*words):
             return self.output(self.consul(*words))
         said("services", "register", "-name=api", "-id=api/1", "-port=81", "-tag=v1", "-meta=team=web")

@@ -1,4 +1,4 @@
-"""Do containers resolve service names, and stay reachable when the node's firewall changes? With a real podman."""
+"""Tests with a real podman that containers resolve service names and stay reachable when the firewall changes."""
 import json
 import subprocess
 import unittest
@@ -30,7 +30,7 @@ class Network(Configuring, unittest.TestCase):
         self.wait(self.serves, "an answer", 60)
 
     def serve_outside_names(self):
-        """The node's resolver is on its loopback, which no container can reach."""
+        """Runs the node's DNS resolver on its loopback interface, which containers cannot reach."""
         settings = self.cluster.directory / "resolv.conf"
         settings.write_text("nameserver 127.0.0.53\n")
         self.enterContext(running(*self.host.inside, "dnsmasq", "-k", "-C", "/dev/null", "--no-resolv", "--pid-file=",

@@ -1,4 +1,4 @@
-"""Do copies run as containers, and does nothing go wrong with them when podman or the agent does?"""
+"""Tests that instances run as containers, and that the containers survive failures of podman and of the agent."""
 import os
 import signal
 import time
@@ -31,24 +31,24 @@ class Containers(unittest.TestCase):
         defaults = dict.fromkeys(("port", "readiness", "liveness", "stopGracePeriod"))
         self.cluster.apply(self.cluster.spec(**{**defaults, **fields}))
 
-    def copy(self, name="web"):
-        """Of the newest revision: an older one stays until that is healthy."""
+    def instance(self, name="web"):
+        """Returns the instance of the newest revision. An older instance stays until the new one is healthy."""
         return max(self.cluster.instances(name), key=lambda one: one["revision"],
                    default={"phase": "none", "why": "", "pid": 0})
 
     def wait_phase(self, phase, why="", name="web", timeout=15):
         def there():
-            copy = self.copy(name)
-            return copy if copy["phase"] == phase and why in copy["why"] else None
+            instance = self.instance(name)
+            return instance if instance["phase"] == phase and why in instance["why"] else None
         return self.cluster.wait_for(there, f"{name} to be {phase} {why}", timeout, 0.02)
 
-    def test_a_container_is_made_as_its_workload_says_and_its_output_is_read(self):
+    def test_a_container_is_created_as_its_workload_specifies_and_its_output_is_read(self):
         self.apply(env={"COLOUR": "blue"}, ports=["8080:80", "127.0.0.1:5353:53/udp"],
                    volumes=["/tmp:/data:ro"], user="web", workingDir="/data",
                    limits={"cpu": "250m", "memory": "64MiB", "pids": 20})
-        copy = self.wait_phase("ready")
+        instance = self.wait_phase("ready")
         container, = self.podmans["n2"].running()
-        self.assertEqual(copy["pid"], container.process.pid)
+        self.assertEqual(instance["pid"], container.process.pid)
         order = container.order
         self.assertEqual(order["env"]["COLOUR"], "blue")
         self.assertEqual(order["env"]["MUSTER_WORKLOAD"], "web")
@@ -63,7 +63,7 @@ class Containers(unittest.TestCase):
         self.assertIn("hello from web\n", said)
         self.assertNotIn("stdout F", said)
 
-    def test_a_pull_has_the_login_of_a_secret_and_is_tried_again_after_429(self):
+    def test_a_pull_uses_the_login_from_a_secret_and_is_retried_after_429(self):
         podman, image = self.podmans["n2"], "registry.test/private:1"
         podman.registry[image] = "received unexpected HTTP status: 429 Too Many Requests"
         (self.cluster.directory / "login").write_text("me:p?>:w\n")
@@ -71,7 +71,7 @@ class Containers(unittest.TestCase):
         with self.assertRaisesRegex(harness.Broken, "names its registry"):
             self.apply(image="team/private:1", imagePullSecret="registry")
         self.apply(image=image, imagePullSecret="registry", restart={"initialDelay": "200ms"})
-        self.cluster.wait_for(lambda: "429" in self.copy()["why"], "the first pull to fail")
+        self.cluster.wait_for(lambda: "429" in self.instance()["why"], "the first pull to fail")
         podman.registry[image] = {}
         self.wait_phase("ready")
         self.assertEqual(podman.logins[-1], {"username": "me", "password": "p?>:w"})
@@ -81,38 +81,38 @@ class Containers(unittest.TestCase):
     def test_a_container_outlives_its_agent_and_is_adopted(self):
         self.apply()
         pid = self.wait_phase("ready")["pid"]
-        strange = self.podmans["n2"].add_strange("postgres")
+        foreign = self.podmans["n2"].add_foreign("postgres")
         self.cluster.kill_agent("n2")
         self.cluster.start("n2").wait_whole(30, workloads=False)
         self.assertEqual(self.wait_phase("ready")["pid"], pid)
         self.assertEqual(len(self.podmans["n2"].running("web")), 1)
         self.cluster.muster("stop", "web")
         self.cluster.wait_for(lambda: not self.podmans["n2"].running("web"), "it to end", 15)
-        self.assertEqual(strange.status, "running", "somebody else's is left alone")
+        self.assertEqual(foreign.status, "running", "somebody else's is left alone")
 
-    def test_an_agent_that_lost_its_memory_knows_its_containers(self):
+    def test_an_agent_that_lost_its_instance_store_recognizes_its_containers(self):
         def forget():
             self.cluster.kill_agent("n2")
             for file in self.cluster.nodes["n2"].data.glob("instances.db*"):
                 file.unlink()
         podman = self.podmans["n2"]
-        strange = podman.add_strange("postgres")
+        foreign = podman.add_foreign("postgres")
         self.apply()
         pid = self.wait_phase("ready")["pid"]
         forget()
         asked = len(podman.asked)
         self.cluster.start("n2")
         self.cluster.wait_for(lambda: ("POST", "/containers/create") in podman.asked[asked:],
-                              "it to be told to start its copy")
+                              "the agent to start its instance")
         self.assertEqual(self.wait_phase("ready")["pid"], pid)
         self.assertEqual(len(podman.running("web")), 1)
         forget()
         self.cluster.muster("stop", "web")
         self.cluster.start("n2")
-        self.cluster.wait_for(lambda: list(podman.containers.values()) == [strange],
+        self.cluster.wait_for(lambda: list(podman.containers.values()) == [foreign],
                               "what nobody wants to be removed", 30)
 
-    def test_what_ended_while_no_agent_was_there_is_not_run_again(self):
+    def test_a_container_that_exited_while_the_agent_was_down_is_not_run_again(self):
         self.apply(command=["sh", "-c", "sleep 2; exit 3"], restart={"policy": "never"})
         self.wait_phase("ready")
         container, = self.podmans["n2"].running()
@@ -122,17 +122,17 @@ class Containers(unittest.TestCase):
         self.wait_phase("done", "exit 3", timeout=30)
         self.cluster.wait_for(lambda: not self.podmans["n2"].containers, "it to be removed")
 
-    def test_what_waits_for_its_restart_is_not_adopted(self):
+    def test_an_instance_in_backoff_is_not_adopted(self):
         self.apply(command=["sh", "-c", "exit 3"], restart={"initialDelay": "300s"})
         self.wait_phase("backoff", "exit 3")
-        self.apply(name="later")  # what the agent saves, it saves in order
+        self.apply(name="later")  # the agent stores instances in order, so this one is stored after `web`
         self.wait_phase("ready", name="later")
         self.cluster.kill_agent("n2")
         self.cluster.start("n2").wait_whole(30, workloads=False)
-        self.cluster.wait_for(lambda: self.copy().get("restarts") == 1, "its next start", 30, 0.05)
+        self.cluster.wait_for(lambda: self.instance().get("restarts") == 1, "its next start", 30, 0.05)
         self.wait_phase("backoff", "exit 3")
 
-    def test_nobody_waits_for_the_end_of_one_that_podman_holds_for_new(self):
+    def test_a_dead_container_that_podman_reports_as_created_is_removed_without_waiting(self):
         self.apply(restart={"initialDelay": "300s"})
         self.wait_phase("ready")
         podman = self.podmans["n2"]
@@ -146,7 +146,7 @@ class Containers(unittest.TestCase):
         self.cluster.wait_for(lambda: container.id not in podman.containers, "it to be removed", 60)
         self.assertLess(podman.asked[asked:].count(("GET", f"/containers/{container.order['name']}/json")), 3)
 
-    def test_the_reason_of_each_death_is_told_and_nothing_is_left_over(self):
+    def test_the_reason_of_each_exit_is_reported_and_the_container_is_removed(self):
         self.apply(command=["sh", "-c", "exit 3"], restart={"initialDelay": "30s"})
         self.wait_phase("backoff", "exit 3")
         self.cluster.wait_for(lambda: not self.podmans["n2"].containers, "it to be removed")
@@ -154,14 +154,14 @@ class Containers(unittest.TestCase):
         os.kill(self.wait_phase("ready")["pid"], signal.SIGKILL)
         self.wait_phase("backoff", "signal 9")
 
-    def test_a_podman_that_is_away_for_a_while_changes_nothing(self):
+    def test_a_temporary_outage_of_podman_changes_nothing(self):
         podman = self.podmans["n2"]
         self.apply(restart={"policy": "never"}, command=["sh", "-c", "sleep 600 & wait; exit 7"])
-        copy = self.wait_phase("ready")
+        instance = self.wait_phase("ready")
         podman.go_away()
         time.sleep(1)
-        self.assertEqual(self.copy()["pid"], copy["pid"])
-        children = [pid for pid in harness.pids() if self.parent(pid) == copy["pid"]]
+        self.assertEqual(self.instance()["pid"], instance["pid"])
+        children = [pid for pid in harness.pids() if self.parent(pid) == instance["pid"]]
         os.kill(children[0], signal.SIGTERM)
         container, = podman.containers.values()
         self.cluster.wait_for(lambda: container.status == "exited", "it to end")
@@ -176,7 +176,7 @@ class Containers(unittest.TestCase):
         except (OSError, ValueError):
             return 0
 
-    def test_it_is_stopped_as_its_image_wants_and_killed_after_its_grace(self):
+    def test_a_container_gets_the_stop_signal_of_its_image_and_is_killed_after_the_grace_period(self):
         self.podmans["n2"].images[HELLO]["stop_signal"] = "SIGINT"
         stubborn = 'trap "" TERM; trap "echo interrupted" INT; while :; do sleep 0.1; done'
         self.apply(command=["sh", "-c", stubborn], stopGracePeriod="1s")
@@ -191,7 +191,7 @@ class Containers(unittest.TestCase):
         self.cluster.wait_for(lambda: "interrupted" in "".join(one.read_text() for one in log.glob("*.log")),
                               "its output to be written down")
 
-    def test_an_image_is_pulled_and_nobody_waits_for_one_that_is_not_wanted(self):
+    def test_an_image_is_pulled_and_a_stop_does_not_wait_for_the_pull(self):
         podman = self.podmans["n2"]
         podman.registry["registry.test/new:1"] = {}
         podman.pulls_go_on.clear()
@@ -203,7 +203,7 @@ class Containers(unittest.TestCase):
         podman.pulls_go_on.set()
         self.wait_phase("ready")
 
-    def test_a_registry_that_is_away_is_asked_again_soon(self):
+    def test_an_unreachable_registry_is_retried_soon(self):
         registry = self.podmans["n2"].registry
         registry["registry.test/far:1"] = "connection refused"
         self.apply(image="registry.test/far:1", restart={"initialDelay": "100ms", "maxDelay": "10m"})
@@ -211,7 +211,7 @@ class Containers(unittest.TestCase):
         registry["registry.test/far:1"] = {}
         self.wait_phase("ready")
 
-    def test_what_cannot_start_says_why_and_is_not_tried_again_soon(self):
+    def test_a_container_that_cannot_start_reports_why_and_is_not_retried_soon(self):
         podman = self.podmans["n2"]
         podman.images["registry.test/arm:1"] = {"Architecture": "arm64"}
         for keys, why in (
@@ -236,8 +236,8 @@ class Containers(unittest.TestCase):
                  "periodSeconds": 0.1}
         self.apply(env={"COLOUR": "blue"}, readiness=probe)
         self.wait_phase("running")
-        self.cluster.wait_for(lambda: "exit 1: blue exec" in self.copy().get("probe", ""),
-                              "its answer to be told")
+        self.cluster.wait_for(lambda: "exit 1: blue exec" in self.instance().get("probe", ""),
+                              "its answer to be reported")
         flag.touch()
         self.wait_phase("ready")
         hangs = {"exec": {"command": ["sh", "-c", "sleep 300"]}, "timeoutSeconds": 0.3,
@@ -247,15 +247,15 @@ class Containers(unittest.TestCase):
         self.cluster.wait_for(lambda: not any(one["Running"] for one in
                                               self.podmans["n2"].execs.values()), "them to end")
 
-    def test_a_program_whose_end_podman_has_not_seen_has_not_passed(self):
+    def test_an_exec_probe_whose_exit_podman_did_not_see_does_not_pass(self):
         for when in ("before", "after"):
             self.podmans["n2"].loses_execs = when
             self.apply(name=when, readiness={"exec": {"command": ["false"]}, "timeoutSeconds": 20})
-            self.cluster.wait_for(lambda when=when: "did not run it to its end" in self.copy(when)["probe"],
-                                  "the reason to be told", 30, 0.05)
-            self.assertEqual(self.copy(when)["phase"], "running")
+            self.cluster.wait_for(lambda when=when: "did not run it to its end" in self.instance(when)["probe"],
+                                  "the reason to be reported", 30, 0.05)
+            self.assertEqual(self.instance(when)["phase"], "running")
 
-    def test_it_is_stopped_and_killed_while_podman_hangs(self):
+    def test_a_container_is_stopped_and_killed_while_podman_hangs(self):
         podman = self.podmans["n2"]
         for name, heard, grace, end in (("willing", signal.SIGTERM, "1h", signal.SIGTERM),
                                         ("deaf", signal.SIGWINCH, "200ms", signal.SIGKILL)):
@@ -268,26 +268,26 @@ class Containers(unittest.TestCase):
                 self.cluster.wait_for(lambda one=container: one.status == "exited", "it to end", 20)
             self.assertEqual(container.code, 128 + end)
 
-    def test_a_probe_asks_where_the_port_is_published(self):
+    def test_a_probe_connects_to_the_published_port(self):
         address = self.cluster.network + "200"
         self.apply(ports=[f"{address}:8080:80"], readiness={"tcpSocket": {}})
-        said = self.cluster.wait_for(lambda: self.copy()["probe"], "its answer", 30, 0.05)
+        said = self.cluster.wait_for(lambda: self.instance()["probe"], "its answer", 30, 0.05)
         self.assertIn(f"tcp {address}:8080: ", said)
 
     def test_hooks_run_in_the_container(self):
-        told = self.cluster.directory / "told"
-        tell = 'echo "$COLOUR $MUSTER_INSTANCE_ID" >>'
-        self.apply(env={"COLOUR": "blue"}, postStart=["sh", "-c", f"{tell}{told}.start"],
-                   preStop=["sh", "-c", f"{tell}{told}.stop"])
-        instance = self.wait_phase("ready")["instance"]
+        output = self.cluster.directory / "told"
+        echo = 'echo "$COLOUR $MUSTER_INSTANCE_ID" >>'
+        self.apply(env={"COLOUR": "blue"}, postStart=["sh", "-c", f"{echo}{output}.start"],
+                   preStop=["sh", "-c", f"{echo}{output}.stop"])
+        instance_id = self.wait_phase("ready")["instance"]
         self.cluster.muster("stop", "web")
         self.cluster.wait_for(lambda: not self.podmans["n2"].containers, "it to be removed")
         commands = [one["argv"][-1] for one in self.podmans["n2"].execs.values()]
-        self.assertEqual(commands, [f"{tell}{told}.start", f"{tell}{told}.stop"])
+        self.assertEqual(commands, [f"{echo}{output}.start", f"{echo}{output}.stop"])
         for end in ("start", "stop"):
-            self.assertEqual(told.with_suffix(f".{end}").read_text(), f"blue {instance}\n")
+            self.assertEqual(output.with_suffix(f".{end}").read_text(), f"blue {instance_id}\n")
 
-    def test_probes_that_take_their_time_leave_room_for_hooks(self):
+    def test_slow_probes_do_not_block_hooks(self):
         podman = self.podmans["n2"]
         slow = {"exec": {"command": ["sleep", "600"]}, "timeoutSeconds": 600}
         self.apply(name="slow", replicas=32, liveness=slow, readiness=slow, stopGracePeriod="1s")
@@ -305,7 +305,7 @@ class Containers(unittest.TestCase):
         order = self.podmans["n1"].running("manuals")[0].order
         self.assertEqual(order["mounts"][0]["destination"], "/usr/share/nginx/html")
 
-    def test_who_would_take_a_copy_over_has_its_image(self):
+    def test_prefetch_pulls_the_image_on_nodes_that_could_take_over(self):
         for podman in self.podmans.values():
             podman.registry["registry.test/large:1"] = {}
         self.apply(image="registry.test/large:1", prefetch=True, constraints=[])
@@ -314,12 +314,12 @@ class Containers(unittest.TestCase):
                                           self.podmans.values()), "it to be there", 20)
         self.assertEqual(sum(len(one.running()) for one in self.podmans.values()), 1)
 
-    def test_containers_go_only_where_podman_is(self):
+    def test_containers_are_placed_only_on_nodes_with_podman(self):
         self.apply(constraints=["node == n3"])
         self.cluster.wait_for(lambda: any("podman" in reason for reason in self.cluster.workload(
-            "web").get("unplaceable", [])), "the reason to be told")
+            "web").get("unplaceable", [])), "the reason to be reported")
         self.podmans["n3"] = FakePodman(self.cluster.nodes["n3"].directory / "podman.sock",
-                                        {HELLO: {}})  # it is installed
+                                        {HELLO: {}})  # simulates installing podman
         self.addCleanup(self.podmans["n3"].close)
         self.wait_phase("ready", timeout=30)
 

@@ -1,4 +1,4 @@
-"""Does `muster doctor` name each fault that is planted, with a remedy, and nothing in a healthy cluster?"""
+"""Tests that `muster doctor` reports each injected fault with a remedy, and nothing in a healthy cluster."""
 import json
 import os
 import re
@@ -28,12 +28,12 @@ class Examining(Configuring):
         self.assertEqual(done.returncode, 1 if found else 0)
         self.assertTrue(all(one["remedy"] for one in found), found)
         disk = shutil.disk_usage("/")
-        is_full = disk.used > 0.9 * (disk.used + disk.free)  # of the machine that runs the tests
+        is_full = disk.used > 0.9 * (disk.used + disk.free)  # the disk of the machine that runs the tests
         return [f"{one['kind']}: {one['problem']}" for one in found
                 if not (is_full and one["kind"] == "disk" and "GiB" in one["problem"])]
 
     def names(self, *patterns, timeout=30):
-        """Waits until it finds these, and nothing else."""
+        """Waits until the findings of `muster doctor` match exactly these patterns."""
         def fits():
             found = self.findings()
             if len(found) != len(patterns) or not all(map(re.search, patterns, found)):
@@ -44,7 +44,7 @@ class Examining(Configuring):
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Cluster(Examining, unittest.TestCase):
-    """Each test begins with a healthy cluster, and has it back in the end."""
+    """Each test starts with a healthy cluster and must leave it healthy."""
 
     @classmethod
     def setUpClass(cls):
@@ -77,7 +77,7 @@ class Cluster(Examining, unittest.TestCase):
         self.assertEqual([word for word in ("hunter2", self.receiver.url) if word in bundle.read_text()], [])
         self.assertEqual(bundle.stat().st_mode & 0o777, 0o600)
 
-    def test_each_port_and_protocol_between_two_nodes(self):
+    def test_each_blocked_port_and_protocol_between_two_nodes_is_reported(self):
         follower = next(one.name for one in self.cluster.masters() if one.name != self.cluster.coordinator())
         for node, protocol, port, purpose in (("n5", "tcp", 7946, "gossip"), (follower, "tcp", 7947, "rpc"),
                                               ("n5", "tcp", 7948, "http"), ("n5", "tcp", 8080, "workload web"),
@@ -86,11 +86,11 @@ class Cluster(Examining, unittest.TestCase):
             self.addCleanup(host.filter)
             host.filter(f"ip saddr {self.cluster.hosts['n4'].address} {protocol} dport {port} drop")
             named = rf"port {port} {protocol.upper()} of {node} \({purpose}\) cannot be reached from n4:"
-            # Answers to pings go to that port too.
+            # The answers to n4's gossip pings go to that port too.
             self.names(*[r"port 7946 UDP of n4"] * (protocol == "udp"), named)
             host.filter()
 
-    def test_a_clock(self):
+    def test_a_clock_that_is_ahead_is_reported(self):
         self.cluster.stop("n4")
         with clock_ahead(self, 30):
             self.cluster.start("n4")
@@ -98,12 +98,12 @@ class Cluster(Examining, unittest.TestCase):
         self.cluster.stop("n4")
         self.cluster.start("n4")
 
-    def test_a_disk(self):
+    def test_a_disk_that_is_nearly_full_is_reported(self):
         (self.small / "filler").write_bytes(bytes(shutil.disk_usage(self.small).free - (5 << 20)))
         self.names(rf"disk: the disk of {self.small} on n5 has .* left of 64")
         (self.small / "filler").unlink()
 
-    def test_a_master_that_is_down_and_a_lost_quorum(self):
+    def test_a_master_that_is_down_and_a_lost_quorum_are_reported(self):
         self.addCleanup(self.cluster.start)
         self.cluster.kill_node("n3")
         self.names(r"node: node n3 failed \(2 of 3 masters alive, and a quorum is 2\)")
@@ -111,7 +111,7 @@ class Cluster(Examining, unittest.TestCase):
         self.wait(lambda: any("quorum: no quorum" in one for one in self.findings()), "the lost quorum", 30)
         self.cluster.start()
 
-    def test_a_workload_that_has_no_other_node_and_one_that_has_none(self):
+    def test_a_workload_with_one_possible_node_or_none_is_reported(self):
         for name, node in (("bound", "n4"), ("homeless", "n9")):
             self.cluster.apply(json.dumps({"name": name, "command": ["sleep", "1000"],
                                            "constraints": [f"node == {node}"]}))
@@ -119,14 +119,14 @@ class Cluster(Examining, unittest.TestCase):
         for name in ("bound", "homeless"):
             self.cluster.remove(name)
 
-    def test_a_receiver_that_cannot_be_reached(self):
+    def test_a_receiver_that_cannot_be_reached_is_reported(self):
         self.cluster.switch.filter(f"ip saddr {self.cluster.hosts['n1'].address} "
                                    f"tcp dport {self.receiver.server.server_port} reject with tcp reset")
         self.addCleanup(self.cluster.switch.filter)
         self.names("receiver hook.* cannot be reached from n1")
         self.cluster.switch.filter()
 
-    def test_a_machine_that_has_not_joined(self):
+    def test_a_machine_that_has_not_joined_can_be_examined(self):
         host = self.cluster.add_host("new")
 
         def examined():
@@ -141,11 +141,11 @@ class Cluster(Examining, unittest.TestCase):
 
 
 class Alone(Examining, OwnCase):
-    def test_no_receiver_and_no_snapshots(self):
+    def test_missing_receivers_and_snapshots_are_reported(self):
         self.begin(1, 0, lambda _: "snapshots: {interval: 0s}\n")
         self.names("snapshot: no master has a recent snapshot", "receiver: no alert reaches anybody")
 
-    def test_a_bundle_has_nothing_that_a_probe_prints_or_asks_for(self):
+    def test_a_bundle_contains_no_probe_output_or_probe_url(self):
         self.begin(1, 0)
         self.secret("dsn", "tulip-7731")  # muster cannot hide a password that is no secret
         for name, probe in (("prints", {"exec": {"command": ["sh", "-c", "echo bad password hunter2; exit 1"]}}),
@@ -161,7 +161,7 @@ class Alone(Examining, OwnCase):
 class Certificates(SecuredCase):
     joining = (("n2", "agent"),)
 
-    def test_a_node_whose_certificate_has_expired(self):
+    def test_an_expired_node_certificate_is_reported(self):
         self.assertNotIn("certificate", self.ask("doctor").stdout)
         self.agents["n2"].kill()
         self.agents["n2"].wait()

@@ -1,4 +1,4 @@
-"""The etcd example forms a cluster, and keeps its data through the loss of a node. On a Lan, as root."""
+"""Tests that the etcd example forms a cluster and keeps its data when a node is lost. Runs on a Lan, as root."""
 import shutil
 import subprocess
 import unittest
@@ -7,7 +7,7 @@ import cluster as harness
 import lan
 
 
-class Resolving(lan.Lan):
+class LanWithDns(lan.Lan):
     """Each node resolves names through its own agent."""
 
     def command(self, node):
@@ -29,7 +29,7 @@ class Etcd(unittest.TestCase):
         return ready if set(ready) == {0, 1, 2} else None
 
     def test_three_members_keep_their_data_through_the_loss_of_a_node(self):
-        self.lan = self.enterContext(Resolving(masters=3, workers=1, settings="dns: {listen: '127.0.0.1:53'}\n"))
+        self.lan = self.enterContext(LanWithDns(masters=3, workers=1, settings="dns: {listen: '127.0.0.1:53'}\n"))
         self.lan.start().wait_whole()
         example = (harness.ROOT / "systemd/examples/etcd.yaml").read_text()
         self.lan.apply(example.replace("/var/lib/muster-etcd", str(self.lan.directory / "etcd")))

@@ -1,4 +1,4 @@
-"""Does an exclusive workload never run twice, whatever becomes of its agent?"""
+"""Tests that an exclusive workload never runs twice, whatever happens to its agent."""
 import collections
 import contextlib
 import os
@@ -16,7 +16,8 @@ from fake_podman import FakePodman
 from shared import ClusterCase
 
 LEASE = 3 * min(harness.SCALE, 2)  # seconds
-# It ignores SIGTERM, and so does its child, which has another session and no variables.
+# A program that appends timestamps to a file. It ignores SIGTERM. So does its child, which has a separate session and
+# no environment variables.
 STAMPING = """
 import os, signal, sys, time
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
@@ -44,12 +45,12 @@ def runs(pid):
 
 
 class Stamping:
-    """For tests with self.cluster, in which the workload `only` writes down when it runs."""
-    max_pause = 0  # test_availability.py has the pauses
+    """A mixin for tests that have self.cluster. The workload `only` records timestamps while it runs."""
+    max_pause = 0  # test_availability.py tests pausing
 
     def place(self, child="child", **keys):
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-stamps-"))
-        # Without its file whatever stamps still ends.
+        # A leftover process exits when it can no longer open the timestamp file.
         self.addCleanup(lambda: shutil.rmtree(self.directory.rename(f"{self.directory}-over")))
         (self.directory / "stamps").touch()
         self.cluster.apply(self.spec(
@@ -63,7 +64,7 @@ class Stamping:
             "maxPause": self.max_pause, **keys})
 
     def lives(self):
-        """Oldest first."""
+        """Returns a Life for each process that has recorded timestamps, oldest first."""
         stamps = collections.defaultdict(list)
         for line in (self.directory / "stamps").read_text().split("\n")[:-1]:
             token, node, pid, at = line.split()
@@ -71,28 +72,28 @@ class Stamping:
         return sorted((Life(*who, min(all_), max(all_)) for who, all_ in stamps.items()), key=lambda one: one.first)
 
     def wait_life(self, number):
-        """That one or a later one, when the masters know that it is ready."""
+        """Returns the Life with this number, or a later one, once the masters know that its process is ready."""
         def ready():
             life = self.lives()[number - 1:][-1]
             return any((one["pid"], one["phase"]) == (life.pid, "ready")
                        for one in self.cluster.instances("only")) and life
-        return self.cluster.wait_for(ready, f"life {number} of the copy", 20, 0.02)
+        return self.cluster.wait_for(ready, f"life {number} of the instance", 20, 0.02)
 
-    def assert_in_turn(self):
+    def assert_no_overlap(self):
         lives = self.lives()
         for before, after in zip(lives, lives[1:]):
             self.assertLess(before.last, after.first, f"two at once: {lives}")
             self.assertGreaterEqual(after.token, before.token + (after.node != before.node), lives)
 
-    def assert_ends_in_time(self, number, since):
-        """Within one lease of a moment from which none was renewed."""
+    def assert_exits_in_time(self, number, since):
+        """Asserts that the process exits within one lease period of `since`. No lease is renewed after `since`."""
         self.cluster.wait_for(lambda: now() > since + LEASE + 0.2, "the lease to be over", 2 * LEASE, 0.02)
         life = self.lives()[number - 1]
         self.assertFalse(runs(life.pid))
         self.assertLess(life.last, since + LEASE)
 
     def freeze(self, name):
-        """Its agent; returns a moment after that."""
+        """Freezes the node's agent. Returns a time at which the agent is already frozen."""
         pid = self.cluster.nodes[name].agent.pid
         self.addCleanup(harness.send, pid, signal.SIGCONT)
         harness.send(pid, signal.SIGSTOP)
@@ -103,7 +104,7 @@ class Stamping:
 
 
 class Exclusive(Stamping, ClusterCase):
-    def test_the_copy_ends_before_another_begins_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
+    def test_the_instance_exits_before_another_starts_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
         cluster = self.cluster
         first = self.place()
         keeper, = cluster.wait_for(lambda: cluster.keepers(first.node), "the lease keeper")
@@ -111,21 +112,21 @@ class Exclusive(Stamping, ClusterCase):
         self.assertEqual(stat.S_IMODE(socket.stat().st_mode), 0o600)
         self.assertEqual(os.getsid(keeper), keeper)
         cluster.wait_for(lambda: [name for name in cluster.nodes if self.cluster.keepers(name)] == [first.node],
-                         "a keeper on that node alone: an earlier test's end with their leases", 20, 0.1)
+                         "a keeper on that node only: those of earlier tests exit when their leases expire", 20, 0.1)
         self.assertEqual(cluster.node_records()[first.node]["fencers"], ["keeper"])
 
-        self.assert_ends_in_time(1, self.freeze(first.node))
+        self.assert_exits_in_time(1, self.freeze(first.node))
         second = self.wait_life(2)
         self.assertNotEqual(second.node, first.node)
         self.thaw(first.node)
         cluster.wait_for(lambda: "the lease keeper has ended instance" in cluster.nodes[first.node].log.read_text(),
-                         "the agent to hear of it")
-        cluster.wait_for(lambda: not self.cluster.keepers(first.node), "the keeper of nothing to end", 10, 0.1)
+                         "the agent to log the kill")
+        cluster.wait_for(lambda: not self.cluster.keepers(first.node), "the idle keeper to exit", 10, 0.1)
         cluster.wait_whole(workloads=False)
 
         keeper, = self.cluster.keepers(second.node)
         cluster.kill_agent(second.node)
-        self.assert_ends_in_time(2, now())
+        self.assert_exits_in_time(2, now())
         cluster.wait_for(lambda: not runs(keeper), "the keeper without an agent to end")
         third = self.wait_life(3)
         cluster.start(second.node).wait_whole(workloads=False)
@@ -133,23 +134,23 @@ class Exclusive(Stamping, ClusterCase):
         cluster.kill_node(third.node)
         self.assertEqual(self.wait_life(4).node, second.node)
         self.assertEqual(len(self.lives()), 4)
-        self.assert_in_turn()
+        self.assert_no_overlap()
 
-    def test_without_a_quorum_it_ends_and_other_work_goes_on(self):
+    def test_without_a_quorum_the_instance_is_killed_and_other_workloads_keep_running(self):
         cluster = self.cluster
         self.run_web(replicas=2, constraints=["role == worker"])
         others = cluster.processes("web")
-        self.place(stopGracePeriod="3s")  # a lease waits for none
+        self.place(stopGracePeriod="3s")  # lease expiry ignores the grace period
         cluster.kill_agent("n1")
         cluster.kill_agent("n2")
-        self.assert_ends_in_time(1, now() + 0.2)  # the coordinator's quorum may be that old
+        self.assert_exits_in_time(1, now() + 0.2)  # the coordinator may notice the lost quorum this late
         self.assertEqual(len(self.lives()), 1)
         cluster.start("n1", "n2")
         self.wait_life(2)
-        self.assert_in_turn()
+        self.assert_no_overlap()
         self.assertEqual(cluster.processes("web"), others)
 
-    def test_what_contradicts_itself_is_refused(self):
+    def test_validation_refuses_contradictory_keys(self):
         for keys, why in (({"replicas": 2}, "replicas: 2 contradicts exclusive"),
                           ({"lease": "200ms"}, "lease: 200ms is not between 1s and"),
                           ({"exclusive": False}, "lease: has no meaning without exclusive")):
@@ -163,7 +164,9 @@ class Exclusive(Stamping, ClusterCase):
 
 
 class OneWorker(Stamping, unittest.TestCase):
-    """n2 has a podman, and a file for a watchdog. Its data lies deeper than the address of a socket reaches."""
+    """n2 has a fake podman, and a regular file as its watchdog device. The path of its data directory is too long
+    for a socket address.
+    """
 
     @classmethod
     def setUpClass(cls):
@@ -187,7 +190,7 @@ class OneWorker(Stamping, unittest.TestCase):
     def wait_disarmed(self):
         self.cluster.wait_for(lambda: self.device.read_text().endswith("V"), "the watchdog to be disarmed")
 
-    def test_the_copy_outlives_a_restart_of_its_agent_and_the_death_of_its_keeper(self):
+    def test_the_instance_outlives_a_restart_of_its_agent_and_the_death_of_its_lease_keeper(self):
         cluster = self.cluster
         self.assertEqual(cluster.node_records()["n2"]["fencers"], ["keeper", "watchdog"])
         life = self.place()
@@ -206,23 +209,23 @@ class OneWorker(Stamping, unittest.TestCase):
         cluster.wait_for(lambda: self.cluster.keepers("n2"), "another keeper")
         self.wait_fed()
         self.assertEqual([one.pid for one in self.lives()], [life.pid])
-        self.assert_ends_in_time(1, self.freeze("n2"))
+        self.assert_exits_in_time(1, self.freeze("n2"))
         self.wait_disarmed()
         self.thaw("n2")
         self.wait_life(2)
-        self.assert_in_turn()
+        self.assert_no_overlap()
 
-    def test_a_container_ends_with_its_lease(self):
+    def test_a_container_is_killed_when_its_lease_expires(self):
         self.place(child="alone", driver="podman", image="registry.test/only:1")
         self.cluster.kill_agent("n2")
-        self.assert_ends_in_time(1, now())
+        self.assert_exits_in_time(1, now())
         self.cluster.start("n2")
         self.wait_life(2)
         self.cluster.remove("only")
         self.wait_disarmed()
 
-    def test_the_watchdog_starves_while_something_outlives_sigkill(self):
-        # What this controller has frozen dies when it is thawed.
+    def test_the_watchdog_is_not_fed_while_a_process_survives_sigkill(self):
+        # A process in the version 1 freezer dies of SIGKILL only when it is thawed.
         group = pathlib.Path("/sys/fs/cgroup/freezer", self.cluster.name)
         try:
             group.mkdir()
@@ -247,7 +250,7 @@ class OneWorker(Stamping, unittest.TestCase):
         self.device.unlink()
         self.addCleanup(self.device.touch)
         self.place()
-        self.cluster.wait_for(lambda: self.cluster.node_records()["n2"]["fencers"] == ["keeper"], "it to be missed")
+        self.cluster.wait_for(lambda: self.cluster.node_records()["n2"]["fencers"] == ["keeper"], "the watchdog to go")
         self.assertIn("is not armed: No such file", self.cluster.nodes["n2"].log.read_text())
         self.device.touch()
         self.cluster.wait_for(lambda: "watchdog" in self.cluster.node_records()["n2"]["fencers"], "it to be back")

@@ -1,4 +1,4 @@
-"""Does `muster exec` run a program beside an instance, for operators only, and is that audited?"""
+"""Tests that `muster exec` runs a program in an instance's environment, requires an operator, and is audited."""
 import base64
 import json
 import os
@@ -16,7 +16,7 @@ from test_secured import SecuredCase
 
 
 class Exec(Described, SharedCase):
-    """The instance is on one worker, and the other one is asked."""
+    """The instance runs on one worker, and the requests go to the other worker."""
 
     def setUp(self):
         super().setUp()
@@ -31,7 +31,7 @@ class Exec(Described, SharedCase):
         return harness.request(self.cluster.nodes[node or "n4"].address, method, path, body, timeout=10,
                                headers=headers)
 
-    def test_it_runs_as_the_instance_does_and_passes_streams_and_status_on(self):
+    def test_exec_runs_in_the_instances_environment_and_forwards_streams_and_exit_status(self):
         done = self.cluster.muster("exec", self.instance, "--", "sh", "-c",
                                    "echo $(id -u) $PWD $COLOUR $DSN $MUSTER_NODE; echo bad >&2; exit 7", node="n4")
         user = 65534 if os.geteuid() == 0 else os.geteuid()
@@ -69,7 +69,7 @@ class Exec(Described, SharedCase):
         self.assertEqual(client.returncode, 130)
         self.wait(lambda: not child.exists(), "the child to end")
 
-    def test_the_routes_are_as_described_and_a_request_may_be_repeated(self):
+    def test_the_routes_match_the_openapi_document_and_a_request_may_be_repeated(self):
         self.read_document(self.answer_to("GET", "/v1/openapi.yaml").body.decode())
 
         def post(route, status=200, headers=None, **body):
@@ -95,7 +95,7 @@ class Exec(Described, SharedCase):
 class Secured(SecuredCase):
     joining = (("n2", "agent"),)
 
-    def test_it_takes_an_operator_and_is_audited_without_its_arguments(self):
+    def test_exec_requires_an_operator_and_is_audited_without_its_arguments(self):
         spec = self.directory / "app.yaml"
         spec.write_text("{name: app, command: [/bin/sleep, '1000'], constraints: [node == n2], stopGracePeriod: 1s}")
         self.ask("apply", "--wait", "-f", spec, status=0)

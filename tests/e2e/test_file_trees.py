@@ -1,4 +1,6 @@
-"""Real directory trees become config sets and reach instances whole; templates know their instance."""
+"""Tests that directory trees become config sets and reach instances intact, and that templates can use an instance's
+variables.
+"""
 import base64
 import json
 import os
@@ -23,13 +25,13 @@ class Trees(SharedCase):
         directory, = self.directories(workload).values()
         return directory
 
-    def test_the_difference_shows_a_changed_mode(self):
+    def test_the_diff_shows_a_changed_mode(self):
         for mode in (0o755, 0o750):
             self.write("modes/run", "#!/bin/sh").chmod(mode)
             self.muster("config", "put", "modes", self.here / "modes")
         self.assertEqual(self.muster("config", "diff", "modes").strip(), "mode of run: 0755 -> 0750")
 
-    def test_a_tree_arrives_whole_and_what_is_left_out_is_named(self):
+    def test_a_tree_arrives_intact_and_skipped_entries_are_reported(self):
         files = {".htaccess": b"deny", ".well-known/a": b"b", "conf.d/a.conf": b"a", "bin/run": b"#!/bin/sh\n",
                  "env.j2": b"{{key | upper}}", "mail.mustache": b"{{name}}", "board.json": os.urandom(4 << 20)}
         for name, content in {**files, ".git/config": b"", ".env": b"A=b"}.items():
@@ -50,7 +52,7 @@ class Trees(SharedCase):
         expected["bin/run"] = expected["alias"] = files["bin/run"], 0o750
         self.assertEqual(tree_of(self.only_directory()), expected)
 
-    def test_files_come_and_go_in_a_directory_and_a_named_file_wins(self):
+    def test_files_are_added_and_removed_in_a_directory_and_an_explicit_file_wins(self):
         def put(*names):
             paths = [f"{name}={self.write('text', '{{node name}}')}" for name in names]
             return self.run_muster("config", "put", "app", *paths, "--wait")
@@ -72,7 +74,7 @@ class Trees(SharedCase):
                     f"y={self.write('other/a', '').parent}")
         self.assertEqual([one["name"] for one in self.cluster.get("/v1/config/two")["files"]], ["x/a", "y/a"])
 
-    def test_old_versions_of_a_large_set_make_room(self):
+    def test_old_versions_of_a_large_config_set_are_dropped(self):
         for _ in range(8):
             self.put("large", a=os.urandom(4 << 20))
         kept = self.cluster.get("/v1/config/large/versions")["versions"]
@@ -88,7 +90,7 @@ class Trees(SharedCase):
                                "many", self.here / "many"], capture_output=True, text=True, check=True)
         self.assertLess(int(done.stdout), (100 << 10) * harness.SCALE)
 
-    def test_a_template_and_a_command_name_the_instance(self):
+    def test_a_template_and_a_command_can_use_the_instances_variables(self):
         self.put("app", conf="{{env MUSTER_PORT}} {{env MUSTER_PORT_PEER}} {{env MUSTER_INDEX}} {{env MUSTER_FILES}}",
                  peers="{{#service app}}{{index}}={{port peer}} {{/service app}}")
         self.start(reader(self.notes, replicas=2, port={"web": "auto", "peer": "auto"}, onFileChange="none",
@@ -138,7 +140,7 @@ class Trees(SharedCase):
         self.assertNotIn("hunter2", self.muster("secret", "put", "key=hunter2", status=78))
 
 
-class Mounted(harness.Cluster):
+class ClusterWithNoexecRunDir(harness.Cluster):
     def command(self, node):
         return ["unshare", "--mount", "sh", "-c", 'mount -t tmpfs -o noexec tmpfs "$0" && exec "$@"',
                 str(self.directory / "run"), *super().command(node)]
@@ -148,7 +150,7 @@ class Mounted(harness.Cluster):
 class Noexec(OwnCase):
     def test_a_script_runs_although_its_file_system_is_mounted_noexec(self):
         self.prepare()
-        self.cluster = self.enterContext(Mounted(masters=1, workers=0, label="noexec"))
+        self.cluster = self.enterContext(ClusterWithNoexecRunDir(masters=1, workers=0, label="noexec"))
         (self.cluster.directory / "run").mkdir()
         config = self.cluster.nodes["n1"].config
         config.write_text(config.read_text() + f"run_dir: {self.cluster.directory}/run\n")

@@ -1,4 +1,6 @@
-"""Do copies get their files, take new ones one after another, and keep them when something is missing?"""
+"""Tests that instances get their files, take new versions one at a time, and keep the old files when an input is
+missing.
+"""
 import json
 import os
 import pathlib
@@ -12,7 +14,7 @@ import services
 from configured import OwnCase, SharedCase, reader, variables
 
 HUP = {"signal": "SIGHUP"}
-BY_HAND = {**harness.AT_ONCE, "onFailure": "pause"}  # or the workload's own revert races with `config revert`
+MANUAL_ROLLBACK = {**harness.AT_ONCE, "onFailure": "pause"}  # an automatic rollback would race with `config revert`
 BACKENDS = "{{#service web}}{{address}}:{{port}} {{/service web}}"
 NGINX = """daemon off; pid nginx.pid; error_log stderr; events {}
 http { access_log off; include upstream.conf;
@@ -25,7 +27,7 @@ class Files(SharedCase):
     def key(self, value):
         self.muster("kv", "put", "conf/limit", value)
 
-    def test_nothing_starts_before_its_files_are_there(self):
+    def test_nothing_starts_before_its_files_exist(self):
         files = {"conf": {"template": "app/conf"}, "conf.d/plain": {"config": "app/conf", "mode": "0640"},
                  "tls.key": {"secret": "tls"}}
         root = os.geteuid() == 0
@@ -55,9 +57,9 @@ class Files(SharedCase):
         self.cluster.remove("app")
         self.wait(lambda: not directory.exists() and not list(directory.parent.glob("own/supply-*")), "all to go")
 
-    def test_a_version_replaces_the_copies_that_it_concerns_and_a_bad_one_stops_at_one(self):
+    def test_a_version_replaces_the_affected_instances_and_a_bad_version_stops_after_one_instance(self):
         self.put("app", conf="one", other="a")
-        self.start(reader(self.notes, update=BY_HAND, readiness={
+        self.start(reader(self.notes, update=MANUAL_ROLLBACK, readiness={
             "exec": {"command": ["/bin/grep", "-qv", "die", "$(MUSTER_FILES)/conf"]}, "periodSeconds": 0.1}))
         first = set(self.cluster.processes("app"))
         self.assertIn("workload app is at revision 2", self.put("app", conf="one", other="b"))
@@ -73,19 +75,19 @@ class Files(SharedCase):
         node = self.cluster.processes("app")[0].node
         self.assertEqual(services.metric(self.cluster, node, 'muster_config_version{set="app"}'), 5)
 
-    def test_with_a_signal_the_process_stays_and_a_bad_version_stops_at_one_copy(self):
+    def test_with_a_signal_the_process_keeps_running_and_a_bad_version_stops_after_one_instance(self):
         self.put("app", conf="one")
-        self.start(reader(self.notes, onFileChange=HUP, update=BY_HAND))
+        self.start(reader(self.notes, onFileChange=HUP, update=MANUAL_ROLLBACK))
         first = set(self.cluster.processes("app"))
         self.put("app", conf="two")
-        self.wait(lambda: len(self.noted("hup", "two")) == 3, "each to be told")
+        self.wait(lambda: len(self.noted("hup", "two")) == 3, "each instance to get the signal")
         self.assertEqual(set(self.cluster.processes("app")), first)
         turns = [event["at_ms"] for event in self.cluster.events(self.since) if event["kind"] == "files-turn"]
         self.assertGreaterEqual(min(b - a for a, b in zip(turns, turns[1:])), 950)
         self.put("app", conf="die")
         self.wait(lambda: "one after another" in (self.cluster.workload("app")["waiting"] or ""), "the others to wait")
         self.wait(lambda: len(self.noted(text="die")) >= 4, "the bad one to fail again and again")
-        self.wait(lambda: "is paused" in self.cluster.workload("app")["waiting"], "the roll-out to fail")
+        self.wait(lambda: "is paused" in self.cluster.workload("app")["waiting"], "the rollout to fail")
         self.assertEqual(len({line[1] for line in self.noted(text="die")}), 1)
         self.muster("config", "revert", "app")
         self.wait(lambda: self.cluster.settled("app") and self.contents() == ["two"] * 3, "all to be well")
@@ -107,7 +109,7 @@ class Files(SharedCase):
         self.assertEqual([one["restarts"] for one in self.cluster.instances("app")], [0] * 3)
         self.assertIn("files have changed: conf", self.kinds(self.since, "files-changed")[0])
 
-    def test_steady_change_is_gathered_and_a_missing_key_keeps_the_file(self):
+    def test_steady_changes_are_batched_and_a_missing_key_keeps_the_file(self):
         self.key("0")
         self.put("app", conf="{{key conf/limit}}")
         self.start(reader(self.notes, replicas=1, onFileChange="none"))
@@ -126,7 +128,7 @@ class Files(SharedCase):
         self.assertEqual((self.contents(), len(self.noted())), ([str(count)], 1))
         self.assertGreater(services.metric(self.cluster, node, 'muster_config_failures_total{reason="missing"}'), 0)
 
-    def test_a_service_without_copies_keeps_the_file_unless_that_is_allowed(self):
+    def test_a_service_without_instances_keeps_the_old_file_unless_allow_empty_is_set(self):
         self.run_web(replicas=1)
         self.put("app", conf=BACKENDS)
         self.start(reader(self.notes, replicas=1, onFileChange=HUP, files={
@@ -146,7 +148,7 @@ class Files(SharedCase):
             self.cluster.kill_agent("n4")
             self.key(value)
             self.cluster.start("n4")
-            self.wait(lambda: self.cluster.get("/v1/files/app", "n4")["instances"], "it to look at the files")
+            self.wait(lambda: self.cluster.get("/v1/files/app", "n4")["instances"], "n4 to read the files")
         self.wait(lambda: self.noted("hup"), "a signal")
         self.assertEqual([line[3:] for line in self.noted()], [("start", "1"), ("hup", "2")])
 
@@ -159,7 +161,7 @@ class Files(SharedCase):
         self.cluster.wait_event("files-kept", self.since, text="this node has no rack")
         self.assertEqual(self.contents(), ["one"])
 
-    def test_a_start_finds_its_files_whole_and_a_mended_key_ends_a_back_off(self):
+    def test_a_start_restores_missing_files_and_a_fixed_key_ends_the_backoff(self):
         self.key("1")
         self.put("app", conf="{{key conf/limit}}")
         self.start(reader(self.notes, replicas=1, onFileChange=HUP))
@@ -203,7 +205,7 @@ class Files(SharedCase):
             self.assertEqual((steps[:2], sorted(steps[2:])), (["start", "demote"], ["promote", "start"]))
         self.assertNotIn("GroupFailedOver", self.muster("alerts"))
 
-    def test_render_shows_result_and_difference_and_writes_nothing(self):
+    def test_render_shows_the_result_and_the_diff_and_writes_nothing(self):
         self.secret("db", "hunter2")
         self.run_web(replicas=1)
         self.put("app", conf="a {{secret db}} {{node zone}}\n" + BACKENDS + "\n")
@@ -244,7 +246,7 @@ class Files(SharedCase):
 
 class OwnRunDir(OwnCase):
     @unittest.skipUnless(os.geteuid() == 0, "only root mounts")
-    def test_in_a_full_run_dir_old_files_stay_and_that_is_said_once(self):
+    def test_in_a_full_run_dir_old_files_stay_and_the_error_is_logged_once(self):
         def small(node):
             (node.directory / "run").mkdir()
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "none", node.directory / "run"], check=True)
@@ -266,7 +268,7 @@ class OwnRunDir(OwnCase):
         self.assertEqual(cluster.nodes["n1"].log.read_text().count("files stay as they are"), 1)
 
     @unittest.skipUnless(os.geteuid() == 0, "only root mounts")
-    def test_what_a_process_was_told_on_a_full_disk_the_next_agent_does_not_tell_again(self):
+    def test_a_signal_sent_on_a_full_disk_is_not_repeated_after_an_agent_restart(self):
         def small(node):
             if node.name == "n2":
                 node.data.mkdir()
@@ -285,7 +287,7 @@ class OwnRunDir(OwnCase):
         cluster.kill_agent("n2")
         (data / "filler").unlink()
         cluster.start("n2")
-        self.wait(lambda: cluster.get("/v1/files/app", "n2")["instances"], "it to look at the files")
+        self.wait(lambda: cluster.get("/v1/files/app", "n2")["instances"], "n2 to read the files")
         self.muster("kv", "put", "a", "3")
         self.wait(lambda: self.noted("hup", "3"), "the next change")
         self.assertEqual([line[4] for line in self.noted("hup")], ["2", "3"])

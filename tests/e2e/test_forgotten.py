@@ -1,4 +1,4 @@
-"""Does the record of nodes say what they take, and does it lose those that are dead?"""
+"""Tests that node records show whether a node accepts workloads, and that the records of dead nodes are removed."""
 import json
 import unittest
 
@@ -24,7 +24,7 @@ class Forgotten(unittest.TestCase):
         self.cluster.wait_for(lambda: self.cluster.node_records()[name]["state"] == "failed",
                               f"{name} to be failed", 20, 0.05)
 
-    def test_a_dead_node_is_taken_off_the_record_when_asked(self):
+    def test_a_dead_node_is_forgotten_on_request(self):
         self.cluster.start().wait_whole()
         self.assertIn("n2 is alive", self.delete("n2", 409)["detail"])
         self.kill("n2")
@@ -32,7 +32,7 @@ class Forgotten(unittest.TestCase):
         self.assertNotIn("n2", self.cluster.node_records())
         self.delete("n2", 404)
 
-    def test_time_takes_it_off_as_well(self):
+    def test_a_dead_node_is_forgotten_after_forget_after(self):
         self.configure("n1", "membership: {forget_after: 3s}\n")
         self.cluster.start().wait_whole()
         self.kill("n3")
@@ -40,7 +40,7 @@ class Forgotten(unittest.TestCase):
                               20, 0.1)
         self.assertIn("n2", self.cluster.node_records())
 
-    def test_a_node_that_takes_no_workloads_gets_none(self):
+    def test_a_node_that_allows_no_workloads_gets_none(self):
         self.configure("n4", "allow_workloads: false\n")
         self.cluster.start().wait_whole()
         self.assertFalse(self.cluster.node_records()["n4"]["takes_workloads"])

@@ -1,4 +1,4 @@
-"""Every way of acting on a node, against both of its settings and both kinds of user."""
+"""Tests allow_workloads and allow_root_workloads against every action on a node, as root and as another user."""
 import json
 import os
 import pathlib
@@ -17,14 +17,14 @@ USERS = {"root": {}, "nobody": {"user": "nobody"}}
 QUICK = {"periodSeconds": 0.5, "timeoutSeconds": 10}
 SLEEP = ["/bin/sleep", "600"]
 IMAGE = "registry.test/hello:1"
-# The node, and its allow_workloads and allow_root_workloads at the start. A reload inverts both.
+# Each node's initial allow_workloads and allow_root_workloads. A reload inverts both.
 SETTINGS = {"n1": (True, True), "n2": (True, False), "n3": (False, True), "n4": (False, False)}
 PROGRAMS = ("command", "job", "postStart", "probe", "validateFiles", "exec", "plugin", "repair", "probe-send",
             "check-send")
 
 
 def expected(allows_workloads, allows_root):
-    """{(way, user in the spec, user that the node used)}"""
+    """Returns the actions that must happen, as {(action, user in the spec, user that the node used)}."""
     found = {(way, "nobody", "nobody") for way in PROGRAMS if allows_workloads}
     found |= {(way, "root", "root") for way in (*PROGRAMS, "container") if allows_workloads and allows_root}
     found |= {("container", "nobody", "root")} if allows_workloads and allows_root else set()
@@ -58,7 +58,7 @@ class Gate(Checking, OwnCase):
             self.cluster.nodes[name].config.write_text(self.configs[name] + settings_text(*both))
 
     def listen(self, label):
-        """A socket that every user can open. It notes who does."""
+        """Opens a Unix socket that every user can connect to, and records the user of each connection."""
         server = self.enterContext(socket.socket(socket.AF_UNIX))
         path = self.here / label.replace(" ", ".")
         server.bind(str(path))
@@ -81,7 +81,7 @@ class Gate(Checking, OwnCase):
     def note(self, label, then=""):
         return ["/bin/sh", "-c", f"echo {label} $(id -un) >>{self.notes}; {then}"]
 
-    def ask_for_everything(self, stage, node, user):
+    def all_documents(self, stage, node, user):
         def label(way):
             return f"{stage} {node} {way} {user}"
 
@@ -117,9 +117,9 @@ class Gate(Checking, OwnCase):
         return found | {("container", user, "root") for user in USERS
                         if self.podmans[node].running(f"{stage}-{node}-container-{user}")}
 
-    def cross(self, stage, settings):
+    def assert_matrix(self, stage, settings):
         since = self.cluster.last_event()
-        documents = [one for node in settings for user in USERS for one in self.ask_for_everything(stage, node, user)]
+        documents = [one for node in settings for user in USERS for one in self.all_documents(stage, node, user)]
         self.muster("apply", "-f", self.write("all.yaml", "\n---\n".join(map(json.dumps, documents))))
         for node, both in settings.items():
             for user in USERS:
@@ -139,11 +139,11 @@ class Gate(Checking, OwnCase):
                 action = self.cluster.wait_event("check-action", since, f"check/{stage}-{node}-restart-root")
                 self.assertEqual("is refused" in action["text"], not (allows_workloads and allows_root), action)
 
-    def test_every_way_obeys_both_settings_before_and_after_a_reload(self):
+    def test_every_action_obeys_both_settings_before_and_after_a_reload(self):
         self.configure(SETTINGS)
         self.cluster.start().wait_whole()
         self.put("app", conf="text")
-        self.cross("before", SETTINGS)
+        self.assert_matrix("before", SETTINGS)
         running = {user: self.cluster.instances(f"before-n1-command-{user}")[0] for user in USERS}
         self.delete_checks()
         inverted = {name: (not workloads, not root) for name, (workloads, root) in SETTINGS.items()}
@@ -151,9 +151,9 @@ class Gate(Checking, OwnCase):
         for node in self.cluster.nodes.values():
             self.assertIn("in force now: allow_workloads, allow_root_workloads",
                           self.muster("reload", "-c", node.config))
-        self.cross("after", inverted)
+        self.assert_matrix("after", inverted)
 
-        for user, instance in running.items():  # n1 allows nothing now, and leaves alone what runs there
+        for user, instance in running.items():  # n1 allows nothing now, but its instances keep running
             name = f"before-n1-command-{user}"
             self.assertIn("allow_workloads: false", self.run_muster("exec", name, "--", "true").stderr)
             self.assertEqual([(one["pid"], one["phase"]) for one in self.cluster.instances(name)],
@@ -189,14 +189,14 @@ class Gate(Checking, OwnCase):
         self.wait(lambda: "Permission denied" in self.muster("workloads", "w"), "the probe to say why it is not made")
         self.assertEqual(self.connections, set())
 
-    def test_a_ca_file_is_not_read_as_root_where_that_is_forbidden(self):
+    def test_a_ca_file_is_not_read_as_root_if_root_workloads_are_forbidden(self):
         self.configure({"n1": (True, False)})
         check = self.write("check.yaml", json.dumps({"kind": "Check", "name": "c", "tls": {
             "host": "127.0.0.1", "port": 9, "caFile": str(self.here / "private/file")}}))
         tried = self.cluster.muster("check", "try", "-f", check, "-c", self.cluster.nodes["n1"].config, node=None)
         self.assertIn("private/file: Permission denied", tried.stdout)
 
-    def test_a_server_that_asks_who_sends_sees_the_user_of_the_probe(self):
+    def test_a_server_that_reads_sender_credentials_sees_the_user_of_the_probe(self):
         self.cluster.start().wait_whole()
         server = self.enterContext(socket.socket(socket.AF_UNIX))
         server.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)

@@ -12,7 +12,7 @@ import unittest
 import cluster as harness
 
 Json = dict[str, object]
-DEBIAN_DEFAULTS = "/usr/share/prometheus/alertmanager/*.tmpl"  # Debian's amtool has none built in
+DEBIAN_DEFAULTS = "/usr/share/prometheus/alertmanager/*.tmpl"  # Debian's amtool has no built-in templates
 
 
 def alert(status: str, starts: str, ends: str, labels: dict[str, str], annotations: dict[str, str]) -> Json:
@@ -34,9 +34,9 @@ MIXED: Json = {"receiver": "team a/b", "status": "firing", "alerts": ALERTS, "gr
                "externalURL": "https://alerts.example"}
 RESOLVED: Json = {**MIXED, "status": "resolved", "alerts": ALERTS[1:2], "commonLabels": {"alertname": "DiskFull"}}
 
-# The ways to make a value of each type. <TYPE> stands for any value of that type.
-# The first way of each type ends the recursion.
-WAYS = {
+# The expressions that produce a value of each type. <TYPE> stands for any value of that type. The first expression of
+# each type ends the recursion.
+EXPRESSIONS = {
     "string": ['$.Receiver', '$.Status', '$.ExternalURL', '""', r'"a\tb\u00e9\x41\101\"\\"', '`raw "}}" \\n`',
                '"MiXed case_word it\'s 2nd a.b"', '"mailto:a@b.example"', '"/a b?c=d&e=%41%zz#f"', '"12px solid red"',
                '<alert>.Status', '<alert>.GeneratorURL', '<alert>.Fingerprint', '<labels>.instance', '<labels>.absent',
@@ -93,7 +93,7 @@ MARKUP = ["<p>@</p>", "a < b @", '<td title="@">', "<td title='x @'>", '<a href=
 
 
 class Generator:
-    """Makes templates that Go 1.19 and Alertmanager 0.25 can render with MIXED."""
+    """Generates templates that Go 1.19 and Alertmanager 0.25 can render with MIXED."""
 
     def __init__(self, seed: int, html: bool) -> None:
         self.rng, self.html, self.names = random.Random(seed), html, 0
@@ -102,9 +102,9 @@ class Generator:
         def choose(found: re.Match[str]) -> str:
             if found[1] in WORDS:
                 return self.rng.choice(WORDS[found[1]])
-            if found[1] not in WAYS:
+            if found[1] not in EXPRESSIONS:
                 return found[0]
-            return self.fill(self.rng.choice(WAYS[found[1]][:None if depth > 0 else 1]), depth - 1)
+            return self.fill(self.rng.choice(EXPRESSIONS[found[1]][:None if depth > 0 else 1]), depth - 1)
         return re.sub(r"<([a-z ]+)>", choose, text)
 
     def action(self, text: str) -> str:
@@ -113,7 +113,7 @@ class Generator:
     def output(self) -> str:
         if not self.html:
             return self.action("<any>")
-        # Later versions of Go, and muster, refuse < and > in CSS, and an empty value without quotes.
+        # muster and later versions of Go refuse < and > in CSS, and an empty value without quotes.
         markup = self.rng.choice(MARKUP)
         values = ['"#c00"', '"a;b"', "<int>", "$.Receiver"] if "style" in markup else ["<any>", "<string> | urlquery"]
         if self.rng.random() < 0.1:
@@ -162,7 +162,7 @@ class RenderCase(unittest.TestCase):
 
 
 @unittest.skipUnless(shutil.which("amtool"), "amtool (package prometheus-alertmanager) is not installed")
-class BesideAmtool(RenderCase):
+class ComparedWithAmtool(RenderCase):
     def compare(self, text: str, html: bool = False, fails: bool = False) -> None:
         theirs = self.run_program("amtool", "template", "render", f"--template.text={text}",
                                   f"--template.glob={DEBIAN_DEFAULTS}", f"--template.glob={self.file}",

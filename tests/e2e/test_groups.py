@@ -1,4 +1,4 @@
-"""Does a group have one active member, by its hooks, whatever happens to that one or to them?"""
+"""Tests that a group's hooks keep one member active, whatever happens to that member or to the hooks."""
 import json
 import pathlib
 import shutil
@@ -8,7 +8,8 @@ import tempfile
 import cluster as harness
 from shared import ClusterCase
 
-# $1: the directory that all members share; $2: which hook. A file NODE.HOOK says what it does instead of passing.
+# $1 is the directory that all members share, and $2 is the hook's name. A hook succeeds, unless a file NODE.HOOK
+# exists. Then the hook runs that file.
 HOOK = """
 [ "$2" = check ] || echo "$2 $MUSTER_NODE $MUSTER_FENCING_TOKEN $MUSTER_ROLE $MUSTER_MEMBERS" >>"$1/told"
 [ ! -e "$1/$MUSTER_NODE.$2" ] || . "$1/$MUSTER_NODE.$2"
@@ -30,7 +31,7 @@ class Groups(ClusterCase):
             "restart": {"initialDelay": "100ms", "maxDelay": "200ms"},
             "group": {"standbys": 1, "prefer": "n5", "timeout": "3s", **hooks, **group}}))
 
-    def told(self):
+    def hook_calls(self):
         return [line.split() for line in (self.shared / "told").read_text().splitlines()]
 
     def wait_active(self, node):
@@ -43,7 +44,7 @@ class Groups(ClusterCase):
         self.cluster.wait_for(lambda: any((one["node"], one["phase"], one["standing"]) == (node, "ready", "standby")
                                           for one in self.cluster.instances("db")), f"a standby on {node}", 30, 0.02)
 
-    def test_it_fails_over_and_goes_back_only_when_asked(self):
+    def test_the_group_fails_over_and_fails_back_only_when_configured_to(self):
         cluster = self.cluster
         self.apply()
         self.wait_active("n5")
@@ -57,13 +58,13 @@ class Groups(ClusterCase):
         self.apply(failback=True)
         self.wait_active("n5")
         self.assertEqual({process.node: process.group for process in cluster.processes("db")}, pids)
-        told = self.told()
-        self.assertEqual([line[:2] for line in told],
+        hook_calls = self.hook_calls()
+        self.assertEqual([line[:2] for line in hook_calls],
                          [["promote", "n5"], ["promote", "n4"], ["demote", "n4"], ["promote", "n5"]])
-        tokens = [int(line[2]) for line in told if line[0] == "promote"]
+        tokens = [int(line[2]) for line in hook_calls if line[0] == "promote"]
         self.assertEqual(tokens, sorted(set(tokens)))
-        self.assertEqual([line[3] for line in told], ["standby", "standby", "active", "standby"])
-        self.assertEqual(told[-1][4:], [cluster.nodes["n4"].address])
+        self.assertEqual([line[3] for line in hook_calls], ["standby", "standby", "active", "standby"])
+        self.assertEqual(hook_calls[-1][4:], [cluster.nodes["n4"].address])
 
         why = cluster.muster("why", "workload", "db").stdout
         for step in (" n5 failed: ", "on n4 is to be the active one: instance ", " is lost with its node",
@@ -74,7 +75,7 @@ class Groups(ClusterCase):
                          "the alert to be on record", 10, 0.1)
         self.assertEqual(cluster.muster("why", "alert", "Nothing").returncode, 3)
 
-    def test_a_member_is_found_again_that_started_with_a_token_which_its_disk_never_got(self):
+    def test_a_member_is_still_adopted_if_its_fencing_token_was_never_stored_on_disk(self):
         cluster = self.cluster
         self.apply()
         self.wait_active("n5")
@@ -93,7 +94,7 @@ class Groups(ClusterCase):
         cluster.kill_agent("n4")
         for file in data.glob("instances.db*"):
             file.unlink()
-        for file, content in stored.items():  # as if the disk had been full since
+        for file, content in stored.items():  # as if the disk had been full since these files were read
             file.write_bytes(content)
         cluster.start("n4").wait_whole(30)
         self.wait_standby("n4")
@@ -105,7 +106,8 @@ class Groups(ClusterCase):
         self.wait_standby("n4")
         (self.shared / "n5.check").write_text('[ "$MUSTER_ROLE" != active ]\n')
         self.wait_active("n4")
-        self.assertEqual([line[:2] for line in self.told()], [["promote", "n5"], ["demote", "n5"], ["promote", "n4"]])
+        self.assertEqual([line[:2] for line in self.hook_calls()],
+                         [["promote", "n5"], ["demote", "n5"], ["promote", "n4"]])
 
     def test_after_a_hook_that_hangs_floods_or_is_missing_the_next_candidate_is_tried(self):
         cluster = self.cluster
@@ -119,14 +121,14 @@ class Groups(ClusterCase):
                 self.wait_standby("n5")
                 cluster.remove("db")
 
-    def test_a_member_that_is_only_chosen_is_not_called_active(self):
+    def test_a_member_that_is_still_being_promoted_is_not_reported_as_active(self):
         (self.shared / "n5.promote").write_text("exec sleep 60\n")
         (self.shared / "n4.check").write_text("exit 1\n")
         self.apply(timeout="60s")
-        self.cluster.wait_for(self.told, "n5 to begin its promotion", 30, 0.02)
+        self.cluster.wait_for(self.hook_calls, "n5 to begin its promotion", 30, 0.02)
         self.assertIn("not active yet", self.cluster.muster("group", "switch", "db", "n5").stdout)
 
-    def test_a_standby_whose_turn_has_passed_waits_for_no_lease(self):
+    def test_a_standby_that_is_no_longer_chosen_stops_waiting_for_the_lease(self):
         cluster = self.cluster
         self.apply(standbys=2, timeout="60s", on=())
         self.wait_active("n5")
@@ -140,7 +142,7 @@ class Groups(ClusterCase):
             cluster.muster("group", "switch", "db", node, check=True)
             cluster.wait_for(lambda node=node: waiting() == [node], f"{node} alone to wait for the lease", 10, 0.02)
 
-    def test_a_promotion_ends_with_the_lease_of_a_frozen_agent(self):
+    def test_a_promote_hook_is_killed_when_the_lease_of_a_frozen_agent_expires(self):
         cluster = self.cluster
         pid = self.shared / "pid"
         pid.touch()
@@ -153,9 +155,9 @@ class Groups(ClusterCase):
         self.addCleanup(harness.send, agent, signal.SIGCONT)
         harness.send(agent, signal.SIGSTOP)
         self.wait_active("n4")
-        self.assertNotIn(["twice"], self.told())
+        self.assertNotIn(["twice"], self.hook_calls())
 
-    def test_a_promotion_that_drops_its_environment_ends_with_the_lease_too(self):
+    def test_a_promote_hook_that_clears_its_environment_is_also_killed_when_the_lease_expires(self):
         cluster = self.cluster
         pid = self.shared / "pid"
         pid.touch()
@@ -170,7 +172,7 @@ class Groups(ClusterCase):
         self.wait_active("n4")
         self.assertRegex(pathlib.Path(f"/proc/{hook}/status").read_text(), r"State:.Z")
 
-    def test_a_member_is_ended_when_its_agent_and_keeper_die_amid_its_promotion_or_demotion(self):
+    def test_a_member_is_killed_when_its_agent_and_lease_keeper_die_during_its_promotion_or_demotion(self):
         cluster = self.cluster
         for hook in ("promote", "demote"):
             with self.subTest(hook):
@@ -182,11 +184,12 @@ class Groups(ClusterCase):
                     self.wait_active("n5")
                     self.wait_standby("n4")
                     cluster.muster("group", "switch", "db", "n4", check=True)
-                cluster.wait_for(lambda: [hook, "n5"] in [line[:2] for line in self.told()], hook, 30, 0.02)
-                member, = [one for one in cluster.processes("db", node="n5") if one.instance]  # not its hook
+                cluster.wait_for(lambda: [hook, "n5"] in [line[:2] for line in self.hook_calls()], hook, 30, 0.02)
+                # the member's process, not its hook
+                member, = [one for one in cluster.processes("db", node="n5") if one.instance]
                 agent = cluster.nodes["n5"].agent.pid
                 keepers = cluster.wait_for(lambda: cluster.keepers("n5"), "the keeper")
-                harness.send(agent, signal.SIGSTOP)  # or it would begin another keeper
+                harness.send(agent, signal.SIGSTOP)  # otherwise the agent would start another keeper
                 for keeper in keepers:
                     harness.send(keeper, signal.SIGKILL)
                 cluster.kill_agent("n5")
@@ -195,7 +198,7 @@ class Groups(ClusterCase):
                 cluster.wait_for(lambda: member not in cluster.processes("db"), "the member to be ended", 10, 0.02)
                 cluster.restore()
 
-    def test_a_member_that_cannot_be_demoted_is_ended_before_the_next_is_promoted(self):
+    def test_a_member_that_cannot_be_demoted_is_killed_before_the_next_is_promoted(self):
         cluster = self.cluster
         self.apply()
         self.wait_active("n5")

@@ -1,4 +1,4 @@
-"""Is a service that can run elsewhere served again, whatever is wrong with its node? With default settings."""
+"""Tests that a service that can run elsewhere recovers from any fault of its node, with default settings."""
 import contextlib
 import json
 import os
@@ -17,7 +17,7 @@ PORT = 8080
 
 
 class Healing(unittest.TestCase):
-    """On a cluster of its own: second instances that have failed in other tests would hold these back."""
+    """Uses a separate cluster, because replacements that failed in other tests would delay the replacements here."""
 
     @classmethod
     def setUpClass(cls):
@@ -28,7 +28,7 @@ class Healing(unittest.TestCase):
         self.faults = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
     def spec(self, name="web", node="n4", **keys):
-        """A file in self.faults with the name of a node makes the program fail there."""
+        """Returns a spec whose program fails on a node if self.faults has a file with that node's name."""
         script = (f'test ! -e {self.faults}/$MUSTER_NODE || {{ echo "no library" >&2; exit 127; }}; '
                   f"exec {self.cluster.hello} --ready-after-ms 300")
         return json.dumps({"name": name, "command": ["/bin/sh", "-c", script], "port": PORT,
@@ -61,7 +61,7 @@ class Healing(unittest.TestCase):
         self.cluster.wait_for(lambda: any("next start after 10s" in one["text"] for one in self.cluster.events()),
                               "the delay", 5, 0.05)
 
-    def test_what_crashes_on_its_node_alone_runs_elsewhere_and_the_node_is_chosen_last(self):
+    def test_work_that_crashes_on_one_node_moves_and_that_node_is_chosen_last(self):
         (self.faults / "n4").touch()
         since = self.cluster.last_event()
         self.cluster.apply(self.spec("stays", port=PORT + 2, restart={"elsewhere": False}))
@@ -76,7 +76,7 @@ class Healing(unittest.TestCase):
         self.assertEqual(self.cluster.muster("acknowledge", "node", "n4").returncode, 0)
         self.assertEqual(self.cluster.node_records(self.cluster.coordinator())["n4"]["avoided"], "")
 
-    def test_a_back_off_ends_when_the_database_is_back(self):
+    def test_a_backoff_ends_when_the_database_is_back(self):
         db = self.spec("db", node="n5", port=PORT + 1)
         self.start("db", node="n5", port=PORT + 1)
         before = self.start(uses=["db"], restart={"initialDelay": "5m"})
@@ -88,14 +88,14 @@ class Healing(unittest.TestCase):
         self.assertEqual(list(self.served_by_another({}, 8)), ["n4"])
 
     @unittest.skipUnless(os.path.exists(DEVICE) and os.geteuid() == 0, f"needs {DEVICE} and root")
-    def test_a_start_that_hangs_in_a_share_delays_no_other(self):
+    def test_a_start_that_hangs_on_a_mount_delays_no_other_start(self):
         with hung_mount() as (share, _):
             self.cluster.apply(self.spec("reports", port=PORT + 1, workingDir=share))
             self.cluster.wait_for(lambda: [one["phase"] for one in self.cluster.instances("reports")] == ["starting"],
                                   "the start to hang", 5, 0.02)
             self.assertEqual(list(self.start()), ["n4"])
 
-    def test_an_agent_that_has_lost_its_list_ends_what_it_ran(self):
+    def test_an_agent_that_lost_its_data_directory_stops_its_old_instances(self):
         self.start()
         self.cluster.kill_agent("n4")
         data = self.cluster.nodes["n4"].data
@@ -108,7 +108,7 @@ class Healing(unittest.TestCase):
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class NewAddress(unittest.TestCase):
-    def test_only_what_is_bound_to_a_lost_address_is_restarted(self):
+    def test_only_instances_bound_to_a_lost_address_are_restarted(self):
         with contextlib.closing(lan.Lan(masters=1, workers=1, label="address")) as made:
             made.start().wait_whole()
             here = {"replicas": 1, "constraints": ["node == n2"], "readiness": None, "liveness": None}

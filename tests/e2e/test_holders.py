@@ -1,4 +1,4 @@
-"""Is there never a second active member, and does the one that is active stay so? On a Lan, as root."""
+"""Tests that there is never a second active member, and that the active member stays active. Runs on a Lan, as root."""
 import json
 import os
 import pathlib
@@ -17,7 +17,7 @@ from test_exclusive import LEASE, now, runs
 
 EXAMPLES = harness.ROOT / "systemd" / "examples"
 WORKERS = ("n4", "n5", "n6")
-# Accepts connections, and never says anything.
+# A server that accepts connections and never sends anything.
 SILENT = [sys.executable, "-ISc", """
 import socket
 server, kept = socket.create_server(("", 8080)), []
@@ -27,7 +27,7 @@ while True:
 
 
 class OwnMounts(lan.Lan):
-    """Each agent has a mount namespace of its own, with a private / as on a machine without systemd."""
+    """Each agent has its own mount namespace, in which / is private, as on a machine without systemd."""
 
     def command(self, node):
         return ["unshare", "--mount", "--propagation", "private", *super().command(node)]
@@ -62,7 +62,7 @@ class Holders(unittest.TestCase):
         return [name for name in WORKERS if ADDRESS in self.cluster.hosts[name].addresses()]
 
     def place(self, **keys):
-        """Returns the nodes of the holder and of the standby."""
+        """Applies the workload. Returns the nodes of the holder and of the standby."""
         self.cluster.apply(self.spec(**keys))
         holder, = self.wait(lambda: self.cluster.settled("db") and self.holders(), "an active instance")
         standby, = {one["node"] for one in self.cluster.instances("db")} - {holder}
@@ -71,14 +71,14 @@ class Holders(unittest.TestCase):
     def place_group(self):
         hooks = {hook: ["sh", "-c", f"echo {hook} $MUSTER_NODE >>hooks"] for hook in ("promote", "demote")}
         roles = self.place(replicas=None, group={"standbys": 1, **hooks})
-        self.let_pass(LEASE)  # an agent that has just started promises nothing
+        self.let_pass(LEASE)  # an agent that has just started makes no failsafe promises
         return roles
 
     def hooks(self):
         return (self.here / "hooks").read_text().splitlines()
 
     def cut_off(self, *names):
-        """They still reach each other. Returns what ends the cut."""
+        """Cuts these nodes off from the others, but not from each other. Returns a function that ends the partition."""
         others = [name for name in self.cluster.nodes if name not in names]
 
         def part(parted):
@@ -101,7 +101,7 @@ class Holders(unittest.TestCase):
         self.cluster.muster("node", "forget", holder, check=True)
         self.wait(lambda: len(self.hooks()) == 2, "the replacement to be promoted")
 
-    def test_a_member_that_served_through_a_cut_stays_active_when_it_heals(self):
+    def test_a_member_that_served_during_a_partition_stays_active_when_it_heals(self):
         holder, standby = self.place_group()
         heal = self.cut_off(holder, standby)
         self.wait(lambda: any(one["phase"] == "ready" and one["node"] not in (holder, standby)
@@ -110,7 +110,7 @@ class Holders(unittest.TestCase):
         self.cluster.wait_whole()
         self.assertEqual((self.hooks(), self.holders()), ([f"promote {holder}"], [holder]))
 
-    def test_fresh_promises_end_a_pause_without_a_quorum(self):
+    def test_fresh_failsafe_promises_end_a_pause_without_a_quorum(self):
         holder, standby = self.place_group()
         self.cluster.kill_node("n1", "n2")
         self.cluster.silence(standby)
@@ -120,7 +120,7 @@ class Holders(unittest.TestCase):
         self.wait(lambda: self.holders() == [holder], "the pause to end")
         self.assertEqual(self.hooks(), [f"promote {holder}"])
 
-    def test_the_probe_keeps_a_new_replica_from_an_address_until_its_holder_is_gone(self):
+    def test_the_probe_stops_a_new_instance_from_taking_an_address_until_its_holder_is_gone(self):
         holder, standby = self.place(onAcquire=["sh", "-c", "echo acquire $MUSTER_NODE >>hooks"])
         self.let_pass(LEASE)
         self.cut_off(holder, standby)
@@ -131,7 +131,7 @@ class Holders(unittest.TestCase):
         self.cluster.kill_node(holder, standby)
         self.wait(lambda: self.holders() == [spare], "the new replica to take the address")
 
-    def test_a_program_that_a_pause_would_not_reach_gets_sigterm(self):
+    def test_a_program_that_cannot_be_paused_gets_sigterm(self):
         (self.here / "ssh").write_text("#!/bin/sh\ntrap 'echo TERM >said; exit' TERM\nwhile :; do sleep 0.02; done\n")
         (self.here / "start").write_text("#!/bin/sh\nexec ./ssh\n")
         for script in ("ssh", "start"):
@@ -203,7 +203,7 @@ class Holders(unittest.TestCase):
         self.cluster.silence(standby)
         self.addCleanup(self.cluster.end_silence, standby)
         self.assert_aborted(clients[0])
-        self.cluster.start(spare)  # this agent has never known the former holder
+        self.cluster.start(spare)  # this agent has never seen the former holder
         self.assert_aborted(clients[1])
         self.assertEqual(self.holders(), [holder])
 
@@ -211,7 +211,7 @@ class Holders(unittest.TestCase):
         return [name for name in WORKERS
                 if f" {directory} " in pathlib.Path(f"/proc/{self.cluster.nodes[name].agent.pid}/mounts").read_text()]
 
-    def test_the_example_with_a_shared_disk_keeps_what_was_written(self):
+    def test_the_example_with_a_shared_disk_keeps_its_data_in_a_switchover(self):
         disk, directory = self.here / "disk", self.here / "srv"
         disk.mkdir()
         directory.mkdir()

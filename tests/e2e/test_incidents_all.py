@@ -1,4 +1,4 @@
-"""Every staged incident. test_problems.py has two more, which run in CI."""
+"""Runs the staged incidents of incidents.py. test_problems.py has two more, which run in CI."""
 import unittest
 
 import incidents as stage

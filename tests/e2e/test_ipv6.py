@@ -1,6 +1,6 @@
-"""Does muster work on IPv6 alone, with both kinds of addresses, and with names that have both?
+"""Tests muster with IPv6 only, with both address families, and with host names that resolve to both.
 
-Whatever listens does so in a network that the test makes for itself, and that leads nowhere.
+Every listener runs in an isolated network namespace that the test creates.
 """
 import base64
 import ctypes
@@ -22,7 +22,7 @@ from fake_podman import FakePodman
 from receiver import Receiver
 
 CLONE_NEWNET = 0x40000000
-# muster-hello is of civetweb, which knows no IPv6.
+# muster-hello uses civetweb, which has no IPv6 support here, so these tests use their own server.
 SERVICE = """
 import os, socket
 server = socket.create_server((os.environ["MUSTER_ADDRESS"], 8080), family=socket.AF_INET6)
@@ -42,10 +42,10 @@ def shell(script):
 
 
 def own_network(cleanup):
-    """Takes this thread, and what it starts, into a new network until `cleanup` ends that.
+    """Moves this thread, and the processes that it starts, into a new network namespace until `cleanup` runs.
 
-    It has fd00::1 to fd00::9 and 10.6.0.1 to 10.6.0.9. What goes to fd00:dead::1 and 10.7.0.1 is
-    lost without a word.
+    The namespace has the addresses fd00::1 to fd00::9 and 10.6.0.1 to 10.6.0.9. Packets to fd00:dead::1 and
+    10.7.0.1 are silently dropped.
     """
     libc = ctypes.CDLL(None, use_errno=True)
     before = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
@@ -83,7 +83,7 @@ def ask_from(source, host, path, headers=None, context=None):
 
 
 class Nodes(harness.Cluster):
-    """Agents with the configurations that a test gives them, and with its /etc/hosts."""
+    """A cluster whose agent configurations and /etc/hosts come from the test."""
 
     def __init__(self, masters, workers=0, hosts=""):
         super().__init__(masters, workers, label="six")
@@ -107,13 +107,13 @@ class Nodes(harness.Cluster):
         return self.nodes[name].log.read_text()
 
     def acks(self, name):
-        """That came to it as datagrams."""
+        """Returns how many gossip acks the node has received over UDP."""
         text = harness.request(self.nodes[name].address, "GET", "/metrics").body.decode()
         found = re.search(r'muster_gossip_packets_total{direction="received",kind="ack"} (\S+)', text)
         return float(found[1]) if found else 0
 
 
-class WhatIsWritten(unittest.TestCase):
+class AddressSyntax(unittest.TestCase):
     ONE = 'node: {name: n1}\nmasters: [{name: n1, rpc: "127.0.0.1:7947"}]\n'
 
     def setUp(self):
@@ -158,11 +158,11 @@ class WhatIsWritten(unittest.TestCase):
                 self.refused(self.validate(f"{self.ONE}{text}\n"), cause)
         self.refused(self.validate(self.ONE.replace("{name: n1}", "{name: n1, address: fd00::1}")), "of another kind")
 
-    def test_spellings_of_one_address_are_one_address(self):
+    def test_spellings_of_one_address_are_equal(self):
         for listen, rpc in (("0:0::0001", "[::1]"), ("[::1]", "[0::0:1]"), ("::FFFF:127.0.0.1", "127.0.0.1")):
-            status, said = self.validate(f'node: {{name: n1}}\nlisten: {{address: "{listen}"}}\n'
-                                         f'masters: [{{name: n1, rpc: "{rpc}:7947"}}]\n')
-            self.assertEqual(status, 0, said)
+            status, output = self.validate(f'node: {{name: n1}}\nlisten: {{address: "{listen}"}}\n'
+                                           f'masters: [{{name: n1, rpc: "{rpc}:7947"}}]\n')
+            self.assertEqual(status, 0, output)
         self.refused(self.validate('node: {name: n4}\nmasters: [{name: n1, rpc: "[fd00::a]:1"}, '
                                    '{name: n2, rpc: "[FD00:0::0A]:1"}, {name: n3, rpc: "[fd00::b]:1"}]\n'),
                      "is that of n1 too")
@@ -179,7 +179,7 @@ class WhatIsWritten(unittest.TestCase):
 
 
 class Plain(unittest.TestCase):
-    """Three masters on IPv6 alone, each of which spells the list in its own way."""
+    """Three masters with IPv6 only. Each spells the addresses of the masters differently."""
 
     @classmethod
     def setUpClass(cls):
@@ -202,7 +202,7 @@ alerts: {{group_wait: 100ms, group_interval: 500ms, receivers: [{{name: hook, ur
     def setUp(self):
         self.cluster.restore()
 
-    def test_a_workload_is_probed_and_moves_and_the_receiver_is_told(self):
+    def test_a_workload_is_probed_and_moves_and_the_receiver_is_notified(self):
         cluster = self.cluster
         cluster.apply(service(cluster))
         cluster.wait_for(lambda: cluster.settled("web"), "web to be ready", 20, 0.02)
@@ -222,7 +222,7 @@ alerts: {{group_wait: 100ms, group_interval: 500ms, receivers: [{{name: hook, ur
             self.assertIn(b"muster_build_info", harness.request("fd00::2", "GET", "/metrics", port=port).body)
         self.cluster.wait_for(lambda: self.cluster.acks("n2"), "gossip over UDP")
 
-    def test_commands_ask_there_and_the_audit_log_names_who_did(self):
+    def test_commands_work_and_the_audit_log_has_the_client_address(self):
         cluster = self.cluster
         leader = cluster.nodes[cluster.coordinator()]
         for words in (["kv", "put", "a", "b"], ["snapshot", "save", cluster.directory / "saved"]):
@@ -234,14 +234,14 @@ alerts: {{group_wait: 100ms, group_interval: 500ms, receivers: [{{name: hook, ur
         self.assertEqual(done.stdout.strip(), "b", done.stderr)
         self.assertEqual(ask_from("fd00::8", "fd00::1", "/v1/status", {"Host": "elsewhere.test"})[0], 421)
 
-    def test_recover_sees_that_the_other_masters_are_there(self):
+    def test_recover_refuses_while_the_other_masters_are_reachable(self):
         self.cluster.kill_agent("n3")
         done = self.cluster.muster("recover", "--from-surviving-master", "-c", self.cluster.nodes["n3"].config,
                                    "--yes", node=None)
         self.assertNotEqual(done.returncode, 0, done.stdout)
         self.assertIn("[fd00::1]:7947", done.stdout + done.stderr)
 
-    def test_a_container_is_published_and_probed_at_an_address_of_its_own(self):
+    def test_a_container_is_published_and_probed_at_its_own_address(self):
         cluster = self.cluster
         with socket.create_server(("fd00::7", 8080), family=socket.AF_INET6):  # as podman would
             cluster.apply(cluster.spec(
@@ -279,15 +279,15 @@ class Secured(test_secured.SecuredCase):
         with trust.wrap_socket(socket.create_connection((host, harness.HTTP)), server_hostname=host) as connection:
             return connection.getpeercert()
 
-    def test_a_certificate_is_for_the_address_also_after_its_renewal(self):
+    def test_a_certificate_contains_the_address_before_and_after_its_renewal(self):
         first = self.shown_by("fd00::2")
         self.assertEqual([value for kind, value in first["subjectAltName"] if kind == "IP Address"],
                          ["127.0.0.1", "0:0:0:0:0:0:0:1", "FD00:0:0:0:0:0:0:2"])
         self.wait(lambda: self.shown_by("fd00::2")["serialNumber"] != first["serialNumber"], "a renewal", 20)
         self.assertEqual(self.ask("nodes", node="n2").returncode, 0)
 
-    def test_when_a_node_dies_its_workload_moves_and_the_receiver_is_told(self):
-        """The last one: it ends the agents."""
+    def test_when_a_node_dies_its_workload_moves_and_the_receiver_is_notified(self):
+        """Must run last in this class, because it kills the agents."""
         def end():
             for agent in self.agents.values():
                 agent.kill()
@@ -305,38 +305,38 @@ class Secured(test_secured.SecuredCase):
             "name": name, "command": ["/usr/bin/python3", "-S", "-c", SERVICE], "port": 8080,
             "constraints": ["node != n1"], "readiness": {"httpGet": {"path": "/"}, "periodSeconds": 0.1}}))
         self.ask("apply", "-f", self.directory / "web.yaml", status=0)
-        first, = self.wait(ready_at, "a ready copy")
+        first, = self.wait(ready_at, "a ready instance")
         other = "n4" if first == "n2" else "n2"
         self.assertEqual(harness.request(f"fd00::{first[1]}", "GET", "/", port=8080).body.decode(),
                          f"https://[fd00::{first[1]}]:7948")
         self.agents[first].kill()
         self.agents[first].wait()
-        self.wait(lambda: ready_at() == [other], f"a ready copy on {other}")
+        self.wait(lambda: ready_at() == [other], f"a ready instance on {other}")
         self.wait(lambda: self.receiver.alerts(status="firing", node=first), "an alert")
         token = (self.directory / "n1/identity/admin.token").read_text().strip()
         trust = ssl.create_default_context(cafile=self.directory / "n1/identity/ca.pem")
         self.wait(lambda: "muster_build_info" in ask_from(
             "fd00::9", f"fd00::{other[1]}", "/metrics", {"Authorization": f"Bearer {token}"}, trust)[1], "a scrape")
 
-    def test_a_master_of_the_other_kind_is_refused_before_the_token_is_used(self):
+    def test_a_master_of_the_other_address_family_is_refused_before_the_token_is_used(self):
         token = self.token("agent")
         refused = self.join("n3", "agent", token, status=None, to="127.0.0.1:7948")
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("has no address of IPv6", refused.stderr)
         self.join("n3", "agent", token)
 
-    def test_failures_count_for_the_network_that_they_come_from(self):
+    def test_failed_logins_are_counted_per_source_network(self):
         shell("ip addr add fd00:1::1 dev lo nodad")
         trust = ssl.create_default_context(cafile=self.directory / "n1/identity/ca.pem")
 
         def wrong(source):
             return ask_from(source, "fd00::2", "/v1/status", {"Authorization": "Bearer wrong"}, trust)[0]
         self.wait(lambda: wrong("fd00::5") == 429, "the limit")
-        self.assertIn(429, [wrong("fd00::6"), wrong("fd00::7")])  # one more attempt may have come
+        self.assertIn(429, [wrong("fd00::6"), wrong("fd00::7")])  # the rate limit may allow one more attempt by now
         self.assertEqual(wrong("fd00:1::1"), 401)
 
 
-class BothKinds(unittest.TestCase):
+class DualStack(unittest.TestCase):
     def setUp(self):
         own_network(self.addCleanup)
 
@@ -345,9 +345,9 @@ class BothKinds(unittest.TestCase):
         self.addCleanup(cluster.close)
         return cluster
 
-    def test_a_name_works_by_whichever_of_its_addresses_is_reached(self):
-        """n1 listens on both kinds, n2 on one: at the other address of its name there is nobody."""
-        for six, four in (("fd00:dead::1", "10.7.0.1"), ("fd00::9", "10.6.0.9")):  # silent, refusing
+    def test_a_name_works_if_any_of_its_addresses_is_reachable(self):
+        """n1 listens on both address families, and n2 on one. Nothing listens at the other address of n2's name."""
+        for six, four in (("fd00:dead::1", "10.7.0.1"), ("fd00::9", "10.6.0.9")):  # dropped, then refused
             for listen, hosts in (("10.6.0.2", f"10.6.0.2 n2\n{six} n2\n"), ("fd00::2", f"{four} n2\nfd00::2 n2\n")):
                 with self.subTest(hosts):
                     self.join_by_name(listen, "10.6.0.1 n1\nfd00::1 n1\n" + hosts)
@@ -370,7 +370,7 @@ class BothKinds(unittest.TestCase):
                              cluster.acks("n2"), "gossip over UDP, both ways", 20, 0.1)
             self.assertNotRegex(cluster.log("n1") + cluster.log("n2"), "replayed|cannot be sent")
 
-    def test_an_agent_on_both_kinds_takes_both_and_names_ipv4_plainly(self):
+    def test_an_agent_on_both_families_accepts_both_and_logs_ipv4_addresses_unmapped(self):
         shell("echo 1 >/proc/sys/net/ipv6/bindv6only")
         cluster = self.nodes(1)
         cluster.configure("n1", "10.6.0.1", 'node: {name: n1, address: fd00::1}\nlisten: {address: "::"}\n'
@@ -385,7 +385,7 @@ class BothKinds(unittest.TestCase):
             stranger.sendto(b"no gossip", ("10.6.0.1", harness.GOSSIP))
         cluster.wait_for(lambda: "the last from 10.6.0.1:" in cluster.log("n1"), "a line about the datagram")
 
-    def test_an_agent_says_why_it_cannot_reach_the_other_kind(self):
+    def test_an_agent_reports_why_it_cannot_reach_the_other_address_family(self):
         cluster = self.nodes(0, 2)
         cluster.configure("n1", "10.6.0.1", "node: {name: n1}\nlisten: {address: 10.6.0.1}\n"
                           'masters: [{name: m, rpc: "[fd00::9]:7947"}]\n')
@@ -396,8 +396,9 @@ class BothKinds(unittest.TestCase):
                            ("n2", "[fd00:7::1]:7946: this machine has no route of IPv6")):
             cluster.wait_for(lambda: f"gossip cannot be sent to {line}" in cluster.log(name), line)
 
-    def test_a_tentative_address_is_waited_for(self):
-        shell("ip link set far down; ip addr add fd00:2::1/64 dev near")  # so it stays without a carrier
+    def test_a_tentative_address_delays_the_start_until_it_is_usable(self):
+        # without a carrier, the address stays tentative
+        shell("ip link set far down; ip addr add fd00:2::1/64 dev near")
         cluster = self.nodes(1)
         cluster.configure("n1", "fd00:2::1", "node: {name: n1}\nlisten: {address: fd00:2::1}\n"
                           'masters: [{name: n1, rpc: "[fd00:2::1]:7947"}]\n')

@@ -1,4 +1,4 @@
-"""Does every command print JSON with `-o json`, and does every change say whether it changed something?"""
+"""Tests that every command prints JSON with `-o json`, and that every modifying command reports `changed`."""
 import concurrent.futures
 import contextlib
 import json
@@ -12,8 +12,8 @@ import used
 from receiver import Receiver
 from terminal import on_terminal
 
-RAW = {"agent", "completion", "exec", "help"}  # they pass other output on; the manual lists them
-# What a change does when it is repeated.
+RAW = {"agent", "completion", "exec", "help"}  # commands that print raw output; the manual lists them
+# What a modifying command does when it is repeated.
 NO_OP = "succeeds, and changes nothing"
 NO_CHANGE = "changes nothing; it may be refused, because its object is gone or exists"
 AGAIN = "changes something again"
@@ -22,7 +22,7 @@ SLEEP = ["/bin/sh", "-c", "echo started; exec sleep infinity"]
 
 
 def runnable_commands():
-    """The commands in the binary's help, except those that need a subcommand."""
+    """Returns the commands in the binary's help, except those that need a subcommand."""
     names = {name.removeprefix("muster ") for name in used.commands() if name != "muster"}
     parents = {name.rpartition(" ")[0] for name in names}
     return names - {name for name in parents if "] SUBCOMMAND" in used.said(*name.split(), "--help")}
@@ -34,7 +34,7 @@ class OwnCluster(harness.Cluster):
 
 
 class JsonCase(unittest.TestCase):
-    """Four nodes for a secured cluster, without a configuration yet. Commands go to n1."""
+    """Prepares four unconfigured nodes for a secured cluster. Commands go to n1."""
 
     def setUp(self):
         self.seen = set()
@@ -71,7 +71,7 @@ class JsonCase(unittest.TestCase):
         self.until("nodes", lambda all_: any(one["name"] == node.name and one["registered"] for one in all_["nodes"]))
 
     def until(self, command, holds):
-        """Repeats a command until it succeeds with an answer for which the condition holds."""
+        """Repeats a command until it succeeds and its JSON output satisfies `holds`."""
         self.note(command)
 
         def answer():
@@ -84,7 +84,7 @@ class JsonCase(unittest.TestCase):
         self.seen |= {words[0], " ".join(words[:2])}
 
     def read(self, command, *more, status=(0,), **options):
-        """The one JSON object that the command prints."""
+        """Runs a command and returns the single JSON object that it prints."""
         self.note(command)
         done = self.run_muster("-o", "json", *command.split(), *more, **options)
         self.assertIn(done.returncode, status, f"muster {command}: {done.stderr}")
@@ -96,7 +96,7 @@ class JsonCase(unittest.TestCase):
         return document
 
     def expect(self, changed, command, *more, **options):
-        """A wrong answer fails the test, and the test goes on."""
+        """Asserts the `changed` field in a subtest, so that the test continues after a failure."""
         document = {}
         with self.subTest(f"{command}: changed is {changed}"):
             document = self.read(command, *more, **options)
@@ -140,11 +140,11 @@ class JsonCase(unittest.TestCase):
 
 
 class EveryCommand(JsonCase):
-    def test_every_command_prints_json_and_every_change_says_whether_it_changed(self):
+    def test_every_command_prints_json_and_every_modifying_command_reports_changed(self):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             names = pool.submit(runnable_commands)
             for step in (self.form_cluster, self.local_files, self.workloads, self.rollouts, self.jobs, self.checks,
-                         self.alerts, self.config_sets, self.keys_and_leases, self.readings, self.credentials,
+                         self.alerts, self.config_sets, self.keys_and_leases, self.read_only_commands, self.credentials,
                          self.nodes, self.masters, self.recovery):
                 step()
         self.assertEqual(names.result() - self.seen, RAW, "run each new command in this test")
@@ -165,7 +165,7 @@ class EveryCommand(JsonCase):
         self.assertEqual(self.read("validate -f", self.n1.config)["node"], "n1")
         self.assertIn("unknown key", self.refused(78, "validate -f", self.file("bad.yaml", {"name": "a", "x": 1})))
         self.assertEqual(self.read("alerts render --template-text", "{{ .Receiver }}"), {"text": "ops"})
-        self.assertIn("bus", self.refused(4, "discover"))  # test_mdns reads its JSON, with an Avahi of its own
+        self.assertIn("bus", self.refused(4, "discover"))  # test_mdns.py tests its JSON, with a private Avahi
         first = self.change(NO_CHANGE, "keyring generate -f ring")["id"]
         second = self.change(AGAIN, "keyring add -f ring")["id"]
         self.change(NO_OP, "keyring use -f ring", second)
@@ -303,7 +303,7 @@ class EveryCommand(JsonCase):
         self.read("lease list")
         self.change(NO_CHANGE, "lease release migration --holder ci --token", token)
 
-    def readings(self):
+    def read_only_commands(self):
         for command in ("status", "members", "nodes", "masters", "workloads", "services", "alerts", "events", "brake",
                         "failovers", "why node n2", "why workload web", "plan --node-fails n4", "scale web",
                         "history n1", "history n1 load1", "token list", "user list", "ca status"):
@@ -335,7 +335,7 @@ class EveryCommand(JsonCase):
         self.change(ONCE, "stop web")
         self.expect(False, "rebalance --dry-run")
         self.assertIn("changed", self.read("rebalance --wait"))
-        self.expect_no_change("brake release")  # test_brake reads its JSON, with the brake engaged
+        self.expect_no_change("brake release")  # test_brake.py tests its JSON, with the brake engaged
         self.change(ONCE, "node drain n3 --wait")
         self.change(ONCE, "node replace n3 n2 --wait")
         self.cluster.nodes["n3"].wanted = False  # the removal stops its agent
@@ -348,7 +348,7 @@ class EveryCommand(JsonCase):
     def masters(self):
         self.change(NO_OP, "masters keep 3")
         self.change(NO_OP, "masters keep 0")
-        self.expect_no_change("masters add n2")  # it has had a vote since it joined
+        self.expect_no_change("masters add n2")  # n2 has been a voter since it joined
         self.change(ONCE, "ca rotate-gossip-key")
         self.change(ONCE, "ca rotate")
         other = "n1" if self.read("masters")["coordinator"] == "n2" else "n2"

@@ -1,4 +1,4 @@
-"""Does an agent do its work where the kernel, or whoever began it, gives it less than usual?"""
+"""Tests that an agent works when the kernel lacks a system call, or when the agent inherits an ignored SIGCHLD."""
 import os
 import pathlib
 import signal
@@ -8,55 +8,55 @@ import unittest
 import cluster as harness
 from test_probes import ROOT_ONLY, Asleep, results, shell
 
-PIDFD_OPEN, OPEN_TREE = 434, 428  # on every architecture
+PIDFD_OPEN, OPEN_TREE = 434, 428  # the same system call numbers on every architecture
 
 
-class Begun(harness.Cluster):
-    """One master, whose agent another program begins."""
+class WrappedCluster(harness.Cluster):
+    """A cluster of one master, whose agent is started through a wrapper command."""
 
-    def __init__(self, *by):
+    def __init__(self, *wrapper):
         super().__init__(1, 0)
-        self.by = by
+        self.wrapper = wrapper
 
     def command(self, node):
-        return [*self.by, *super().command(node)]
+        return [*self.wrapper, *super().command(node)]
 
 
-class Less(Asleep, unittest.TestCase):
+class RestrictedEnvironment(Asleep, unittest.TestCase):
     def begin_without(self, call):
         self.begin(sys.executable, str(pathlib.Path(__file__).with_name("without_calls.py")),
                    str(call))
 
-    def begin(self, *by):
-        self.cluster = Begun(*by)
+    def begin(self, *wrapper):
+        self.cluster = WrappedCluster(*wrapper)
         self.addCleanup(self.cluster.close)
         self.cluster.start()
         self.cluster.wait_whole()
 
-    def test_a_program_fails_also_for_an_agent_that_inherited_to_ignore_children(self):
+    def test_a_failing_probe_is_detected_by_an_agent_that_inherited_an_ignored_sigchld(self):
         self.begin("env", "--ignore-signal=CHLD")
         self.apply(readiness=shell("exit 3"))
         self.wait_result("failure", 3, "readiness")
         self.assertEqual(results(self.cluster, "n1", "job", "readiness").get("success", 0), 0)
 
-    def test_copies_live_and_end_where_there_are_no_descriptors_of_processes(self):
+    def test_instances_are_probed_adopted_and_restarted_without_pidfd_open(self):
         self.begin_without(PIDFD_OPEN)
         self.apply("well", readiness=shell("exit 0"), liveness=shell("exit 0"))
         self.apply("slow", readiness=shell("sleep 1000", timeoutSeconds=0.2))
         self.cluster.wait_for(lambda: self.cluster.settled("well"), "well to be ready", 20, 0.02)
         self.wait_result("failure", 3, "readiness", "slow")
-        pids = {name: self.copy(name)["pid"] for name in ("well", "slow")}
+        pids = {name: self.instance(name)["pid"] for name in ("well", "slow")}
         self.cluster.kill_agent("n1")
         self.cluster.start("n1")
         self.cluster.wait_for(lambda: self.cluster.status()["registered"] and self.cluster.settled("well"),
                               "well to be adopted", 20, 0.02)
-        self.assertEqual({name: self.copy(name)["pid"] for name in pids}, pids)
+        self.assertEqual({name: self.instance(name)["pid"] for name in pids}, pids)
         os.kill(pids["well"], signal.SIGKILL)
-        self.cluster.wait_for(lambda: self.copy("well")["pid"] not in (0, pids["well"]),
+        self.cluster.wait_for(lambda: self.instance("well")["pid"] not in (0, pids["well"]),
                               "another process in its place", 10, 0.02)
 
     @ROOT_ONLY
-    def test_a_program_beside_the_agents_files_is_found_and_they_are_not(self):
+    def test_a_program_in_the_data_directory_runs_but_cannot_see_the_agents_files_without_open_tree(self):
         self.begin_without(OPEN_TREE)
         data = self.cluster.nodes["n1"].data
         tools = data / "tools"
@@ -64,7 +64,7 @@ class Less(Asleep, unittest.TestCase):
         (tools / "look").write_text(f"#!/bin/sh\nls {data}\nexec sleep 1000\n")
         (tools / "look").chmod(0o755)
         self.apply("look", command=[str(tools / "look")])
-        log = data / "logs" / f"{self.copy('look')['instance']}.log"
+        log = data / "logs" / f"{self.instance('look')['instance']}.log"
         self.cluster.wait_for(lambda: log.exists() and log.read_text() == "tools\n",
                               "nothing else to be seen", 10, 0.02)
 

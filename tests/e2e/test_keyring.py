@@ -77,7 +77,7 @@ class Keyring(unittest.TestCase):
         file.write_text(node.config.read_text().replace(f"{node.directory}/keyring", "/nowhere/keyring"))
         done = self.cluster.muster("validate", "-f", file, node=None)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("no agent starts here with it: cannot read keyring /nowhere/keyring", done.stderr)
+        self.assertIn("an agent cannot start here with this file: cannot read keyring /nowhere/keyring", done.stderr)
 
     def stays_whole(self, since):
         """Nobody was suspected, failed or lost since then, as any member says."""

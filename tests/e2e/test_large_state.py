@@ -1,4 +1,4 @@
-"""What the masters accept, they can load again and send to the nodes."""
+"""Tests that the masters can reload any state that they have accepted, and can send it to the nodes."""
 import concurrent.futures
 import json
 import struct
@@ -14,7 +14,9 @@ def fnv1a64(data, digest=14695981039346656037):
 
 
 def with_state_field(snapshot, field):
-    """A snapshot file with these bytes after its state, and valid checksums. Of a field the last value counts."""
+    """Returns the snapshot file with `field` appended to its state, and with valid checksums. If a field occurs
+    twice, the last value wins.
+    """
     head_end = 24 + struct.unpack_from("<Q", snapshot, 16)[0]
     state = snapshot[head_end + 8:-8] + field
     head = snapshot[:head_end - 8] + struct.pack("<Q", len(state))
@@ -30,7 +32,7 @@ class LargeState(OwnCase):
         cluster = self.begin(1, 0)
         files = [[{"name": f"w{file}-{i}", "replicas": 0, "command": ["/bin/true"]} for i in range(500)]
                  for file in range(42)]
-        with concurrent.futures.ThreadPoolExecutor(7) as clients:  # their writes share the syncs of the log
+        with concurrent.futures.ThreadPoolExecutor(7) as clients:  # concurrent writes share the syncs of the log
             for answer in clients.map(self.post, files):
                 self.assertEqual(answer.status, 200, answer.body[:300])
         self.muster("snapshot", "save", self.here / "all.snap")
@@ -44,12 +46,13 @@ class LargeState(OwnCase):
         self.begin(1, 0)
         keys = {"command": ["/bin/true"], "after": ["never"]}
         self.assertEqual(self.post({"name": f"w{i}", "replicas": 1000, **keys} for i in range(1000)).status, 200)
-        said = self.muster("apply", "-f", self.write("more.yaml", json.dumps({"name": "more", **keys})), status=1)
-        self.assertIn("at most 1000000 instances", said)
+        output = self.muster("apply", "-f", self.write("more.yaml", json.dumps({"name": "more", **keys})), status=1)
+        self.assertIn("at most 1000000 instances", output)
 
     def test_many_instances_of_a_large_spec_reach_their_node(self):
         cluster = self.begin(1, 1)
-        # They wait on their node for a service that does not exist, so that 80 programs need not start.
+        # The instances wait on their node for a service that does not exist, so the test starts none of the 80
+        # programs.
         cluster.apply(json.dumps({"name": "big", "replicas": 80, "constraints": ["node == n2"], "uses": ["absent"],
                                   "command": ["/bin/true", *["x" * 30000] * 30]}))
         self.wait(lambda: [one["phase"] for one in cluster.instances("big")] == ["starting"] * 80,

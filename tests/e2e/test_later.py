@@ -1,10 +1,10 @@
-"""Did what takes a minute end, while other tests ran? test_alerts.py begins it."""
+"""Tests an alert that takes a minute to resolve. test_alerts.py triggers the alert, and other tests run meanwhile."""
 import test_alerts
 
 
 class Later(test_alerts.AlertCase):
-    def test_the_alert_of_a_new_coordinator_ends_after_a_minute(self):
-        if self.changed is None:  # this test runs alone
+    def test_the_alert_about_a_new_coordinator_resolves_after_a_minute(self):
+        if self.changed is None:  # test_alerts.py has not run
             self.change_coordinator()
         since, labels = self.changed
         self.wait_alert("CoordinatorChanged", "resolved", since, 90, **labels)

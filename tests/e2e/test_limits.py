@@ -1,4 +1,4 @@
-"""Is a copy held to its limits, with all that it starts, and is it said when that ended it?"""
+"""Tests that resource limits apply to an instance and all its children, and that a kill by a limit is reported."""
 import os
 import pathlib
 import subprocess
@@ -7,7 +7,7 @@ import unittest
 import cluster as harness
 from test_processes import OneNode
 
-# Starts others until the kernel refuses, says so and lives on.
+# A program that forks until the kernel refuses, prints the error and keeps running.
 FORKS = """
 import os, sys, time
 started = 0
@@ -23,7 +23,7 @@ HUNGRY = ["/usr/bin/tail", "/dev/zero"]
 
 
 def control_groups(pid):
-    """The directory of the process's control group in each mounted hierarchy."""
+    """Yields the directory of the process's control group in each mounted hierarchy."""
     mounts = [line.split() for line in pathlib.Path("/proc/self/mountinfo").read_text().splitlines()]
     for line in pathlib.Path(f"/proc/{pid}/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
@@ -33,8 +33,10 @@ def control_groups(pid):
                 yield pathlib.Path(point, os.path.relpath(path, root))
 
 
-def kept_file(pid, *names):
-    """The first of these files that the control groups of this process have; the kernel's counters are in them."""
+def cgroup_file(pid, *names):
+    """Returns the first of these files that exists in the process's control groups. The files hold the kernel's
+    counters.
+    """
     for file in (group / name for group in control_groups(pid) for name in names):
         if file.exists():
             return file
@@ -50,67 +52,69 @@ class Limits(OneNode):
     def setUp(self):
         unkept = self.cluster.node_records()["n1"]["unkept_limits"]
         if unkept:
-            self.skipTest(f"no limits are kept here: {unkept}")
+            self.skipTest(f"limits cannot be enforced here: {unkept}")
 
-    def test_one_out_of_memory_ends_and_it_is_said_why(self):
-        copy = self.run_copy("hungry", HUNGRY, phase="backoff", limits={"memory": "16MiB"})
-        self.assertEqual(copy["why"], "out of memory (limit 16MiB), signal 9")
+    def test_an_instance_out_of_memory_is_killed_and_the_reason_is_reported(self):
+        instance = self.run_instance("hungry", HUNGRY, phase="backoff", limits={"memory": "16MiB"})
+        self.assertEqual(instance["why"], "out of memory (limit 16MiB), signal 9")
         wrapped = ["/bin/sh", "-c", "tail /dev/zero; exit 3"]
-        copy = self.run_copy("wrapped", wrapped, phase="backoff", limits={"memory": "16MiB"})
-        self.assertIn("out of memory (limit 16MiB)", copy["why"])
+        instance = self.run_instance("wrapped", wrapped, phase="backoff", limits={"memory": "16MiB"})
+        self.assertIn("out of memory (limit 16MiB)", instance["why"])
         self.assertTrue(self.node.alive())
 
-    def test_an_adopted_one_is_held_and_told_apart_too(self):
+    def test_an_adopted_instance_keeps_its_limits_and_running_out_of_memory_is_reported(self):
         go = self.cluster.directory / "go"
-        copy = self.run_copy("later", ["/bin/sh", "-c", f"until [ -e {go} ]; do sleep 0.05; done; exec tail /dev/zero"],
-                             limits={"memory": "16MiB", "cpu": "2", "pids": 50})
-        groups = pathlib.Path(f"/proc/{copy['pid']}/cgroup").read_text()
+        instance = self.run_instance("later",
+                                     ["/bin/sh", "-c", f"until [ -e {go} ]; do sleep 0.05; done; exec tail /dev/zero"],
+                                     limits={"memory": "16MiB", "cpu": "2", "pids": 50})
+        groups = pathlib.Path(f"/proc/{instance['pid']}/cgroup").read_text()
         self.cluster.kill_agent("n1")
         self.cluster.start().wait_for(lambda: self.cluster.instances("later"), "an answer", 20)
-        self.assertEqual(self.in_phase("later", "ready")["pid"], copy["pid"])
-        self.assertEqual(pathlib.Path(f"/proc/{copy['pid']}/cgroup").read_text(), groups)
+        self.assertEqual(self.in_phase("later", "ready")["pid"], instance["pid"])
+        self.assertEqual(pathlib.Path(f"/proc/{instance['pid']}/cgroup").read_text(), groups)
         go.touch()
         self.assertIn("out of memory (limit 16MiB)", self.in_phase("later", "backoff")["why"])
 
-    def test_one_with_too_many_processes_gets_errors_and_lives(self):
-        copy = self.run_copy("forks", ["/usr/bin/python3", "-c", FORKS], limits={"pids": 5})
-        self.cluster.wait_for(lambda: self.log("forks"), "its word")
+    def test_an_instance_with_too_many_processes_gets_errors_and_keeps_running(self):
+        instance = self.run_instance("forks", ["/usr/bin/python3", "-c", FORKS], limits={"pids": 5})
+        self.cluster.wait_for(lambda: self.log("forks"), "its output")
         self.assertEqual(self.log("forks"), "4 and then Resource temporarily unavailable\n")
-        self.assertGreater(count(kept_file(copy["pid"], "pids.events"), "max"), 0)
-        self.assertEqual(self.in_phase("forks", "ready")["pid"], copy["pid"])
+        self.assertGreater(count(cgroup_file(instance["pid"], "pids.events"), "max"), 0)
+        self.assertEqual(self.in_phase("forks", "ready")["pid"], instance["pid"])
 
-    def test_one_that_wants_more_than_its_share_of_processors_is_slowed_down(self):
-        copy = self.run_copy("busy", ["/bin/sh", "-c", "while :; do :; done"], limits={"cpu": "50m"})
-        quota = kept_file(copy["pid"], "cpu.max", "cpu.cfs_quota_us")
+    def test_an_instance_over_its_cpu_limit_is_throttled(self):
+        instance = self.run_instance("busy", ["/bin/sh", "-c", "while :; do :; done"], limits={"cpu": "50m"})
+        quota = cgroup_file(instance["pid"], "cpu.max", "cpu.cfs_quota_us")
         self.assertEqual(quota.read_text().split()[0], "5000")
         used = quota.with_name("cpu.stat")
         self.cluster.wait_for(lambda: count(used, "nr_throttled") > 0, "the kernel to slow it down")
 
-    def test_a_probe_gets_no_more_than_its_copy_and_does_not_end_it(self):
+    def test_a_probe_has_the_limits_of_its_instance_and_exceeding_them_does_not_kill_the_instance(self):
         probe = {"exec": {"command": HUNGRY}, "periodSeconds": 0.2, "timeoutSeconds": 20, "failureThreshold": 1}
-        copy = self.run_copy("asked", ["/bin/sleep", "3600"], phase="running", readiness=probe,
-                             limits={"memory": "16MiB"})
+        instance = self.run_instance("asked", ["/bin/sleep", "3600"], phase="running", readiness=probe,
+                                     limits={"memory": "16MiB"})
         self.cluster.wait_for(lambda: "signal 9" in self.cluster.instances("asked")[0]["probe"], "its answer")
-        self.assertEqual(self.in_phase("asked", "running")["pid"], copy["pid"])
+        self.assertEqual(self.in_phase("asked", "running")["pid"], instance["pid"])
 
-    def test_its_control_groups_go_with_it(self):
-        copy = self.run_copy("brief", ["/bin/sleep", "3600"], limits={"memory": "64Mi", "pids": 9, "cpu": "0.5"})
-        files = [kept_file(copy["pid"], *names) for names in
+    def test_an_instance_is_removed_together_with_its_control_groups(self):
+        instance = self.run_instance("brief", ["/bin/sleep", "3600"],
+                                     limits={"memory": "64Mi", "pids": 9, "cpu": "0.5"})
+        files = [cgroup_file(instance["pid"], *names) for names in
                  (("memory.max", "memory.limit_in_bytes"), ("pids.max",), ("cpu.max", "cpu.cfs_quota_us"))]
         self.assertEqual([file.read_text().split()[0] for file in files], [str(64 << 20), "9", "50000"])
         self.cluster.muster("stop", "brief")
         self.cluster.wait_for(lambda: not any(file.parent.exists() for file in files), "its control groups to go")
 
-    def test_the_kernel_spares_the_agent_and_not_its_work(self):
+    def test_the_agents_oom_protection_is_not_inherited_by_instances(self):
         score = pathlib.Path(f"/proc/{self.node.agent.pid}/oom_score_adj")
         before = score.read_text()
         try:
             score.write_text("-900")
         except PermissionError:
-            self.skipTest("nobody may be spared here")
+            self.skipTest("oom_score_adj cannot be lowered here")
         self.addCleanup(score.write_text, before)
-        copy = self.run_copy("victim", ["/bin/sleep", "3600"])
-        self.assertEqual(pathlib.Path(f"/proc/{copy['pid']}/oom_score_adj").read_text(), "0\n")
+        instance = self.run_instance("victim", ["/bin/sleep", "3600"])
+        self.assertEqual(pathlib.Path(f"/proc/{instance['pid']}/oom_score_adj").read_text(), "0\n")
 
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can start agents as somebody else")
@@ -126,14 +130,14 @@ class WithoutRoot(OneNode):
         harness.Cluster.command = as_nobody
         super().setUpClass()
 
-    def test_a_node_that_keeps_no_limits_says_why_and_gets_no_copy_that_sets_one(self):
+    def test_a_node_that_cannot_enforce_limits_reports_why_and_gets_no_instance_with_limits(self):
         reason = "its agent does not run as root"
         self.assertIn(f"n1 cannot keep limits of cpu, memory, pids: {reason}\n", self.cluster.muster("nodes").stdout)
         keys = {"port": None, "liveness": None, "readiness": None, "replicas": 1}
         self.cluster.apply(self.cluster.spec("held", command=["/bin/sleep", "3600"], limits={"pids": 9}, **keys))
         self.cluster.wait_for(lambda: self.cluster.workload("held").get("unplaceable"), "a reason", 20)
         self.assertEqual(self.cluster.workload("held")["unplaceable"], [f"n1: it cannot keep limits.pids: {reason}"])
-        self.run_copy("free", ["/bin/sleep", "3600"])
+        self.run_instance("free", ["/bin/sleep", "3600"])
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Does the API give what the page needs: its files, the live stream, any node's history and logs, failovers?"""
+"""Tests the API that the web UI uses: its static files, the live stream, any node's history and logs, and failovers."""
 import contextlib
 import email.utils
 import gzip
@@ -19,7 +19,7 @@ GZIP = {"Accept-Encoding": "gzip"}
 STEPS = ("last_heard", "suspected", "failed", "elected", "placed", "started", "ready")
 
 
-class Asking(Described):
+class ApiClient(Described):
     def answer_to(self, method, path, body=None, node=None, headers=None):
         return harness.request(self.cluster.nodes[node or "n4"].address, method, path, body, timeout=10,
                                headers=headers)
@@ -36,12 +36,12 @@ class Asking(Described):
         return self.heard("/v1/live", response, lambda event: wanted(event.data["rows"]))
 
 
-class Live(Asking, ClusterCase):
+class Live(ApiClient, ClusterCase):
     def setUp(self):
         super().setUp()
         self.read_document(self.answer_to("GET", "/v1/openapi.yaml").body.decode())
 
-    def test_the_page_comes_compressed_with_a_policy_and_its_assets_are_kept_for_a_year(self):
+    def test_the_page_is_compressed_has_a_security_policy_and_its_assets_are_cached_for_a_year(self):
         page = self.check("GET", "/")
         self.assertEqual(page.headers["Cache-Control"], "no-store")
         said = email.utils.parsedate_to_datetime(page.headers["Date"])
@@ -63,13 +63,13 @@ class Live(Asking, ClusterCase):
         gone = self.check("GET", "/assets/{name}", name="main-000000000000.js", status=404)
         self.assertEqual(gone.headers["Cache-Control"], "no-store")
 
-    def test_json_is_compressed_for_who_accepts_it(self):
+    def test_json_is_compressed_if_the_client_accepts_gzip(self):
         packed = self.answer_to("GET", "/v1/nodes", headers=GZIP)
         self.assertEqual(len(json.loads(gzip.decompress(packed.body))["nodes"]), 5)
         for refusing in ({}, {"Accept-Encoding": "gzip;q=0, br"}):
             self.assertNotIn("Content-Encoding", self.answer_to("GET", "/v1/nodes", headers=refusing).headers)
 
-    def test_the_state_comes_first_and_then_only_what_has_changed(self):
+    def test_the_stream_sends_the_full_state_and_then_only_changes(self):
         for node in (self.cluster.coordinator(), "n4"):
             stream = self.stream(node)
             first, = self.until(stream)
@@ -86,12 +86,12 @@ class Live(Asking, ClusterCase):
             self.cluster.remove("web")
             self.until(stream, lambda rows: rows.get("workloads") == {"web": None})
 
-    def test_topics_choose_and_a_break_goes_on_where_it_was(self):
+    def test_topics_filter_the_stream_and_a_reconnect_resumes_it(self):
         first, = self.until(self.stream(query="?topics=workloads&once"))
         self.assertEqual(sorted(first.data["rows"]), ["agent", "workloads"])
         self.run_web(replicas=1)
 
-        def poll():  # it is answered from the agent's last round, which may be older than the workload
+        def poll():  # The agent answers from its last refresh, which may be older than the workload.
             again = self.stream(query="?topics=workloads&once", last=first.id)
             later, = self.until(again)
             self.assertEqual((later.kind, again.read()), ("change", b""))
@@ -112,7 +112,7 @@ class Live(Asking, ClusterCase):
         text = self.answer_to("GET", "/metrics", node=self.cluster.coordinator()).body.decode()
         return float(re.search(r"^muster_live_reads_total (\S+)", text, re.M)[1])
 
-    def test_many_viewers_are_one_subscription_and_hear_four_times_a_second_at_most(self):
+    def test_many_viewers_share_one_subscription_and_get_at_most_four_updates_a_second(self):
         streams = [self.stream() for _ in range(30)]
         for stream in streams:
             self.until(stream)
@@ -120,7 +120,7 @@ class Live(Asking, ClusterCase):
         silence = {"matchers": [{"label": "zone", "op": "==", "value": "x"}], "duration": "1s", "id": "storm"}
         for number in range(40):
             self.answer_to("POST", "/v1/silences", json.dumps({**silence, "comment": str(number)}))
-            harness.pause(0.04)  # the rate of the load
+            harness.pause(0.04)  # limits the rate of the requests
         for stream in streams:
             events = self.until(stream, lambda rows: rows.get("silences", {}).get("storm", {}).get("comment") == "39")
         times = [one.data["now_ms"] for one in events]
@@ -128,15 +128,15 @@ class Live(Asking, ClusterCase):
         self.assertLessEqual(len(times), 4 * (time.monotonic() - began) + 2)
         self.assertLessEqual(self.reads() - before, 4 * (time.monotonic() - began) + 2)
 
-    def test_heartbeats_are_no_changes(self):
+    def test_heartbeats_cause_no_change_events(self):
         stream = self.stream(query="?topics=cluster,masters,nodes,workloads,copies")
         self.until(stream)
         lines = [stream.readline() for _ in range(2)]
-        while lines[-2:] != [b":\n", b"\n"]:  # what an earlier test left may still settle
+        while lines[-2:] != [b":\n", b"\n"]:  # changes from an earlier test may still arrive
             lines.append(stream.readline())
         self.assertEqual(stream.readline(), b":\n")
 
-    def test_every_agent_has_the_history_and_the_logs_of_every_node(self):
+    def test_every_agent_serves_the_history_and_the_logs_of_every_node(self):
         self.run_web(replicas=1, command=["/bin/sh", "-c", "echo one; echo two; exec sleep 60"], port=None,
                      readiness=None, liveness=None, constraints=["node == n5"])
         instance = self.cluster.instances("web")[0]["instance"]
@@ -160,7 +160,7 @@ class Live(Asking, ClusterCase):
                                     ("n5", "?instance=1&lines=many", 400)):
             self.check("GET", "/v1/nodes/{name}/logs", name=name, query=query, status=status)
 
-    def test_a_node_that_hangs_or_is_gone_is_said_to(self):
+    def test_a_node_that_hangs_or_is_gone_is_reported_as_such(self):
         agent = self.cluster.nodes["n5"].agent
         agent.send_signal(signal.SIGSTOP)
         self.addCleanup(agent.send_signal, signal.SIGCONT)
@@ -193,13 +193,13 @@ class Live(Asking, ClusterCase):
                          r"\ANODE .* READY +MOVED .*\nn4 +\+0\.00s .*\n\Z")
         self.assertIn("replaces instance", " ".join(self.cluster.muster("failovers", "n4").stdout.split()))
         self.assertIn("no such failure", self.cluster.muster("failovers", "n99").stdout)
-        self.cluster.start("n4").wait_whole()  # the lost copy leaves the record, and the failover stays
+        self.cluster.start("n4").wait_whole()  # removes the lost instance from the record, but not the failover
         later = self.failover_of("n4", since)
         for step in ("last_heard", "suspected"):  # converted from the monotonic clock at each read
             self.assertAlmostEqual(later.pop(step)["at_ms"], one.pop(step)["at_ms"], delta=2)
         self.assertEqual(later, one)
 
-    def test_that_of_a_coordinator_has_the_election_and_that_of_a_group_its_new_active_member(self):
+    def test_the_failover_of_a_coordinator_shows_the_election_and_a_groups_new_active_member(self):
         leader = self.cluster.coordinator()
         true = ["/bin/true"]
         self.run_web(replicas=None, readiness=None, constraints=["role == master"],
@@ -213,7 +213,7 @@ class Live(Asking, ClusterCase):
         self.assertEqual(one["copies"][0]["node"], self.cluster.workload("web")["active_node"])
 
 
-class Settings(Asking, unittest.TestCase):
+class Settings(ApiClient, unittest.TestCase):
     def agent(self, page, **more):
         self.cluster = harness.Cluster(masters=1, workers=0, **more)
         self.addCleanup(self.cluster.close)
@@ -225,7 +225,7 @@ class Settings(Asking, unittest.TestCase):
         headers = {name.replace("_", "-"): value for name, value in headers.items()}
         return self.answer_to("PUT", "/v1/kv/a", "1", node="n1", headers=headers).status
 
-    def test_off_has_no_page_and_read_lets_none_change_anything(self):
+    def test_mode_off_has_no_web_ui_and_mode_read_refuses_changes_from_a_browser(self):
         for mode, status in (("off", 404), ("read", 200)):
             node = self.agent(f"{{mode: {mode}}}")
             self.cluster.start().wait_whole()
@@ -236,16 +236,16 @@ class Settings(Asking, unittest.TestCase):
             if mode == "off":
                 self.assertIn("switched off", self.cluster.muster("page").stderr)
 
-    def test_with_full_only_its_own_origin_does_and_notifications_link_to_the_url(self):
+    def test_mode_full_accepts_changes_only_from_its_own_origin_and_notifications_link_to_the_url(self):
         with contextlib.closing(Receiver()) as receiver:
             node = self.agent('{mode: full, url: "https://Muster.example.org/prod/"}',
                               receivers=[("hook", receiver.url)])
             self.cluster.start().wait_whole()
             self.cluster.muster("alerts", "test", "hook")
-            told = self.cluster.wait_for(lambda: receiver.requests, "a notification")[0]
-        self.assertEqual(json.loads(told.body)["externalURL"], "https://Muster.example.org/prod")
+            request = self.cluster.wait_for(lambda: receiver.requests, "a notification")[0]
+        self.assertEqual(json.loads(request.body)["externalURL"], "https://Muster.example.org/prod")
         own = f"http://{node.address}:{harness.HTTP}"
-        self.assertEqual(self.change(Origin=own), 200)  # over plain HTTP a browser says no more
+        self.assertEqual(self.change(Origin=own), 200)  # over plain HTTP a browser sends only Origin
         self.assertEqual(self.change(Origin=own, Sec_Fetch_Site="same-origin"), 200)
         self.assertEqual(self.change(Origin="https://muster.example.org"), 200)
         self.assertEqual(self.change(Origin="https://muster.example.org", Host="muster.example.org"), 200)
@@ -256,14 +256,14 @@ class Settings(Asking, unittest.TestCase):
         self.assertEqual(self.change(Sec_Fetch_Site="cross-site"), 403)
         self.assertEqual(self.change(Origin="http://other.example", Host="other.example"), 421)
 
-    def test_what_cannot_work_is_refused_by_name(self):
+    def test_invalid_settings_are_refused_with_the_reason(self):
         for page, said in (("{mode: write}", "write off, read or full"), ("{url: muster.example.org}", "page.url"),
                            ('{url: "https://me:hidden@example.org"}', "without a user")):
-            refused = self.cluster_says(self.agent(page))
+            refused = self.agent_error(self.agent(page))
             self.assertIn(said, refused)
             self.assertNotIn("hidden", refused)
 
-    def cluster_says(self, node):
+    def agent_error(self, node):
         done = self.cluster.muster("agent", "-c", node.config, node=None)
         self.assertNotEqual(done.returncode, 0)
         return done.stderr

@@ -1,4 +1,4 @@
-"""Admins keep their access, and scripts can repeat `init` and `join`."""
+"""Tests that admins cannot lock themselves out, and that scripts can repeat `init` and `join`."""
 import json
 import unittest
 
@@ -12,7 +12,7 @@ class Access(SecuredCase):
     def as_root_on(self, name, *words):
         return self.muster("token", "create", *words, "-c", self.directory / f"{name}.yaml", status=None)
 
-    def test_the_last_admin_token_stays_and_root_on_a_master_makes_another(self):
+    def test_the_last_admin_token_cannot_be_revoked_and_root_on_a_master_can_create_another(self):
         first, = [one["id"] for one in json.loads(self.ask("token", "list", "-o", "json").stdout)["tokens"]
                   if one["role"] == "admin"]
         self.ask("token", "create", "--role", "admin", "--ttl", "1m", status=0)
@@ -22,11 +22,11 @@ class Access(SecuredCase):
         self.assertIn('"who":"root@n2"', (self.directory / "n2/audit.log").read_text())
         self.ask("token", "revoke", first, status=0)
         self.wait(lambda: self.ask("token", "list").returncode != 0, "the first token to be refused")
-        made = self.as_root_on("n1", "--role", "admin")  # beside the revoked admin.token
+        made = self.as_root_on("n1", "--role", "admin")  # works although the admin.token file holds a revoked token
         (self.directory / "n1/identity/admin.token").write_text(made.stdout)
         self.wait(lambda: self.ask("token", "list").returncode == 0, "the new token to work")
 
-    def test_a_join_token_is_made_through_a_worker(self):
+    def test_a_join_token_is_created_through_a_worker(self):
         token = self.directory / "through-worker"
         token.touch(mode=0o600)
         token.write_text(self.wait(lambda: self.ask("token", "create", "--role", "agent", node="n3").stdout, "a token"))
@@ -62,7 +62,7 @@ class MissedRotation(SecuredCase):
 
     def test_join_readmits_a_node_that_does_not_know_the_new_ca(self):
         stale, old = self.token("agent"), self.authorities("n1")
-        self.join("n3", "agent")  # it stays off, and holds up the rotation
+        self.join("n3", "agent")  # n3 is not started, so it blocks the rotation
         self.ask("ca", "rotate", status=0)
         self.ask("revoke", "n3", status=0)
         self.wait(lambda: all(self.authorities(name) != old and self.authorities(name).count("BEGIN") == 1

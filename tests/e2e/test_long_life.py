@@ -1,4 +1,4 @@
-"""A secured cluster lives on after a restore, a recovery, and a long time without power."""
+"""Tests that a secured cluster keeps working after a restore, a recovery and a long power outage."""
 import json
 import os
 import shutil
@@ -15,7 +15,7 @@ SLEEP = {"name": "app", "replicas": 2, "command": ["/bin/sleep", "600"], "stopGr
 
 
 class LongLived(SecuredCase):
-    """Its certificates last 40 s in place of 90 days."""
+    """A secured cluster whose certificates last 40 s instead of 90 days."""
     joining = (("n2", "master"), ("n3", "master"), ("n4", "agent"))
     identity = "  certificate_life: 40s\n"
     asked = "n1"
@@ -29,18 +29,18 @@ class LongLived(SecuredCase):
     @classmethod
     def close(cls):
         for agent in cls.agents.values():
-            agent.send_signal(signal.SIGINT)  # which ends its workloads
+            agent.send_signal(signal.SIGINT)  # SIGINT also stops the agent's instances
         for agent in cls.agents.values():
             harness.wait_for(lambda agent=agent: agent.poll() is not None, "an agent to leave", 60, 0.05)
         super().close()
 
     @classmethod
     def ask(cls, *arguments, node=None, token=None, status=None):
-        """As root on a master, without a token."""
+        """Runs the CLI as root on a master would: with the node's certificate, unless a token is given."""
         identity = cls.directory / cls.asked / "identity"
-        proof = ["--token-file", token] if token else ["--certificate", identity / "node.pem", "--key",
-                                                       identity / "node.key"]
-        return cls.muster("--ca", identity / "ca.pem", *proof, "--address",
+        credentials = ["--token-file", token] if token else ["--certificate", identity / "node.pem", "--key",
+                                                             identity / "node.key"]
+        return cls.muster("--ca", identity / "ca.pem", *credentials, "--address",
                           f"https://{cls.address(node or cls.asked)}:{harness.HTTP}", *arguments, status=status)
 
     @classmethod
@@ -51,7 +51,9 @@ class LongLived(SecuredCase):
         return path
 
     def change(self, *words):
-        """The CLI may read the key and the certificate of its master just as they are renewed."""
+        """Retries a command until it succeeds, because the CLI may read the master's key and certificate just while
+        they are renewed.
+        """
         self.wait(lambda: self.ask(*words).returncode == 0, f"muster {words} to succeed", 30)
 
     def power_off(self, *names):
@@ -63,7 +65,7 @@ class LongLived(SecuredCase):
     def certificate(self, name):
         return (self.directory / name / "identity/node.pem").read_text()
 
-    def ends(self, name):
+    def expires_at(self, name):
         path = str(self.directory / name / "identity/node.pem")
         return ssl.cert_time_to_seconds(ssl._ssl._test_decode_cert(path)["notAfter"])
 
@@ -111,7 +113,7 @@ class LongLived(SecuredCase):
             self.change("revoke", name)
             self.wait(lambda name=name: self.ask("node", "forget", name).returncode == 0, f"{name} to be failed", 60)
 
-    def live_on(self, disaster):
+    def assert_survives(self, disaster):
         receiver = self.enterContext(Receiver())
         (self.directory / "app.yaml").write_text(json.dumps(SLEEP))
         (self.directory / "alerts.yaml").write_text(json.dumps({
@@ -140,7 +142,7 @@ class LongLived(SecuredCase):
 
         def findings():
             found = json.loads(self.ask("doctor", "-o", "json").stdout)["findings"]
-            if others := [one for one in found if one["kind"] != "disk"]:  # that is this machine's
+            if others := [one for one in found if one["kind"] != "disk"]:  # disk findings concern the test machine
                 raise harness.Failure(str(others))
             return True
         self.wait(findings, "doctor to be silent", 60)
@@ -148,17 +150,17 @@ class LongLived(SecuredCase):
 
 
 class Restored(LongLived):
-    def test_it_lives_on(self):
-        self.live_on(lambda snapshot: self.restore(snapshot, "n2", "n1", "n3"))
+    def test_the_cluster_keeps_working(self):
+        self.assert_survives(lambda snapshot: self.restore(snapshot, "n2", "n1", "n3"))
 
 
 class Recovered(LongLived):
-    def test_it_lives_on(self):
+    def test_the_cluster_keeps_working(self):
         def recover(_):
             self.power_off("n1", "n2", "n3")
             self.muster("recover", "--from-surviving-master", "--yes", "-c", self.directory / "n2.yaml")
             self.begin_again("n2")
-        self.live_on(recover)
+        self.assert_survives(recover)
 
 
 class RevokedAfterRestore(LongLived):
@@ -167,7 +169,7 @@ class RevokedAfterRestore(LongLived):
     def test_a_certificate_that_the_masters_never_saw_is_refused_too(self):
         snapshot = self.save("first.snap")
         self.wait_renewed("n2")
-        self.add("n3", "agent")  # the snapshot does not have it at all
+        self.add("n3", "agent")  # n3 is not in the snapshot at all
         self.power_off("n2", "n3")
         self.restore(snapshot, "n1")
         for name in ("n2", "n3"):
@@ -180,11 +182,11 @@ class RevokedAfterRestore(LongLived):
 class RevokedWhileOff(LongLived):
     joining = (("n2", "master"), ("n3", "master"))
 
-    def test_a_master_cannot_sign_its_way_back(self):
+    def test_a_revoked_master_cannot_regain_access_by_signing_its_own_certificate(self):
         self.power_off("n3")
         self.change("masters", "remove", "n3")
         self.change("revoke", "n3")
-        self.wait(lambda: time.time() > self.ends("n3"), "its certificate to expire", 60)
+        self.wait(lambda: time.time() > self.expires_at("n3"), "its certificate to expire", 60)
         self.start("n3")
         self.wait(lambda: "signed itself" in self.log("n3"), "n3 to renew its certificate")
         self.power_off("n3")
@@ -195,13 +197,13 @@ class RevokedWhileOff(LongLived):
 
 
 class SwitchedOff(LongLived):
-    def test_masters_come_back_and_a_worker_is_named_and_readmitted(self):
+    def test_masters_come_back_and_an_expired_worker_is_reported_and_readmitted(self):
         self.change("ca", "rotate")  # so that n1 has a short certificate too
-        self.wait(lambda: self.ends("n1") < time.time() + 60 and
+        self.wait(lambda: self.expires_at("n1") < time.time() + 60 and
                   all(self.authorities(name).count("BEGIN") == 1 for name in self.agents), "the rotation", 60)
         names = list(self.agents)
         self.power_off(*names)
-        self.wait(lambda: time.time() > max(map(self.ends, names)), "all certificates to expire", 60)
+        self.wait(lambda: time.time() > max(map(self.expires_at, names)), "all certificates to expire", 60)
         for name in names:
             self.start(name)
         self.change("kv", "put", "again", "yes")
@@ -226,9 +228,9 @@ class Overdue(LongLived):
     joining = (("n2", "agent"),)
 
     def test_a_renewal_that_fails_alerts_before_the_node_drops_out(self):
-        os.mkdir(self.directory / "n2/identity/node.key.next")  # where its new key would be written
+        os.mkdir(self.directory / "n2/identity/node.key.next")  # blocks the path of the node's new key
         self.wait(lambda: "NodeRenewalOverdue" in self.ask("alerts").stdout, "the alert", 60)
-        self.assertLess(time.time(), self.ends("n2"))
+        self.assertLess(time.time(), self.expires_at("n2"))
 
 
 if __name__ == "__main__":

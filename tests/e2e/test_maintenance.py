@@ -1,4 +1,4 @@
-"""Can an operator take a node or a workload out of the coordinator's hands, and ask before what that would do?"""
+"""Tests cordon, drain, unmanage and group switch, and the predictions of `muster plan`."""
 import json
 import os
 import signal
@@ -63,33 +63,33 @@ class OperatorCase(ClusterCase):
 
 
 class Maintenance(OperatorCase):
-    def test_a_drain_has_the_replacement_ready_first_and_an_exclusive_copy_ended_first(self):
+    def test_a_drain_starts_a_replacement_first_but_stops_an_exclusive_instance_first(self):
         self.apply("web", replicas=1, constraints=ON_WORKERS)
         node = self.node_of("web")
         other = self.other_worker(node)
         self.maintain("cordon", other)
         marks = self.cluster.directory / "marks"
-        # Slow to end: a drain is over when its processes are, and not when they were told to.
+        # The program exits slowly. A drain is complete when the processes have exited, not when they were signalled.
         self.sleeper("only", exclusive=True, lease="6s", command=["/bin/sh", "-c", f"""
             trap 'sleep 0.7; echo end >> {marks}; exit' TERM; echo begin >> {marks}; while :; do sleep 0.05; done"""])
         self.assertEqual(self.node_of("only"), node)
         self.assertRegex(self.muster("workloads", "only"), rf"{node} +ready .* exclusive ")
         self.muster("node", "uncordon", other)
-        foreseen = self.plan("--drain", node, node=other)
-        self.assertCountEqual(self.steps(foreseen, "place", "stop"), [
+        predicted = self.plan("--drain", node, node=other)
+        self.assertCountEqual(self.steps(predicted, "place", "stop"), [
             ("place", "web", other), ("stop", "web", node), ("place", "only", other), ("stop", "only", node)])
         self.assertEqual(self.cluster.node_records()[node]["maintenance"], "none")
         with harness.Sampler(self.cluster, "web") as seen:
-            said = self.maintain("drain", node, "--deadline", "5m", "--wait", node=other)
+            output = self.maintain("drain", node, "--deadline", "5m", "--wait", node=other)
             self.assertEqual(self.cluster.processes(node=node), [])
-        self.assertIn(f"{node} is drained", said)
+        self.assertIn(f"{node} is drained", output)
         self.assertEqual(seen.fewest_ready(), 1)
         self.assertEqual((self.node_of("web"), self.node_of("only")), (other, other))
         self.wait(lambda: marks.read_text().split() == ["begin", "end", "begin"], "one after the other")
         self.assertRegex(self.muster("nodes"), rf"\n{node} .* draining by 2")
         self.assertIn(f'muster_node_maintenance{{member="{node}",mode="draining"}} 1', self.metrics())
 
-    def test_a_coordinator_that_is_drained_hands_over_and_nobody_is_told(self):
+    def test_a_coordinator_that_is_drained_hands_over_without_a_notification(self):
         leader, since = self.cluster.coordinator(), time.time()
         self.assertTrue(self.plan("--drain", leader)["new_coordinator"])
         self.maintain("drain", leader, "--wait", node="n4")
@@ -99,19 +99,19 @@ class Maintenance(OperatorCase):
         self.assertEqual({one["silenced_by"] for one in about}, {"maintenance"})
         self.assertEqual(self.receiver.alerts("CoordinatorChanged", "firing", since, **{"from": leader, "to": new}), [])
 
-    def test_a_master_that_has_not_applied_the_drain_yet_does_not_call_it_off(self):
-        for _ in range(3):  # it mostly has not while the coordinator hands over
+    def test_a_master_that_has_not_applied_the_drain_yet_does_not_report_it_as_cancelled(self):
+        for _ in range(3):  # usually the other master has not applied it yet while the coordinator hands over
             leader = self.wait(self.cluster.coordinator, "a coordinator")
             other = next(node.name for node in self.cluster.masters() if node.name != leader)
             self.maintain("drain", leader, "--wait", node=other)
             self.muster("node", "uncordon", leader)
             self.cluster.wait_whole()
 
-    def test_the_last_node_that_can_take_something_keeps_it_until_the_deadline(self):
+    def test_the_only_node_that_can_run_an_instance_keeps_it_until_the_drain_deadline(self):
         self.sleeper("bound", constraints=["node == n4"])
         (process,) = self.cluster.processes("bound")
-        foreseen = self.plan("--drain", "n4", "--deadline", "5m")
-        self.assertEqual([(one["action"], round(one["at_seconds"])) for one in foreseen["steps"]], [("stop", 300)])
+        predicted = self.plan("--drain", "n4", "--deadline", "5m")
+        self.assertEqual([(one["action"], round(one["at_seconds"])) for one in predicted["steps"]], [("stop", 300)])
         self.assertIn("bound would not fit: n5: ", self.muster("plan", "--drain", "n4"))
         waiting = subprocess.Popen(
             [self.cluster.binary, "--address", f"{self.cluster.nodes['n1'].address}:{harness.HTTP}", "node", "drain",
@@ -119,14 +119,14 @@ class Maintenance(OperatorCase):
         self.addCleanup(waiting.kill)
         self.wait(lambda: self.cluster.workload("bound")["unplaceable"], "bound to find no other node")
         self.muster("node", "uncordon", "n4")
-        self.assertIn("called off", waiting.communicate(timeout=20 * harness.SCALE)[1])
+        self.assertIn("was cancelled", waiting.communicate(timeout=20 * harness.SCALE)[1])
         self.assertEqual(waiting.returncode, 1)
         self.assertEqual(self.cluster.processes("bound"), [process])
         began = time.monotonic()
-        said = self.maintain("drain", "n4", "--deadline", "1500ms", "--wait", status=1)
+        output = self.maintain("drain", "n4", "--deadline", "1500ms", "--wait", status=1)
         self.assertGreater(time.monotonic() - began, 1.5)
-        self.assertIn("bound is still on n4", said)
-        self.assertIn("not all work of n4 is ready elsewhere", said)
+        self.assertIn("bound is still on n4", output)
+        self.assertIn("not all work of n4 is ready elsewhere", output)
         self.assertEqual(self.cluster.processes("bound"), [])
         self.muster("node", "uncordon", "n4")
         self.wait(lambda: self.cluster.settled("bound"), "bound to run again")
@@ -134,8 +134,8 @@ class Maintenance(OperatorCase):
     def test_a_drain_succeeds_with_a_note_if_only_a_standby_has_no_other_node(self):
         self.sleeper("db", replicas=None, lease="6s", constraints=["node != n1", "node != n2"],
                      group={"standbys": 2, "promote": ["/bin/true"], "demote": ["/bin/true"]})
-        said = self.maintain("drain", self.cluster.workload("db")["active_node"], "--wait")
-        self.assertRegex(said, r"(?s)is drained.*note: db")
+        output = self.maintain("drain", self.cluster.workload("db")["active_node"], "--wait")
+        self.assertRegex(output, r"(?s)is drained.*note: db")
         self.assertEqual(self.cluster.workload("db")["ready"], 2)
 
     def test_a_failed_node_is_not_drained_while_its_work_runs_nowhere(self):
@@ -144,7 +144,7 @@ class Maintenance(OperatorCase):
         self.wait(lambda: self.cluster.workload("db")["unplaceable"], "db to find no node")
         self.assertIn("db cannot be placed", self.maintain("drain", "n4", "--wait", status=1))
 
-    def test_a_cordon_keeps_what_runs_outlasts_a_death_and_mutes_its_alert(self):
+    def test_a_cordon_keeps_running_instances_survives_a_node_failure_and_silences_its_alert(self):
         self.sleeper("old", constraints=["node == n4"])
         (process,) = self.cluster.processes("old")
         self.assertIn("nothing new is placed there", self.maintain("cordon", "n4"))
@@ -161,7 +161,7 @@ class Maintenance(OperatorCase):
         self.assertEqual(self.cluster.node_records()["n4"]["maintenance"], "cordoned")
         self.assertEqual(self.cluster.processes("old"), [])
 
-    def test_what_is_unmanaged_is_neither_probed_restarted_nor_moved(self):
+    def test_unmanaged_workloads_are_not_probed_restarted_or_moved(self):
         well, asked = self.cluster.directory / "well", self.cluster.directory / "asked"
         well.touch()
         self.sleeper("db", liveness={"exec": {"command": ["/bin/sh", "-c", f"echo >> {asked}; test -e {well}"]},
@@ -184,14 +184,14 @@ class Maintenance(OperatorCase):
         self.assertEqual(self.cluster.processes("db"), [process])
         self.muster("node", "uncordon", process.node)
         os.kill(process.pid, signal.SIGKILL)
-        time.sleep(0.7)  # its back-off, three times
+        time.sleep(0.7)  # three times the instance's backoff
         self.assertEqual(self.cluster.processes("db"), [])
         well.touch()
         self.muster("manage", "db")
         self.wait(lambda: self.cluster.settled("db"), "db to run again")
         self.assertFalse(left_alone())
 
-    def test_a_change_of_what_is_unmanaged_says_what_it_waits_for(self):
+    def test_a_change_to_an_unmanaged_workload_reports_what_it_waits_for(self):
         self.sleeper("db")
         self.muster("unmanage", "db")
         self.assertIn("`muster manage db`", self.muster("restart", "db"))
@@ -199,7 +199,7 @@ class Maintenance(OperatorCase):
         file.write_text(file.read_text().replace("600", "601"))
         self.assertIn("`muster manage db`", self.muster("apply", "-f", file))
 
-    def test_a_group_is_switched_and_its_failover_is_told_until_it_is_acknowledged(self):
+    def test_a_group_switch_fires_no_alert_and_a_failover_alerts_until_it_is_acknowledged(self):
         self.assertIn("active on ", self.group("db"))
         first = self.cluster.workload("db")["active_node"]
         second = self.other_worker(first)
@@ -210,9 +210,9 @@ class Maintenance(OperatorCase):
         self.assertIn(f"{second}(active)", self.muster("workloads"))
         self.assertRegex(self.muster("workloads", "db"), rf"{first} +ready .* standby ")
         self.assertEqual(self.alerts("GroupFailedOver"), [])
-        foreseen = self.plan("--node-fails", second)
-        self.assertEqual(self.steps(foreseen, "activate"), [("activate", "db", first)])
-        self.assertEqual([one["ready_seconds"] for one in foreseen["steps"] if one["action"] == "activate"], [6.1])
+        predicted = self.plan("--node-fails", second)
+        self.assertEqual(self.steps(predicted, "activate"), [("activate", "db", first)])
+        self.assertEqual([one["ready_seconds"] for one in predicted["steps"] if one["action"] == "activate"], [6.1])
         since = time.time()
         os.kill(self.cluster.processes("db", second)[0].pid, signal.SIGKILL)
         self.wait(lambda: self.receiver.alerts("GroupFailedOver", "firing", since, workload="db"), "the alert")
@@ -221,7 +221,7 @@ class Maintenance(OperatorCase):
         self.wait(lambda: self.receiver.alerts("GroupFailedOver", "resolved", since, workload="db"), "its end")
         self.assertEqual(self.cluster.workload("db")["setbacks"], [])
 
-    def test_what_is_wrong_is_refused_and_changes_nothing(self):
+    def test_wrong_commands_are_refused_and_change_nothing(self):
         self.sleeper("plain")
         last = self.cluster.last_event()
         for words, status, why in (
@@ -240,7 +240,7 @@ class Maintenance(OperatorCase):
 
 
 class WhatIf(OperatorCase):
-    def test_what_is_foreseen_of_a_death_is_what_happens(self):
+    def test_the_plan_for_a_node_failure_matches_what_happens(self):
         self.apply("web", replicas=3)
         node = self.worker_with()
         self.sleeper("bound", constraints=[f"node == {node}"])
@@ -269,9 +269,9 @@ class WhatIf(OperatorCase):
         self.assertIn(f"instance {placed['instance']} of web on {placed['node']} placed: {placed['reason']}",
                       event["text"])
         self.wait(lambda: self.cluster.workload("bound")["unplaceable"] == plans[0]["unplaceable"][0]["reasons"],
-                  "the reasons that were foreseen")
+                  "the reasons that were predicted")
 
-    def test_a_file_is_rolled_out_on_paper_and_what_would_not_fit_is_named(self):
+    def test_a_plan_for_a_file_shows_the_rollout_and_the_workloads_that_would_not_fit(self):
         self.apply("web", replicas=2)
         file = self.cluster.directory / "change.yaml"
         file.write_text(self.cluster.spec("web", replicas=2, env={"NEW": "100% & more"}) + "---\n" +
@@ -279,14 +279,14 @@ class WhatIf(OperatorCase):
                             "tcpSocket": {}, "initialDelaySeconds": 30, "periodSeconds": 2}) + "---\n" +
                         self.cluster.spec("huge", replicas=1, port=None, readiness=None, liveness=None,
                                           resources={"memory": "900GiB"}))
-        foreseen = self.plan("--apply", file, node="n5")
-        self.assertEqual([action for action, name, _ in self.steps(foreseen, "place", "stop") if name == "web"],
+        predicted = self.plan("--apply", file, node="n5")
+        self.assertEqual([action for action, name, _ in self.steps(predicted, "place", "stop") if name == "web"],
                          ["place", "stop", "place", "stop"])  # the canary first
-        self.assertEqual([(one["ready_seconds"], one["timed_by"]) for one in foreseen["steps"]
+        self.assertEqual([(one["ready_seconds"], one["timed_by"]) for one in predicted["steps"]
                           if one["workload"] == "slow"], [(32, "probes")])
-        said = self.muster("plan", "--apply", file)
-        self.assertRegex(said, r"huge would not fit: n1: .*memory")
-        self.assertIn("32.0s*", said)
+        output = self.muster("plan", "--apply", file)
+        self.assertRegex(output, r"huge would not fit: n1: .*memory")
+        self.assertIn("32.0s*", output)
         self.assertEqual({name: one["revision"] for name, one in self.cluster.workloads().items()}, {"web": 1})
         file.write_text("---\n".join(self.cluster.spec(f"w{number}", replicas=1000) for number in range(11)))
         self.assertIn("10000 instances at most", self.muster("plan", "--apply", file, status=1))

@@ -1,4 +1,4 @@
-"""A release is one step: several files, pruning, shared blocks, and the secrets that a revision gets."""
+"""Tests applying a release in one step: several files, pruning, shared blocks, and the secrets that a revision gets."""
 import json
 import socket
 import ssl
@@ -20,7 +20,7 @@ class Manifests(SharedCase):
     def names(self):
         return sorted(one["name"] for one in self.cluster.get("/v1/workloads")["workloads"])
 
-    def test_one_bad_document_refuses_all_files_and_is_located(self):
+    def test_one_bad_document_refuses_all_files_and_the_error_has_its_position(self):
         self.write("stack/a.yaml", routed("a", "one.example"))
         for second, problem in ((routed("b", "one.example"), r"b\.yaml:1:1: .*one\.example"),
                                 (routed("b", "two.example") + "replica: 2\n", r"b\.yaml:7:1: replica"),
@@ -31,7 +31,7 @@ class Manifests(SharedCase):
             self.assertRegex(done.stderr, problem)
             self.assertEqual(self.names(), [])
 
-    def test_prune_deletes_only_what_has_the_label_and_left_the_files(self):
+    def test_prune_deletes_only_labelled_objects_that_are_missing_from_the_files(self):
         check = self.write("check.yaml", "kind: Check\nname: root\nfile: {path: /}\nlabels: {stack: shop}\n")
         self.muster("apply", "-f", self.write("old.yaml", routed("old", "one.example")), "-f", check,
                     "-f", self.write("blog.yaml", routed("blog", "blog.example", "blog")))
@@ -44,9 +44,9 @@ class Manifests(SharedCase):
         shown = self.muster("apply", "-f", new, *prune, "--dry-run")
         self.assertRegex(shown, r"(?s)\bold\b.*\broot\b")
         self.assertNotIn("blog", shown)
-        foreseen = harness.request(self.cluster.nodes["n1"].address, "POST", "/v1/plan?prune=stack%3Dshop",
-                                   new.read_text())
-        self.assertEqual(foreseen.status, 200, foreseen.body)
+        plan = harness.request(self.cluster.nodes["n1"].address, "POST", "/v1/plan?prune=stack%3Dshop",
+                               new.read_text())
+        self.assertEqual(plan.status, 200, plan.body)
         self.assertEqual(self.names(), ["blog", "old"])
         self.muster("apply", "-f", new, *prune)
         self.wait(lambda: self.names() == ["blog", "new"], "old to be gone")
@@ -93,7 +93,7 @@ class Manifests(SharedCase):
         wait_running("1", "n3w-pass")
         self.assertNotIn("n3w-pass", self.muster("workloads", "app", "-o", "json"))
 
-    def test_a_failed_migration_holds_the_release_but_not_a_rollback(self):
+    def test_a_failed_migration_blocks_the_release_but_not_a_rollback(self):
         def release(migration, status):
             app = {"name": "app", "command": ["/bin/sleep", "600"], "after": ["migrate"], "update": harness.AT_ONCE,
                    "env": {"RELEASE": migration, "PASSWORD": {"secret": "db"}}}

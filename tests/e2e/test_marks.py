@@ -1,4 +1,6 @@
-"""Do copies follow what admins say of nodes, and do nodes and masters come and go without a loss?"""
+"""Tests that placement follows node labels and taints, and that nodes and masters are added and removed without
+loss.
+"""
 import json
 import signal
 import unittest
@@ -6,13 +8,13 @@ import unittest
 import cluster as harness
 import test_traffic
 from services import backend, wait_listed
-from steered import IDLE, ON_WORKERS, QUICK, ClassCase, Course, Steering, version
+from steered import IDLE, ON_WORKERS, QUICK, ClassCase, InstanceHistory, Steering, version
 from test_secured import SecuredCase
 
 LABELS, TAINTS = "/v1/nodes/{name}/labels", "/v1/nodes/{name}/taints"
 
 
-class Marking(Steering):
+class NodeHelpers(Steering):
     def node(self, name):
         return next(one for one in self.read("/v1/nodes")["nodes"] if one["name"] == name)
 
@@ -27,7 +29,7 @@ class Marking(Steering):
         return [(one["action"], one["workload"], one["node"]) for one in plan["steps"]]
 
 
-class Marks(Marking, ClassCase):
+class LabelsAndTaints(NodeHelpers, ClassCase):
     def tearDown(self):
         self.doCleanups()
         for name, node in self.cluster.node_records().items():
@@ -37,7 +39,7 @@ class Marks(Marking, ClassCase):
                 self.muster("node", "label", name, "role=worker", "disk-")
                 self.muster("node", "uncordon", name)
 
-    def test_labels_win_over_the_file_and_outlast_a_restart_and_copies_follow_them(self):
+    def test_labels_override_the_config_file_survive_a_restart_and_move_instances(self):
         self.muster("node", "label", "n2", "disk=ssd", "role-")
         self.assertIn("label disk=ssd, no label role", self.kinds(self.since, "node-changed")[0])
         self.cluster.stop("n2")
@@ -51,7 +53,7 @@ class Marks(Marking, ClassCase):
         self.assertEqual(self.steps(self.read("/v1/plan", "?node=n2&label[]=disk%3Dhdd")), moves)
         self.assertRegex(self.muster("node", "label", "n2", "disk-", "--dry-run"), "web.*n3")
         self.assertEqual((self.node("n2")["labels"], self.nodes_of()), ({"disk": "ssd"}, ["n2"]))
-        with Course(self.cluster) as course:
+        with InstanceHistory(self.cluster) as course:
             self.muster("node", "label", "n2", "disk=hdd")
             self.run_on("n3")
         self.assertEqual(course.fewest_ready(), 1)
@@ -59,7 +61,7 @@ class Marks(Marking, ClassCase):
         self.wait_alert("WorkloadUnplaceable", "web")
         self.assertEqual(self.nodes_of(), ["n3"])
 
-    def test_taints_keep_off_and_move_what_does_not_tolerate_them(self):
+    def test_taints_repel_and_evict_instances_that_do_not_tolerate_them(self):
         self.place(self.idle("before", 2))
         self.muster("node", "taint", "n2", "gpu=yes:NoSchedule")
         self.assertRegex(self.muster("nodes"), r"(?m)^n2 .* gpu=yes:NoSchedule")
@@ -83,7 +85,7 @@ class Marks(Marking, ClassCase):
         self.muster("scale", "after", 3)
         self.run_on("n2", "n3", "n3", name="after")
 
-    def test_what_is_no_label_taint_or_successor_is_refused(self):
+    def test_wrong_labels_taints_and_successors_are_refused(self):
         for words, status, said in ((("node", "label", "n2", "disk"), 1, "KEY=VALUE"),
                                     (("node", "label", "n2", "zone=b"), 1, "take another key"),
                                     (("node", "label", "n9", "a=b"), 3, "n9"),
@@ -99,7 +101,7 @@ class Marks(Marking, ClassCase):
         self.refused(self.idle(tolerations=["gpu=yes:Never"]), "tolerations[0]")
         self.assertEqual(self.kinds(self.since, "node-changed"), [])
 
-    def test_a_successor_gets_labels_taints_and_copies(self):
+    def test_a_successor_gets_labels_taints_and_instances(self):
         self.muster("node", "label", "n2", "disk=ssd")
         self.muster("node", "taint", "n2", "gpu=yes:NoSchedule")
         self.place(self.idle(replicas=2, constraints=["disk == ssd"], tolerations=["gpu"]))
@@ -109,48 +111,48 @@ class Marks(Marking, ClassCase):
                          ("ssd", ["gpu=yes:NoSchedule"], "draining"))
 
     def crowd(self, **keys):
-        """Four copies on n2, and none on n3."""
+        """Places four instances on n2 and none on n3."""
         self.muster("node", "cordon", "n3")
         self.place(version(self.cluster, 1, replicas=4, constraints=ON_WORKERS, **keys))
         self.muster("node", "uncordon", "n3")
 
-    def test_a_rebalance_moves_one_copy_at_a_time_and_a_second_none(self):
+    def test_a_rebalance_moves_one_instance_at_a_time_and_a_second_rebalance_moves_none(self):
         self.crowd()
         moves = [("place", "web", "n3"), ("stop", "web", "n2")] * 2
         self.assertEqual(self.steps(self.read("/v1/plan", "?rebalance")), moves)
         self.assertRegex(self.muster("rebalance", "--dry-run"), "web.*n3")
         self.assertEqual(self.nodes_of(), ["n2"] * 4)
-        with Course(self.cluster) as course:
+        with InstanceHistory(self.cluster) as course:
             self.assertIn("after 2 moves", self.muster("rebalance", "--wait"))
         self.assertEqual((max(course.counts()), course.fewest_ready()), (5, 4))
         self.assertEqual(self.nodes_of(), ["n2", "n2", "n3", "n3"])
         self.assertIn("after 0 moves", self.muster("rebalance", "--wait"))
 
-    def test_a_rebalance_is_stopped(self):
+    def test_a_rebalance_can_be_stopped(self):
         self.crowd(readiness={"exec": {"command": ["/bin/sh", "-c", '[ "$MUSTER_NODE" = n2 ]']}, "periodSeconds": 0.1})
         for stop in (lambda: self.muster("rebalance", "--stop"), lambda: self.check("DELETE", "/v1/rebalance")):
             self.check("POST", "/v1/rebalance")
             self.wait(lambda: "n3" in self.nodes_of(), "a replacement, which is never ready")
             self.assertTrue(self.read("/v1/rebalance", "?stale")["under_way"])
             stop()
-            told = self.read("/v1/rebalance")
-            self.assertEqual((told["under_way"], "it was stopped" in told["last"]), (False, True))
+            status = self.read("/v1/rebalance")
+            self.assertEqual((status["under_way"], "it was stopped" in status["last"]), (False, True))
             self.run_on(*["n2"] * 4)
 
 
-class ComingAndGoing(Marking, unittest.TestCase):
+class NodeRemoval(NodeHelpers, unittest.TestCase):
     def begin(self, masters, workers):
         self.prepare()
         self.cluster = self.enterContext(harness.Cluster(masters, workers, label="marks"))
         self.cluster.start().wait_whole()
 
-    def test_a_node_is_drained_leaves_and_is_forgotten_and_a_dead_one_at_once(self):
+    def test_a_removed_node_is_drained_before_it_is_forgotten_unless_it_is_dead(self):
         self.begin(1, 3)
         self.place(self.idle(replicas=3))
         self.place(self.idle("stuck", constraints=["node == n3"]))
         leaving = self.cluster.nodes["n2"]
         leaving.wanted = False
-        with Course(self.cluster) as course:
+        with InstanceHistory(self.cluster) as course:
             self.assertIn("n2 is removed", self.muster("node", "remove", "n2", "--deadline", "1m", "--wait"))
         self.assertEqual((leaving.agent.wait(10 * harness.SCALE), self.cluster.processes(node="n2")), (0, []))
         self.assertEqual(course.fewest_ready(), 3)
@@ -170,11 +172,11 @@ class ComingAndGoing(Marking, unittest.TestCase):
         self.assertEqual((sorted(self.cluster.node_records()), self.nodes_of("stuck")), (["n1", "n2"], []))
 
     def masters(self):
-        """Whether it votes, of each."""
+        """Returns a dict from each master's name to whether that master votes."""
         listed = self.cluster.get("/v1/masters", self.cluster.coordinator())["masters"]
         return {one["name"]: one["role"] != "joining" for one in listed}
 
-    def test_a_spare_has_the_log_before_a_master_that_has_failed_is_removed(self):
+    def test_a_spare_master_has_the_log_before_a_failed_master_is_removed(self):
         self.begin(3, 1)
         self.muster("masters", "keep", 3, "--after", "2s")
         spare = self.cluster.nodes["n4"]
@@ -217,10 +219,10 @@ class Secured(SecuredCase):
         self.assertIn(("node-revoked", "node/n3"), [(one["kind"], one["subject"]) for one in self.events()])
         before = len(self.log("n3"))
         self.start("n3")
-        self.wait(lambda: "revoked" in self.log("n3")[before:], "n3 to be told why it is not let in")
+        self.wait(lambda: "revoked" in self.log("n3")[before:], "n3 to log why it is refused")
         self.assertEqual(self.nodes(), ["n1", "n2"])
 
-    def test_operators_steer_workloads_and_nodes_are_for_admins(self):
+    def test_operators_manage_workloads_and_only_admins_manage_nodes(self):
         operator, viewer = self.token("operator"), self.token("viewer")
         for words in (("node", "label", "n2", "a=b"), ("node", "taint", "n2", "a:NoSchedule"), ("node", "remove", "n2"),
                       ("node", "replace", "n2", "n1"), ("rebalance",), ("rebalance", "--stop"), ("masters", "keep", 3)):
@@ -247,7 +249,7 @@ class UnderLoad(test_traffic.Case):
         done = self.lan.muster(*words, timeout=40)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_a_node_is_replaced_and_a_change_goes_out_without_a_failed_request(self):
+    def test_a_node_is_replaced_and_a_change_is_rolled_out_without_a_failed_request(self):
         keys = {"port": "auto", "constraints": ["disk == ssd"], "update": QUICK}
         self.muster("node", "label", "n4", "disk=ssd")
         self.place(**keys)
@@ -270,7 +272,7 @@ class SecuredMasters(SecuredCase):
 
     def test_a_master_can_be_revoked_as_soon_as_it_is_removed_and_no_sooner(self):
         self.assertIn("is a master", self.ask("revoke", "n3", status=1).stderr)
-        self.agents["n3"].send_signal(signal.SIGSTOP)  # registered still: its record stays for a while
+        self.agents["n3"].send_signal(signal.SIGSTOP)  # n3 is still registered, so its record stays for a while
         self.addCleanup(self.agents["n3"].send_signal, signal.SIGCONT)
         self.ask("masters", "remove", "n3", status=0)
         self.ask("revoke", "n3", status=0)
@@ -280,7 +282,7 @@ class SecuredMasters(SecuredCase):
 class RemovedMasters(SecuredCase):
     joining = (("n2", "master"), ("n3", "master"))
 
-    def test_the_last_one_to_get_a_vote_and_the_coordinator_learn_of_it_and_can_go_for_good(self):
+    def test_the_newest_voter_and_the_coordinator_learn_that_they_are_no_longer_masters(self):
         for name in ("n3", "n1"):
             self.ask("masters", "remove", name, status=0)
             self.wait(lambda: "is no master any more" in (self.directory / f"{name}.log").read_text(),

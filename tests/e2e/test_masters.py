@@ -66,7 +66,7 @@ class Masters(unittest.TestCase):
         self.kill("n2", "n3")
         self.lose_log("n3")
         self.start("n1", "n3")
-        cluster.wait_for(lambda: "only a coordinator can tell" in self.log("n3"),
+        cluster.wait_for(lambda: "only a coordinator can determine" in self.log("n3"),
                          "n3 to say that it waits", 15)
         self.assertIsNone(self.read("n1", "acknowledged"))
         self.assertEqual(self.roles(), {}, "n1 and n3 must elect nobody")

@@ -1,4 +1,6 @@
-"""Are masters found on their link, and believed only as far as they prove it? With Avahi on a Lan, as root."""
+"""Tests that nodes discover masters by mDNS, and trust an announced master only after it has proved its identity.
+Runs with Avahi on a Lan, as root.
+"""
 import concurrent.futures
 import contextlib
 import json
@@ -14,12 +16,12 @@ from services import parts, running, within
 DAEMONS = """hostname {name}; mkdir -p /run/dbus /run/avahi-daemon
 mount -t tmpfs none /run/dbus; mount -t tmpfs none /run/avahi-daemon
 dbus-daemon --system --fork --nopidfile; exec /usr/sbin/avahi-daemon --no-rlimits --no-chroot"""
-WITHOUT = 'for program in /usr/sbin/haproxy /usr/sbin/nft; do mount --bind /dev/null $program; done; exec "$@"'
+HIDE_PROGRAMS = 'for program in /usr/sbin/haproxy /usr/sbin/nft; do mount --bind /dev/null $program; done; exec "$@"'
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Announced(unittest.TestCase):
-    """Hosts a and b, each with a system bus and an Avahi of its own; a is the master of a secured cluster."""
+    """Hosts a and b each have their own system bus and Avahi. Host a is the master of a secured cluster."""
 
     def setUp(self):
         self.stack = contextlib.ExitStack()
@@ -94,7 +96,7 @@ class Announced(unittest.TestCase):
                            for one in json.loads(self.ask("a", "nodes", "-o", "json"))["nodes"]]
                   == [("a", "alive"), ("b", "alive")], "b to be taken in")
 
-    def test_who_hangs_up_on_a_join_is_named(self):
+    def test_join_reports_a_server_that_closes_the_connection(self):
         self.on("a", self.lan.binary, "init", "--cluster", "prod", *self.place("a"))
         self.start("a")
         token = self.wait(lambda: json.loads(self.ask("a", "token", "create", "--role", "agent", "-o", "json")),
@@ -104,18 +106,18 @@ class Announced(unittest.TestCase):
         rude.settimeout(30)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for _ in range(10):
-                said = pool.submit(self.on, "b", self.lan.binary, "join", self.lan.hosts["b"].address + ":7948",
-                                   "--token", token["token"], *self.place("b"), status=None)
+                output = pool.submit(self.on, "b", self.lan.binary, "join", self.lan.hosts["b"].address + ":7948",
+                                     "--token", token["token"], *self.place("b"), status=None)
                 rude.accept()[0].close()
-                self.assertIn("no TLS handshake with", said.result())
+                self.assertIn("no TLS handshake with", output.result())
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Missing(unittest.TestCase):
-    def test_a_part_whose_program_is_missing_is_off_and_status_says_so(self):
+    def test_a_feature_whose_program_is_missing_is_off_and_status_reports_it(self):
         class Bare(lan.Lan):
             def command(self, node):
-                return ["unshare", "--mount", "sh", "-ec", WITHOUT, "sh", *super().command(node)]
+                return ["unshare", "--mount", "sh", "-ec", HIDE_PROGRAMS, "sh", *super().command(node)]
 
             def environment(self):
                 return {**super().environment(), "DBUS_SYSTEM_BUS_ADDRESS": f"unix:path={self.directory}/none"}

@@ -1,4 +1,4 @@
-"""Partial failure, dependencies, the pings of jobs, planned downtime and the public status page."""
+"""Tests checks: partial failure, dependencies, pings from jobs, planned downtime and the public status page."""
 import datetime
 import http.client
 import itertools
@@ -16,7 +16,7 @@ QUICK = {"periodSeconds": 0.1, "timeoutSeconds": 10}
 
 
 class Monitoring(Checking, unittest.TestCase):
-    """Three masters, and n4, which serves the status page."""
+    """Three masters, and the worker n4, which serves the status page."""
 
     @classmethod
     def setUpClass(cls):
@@ -37,7 +37,7 @@ class Monitoring(Checking, unittest.TestCase):
         self.addCleanup(self.cluster.restore)
 
     def flag_check(self, name, **keys):
-        """It passes while its file exists."""
+        """Applies a check that passes while a file exists. Returns that file."""
         flag = self.write(f"{name}.flag", "")
         self.apply_checks({name: {"file": {"path": str(flag)}, "constraints": ["node == n2"], **QUICK, **keys}},
                           "--wait")
@@ -156,7 +156,7 @@ class Monitoring(Checking, unittest.TestCase):
         self.assertLess(time.monotonic() - began, 3 * harness.SCALE)
         self.assertEqual(self.check("steady")["index"], index)
 
-    def test_without_a_quorum_a_ping_is_kept_and_the_status_page_says_that_it_is_old(self):
+    def test_without_a_quorum_a_ping_is_kept_and_the_status_page_is_marked_out_of_date(self):
         self.apply_checks({"kept": {"heartbeat": {}, "periodSeconds": 3600, "publicName": "Backup"}})
         self.wait(lambda: b"Backup" in self.page().body, "the page")
         self.cluster.kill_node("n1", "n2")

@@ -1,4 +1,4 @@
-"""Named ports, instance indexes, and what follows a switchover. On a Lan, as root."""
+"""Tests named ports, instance indexes, and client connections after a switchover. Runs on a Lan, as root."""
 import contextlib
 import http.client
 import json
@@ -27,12 +27,12 @@ class Services(SiteCase):
         self.assertEqual(self.records("_admin._tcp.web", "SRV"), [f"1 10 9000 n{n}.node.muster." for n in (4, 5)])
         self.assertEqual(self.records("_web._tcp.web", "SRV"), self.records("web", "SRV"))
         self.assertEqual({int(one.split()[2]) for one in self.records("_raw-data._tcp.web", "SRV")}, automatic)
-        address = self.virtual()
+        address = self.service_ip()
         for port, reached in ((8080, {8080}), (9000, {9000}), (7000, automatic)):
             self.wait(lambda port=port, reached=reached:
                       {one["port"] for one in self.by_address(address, port, 4)} == reached, f"port {port}")
-        self.assertEqual([self.said("/", host)["port"] for host in ("shop.example", "admin.example")], [8080, 9000])
-        self.assertEqual(set(self.said("/")["ports"]),
+        self.assertEqual([self.get_json("/", host)["port"] for host in ("shop.example", "admin.example")], [8080, 9000])
+        self.assertEqual(set(self.get_json("/")["ports"]),
                          {"MUSTER_PORT", "MUSTER_PORT_WEB", "MUSTER_PORT_ADMIN", "MUSTER_PORT_RAW_DATA"})
         self.assertIn("admin=9000", self.lan.muster("services", "web").stdout)
         shown = self.lan.directory / "shown.json"
@@ -63,16 +63,16 @@ class Services(SiteCase):
             self.assertEqual(sorted(one["index"] for one in self.lan.instances("web") if one["wanted"] == "run"),
                              list(range(replicas)))
 
-    def test_a_resolver_that_is_no_member_is_answered_if_it_is_allowed(self):
+    def test_a_resolver_outside_the_cluster_is_answered_only_if_it_is_allowed(self):
         resolver = self.lan.add_host("resolver", 98)
         self.assertEqual([dig(self.router, "n1.node.muster", inside=host.inside).status
                           for host in (resolver, self.proxy)], ["NOERROR", None])
 
-    def test_connections_to_a_demoted_member_end(self):
+    def test_connections_to_a_demoted_member_are_closed(self):
         self.place("db", None, {"address": "auto", "listen": 5432, "drain": "0s"}, command=SITE["command"],
                    readiness=None, lease="6s", group={"standbys": 1, "promote": ["/bin/true"], "demote": ["/bin/true"]})
         wait_listed(self.lan, "db", 1)
-        address = self.virtual("db")
+        address = self.service_ip("db")
 
         def node_of(client):
             client.request("GET", "/")

@@ -1,4 +1,6 @@
-"""Are services reached over IPv6, from containers, and by a resolver on port 53? Each on a Lan of its own, as root."""
+"""Tests access to services over IPv6, from containers, and through a resolver on port 53. Each test runs on its own
+Lan, as root.
+"""
 import json
 import re
 import socket
@@ -15,7 +17,7 @@ from test_traffic import HOST, SETTINGS, SHOP
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Networks(unittest.TestCase):
-    def test_prometheus_finds_copies_by_dns_sd(self):
+    def test_prometheus_finds_instances_by_dns_sd(self):
         cluster = self.enterContext(lan.Lan(1, 1, "dns: {listen: '127.0.0.1:53'}\n"))
         cluster.start().wait_whole().apply(backend(cluster, port="auto"))
         wait_listed(cluster, "web", 2)
@@ -29,14 +31,15 @@ class Networks(unittest.TestCase):
             cluster.wait_for(lambda: {one["instance"] for one, _ in prometheus.query("up")} == wanted,
                              "all targets", 40, 0.1)
 
-    def test_addresses_and_routes_over_ipv6(self):
+    def test_service_ips_and_the_http_load_balancer_work_over_ipv6(self):
         cluster = self.enterContext(lan.Lan(1, 2, "services: {range: 'fd96::/112'}\nrouter: {http: '[::]:80'}\n"
                                                   "membership: {suspicion_mult: 20, probe_interval: 400ms}\n"))
         for node in cluster.nodes.values():
             text = re.sub(rf'"?{lan.NETWORK}(\d+):(\d+)"?', rf'"[{lan.NETWORK6}\1]:\2"', node.config.read_text())
             node.config.write_text(text.replace(lan.NETWORK, lan.NETWORK6))
             node.address = cluster.hosts[node.name].address6
-        cluster.hosts["n1"].ip("route add throw fd96::/64 table 100")  # no network, and so no overlap
+        # a throw route is not a network, so the service range does not overlap it
+        cluster.hosts["n1"].ip("route add throw fd96::/64 table 100")
         cluster.start().wait_whole().apply(backend(cluster, service=SHOP, constraints=["role == worker"]))
         router = cluster.nodes["n1"].address
 
@@ -60,7 +63,7 @@ class Networks(unittest.TestCase):
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Containers(unittest.TestCase):
-    def test_a_virtual_address_leads_to_a_container_of_the_same_node_also_from_itself(self):
+    def test_a_service_ip_reaches_a_local_container_from_its_node_and_from_the_container_itself(self):
         cluster = lan.Lan(masters=1, workers=0, settings=SETTINGS)
         self.addCleanup(cluster.close)
         podman = RealPodman(cluster.hosts["n1"].inside)

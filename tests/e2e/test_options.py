@@ -1,4 +1,4 @@
-"""Does each command do what its options say, beside the agents that other tests run?"""
+"""Tests the options of CLI commands, mostly against the shared cluster."""
 import json
 import pathlib
 import re
@@ -15,8 +15,8 @@ from test_secured import SecuredCase
 FIXTURES = harness.ROOT / "tests/fixtures"
 
 
-def goes_on(process, shown):
-    """Whether it writes a line with this, and then does not end."""
+def prints_and_keeps_running(process, shown):
+    """Returns whether the process prints a line that contains `shown`, and is still running afterwards."""
     late = threading.Timer(20 * harness.SCALE, process.kill)
     late.start()
     found = any(shown in line for line in iter(process.stdout.readline, ""))
@@ -30,8 +30,8 @@ class Options(ClusterCase):
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout
 
-    def begun(self, *words):
-        """One that goes on until it is ended."""
+    def start_command(self, *words):
+        """Starts a command that runs until it is killed, and returns its process."""
         process = subprocess.Popen(
             [self.cluster.binary, "--address", f"{self.cluster.nodes['n1'].address}:{harness.HTTP}",
              *words], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL, text=True,
@@ -41,26 +41,26 @@ class Options(ClusterCase):
         self.addCleanup(process.kill)
         return process
 
-    def test_every_listing_goes_on_with_what_changes(self):
+    def test_every_listing_keeps_running_with_watch(self):
         self.cluster.apply(self.cluster.spec("lost", constraints=["zone == nowhere"]))
         self.cluster.wait_for(lambda: "WorkloadUnplaceable" in self.muster("alerts"), "an alert",
                               20, 0.05)
         self.muster("lease", "take", "door", "--holder", "porter", "--ttl", "1m")
         for words, shown in ((["members"], "n5"), (["nodes"], "n5"), (["lease", "list"], "porter"),
                              (["alerts"], "WorkloadUnplaceable")):
-            self.assertTrue(goes_on(self.begun(*words, "--watch"), shown), words)
+            self.assertTrue(prints_and_keeps_running(self.start_command(*words, "--watch"), shown), words)
 
-    def test_a_listing_of_keys_goes_on_with_what_changed_after_it(self):
+    def test_a_listing_of_keys_with_watch_shows_later_changes(self):
         self.muster("kv", "put", "shelf/first", "1")
-        process = self.begun("kv", "list", "shelf/", "--watch")
-        self.assertTrue(goes_on(process, "shelf/first"))
+        process = self.start_command("kv", "list", "shelf/", "--watch")
+        self.assertTrue(prints_and_keeps_running(process, "shelf/first"))
         self.muster("kv", "put", "shelf/second", "2")
-        self.assertTrue(goes_on(process, "put  shelf/second  2"))
+        self.assertTrue(prints_and_keeps_running(process, "put  shelf/second  2"))
 
     def index(self, key):
         return json.loads(self.muster("kv", "get", key, "--output", "json"))["modified_index"]
 
-    def test_a_key_is_written_and_deleted_only_as_it_was_seen(self):
+    def test_a_key_is_written_and_deleted_only_if_its_index_matches(self):
         value = self.cluster.directory / "value"
         value.write_text("of a file")
         self.muster("kv", "put", "option", "--file", value, "--if-absent")
@@ -69,11 +69,11 @@ class Options(ClusterCase):
         self.muster("kv", "put", "option", "two", "--if-index", first)
         self.muster("kv", "put", "option", "three", "--if-index", first, status=1)
         self.muster("kv", "delete", "option", "--if-index", first, status=1)
-        watched = self.begun("kv", "watch", "option", "--index", str(first))
+        watched = self.start_command("kv", "watch", "option", "--index", str(first))
         self.assertIn("option", watched.stdout.readline())
         self.muster("kv", "delete", "option", "--if-index", self.index("option"))
 
-    def test_a_silence_lasts_as_long_as_is_said_and_can_be_ended(self):
+    def test_a_silence_is_added_with_a_duration_and_can_be_ended(self):
         self.muster("silence", "add", "alertname=WorkloadFailing", "--for", "3h", "--comment", "spare part")
         shown = self.cluster.get("/v1/silences")["silences"]
         silence, = [one for one in shown if one["comment"] == "spare part"]
@@ -82,7 +82,7 @@ class Options(ClusterCase):
         left = [one["id"] for one in self.cluster.get("/v1/silences")["silences"]]
         self.assertNotIn(silence["id"], left)
 
-    def test_logs_end_with_as_many_lines_as_are_wanted(self):
+    def test_logs_shows_the_requested_number_of_last_lines(self):
         file = self.cluster.directory / "count.yaml"
         file.write_text("name: count\ncommand: [/bin/sh, -c, 'seq 50; exec sleep 600']\n")
         self.muster("apply", "-f", file, "--wait", "--timeout", "1m", timeout=60)
@@ -91,14 +91,14 @@ class Options(ClusterCase):
                          ["48", "49", "50"])
         self.assertNotIn("47", self.muster("logs", "count", "-n", "3"))
 
-    def test_a_workload_runs_as_its_user_on_every_node_under_its_labels(self):
+    def test_a_workload_with_labels_runs_as_its_user_on_every_node(self):
         self.cluster.apply("name: who\non: every node\nuser: nobody\nlabels: {team: blue}\n"
                            "env: [{name: SECONDS_TO_SLEEP, value: '600'}]\n"
                            "command: [/bin/sh, -c, 'id -un; exec sleep $SECONDS_TO_SLEEP']\n"
                            "readiness: {periodSeconds: 0.1, timeoutSeconds: 5, exec: {command: "
                            "[/bin/sh, -c, 'test $(id -un) = nobody']}}\n")
         self.cluster.wait_for(lambda: self.cluster.workload("who")["ready"] == 5,
-                              "a copy on every node to be ready", 30, 0.05)
+                              "an instance on every node to be ready", 30, 0.05)
         self.assertEqual(set(self.muster("logs", "who", "--lines", "1").split()) & {"root"}, set())
 
     def test_masters_are_added_and_hand_over(self):
@@ -118,9 +118,9 @@ class Options(ClusterCase):
                       "the change of the masters to be over", 20, 0.1)
         made.wait_for(lambda: made.coordinator() == other == made.status("n4")["coordinator"] and
                       made.status("n4")["registered"], f"{other} to be the coordinator", 20)
-        made.nodes["n4"].agent.send_signal(signal.SIGSTOP)  # once it hears of its removal, it is no candidate
+        made.nodes["n4"].agent.send_signal(signal.SIGSTOP)  # n4 is no longer a candidate once it learns of its removal
         for verb in ("remove", "add"):
-            made.wait_for(  # one change of the masters at a time
+            made.wait_for(  # only one change of the masters can run at a time
                 lambda verb=verb: made.muster("masters", verb, "n4", timeout=60).returncode == 0,
                 f"masters {verb} n4", 20, 0.1)
             made.wait_for(lambda verb=verb: listed() == (verb == "add"), f"the list after {verb}", 20, 0.1)
@@ -132,7 +132,7 @@ class Options(ClusterCase):
         made.start("n1")
         made.wait_for(lambda: made.coordinator() == "n1", "n1 to go on alone", 20)
 
-    def test_a_history_has_points_of_the_step_that_is_wanted(self):
+    def test_a_history_has_the_requested_step(self):
         shown = self.cluster.wait_for(
             lambda: self.cluster.muster("history", "n1", "load1", "--since", "10m", "--step", "30s",
                                         "--output", "json").stdout, "a history", 30, 0.5)
@@ -140,7 +140,7 @@ class Options(ClusterCase):
 
 
 class Files(unittest.TestCase):
-    """What works on the files of an agent that does not run, and agents without a file."""
+    """Tests commands that work on the files of a stopped agent, and agents that have no configuration file."""
 
     def run_muster(self, *words, status=0):
         done = subprocess.run([harness.binary("muster", "MUSTER_BINARY"), *map(str, words)],
@@ -149,10 +149,10 @@ class Files(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout
 
-    def test_the_version_is_said_in_two_ways(self):
+    def test_the_version_option_and_the_version_command_print_the_same(self):
         self.assertEqual(self.run_muster("--version"), self.run_muster("version"))
 
-    def test_a_keyring_in_a_file_changes_its_key(self):
+    def test_a_keyring_file_can_rotate_its_key(self):
         with tempfile.TemporaryDirectory() as directory:
             file = pathlib.Path(directory, "keyring")
 
@@ -168,7 +168,7 @@ class Files(unittest.TestCase):
             self.run_muster("keyring", "remove", first, "--file", file)
             self.assertEqual(keys(), [second])
 
-    def test_a_sealed_snapshot_is_restored_into_another_directory(self):
+    def test_an_encrypted_snapshot_is_restored_into_another_directory(self):
         with tempfile.TemporaryDirectory() as directory:
             passphrase, saved = pathlib.Path(directory, "passphrase"), f"{directory}/saved.snap"
             passphrase.touch(0o600)
@@ -208,12 +208,12 @@ class Files(unittest.TestCase):
         since = node.log.stat().st_size
         other.start("n1")
         other.wait_for(lambda: other.muster("kv", "get", "kept").stdout == "1", "the key", 20, 0.1)
-        # What else is in the directory names the other cluster still.
+        # The other files in the data directory still name the other cluster.
         other.wait_for(lambda: other.get("/v1/status")["registered"], "the node to register", 20)
         self.assertNotIn("another cluster", node.log.read_text()[since:])
 
     def metrics_of(self, address, *options, within=()):
-        """What an agent of its own shows there; `within`: the command that starts it."""
+        """Starts a --dev agent at `address` and returns its metrics. `within` is a wrapper command for the agent."""
         with subprocess.Popen(
                 [*within, harness.binary("muster", "MUSTER_BINARY"), "agent", "--dev",
                  "--address", address, *options], stdin=subprocess.DEVNULL,
@@ -224,7 +224,7 @@ class Files(unittest.TestCase):
             finally:
                 agent.terminate()
 
-    def test_a_dev_agent_shows_the_machine_below_other_roots(self):
+    def test_a_dev_agent_reads_metrics_from_the_given_procfs_sysfs_and_rootfs(self):
         address = f"{harness.free_network()}8"
         text = self.metrics_of(address, "--path.procfs", FIXTURES / "proc",
                                "--path.sysfs", FIXTURES / "sys", "--path.rootfs", FIXTURES)
@@ -237,7 +237,7 @@ class Files(unittest.TestCase):
         left = [name.lower().removeprefix("cap_") for line in
                 re.findall(r"^CapabilityBoundingSet=(.+)$", unit, re.M) for name in line.split()]
         self.assertNotIn("sys_time", left)
-        # Each of these forbids adjtimex(2) altogether, not only to set the clock.
+        # Each of these settings forbids every use of adjtimex(2), not only setting the clock.
         self.assertNotRegex(unit, r"(?m)^(ProtectClock=yes|SystemCallFilter=~?.*@clock)")
         address = f"{harness.free_network()}9"
         text = self.metrics_of(address, within=(
@@ -245,7 +245,9 @@ class Files(unittest.TestCase):
         self.assertIn("\nnode_timex_offset_seconds ", text)
 
     def beyond_loopback(self, *agent):
-        """What an agent says in a network of its own, where 192.0.2.1 is its address."""
+        """Starts an agent in a new network namespace that has the address 192.0.2.1. Returns the agent's exit status
+        (None while it runs) and its log.
+        """
         log = tempfile.NamedTemporaryFile("r")
         self.addCleanup(log.close)
         command = " ".join(map(str, [harness.binary("muster", "MUSTER_BINARY"), "agent", *agent]))
@@ -260,11 +262,11 @@ class Files(unittest.TestCase):
                          "an agent beyond loopback", 20, 0.05)
         return process.poll(), pathlib.Path(log.name).read_text()
 
-    def test_others_are_let_in_without_proof_only_where_it_is_said(self):
+    def test_remote_access_without_authentication_requires_the_insecure_setting(self):
         address = ["--dev", "--address", "192.0.2.1"]
         self.assertEqual(self.beyond_loopback(*address)[0], 78)
         self.assertIsNone(self.beyond_loopback(*address, "--insecure")[0])
-        directory = self.enterContext(tempfile.TemporaryDirectory())  # outlives the agent
+        directory = self.enterContext(tempfile.TemporaryDirectory())  # must outlive the agent
         config = pathlib.Path(directory, "muster.yaml")
         plain = (f"node: {{name: n1}}\ndata_dir: {directory}/data\n"
                  "listen: {address: 192.0.2.1}\nlog: {level: debug, format: json}\n"
@@ -278,7 +280,7 @@ class Files(unittest.TestCase):
 
 
 class Tokens(SecuredCase):
-    def test_listings_of_a_secured_cluster_go_on_too(self):
+    def test_listings_of_a_secured_cluster_keep_running_with_watch(self):
         identity = self.directory / "n1/identity"
         self.ask("user", "certificate", "vera", "--role", "viewer", "--out",
                  self.directory / "vera.pem", status=0)
@@ -290,11 +292,11 @@ class Tokens(SecuredCase):
                      f"https://{self.address('n1')}:{harness.HTTP}", *words, "--watch"],
                     stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as watching:
                 try:
-                    self.assertTrue(goes_on(watching, shown), words)
+                    self.assertTrue(prints_and_keeps_running(watching, shown), words)
                 finally:
                     watching.terminate()
 
-    def test_a_token_says_what_it_is_for_and_is_worth_nothing_when_it_is_revoked(self):
+    def test_a_token_has_a_description_and_is_refused_after_it_is_revoked(self):
         made = json.loads(self.ask("token", "create", "--role", "viewer", "--description", "a wall",
                                    "--output", "json", status=0).stdout)
         self.assertIn("a wall", self.ask("token", "list", status=0).stdout)
@@ -303,7 +305,7 @@ class Tokens(SecuredCase):
         file.write_text(made["token"] + "\n")
         self.ask("status", token=file, status=0)
         self.ask("token", "revoke", made["id"], status=0)
-        self.wait(lambda: self.ask("status", token=file).returncode != 0, "it to be worth nothing")
+        self.wait(lambda: self.ask("status", token=file).returncode != 0, "it to be refused")
 
 
 if __name__ == "__main__":

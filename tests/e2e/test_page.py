@@ -1,4 +1,4 @@
-"""Does the page show five real agents as they are, to everybody, and say what it does not know?"""
+"""Tests the web UI against five real agents: its views, accessibility, actions, and how it marks stale data."""
 import contextlib
 import http.server
 import json
@@ -16,12 +16,13 @@ from proxy import Proxy
 
 HOSTILE = '<img src=x onerror="document.title=1"> \u202etxt.exe \x07'
 NO_PROBES = {"port": None, "readiness": None, "liveness": None}
-TALKS = ["/bin/sh", "-c", "printf '<script>document.title=1</script> \\033[31mred\\033[0m \\342\\200\\256x \\007\\n'; "
-         "head -c 65000 /dev/zero | tr '\\0' a; echo; echo the last line; exec sleep 600"]
+PRINTS_HOSTILE_OUTPUT = [
+    "/bin/sh", "-c", "printf '<script>document.title=1</script> \\033[31mred\\033[0m \\342\\200\\256x \\007\\n'; "
+    "head -c 65000 /dev/zero | tr '\\0' a; echo; echo the last line; exec sleep 600"]
 
 
 class PageCase(unittest.TestCase):
-    """n1 to n4 have page.mode full, n5 the default. One browser serves a class."""
+    """n1 to n4 have `page.mode: full`, and n5 has the default. The tests of a class share one browser."""
 
     @classmethod
     def setUpClass(cls):
@@ -81,15 +82,15 @@ class PageCase(unittest.TestCase):
         return self.browser.run("return document.querySelector('main').classList.contains('stale')")
 
     def before_each_page(self, script):
-        added = self.browser.tell("Page.addScriptToEvaluateOnNewDocument", source=script)
-        self.addCleanup(self.browser.tell, "Page.removeScriptToEvaluateOnNewDocument", **added)
+        added = self.browser.cdp("Page.addScriptToEvaluateOnNewDocument", source=script)
+        self.addCleanup(self.browser.cdp, "Page.removeScriptToEvaluateOnNewDocument", **added)
 
 
 class Views(PageCase):
-    def eventful(self):
-        """The places of all views, with something in each, and what each then shows."""
+    def populate_views(self):
+        """Gives every view something to show. Returns {view name: (URL fragment, expected text)}."""
         self.place(replicas=2, constraints=["role == worker"])
-        self.place("talks", replicas=1, command=TALKS, port=None, readiness=None, liveness=None,
+        self.place("talks", replicas=1, command=PRINTS_HOSTILE_OUTPUT, port=None, readiness=None, liveness=None,
                    constraints=["node == n2"])
         self.cluster.apply(self.cluster.spec("huge", resources={"cpu": "50m", "memory": "900GiB"}))
         self.post_alert("DiskSlow", node="n2")
@@ -111,8 +112,8 @@ class Views(PageCase):
                 "search": ("search?q=e", "service"),
                 "failovers": (f"failovers?open={failover['sequence']}", "last heard")}
 
-    def test_every_view_is_for_everybody_light_and_dark_wide_and_narrow(self):
-        views = self.eventful()
+    def test_every_view_is_accessible_in_both_themes_and_at_all_widths(self):
+        views = self.populate_views()
         browser = self.open()
         earlier = len(browser.asked())
         self.addCleanup(browser.scheme, "light")
@@ -133,8 +134,8 @@ class Views(PageCase):
         self.assertEqual([one["url"] for one in browser.asked()[earlier:] if not one["url"].startswith(self.url())], [])
         self.assertEqual(browser.driver.get_cookies(), [])
 
-    def test_what_is_wrong_comes_first_and_a_filter_is_in_the_address(self):
-        self.eventful()
+    def test_the_overview_lists_problems_first_and_filters_are_in_the_url(self):
+        self.populate_views()
         browser = self.open()
         self.assertEqual(browser.texts("#wrong .state")[:2], ["No node can run huge", "Node n5 failed"])
         self.assertIn("n5 failed", browser.texts(".chip"))
@@ -159,8 +160,8 @@ class Views(PageCase):
             browser.go(f"#/{place}")
             browser.shows(words)
 
-    def test_what_others_wrote_stays_text_and_is_cut(self):
-        place = self.eventful()["node"][0]
+    def test_untrusted_text_is_escaped_and_truncated(self):
+        place = self.populate_views()["node"][0]
         self.post_alert("Hostile", HOSTILE + "b" * 2000, note=HOSTILE.strip("\x07"))
         browser = self.open(place)
         browser.shows("the last line", "#log")
@@ -172,7 +173,7 @@ class Views(PageCase):
         self.assertLess(len(browser.text("#alerts tbody")), 800)
         self.assertEqual((browser.texts("main img, main script"), browser.driver.title == "1"), ([], False))
 
-    def test_a_plot_has_a_gap_where_nothing_was_measured_and_a_table_behind_it(self):
+    def test_a_plot_has_a_gap_for_missing_data_and_links_to_a_table(self):
         def measured():
             return self.cluster.get("/v1/history?series=load1&since=15m", "n5")["series"][0]["mean"]
         self.cluster.wait_for(lambda: measured()[-2] is not None, "a measurement")
@@ -190,7 +191,7 @@ class Views(PageCase):
         self.assertGreaterEqual(line.count("M"), 2)
         self.assertEqual(band.count("z"), line.count("M"))
 
-    def test_the_keyboard_reaches_a_node_and_keeps_its_place_while_things_change(self):
+    def test_the_keyboard_reaches_a_node_and_the_focus_survives_updates(self):
         browser = self.open("nodes")
         for _ in range(30):
             browser.press(Keys.TAB)
@@ -201,9 +202,9 @@ class Views(PageCase):
         browser.press(Keys.ENTER)
         browser.wait(lambda: browser.text("h1") == "n5", "its view")
 
-    def test_colours_and_the_zone_can_be_switched_and_stay_so(self):
-        self.browser.tell("Emulation.setTimezoneOverride", timezoneId="Asia/Kolkata")
-        self.addCleanup(self.browser.tell, "Emulation.setTimezoneOverride", timezoneId="")
+    def test_colour_theme_and_time_zone_can_be_switched_and_are_remembered(self):
+        self.browser.cdp("Emulation.setTimezoneOverride", timezoneId="Asia/Kolkata")
+        self.addCleanup(self.browser.cdp, "Emulation.setTimezoneOverride", timezoneId="")
         browser = self.open("events", "n3")
         background = "return getComputedStyle(document.body).backgroundColor"
         light = browser.run(background)
@@ -231,7 +232,7 @@ class Trouble(PageCase):
         self.cluster.start("n5")
         browser.shows("n5 alive", ".chip")
 
-    def test_the_coordinator_is_killed_and_the_page_follows_the_next(self):
+    def test_the_ui_follows_the_new_coordinator_after_the_old_one_is_killed(self):
         first = self.cluster.coordinator()
         browser = self.open()
         browser.shows(f"from {first}", "#whose")
@@ -241,7 +242,7 @@ class Trouble(PageCase):
         browser.go("#/failovers")
         browser.shows("elected", ".failover:first-of-type")
 
-    def test_without_a_quorum_the_last_state_stays_grey_with_its_time(self):
+    def test_without_a_quorum_the_last_state_is_greyed_out_and_shows_its_time(self):
         self.place(replicas=1)
         browser = self.open()
         self.cluster.kill_node("n2", "n3")
@@ -251,7 +252,7 @@ class Trouble(PageCase):
         self.assertEqual(browser.texts("main button:enabled"), [])
         browser.picture(self.cluster.binary, "stale-1280")
         self.assertEqual(browser.barriers(), [])
-        browser.go("#/nodes/n4")  # a node that is cut off shows its own
+        browser.go("#/nodes/n4")  # a node that is cut off still shows its own data
         browser.shows("CPU usage")
         browser.open(self.url("n1"))
         browser.shows("No quorum", "#wrong", 30)
@@ -261,7 +262,7 @@ class Trouble(PageCase):
         browser.live()
         self.assertFalse(self.is_grey())
 
-    def test_an_agent_that_restarts_without_a_coordinator_leaves_the_page_its_last_state(self):
+    def test_an_agent_that_restarts_without_a_coordinator_does_not_clear_the_last_state(self):
         browser = self.open()
         self.cluster.kill_node("n2", "n3", "n4")
         browser.shows("No connection", "#broken")
@@ -275,7 +276,7 @@ class Trouble(PageCase):
         browser.shows("web ready 1/1", "#workloads")
         self.assertEqual((browser.texts("#notices p"), len(browser.texts(".chip"))), ([], 5))
 
-    def test_after_an_upgrade_it_offers_to_reload(self):
+    def test_after_an_upgrade_the_ui_offers_to_reload(self):
         browser = self.open()
         version = self.cluster.status("n4")["version"].encode()
         newer = self.cluster.directory / "newer" / "muster"
@@ -292,7 +293,7 @@ class Trouble(PageCase):
         browser.lacks("#upgraded")
         browser.live()
 
-    def test_a_clock_that_is_a_day_off_changes_no_age(self):
+    def test_a_clock_that_is_a_day_off_does_not_affect_displayed_ages(self):
         self.before_each_page("const real = Date.now; Date.now = () => real() + 86400000")
         self.place(replicas=1)
         browser = self.open("workloads/web")
@@ -300,7 +301,7 @@ class Trouble(PageCase):
         browser.shows("ready", "#copies")
         self.assertRegex(browser.text("#copies time"), r"^\d\d?s$")
 
-    def test_behind_a_proxy_that_holds_the_stream_back_it_says_so_and_asks(self):
+    def test_behind_a_proxy_that_buffers_the_stream_the_ui_warns_and_polls(self):
         with contextlib.closing(Proxy(self.cluster.nodes["n4"].address)) as proxy:
             proxy.holds = True
             browser = self.open(url=proxy.url)
@@ -308,7 +309,7 @@ class Trouble(PageCase):
             self.cluster.kill_node("n5")
             browser.shows("n5 failed", ".chip")
 
-    def test_after_a_sleep_it_is_grey_until_it_has_caught_up(self):
+    def test_after_a_suspend_the_ui_is_greyed_out_until_it_has_caught_up(self):
         self.before_each_page("const real = Date.now; window.slept = 0; Date.now = () => real() + slept")
         with contextlib.closing(Proxy(self.cluster.nodes["n4"].address)) as proxy:
             browser = self.open(url=proxy.url)
@@ -339,22 +340,22 @@ class Trouble(PageCase):
         self.cluster.kill_node("n5")
         browser.shows("n5 failed", ".chip")
         for tab in set(browser.driver.window_handles) - {first, browser.driver.current_window_handle}:
-            browser.tell("Target.closeTarget", targetId=tab)
+            browser.cdp("Target.closeTarget", targetId=tab)
         browser.driver.close()
         browser.driver.switch_to.window(first)
         browser.shows("n5 failed", ".chip")
         browser.live()
 
-    def test_without_javascript_it_says_what_else_there_is(self):
-        self.browser.tell("Emulation.setScriptExecutionDisabled", value=True)
-        self.addCleanup(self.browser.tell, "Emulation.setScriptExecutionDisabled", value=False)
+    def test_without_javascript_a_notice_is_shown(self):
+        self.browser.cdp("Emulation.setScriptExecutionDisabled", value=True)
+        self.addCleanup(self.browser.cdp, "Emulation.setScriptExecutionDisabled", value=False)
         self.browser.open(self.url())
         self.browser.shows("The web UI needs JavaScript")
 
 
 class Actions(PageCase):
     def do(self, label, **fields):
-        """The words of the command that it shows."""
+        """Performs an action. Returns the arguments of the equivalent command that the dialog shows."""
         browser = self.browser
         browser.click(f'button[aria-label^="{label}"]')
         for name, value in fields.items():
@@ -383,7 +384,7 @@ class Actions(PageCase):
         self.assertEqual([(one["matchers"], one["ends_ms"] - one["starts_ms"]) for one in made],
                          2 * [(made[0]["matchers"], 300_000)])
 
-    def test_what_is_refused_is_said_in_the_question(self):
+    def test_the_dialog_shows_why_an_action_was_refused(self):
         self.post_alert("Refused")
         browser = self.open("alerts")
         browser.click('button[aria-label^="Silence Refused"]')
@@ -409,12 +410,12 @@ class Actions(PageCase):
         self.assertEqual(self.cluster.processes("web"), [])
 
     def test_the_coordinator_hands_over(self):
-        heir = next(node.name for node in self.cluster.masters() if node.name != self.cluster.coordinator())
+        successor = next(node.name for node in self.cluster.masters() if node.name != self.cluster.coordinator())
         browser = self.open("nodes")
-        self.assertEqual(self.do(f"Hand over to {heir}"), ["masters", "transfer", heir])
-        browser.shows(f"Coordinator {heir}")
+        self.assertEqual(self.do(f"Hand over to {successor}"), ["masters", "transfer", successor])
+        browser.shows(f"Coordinator {successor}")
 
-    def test_no_other_notice_moves_the_button_of_an_outcome(self):
+    def test_no_other_notice_moves_the_button_of_an_action_result(self):
         self.place(replicas=1)
         browser = self.open("workloads/web")
         self.delete("web")
@@ -425,7 +426,7 @@ class Actions(PageCase):
         browser.shows("No connection", "#broken")
         self.assertEqual(browser.run(top), before)
 
-    def test_a_page_that_only_reads_offers_nothing(self):
+    def test_a_read_only_ui_offers_no_actions(self):
         self.place(replicas=1)
         self.post_alert("Offered")
         browser = self.open(node="n5")
@@ -434,7 +435,7 @@ class Actions(PageCase):
         browser.go("#/workloads/web")
         self.assertEqual(browser.texts("main button"), [])
 
-    def test_a_page_of_another_origin_changes_and_frames_nothing(self):
+    def test_a_page_of_another_origin_can_neither_make_changes_nor_frame_the_ui(self):
         class Other(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
                 self.send_response(200)

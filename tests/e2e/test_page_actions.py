@@ -1,4 +1,4 @@
-"""Each action of the web UI in a secured cluster: an operator can do it, and a viewer cannot."""
+"""Tests each action of the web UI in a secured cluster: an operator can perform it, and a viewer cannot."""
 import json
 import shlex
 
@@ -7,7 +7,7 @@ from browser import Browser
 from test_secured import SecuredCase
 
 SLEEPS = ["/bin/sleep", "600"]
-# The next change that the web UI sends carries another token.
+# Makes the web UI send its next change request with another token.
 SEND_ONCE_WITH = """const [token] = arguments, real = fetch;
 window.fetch = (url, how) => {
   if (!how.method) return real(url, how);
@@ -66,7 +66,7 @@ class ActionsByRole(SecuredCase):
         self.browser.live()
 
     def do(self, place, shown, label, preview=None, **fields):
-        """Returns the command that the dialog shows."""
+        """Tries an action as a viewer, then performs it as an operator. Returns the command that the dialog shows."""
         browser = self.browser
         self.open_as("viewer", place)
         browser.shows(shown, timeout=30)
@@ -128,7 +128,7 @@ class ActionsByRole(SecuredCase):
         self.assertEqual(self.do("workloads/db", "Active on", "Switch db"), f"muster group switch db {standby}")
         self.browser.shows(f"Active on {standby}", "main dl", 30)
 
-    def test_drain_with_its_forecast_and_uncordon(self):
+    def test_drain_with_its_preview_and_uncordon(self):
         self.apply("web", constraints=["node != n1", "node != n4"], affinity=["node == n2"])
         self.wait(lambda: self.instances("web", node="n2"), "web")
         self.assertEqual(self.do("nodes/n2", "Address", "Drain n2", "web: starts on n3", deadline="5m"),
@@ -153,7 +153,7 @@ class ActionsByRole(SecuredCase):
                          "muster brake release --comment power")
         self.assertFalse(self.read("brake")["engaged"])
 
-    def test_acknowledge_silence_and_end_the_silence_under_a_name(self):
+    def test_acknowledgements_and_silences_show_the_name_of_the_token(self):
         self.apply("huge", resources={"memory": "900GiB"})
         self.do("", "No node can run huge", "Acknowledge WorkloadUnplaceable")
         self.browser.shows("acknowledged by On call", "#wrong")

@@ -1,4 +1,4 @@
-"""The views of single nodes, workloads, services and checks, and the search box."""
+"""Tests the web UI's views of single nodes, workloads, services and checks, and its search box."""
 import re
 
 from selenium import webdriver
@@ -30,7 +30,7 @@ class Details(PageCase):
         browser.shows("iB", f"{memory} figcaption", 30)
         self.assertEqual([len(browser.texts(f"{memory} .axis.{axis} span")) for axis in "xy"], [3, 3])
 
-        def pointed_at():  # again each time: new output or events move the plot
+        def pointed_at():  # points again on each attempt, because new output or events move the plot
             browser.use(f"{memory} svg", lambda plot: webdriver.ActionChains(browser.driver, duration=0)
                         .scroll_to_element(plot).move_to_element(plot).perform())
             browser.drawn()
@@ -60,7 +60,7 @@ class Details(PageCase):
         self.assertIn("External endpoints", browser.text("main dl"))
         self.assertNotIn("stopped", browser.text(".title"))
 
-    def test_a_workload_that_was_rolled_back_says_why(self):
+    def test_a_workload_that_was_rolled_back_shows_the_reason(self):
         update = {"minReady": "100ms", "deadline": "3s"}
         self.place(replicas=1, update=update, command=["/bin/sleep", "600"], **NO_PROBES)
         self.cluster.apply(self.cluster.spec(replicas=1, update=update, command=["/bin/sleep", "601"], port="auto",
@@ -75,7 +75,7 @@ class Details(PageCase):
         browser.shows("Schedule 0 3 1 1 * UTC", "main dl")
         browser.shows("Next run: ")
 
-    def test_output_is_searched_further_back_than_it_is_shown(self):
+    def test_output_search_includes_lines_that_are_not_displayed(self):
         self.place(replicas=1, command=["/bin/sh", "-c", "echo '<b>Early</b> (x'; seq 900; exec sleep 600"],
                    **NO_PROBES)
         browser = self.open("workloads/web")
@@ -95,7 +95,7 @@ class Details(PageCase):
         for one in self.cluster.instances("web"):
             browser.shows(f"{one['address']}:{one['port']} ready {one['node']} web", "#endpoints")
 
-    def test_a_check_shows_its_uptime_and_what_each_node_saw(self):
+    def test_a_check_shows_its_uptime_and_the_results_of_each_node(self):
         self.place(replicas=1)
         web, = self.cluster.instances("web")
         self.check("shop", tcpSocket={"host": web["address"], "port": web["port"]})
@@ -112,7 +112,7 @@ class Details(PageCase):
         browser.wait(lambda: browser.texts("figure"), "the plot of its latency")
         browser.picture(self.cluster.binary, "check-1280")
 
-    def test_one_box_finds_nodes_workloads_services_and_checks(self):
+    def test_one_search_box_finds_nodes_workloads_services_and_checks(self):
         self.place("n4-shop", replicas=1)
         self.check("n4-ping", tcpSocket={"host": self.cluster.nodes["n4"].address, "port": 7948})
         self.cluster.wait_for(lambda: self.cluster.get("/v1/services", "n4")["services"], "n4 to know the service", 30)

@@ -1,4 +1,4 @@
-"""Staged incidents: the overview names the cause on its first screen, on a desktop and on a phone."""
+"""Stages incidents and tests that the overview shows the cause without scrolling, on a desktop and on a phone."""
 import json
 import pathlib
 import shutil
@@ -11,8 +11,8 @@ from browser import Browser
 from receiver import Receiver
 from test_page import HOSTILE, NO_PROBES, PageCase
 
-SCREENS = ((1280, 720), (390, 664))  # a laptop, and a phone less its browser's bars
-# The text of the problems that lies wholly within the window.
+SCREENS = ((1280, 720), (390, 664))  # a laptop, and a phone without its browser's toolbars
+# Returns the text of the problem list that is fully visible in the window.
 FIRST_SCREEN = """const walker = document.createTreeWalker(document.querySelector("#wrong"), NodeFilter.SHOW_TEXT);
 let seen = "";
 while (walker.nextNode()) {
@@ -54,13 +54,13 @@ class Incidents(PageCase):
                    constraints=["node == n4"])
         browser = self.open()
         assert_first_screen(self, "crash-loop", "billing keeps crashing", "exit 3", "FATAL: connect to db")
-        browser.shows("Acknowledge", "#wrong")  # its alert is part of the same entry
+        browser.shows("Acknowledge", "#wrong")  # the alert is part of the same entry as the problem
         browser.wait(lambda: [(one.count("FATAL"), "Restart" in one) for one in entries(browser, "billing")] ==
                      [(1, True)], "one entry that has the message once")
         browser.click("#wrong h2 a")
         browser.shows("FATAL", "#log")
         browser.shows("times since", "#steps")
-        # From the sixth crash on, the masters keep only the latest one. That has a row of its own.
+        # From the sixth crash on, the masters store only the latest crash, which has its own row.
         self.assertEqual(len([row for row in browser.texts("#steps tr")
                               if "instance-backoff" in row and "the latest of" not in row]), 1)
 
@@ -94,7 +94,7 @@ class Incidents(PageCase):
         browser.wait(lambda: any("promote failed" in one for one in entries(browser, "No instance of db is active")),
                      "the cause", 60)
 
-    def test_a_check_on_every_node_says_how_many_fail_and_leads_to_their_alerts(self):
+    def test_a_check_on_every_node_shows_how_many_nodes_fail_and_links_to_their_alerts(self):
         self.check("mounts", exec={"command": ["/bin/sh", "-c", "exit 2"]}, on="every node", periodSeconds=5)
         browser = self.open()
         browser.shows("On 5 nodes", "#wrong", 60)
@@ -122,7 +122,7 @@ class Incidents(PageCase):
     def test_lost_quorum(self):
         self.place(replicas=1, constraints=["node == n4"])
         browser = self.open()
-        # Both reach n4 a moment after the coordinator knows it, and not at all without a quorum.
+        # n4 learns of the workload and of its service shortly after the coordinator does, and never without a quorum.
         browser.shows("web ready", "#workloads")
         self.cluster.wait_for(lambda: self.cluster.get("/v1/services/web", "n4")["ready"] == 1, "n4 to list it")
         self.cluster.kill_node("n2", "n3")
@@ -174,7 +174,7 @@ class Incidents(PageCase):
         del pager.answers["/alerts"]
         browser.lacks(".loud", 90)
 
-    def test_an_alert_gives_its_cause_and_a_runbook_that_is_only_ever_a_web_address(self):
+    def test_an_alert_shows_its_cause_and_links_to_a_runbook_only_if_it_is_a_web_url(self):
         address = self.cluster.nodes["n1"].address
         alerts = [{"labels": {"alertname": name},
                    "annotations": {"summary": name, "description": HOSTILE, "runbook_url": url}}

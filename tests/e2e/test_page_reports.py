@@ -1,4 +1,4 @@
-"""Does the page hold where those of other systems are reported to have failed?"""
+"""Tests the web UI in situations in which the UIs of other systems are reported to have failed."""
 import json
 import shutil
 import socket
@@ -17,11 +17,11 @@ http {{ access_log off; gzip on; client_body_temp_path {0}; proxy_temp_path {0};
 
 
 class Reports(PageCase):
-    def prints(self, script):
+    def open_output_of(self, script):
         self.place(replicas=1, command=["/bin/sh", "-c", script], constraints=["node == n2"], **NO_PROBES)
         return self.open(f"nodes/n2?log={self.cluster.instances('web')[0]['instance']}")
 
-    def test_what_has_done_its_work_is_no_trouble_and_a_job_that_failed_is_one(self):
+    def test_workloads_that_completed_are_not_problems_but_a_failed_job_is(self):
         self.cluster.apply("{name: once, command: [/bin/true], restart: {policy: never}}")
         self.cluster.apply("{name: nightly, command: [/bin/sh, -c, 'echo no space; exit 3'], job: {retries: 0}}")
         browser = self.open()
@@ -32,21 +32,21 @@ class Reports(PageCase):
         browser.click("#runs a")
         browser.shows("no space", "#log")
 
-    def test_a_node_that_is_drained_is_named(self):
+    def test_a_node_that_is_cordoned_is_listed_as_a_problem(self):
         self.cluster.muster("node", "cordon", "n5")
         self.addCleanup(self.cluster.muster, "node", "uncordon", "n5")
         self.open().shows("Node n5 is cordoned", "#wrong")
 
-    def test_an_alert_with_more_labels_than_a_silence_takes_is_silenced(self):
+    def test_an_alert_with_more_labels_than_a_silence_allows_can_be_silenced(self):
         self.post_alert("Many", zz="a\tb", **{f"a{number}": "x" for number in range(20)})
-        browser = self.open("silences/new?filter=x")  # where Alertmanager's templates link to
+        browser = self.open("silences/new?filter=x")  # the URL that Alertmanager's templates link to
         browser.click('button[aria-label="Silence Many"]')
         browser.shows("Only 16 of the alert's 23 labels", "dialog")
         browser.click("dialog button[type=submit]")
         browser.shows("silenced by local")
         self.assertEqual(browser.run("return document.activeElement.tagName"), "MAIN")
 
-    def test_thousands_of_long_alerts_are_a_small_state(self):
+    def test_thousands_of_long_alerts_keep_the_live_state_small(self):
         address = self.cluster.nodes["n1"].address
 
         def post(**more):
@@ -60,13 +60,14 @@ class Reports(PageCase):
         self.open("alerts").shows("These are the most urgent")
         self.assertLess(len(harness.request(address, "GET", "/v1/live?once&topics=alerts").body), 400_000)
 
-    def test_a_progress_bar_shows_its_end(self):
-        browser = self.prints(r"printf '\033[?25l'; for i in $(seq 0 100); do printf '\r\033[K%s %%\033(B' $i; done; "
-                              "echo; exec sleep 600")
+    def test_a_progress_bar_shows_only_its_final_state(self):
+        browser = self.open_output_of(
+            r"printf '\033[?25l'; for i in $(seq 0 100); do printf '\r\033[K%s %%\033(B' $i; done; "
+            "echo; exec sleep 600")
         browser.wait(lambda: browser.texts("#log div div") == ["100 %"], "the last of it")
 
-    def test_output_stands_still_for_who_reads_further_up(self):
-        browser = self.prints("seq 300; for i in $(seq 301 9999); do echo $i; sleep 0.1; done")
+    def test_output_does_not_update_while_the_user_has_scrolled_up(self):
+        browser = self.open_output_of("seq 300; for i in $(seq 301 9999); do echo $i; sleep 0.1; done")
         browser.shows("300", "#log")
         before = browser.run("log.scrollTop = -500; return log.innerText")
         browser.shows("New output is available")
@@ -74,7 +75,7 @@ class Reports(PageCase):
         browser.run("log.scrollTop = 0")
         browser.wait(lambda: browser.run("return log.innerText") != before, "it to go on")
 
-    def test_what_was_never_read_is_not_said_to_be_none(self):
+    def test_workloads_that_were_never_loaded_are_shown_as_unavailable(self):
         browser = self.open()
         self.cluster.kill_node("n4")
         browser.shows("No connection", "#broken")
@@ -102,14 +103,14 @@ class Reports(PageCase):
         browser.shows("Memory used", timeout=25)
         self.assertNotIn("Filesystem", browser.text())
 
-    def test_a_failover_is_not_good_while_a_copy_has_no_replacement(self):
+    def test_a_failover_is_marked_incomplete_while_an_instance_has_no_replacement(self):
         self.place(replicas=2, constraints=["role == worker"])
         self.place("pinned", replicas=1, constraints=["node == n5"])
         self.cluster.kill_node("n5")
         self.open("failovers").shows("1 instance not moved", ".failover:first-of-type")
         self.assertIn("NOT MOVED", self.cluster.muster("failovers").stdout)
 
-    def test_back_returns_to_where_it_was_and_leaves_no_question_open(self):
+    def test_back_restores_the_scroll_position_and_closes_the_dialog(self):
         self.cluster.apply("\n---\n".join(f"{{name: w{n}, command: [/bin/true], replicas: 0}}" for n in range(40)))
         browser = self.open("workloads")
         browser.shows("w39")
@@ -121,7 +122,7 @@ class Reports(PageCase):
         browser.lacks("dialog")
         browser.wait(lambda: browser.run("return scrollY") == 600, "the place in the list")
 
-    def test_it_can_be_paused(self):
+    def test_live_updates_can_be_paused(self):
         browser = self.open()
         browser.click("#pause")
         browser.shows("Paused. Showing the last known state", "#broken")
@@ -130,7 +131,7 @@ class Reports(PageCase):
         browser.click("#pause")
         browser.shows("web ready", "#workloads")
 
-    def test_behind_nginx_below_a_path_and_with_a_password(self):
+    def test_behind_nginx_the_ui_works_under_a_path_prefix_and_with_a_password(self):
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
         folder = self.cluster.directory
@@ -148,4 +149,4 @@ class Reports(PageCase):
         self.open(url=f"http://ann:word@127.0.0.1:{port}/closed")
         browser.open(f"http://127.0.0.1:{port}/bare")
         browser.shows("must end with a slash")
-        browser.complaints()  # of the files that nginx does not have
+        browser.complaints()  # discards the errors about files that nginx does not have

@@ -1,4 +1,4 @@
-"""Who sees the page of a secured cluster, and what does each role get: by a token in a form, and by `muster page`?"""
+"""Tests access to the web UI of a secured cluster for each role, through the sign-in form and `muster page`."""
 import json
 import socket
 import subprocess
@@ -24,7 +24,7 @@ class SecuredPage(SecuredCase):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        cls.browser = Browser("--ignore-certificate-errors")  # who opens it straight has imported the authority
+        cls.browser = Browser("--ignore-certificate-errors")  # a real user would have imported the CA
         cls.addClassCleanup(cls.browser.close)
         cls.addClassCleanup(cls.wait, lambda: "web" not in cls.ask("workloads", status=0).stdout, "web to end")
         cls.addClassCleanup(cls.ask, "stop", "web")
@@ -33,8 +33,8 @@ class SecuredPage(SecuredCase):
         (self.directory / "web.yaml").write_text(SPEC)
         self.ask("apply", "-f", self.directory / "web.yaml", "--wait", status=0)
         old = self.browser.driver.current_window_handle
-        self.browser.driver.switch_to.new_window("tab")  # with nothing in its sessionStorage
-        self.browser.tell("Target.closeTarget", targetId=old)
+        self.browser.driver.switch_to.new_window("tab")  # a new tab has an empty sessionStorage
+        self.browser.cdp("Target.closeTarget", targetId=old)
 
     def tearDown(self):
         self.assertEqual(self.browser.complaints(), [])
@@ -51,7 +51,7 @@ class SecuredPage(SecuredCase):
         found = set(browser.texts("main button"))
         browser.go("#/workloads/web")
         browser.click("#copies a[aria-label^=Show]")
-        browser.shows("hello", "#log")  # of n3, through the coordinator
+        browser.shows("hello", "#log")  # n3's output, through the coordinator
         browser.shows("sleep 300", "#spec")
         return found | set(browser.texts("main button"))
 
@@ -64,7 +64,7 @@ class SecuredPage(SecuredCase):
         self.addCleanup(process.terminate)
         return lambda: process.stdout.readline().strip()
 
-    def test_the_form_takes_a_token_and_each_role_is_offered_what_it_may(self):
+    def test_the_form_accepts_a_token_and_each_role_gets_its_permitted_actions(self):
         browser = self.browser
         browser.open(f"https://{self.address('n4')}:{harness.HTTP}/")
         self.sign_in("muster1.nobody.knows")
@@ -85,7 +85,7 @@ class SecuredPage(SecuredCase):
             browser.shows("Sign in")
             self.assertEqual((browser.run("return sessionStorage.length"), browser.text("#cluster")), (0, ""))
 
-    def test_a_token_that_is_revoked_gets_the_form_and_is_not_tried_again(self):
+    def test_a_revoked_token_leads_to_the_form_and_is_not_retried(self):
         browser, file = self.browser, self.token("viewer")
         browser.open(f"https://{self.address('n5')}:{harness.HTTP}/#/nodes")
         self.sign_in(file.read_text().strip())
@@ -95,11 +95,11 @@ class SecuredPage(SecuredCase):
         earlier = len(browser.asked())
         browser.go("#/failovers")
         browser.driver.execute_async_script("document.dispatchEvent(new Event('visibilitychange'));"
-                                            "setTimeout(arguments[0], 2500)")  # it would have tried twice
+                                            "setTimeout(arguments[0], 2500)")  # long enough for two retries
         self.assertEqual((browser.asked()[earlier:], browser.run("return sessionStorage.length")), ([], 0))
         self.assertNotIn("n1", browser.text())
 
-    def test_muster_page_lets_in_who_has_the_code_once_and_keeps_the_token_to_itself(self):
+    def test_muster_page_accepts_its_code_once_and_hides_the_token_from_the_browser(self):
         with socket.create_server(("127.0.0.1", 0)) as free:
             port = free.getsockname()[1]
         browser, file = self.browser, self.token("operator")
@@ -125,7 +125,7 @@ class SecuredPage(SecuredCase):
         browser.shows("No workload with this name")
         secret = file.read_text().strip()
         self.assertNotIn(secret, json.dumps([browser.asked(), browser.run("return Object.values(sessionStorage)")]))
-        browser.open(address)  # this tab has its key
+        browser.open(address)  # this tab already has a session key
         browser.live()
         browser.run("sessionStorage.clear()")
         browser.open(address)
@@ -135,7 +135,7 @@ class SecuredPage(SecuredCase):
         self.ask("token", "revoke", file.name.removeprefix("token-"), status=0)
         browser.shows("Not signed in")
 
-    def test_through_muster_page_the_agents_mode_counts(self):
+    def test_through_muster_page_the_page_mode_of_the_agent_applies(self):
         address = self.page(self.token("admin"), node="n5")()
         self.browser.open(address)
         self.browser.live()
@@ -149,7 +149,7 @@ class SecuredPage(SecuredCase):
         self.assertEqual((answer.status, b"page.mode" in answer.body), (403, True))
         self.assertEqual(delete("/v1/status").headers["Allow"], "GET, HEAD")
 
-    def test_muster_page_says_at_once_who_is_not_let_in(self):
+    def test_muster_page_fails_at_once_with_a_revoked_token(self):
         file = self.token("viewer")
         self.ask("token", "revoke", file.name.removeprefix("token-"), status=0)
         refused = self.ask("page", token=file, status=1)

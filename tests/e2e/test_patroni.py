@@ -1,4 +1,7 @@
-"""Patroni keeps one leader on muster's Consul API while masters are killed and cut off. On a Lan, as root."""
+"""Tests that Patroni keeps one leader through muster's Consul API while masters are killed and cut off.
+
+Runs on a Lan, as root.
+"""
 import json
 import os
 import pathlib
@@ -12,12 +15,12 @@ import cluster as harness
 import lan
 from postgresql import PROGRAMS, ask
 
-# The shortest that Patroni allows with a session TTL of 10 s.
+# The shortest times that Patroni allows with a session TTL of 10 s.
 TIMES = {"ttl": 20, "loop_wait": 1, "retry_timeout": 5}
 
 
 class Primaries(harness.Background):
-    """Asks each member's PostgreSQL, over its Unix socket, whether it takes writes."""
+    """Polls each member's PostgreSQL over its Unix socket to find out which members accept writes."""
 
     def __init__(self, sockets):
         self.sockets, self.now, self.doubled, self.rounds = sockets, [], [], 0
@@ -29,7 +32,7 @@ class Primaries(harness.Background):
     def watch(self):
         while not self.ended.wait(0.2):
             found = list(filter(self.is_primary, self.sockets))
-            if len(found) > 1 and self.is_primary(found[0]):  # it did not step down between two questions
+            if len(found) > 1 and self.is_primary(found[0]):  # rules out a handover between the two queries
                 self.doubled.append(found)
             self.now, self.rounds = found, self.rounds + 1
 
@@ -41,7 +44,7 @@ class Patroni(unittest.TestCase):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-patroni-")))
         shutil.chown(self.directory, "postgres")
         self.members = {}
-        self.addCleanup(lambda: [process.wait() for process in self.members.values()])  # the Lan ends them
+        self.addCleanup(lambda: [process.wait() for process in self.members.values()])  # closing the Lan kills them
         self.lan = self.enterContext(lan.Lan(masters=3, workers=1, settings=(
             "consul: {listen: '127.0.0.1:8500', write: true}\nfailover: {flaps: 0}\n")))
         self.lan.start().wait_whole()
@@ -93,7 +96,7 @@ class Patroni(unittest.TestCase):
             return self.lan.coordinator() == name
         self.wait(moved, f"{name} to coordinate")
 
-    def test_it_fails_over_and_never_has_two_primaries(self):
+    def test_patroni_fails_over_and_never_has_two_primaries(self):
         primaries = self.enterContext(Primaries({name: self.directory / name for name in ("n1", "n4")}))
         self.start_member("n1")
         self.wait(lambda: primaries.now, "the bootstrap")
@@ -106,7 +109,8 @@ class Patroni(unittest.TestCase):
             self.lan.start("n2").wait_whole()
             self.assertEqual(self.replicates(primaries), (primary, standby))
 
-            # The primary loses the others. On n1, its own agent is the coordinator that is deposed.
+            # Cut the primary off from the other nodes. If it is on n1, its own agent is the coordinator and loses the
+            # leadership.
             self.coordinate_at("n1")
             self.lan.silence(primary)
             self.wait(lambda: primary not in primaries.now, "the primary to step down")

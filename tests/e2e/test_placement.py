@@ -1,4 +1,4 @@
-"""Do the keys of placement decide where copies run, when they start, and which of two stays?"""
+"""Tests the placement keys: where instances run, when they start, and which of two duplicates is kept."""
 import json
 import unittest
 
@@ -9,8 +9,9 @@ SLEEP = ["/bin/sleep", "1000"]
 
 
 class Placement(unittest.TestCase):
-    """A master that takes no workloads, and three workers of one processor each. n3 has the volume pg-data; n4 names
-    it too, and does not have the directory."""
+    """One master that runs no workloads, and three workers with one CPU each. n3 has the volume pg-data. n4 declares
+    that volume too, but lacks its directory.
+    """
 
     @classmethod
     def setUpClass(cls):
@@ -60,19 +61,20 @@ class Placement(unittest.TestCase):
         self.assertNotEqual(done.returncode, 0)
         return done.stderr
 
-    def test_reschedule_moves_a_copy_so_often_and_no_more(self):
+    def test_reschedule_moves_an_instance_at_most_max_times(self):
         self.apply("job", command=["/bin/false"], restart={"initialDelay": "50ms", "maxDelay": "50ms"},
                    reschedule={"after": 2, "within": "10m", "max": 1})
         last = self.cluster.wait_for(
             lambda: [one for one in self.cluster.workload("job")["instances"]
-                     if one["failed"] and one["given_up_on"]], "the copy to be given up on a second node", 20, 0.02)[0]
+                     if one["failed"] and one["given_up_on"]],
+            "the instance to be given up on a second node", 20, 0.02)[0]
         self.assertEqual(last["why"], "given up after 2 restarts: exit 1")
         self.assertFalse(last["moving"])
         self.assertEqual(len({last["node"], *last["given_up_on"]}), 2)
         self.assertIn("remove one of the two", self.refused("job", restart={"attempts": 1}, reschedule={"after": 2}))
         self.assertIn("has no after", self.refused("job", reschedule={"max": 2}))
 
-    def test_on_return_says_which_of_two_copies_stays(self):
+    def test_on_return_decides_which_of_two_instances_is_kept(self):
         cluster = self.cluster
         rules = {"keep-replacement": False, "keep-original": True, "best-score": True, "longest-running": True}
         for rule in rules:
@@ -91,7 +93,7 @@ class Placement(unittest.TestCase):
         self.assertEqual([one.command for one in cluster.processes("keep-original")], ["/bin/sleep 2000"])
         self.assertIn("expected keep-replacement, keep-original", self.refused("web", onReturn="newest"))
 
-    def test_a_higher_priority_ends_the_lowest_which_comes_back_when_there_is_room(self):
+    def test_a_higher_priority_preempts_the_lowest_which_returns_when_there_is_room(self):
         cluster = self.cluster
         most = {"cpu": "600m"}
         self.start("batch", resources=most, restart={"policy": "never"})
@@ -107,7 +109,7 @@ class Placement(unittest.TestCase):
         cluster.remove("db")
         self.settle("batch")
 
-    def test_binpack_and_affinity_draw_copies_together(self):
+    def test_binpack_and_affinity_place_instances_together(self):
         self.start("db", constraints=["node == n3"])
         self.start("web", replicas=2, affinity=["workload == db"])
         self.start("packed", replicas=2, strategy="binpack")
@@ -115,7 +117,7 @@ class Placement(unittest.TestCase):
         self.assertEqual(self.where("web") + self.where("packed"), ["n3"] * 4)
         self.assertEqual(self.where("spread"), WORKERS)
 
-    def test_anti_affinity_keeps_apart_both_ways_and_holds_no_roll_out_up(self):
+    def test_anti_affinity_applies_in_both_directions_and_does_not_block_a_rollout(self):
         cluster = self.cluster
         self.start("db", replicas=3, antiAffinity=["db", "batch"])
         before = cluster.processes("db")
@@ -128,14 +130,14 @@ class Placement(unittest.TestCase):
         self.settle("batch")
         self.assertEqual(sorted(self.where("db") + self.where("batch")), WORKERS)
 
-    def test_a_restart_keeps_an_exclusive_copy_on_its_node_and_gets_through_a_group_on_every_node(self):
+    def test_a_restart_keeps_the_nodes_of_an_exclusive_workload_and_of_a_group_that_fills_all_nodes(self):
         cluster = self.cluster
         kinds = {"one": {"exclusive": True, "port": 8080}, "db": {"replicas": 3, "group": {"standbys": 2}}}
         for name, keys in kinds.items():
             self.start(name, lease="6s", update=harness.AT_ONCE, **keys)
             before, nodes = cluster.processes(name), self.where(name)
             self.assertEqual(cluster.muster("restart", name).returncode, 0)
-            cluster.wait_for(lambda: not set(before) & set(cluster.processes(name)), "the old copies to end", 30, 0.02)
+            cluster.wait_for(lambda: not set(before) & set(cluster.processes(name)), "old instances to exit", 30, 0.02)
             self.settle(name)
             self.assertEqual(self.where(name), nodes)
 
@@ -159,7 +161,7 @@ class Placement(unittest.TestCase):
         cluster.wait_for(lambda: "n3: it does not have the volume pg-data" in self.unplaceable("db"), "that of n3", 20)
         self.assertEqual(self.where("db"), [])
 
-    def test_after_waits_for_a_ready_copy_and_for_a_job_to_succeed(self):
+    def test_after_waits_for_a_ready_instance_and_for_a_job_to_succeed(self):
         ready, migrated = self.cluster.directory / "ready", self.cluster.directory / "migrated"
         self.apply("web", after=["db", "migrate"])
         self.waits("web", "after db, which is not applied")

@@ -1,4 +1,4 @@
-"""Does what the tests of test_containers.py show hold with a real podman?"""
+"""Tests the behaviour from test_containers.py against a real podman."""
 import os
 import pathlib
 import signal
@@ -38,7 +38,7 @@ class Podman(unittest.TestCase):
     def containers(self):
         return self.podman.run("ps", "--all", "--format", "{{.Names}}").stdout.decode().split()
 
-    def test_a_container_lives_through_the_ends_of_its_agent_and_of_podman(self):
+    def test_a_container_survives_restarts_of_its_agent_and_of_podman(self):
         self.apply("web", readiness={"exec": {"command": ["/bin/sh", "-c", "test -d /bin"]},
                                      "timeoutSeconds": 10})
         pid = self.wait_phase("web", "ready")["pid"]
@@ -54,7 +54,7 @@ class Podman(unittest.TestCase):
         logs = self.cluster.nodes["n1"].data / "logs"
         self.assertIn("begin\nend\n", [one.read_text() for one in logs.glob("*.log")])
 
-    def test_an_exclusive_container_is_paused_without_its_agent_and_goes_on_with_it(self):
+    def test_an_exclusive_container_is_paused_without_its_agent_and_resumed_when_the_agent_returns(self):
         self.apply("only", exclusive=True)
         self.addCleanup(self.cluster.remove, "only")
         pid = self.wait_phase("only", "ready")["pid"]
@@ -83,12 +83,12 @@ class Podman(unittest.TestCase):
         self.assertIn("validateFiles failed with exit 3: a b",
                       put('test -d /usr || { echo "$WHO"; exit 3; }', "--wait").stderr)
 
-    def test_a_container_has_its_files_and_secrets_and_hears_of_a_change(self):
+    def test_a_container_gets_its_files_and_secrets_and_is_signalled_on_a_change(self):
         def put(*words, text):
             (self.cluster.directory / "conf").write_text(text)
             self.cluster.muster(*words, self.cluster.directory / "conf").check_returncode()
 
-        def said(text):
+        def wait_output(text):
             self.cluster.wait_for(lambda: text in self.cluster.muster("logs", "files").stdout, text, 30, 0.1)
         put("secret", "put", "db", "-f", text="s3")
         put("config", "put", "app", text="{{key a}} {{secret db}}\n")
@@ -98,10 +98,10 @@ class Podman(unittest.TestCase):
         self.apply("files", command=["/bin/sh", "-c", script], user="1234", env={"DSN": {"secret": "db"}},
                    files={"conf": {"template": "app/conf"}}, onFileChange={"signal": "SIGHUP"})
         self.addCleanup(self.cluster.remove, "files")
-        said("s3\none s3\n")
-        said("Read-only file system")
+        wait_output("s3\none s3\n")
+        wait_output("Read-only file system")
         self.cluster.muster("kv", "put", "a", "two")
-        said("two s3\n")
+        wait_output("two s3\n")
         (self.cluster.directory / "binary").write_bytes(b"\xff")
         self.cluster.muster("secret", "put", "db", "-f", self.cluster.directory / "binary")
         self.wait_phase("files", "starting", "DSN must be text in UTF-8")
@@ -116,12 +116,12 @@ class Podman(unittest.TestCase):
         self.assertIn("/dev/pts/", self.cluster.muster("exec", "-t", "shell", "--", "/bin/busybox", "tty",
                                                        timeout=60).stdout)
 
-    def test_no_output_is_lost_to_the_bound_of_podmans_own_logs(self):
+    def test_no_output_is_lost_to_the_size_limit_of_podmans_own_logs(self):
         self.apply("talks", command=["/bin/busybox", "seq", "2000"])
         self.cluster.wait_for(lambda: "\n2000\n" in self.cluster.muster("logs", "talks").stdout,
                               "its last line", 60, 0.2)
 
-    def test_what_a_probe_leaves_behind_is_ended(self):
+    def test_the_remaining_processes_of_a_probe_are_killed(self):
         leaves = 'test -e /tmp.left || { /bin/busybox setsid sh -c "echo \\$\\$ >/tmp.left; sleep 1000; :" & }; ' \
                  "until test -s /tmp.left; do sleep 0.1; done; read pid </tmp.left; ! test -e /proc/$pid/exe"
         self.apply("forks", readiness={"exec": {"command": ["/bin/sh", "-c", leaves]},
@@ -129,7 +129,7 @@ class Podman(unittest.TestCase):
         self.addCleanup(self.cluster.remove, "forks")
         self.wait_phase("forks", "ready")
 
-    def test_the_reason_of_each_death_is_told(self):
+    def test_the_reason_of_each_exit_is_reported(self):
         self.apply("ends", command=["/bin/sh", "-c", "exit 3"])
         self.wait_phase("ends", "backoff", "exit 3")
         self.apply("killed")

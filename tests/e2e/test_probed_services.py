@@ -1,4 +1,4 @@
-"""Programs that muster probes and does not run: external endpoints, and workloads without a command."""
+"""Tests programs that muster probes but does not run: external endpoints, and workloads without a command."""
 import json
 import signal
 import socket
@@ -24,7 +24,7 @@ class ProbedServices(Checking, unittest.TestCase):
         self.cluster.restore()
 
     def serve(self, node):
-        """A server on that node's machine, of which muster knows nothing."""
+        """Starts a server on that node's machine, outside of muster's control."""
         host = self.cluster.hosts[node]
         return self.enterContext(running(*host.inside, self.cluster.hello,
                                          env={"MUSTER_ADDRESS": "0.0.0.0", "MUSTER_PORT": "8080", "PATH": "/usr/bin"}))
@@ -55,7 +55,7 @@ class ProbedServices(Checking, unittest.TestCase):
         first = self.wait(lambda: self.checks() and self.cluster.get("/v1/services/new")["endpoints"], "its endpoint")
         self.assertEqual([one["ready"] for one in first], [False])
 
-    def test_a_forgotten_command_is_pointed_out(self):
+    def test_a_missing_command_causes_a_warning(self):
         file = self.write("web.yaml", json.dumps({"name": "web", "port": 8080, "readiness": PROBE}))
         self.assertIn("muster starts nothing", self.run_muster("apply", "-f", file).stderr)
         self.assertIn("cannot restart it", self.muster("restart", "web", status=1))

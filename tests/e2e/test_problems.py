@@ -1,4 +1,4 @@
-"""Is there one list of problems, empty while all goes to plan, and is every outage on record?"""
+"""Tests that there is one list of problems, that it is empty during planned work, and that outages are recorded."""
 import json
 import pathlib
 import re
@@ -58,7 +58,7 @@ class Problems(stage.IncidentCase):
             harness.send(pid, signal.SIGSTOP)
         self.wait(lambda: len(haproxies() - hung) == 2, "another one", 60)
 
-    def test_an_outage_opens_an_incident_beside_an_open_one_and_unmanage_resolves_neither(self):
+    def test_an_outage_opens_a_second_incident_and_unmanage_resolves_neither(self):
         self.document["receivers"][0]["pagerduty_configs"] = [{"routing_key": "k", "url": f"{self.receiver.root}/pd"}]
         self.apply_alerts()
 
@@ -84,7 +84,7 @@ class Problems(stage.IncidentCase):
         self.wait(lambda: [one["ready"] for one in self.cluster.get("/v1/failovers")["failovers"] if one["copies"]],
                   "the move to be counted", 30)
 
-    def test_protection_that_is_switched_off_is_listed_and_pages_nobody(self):
+    def test_protection_that_is_switched_off_is_listed_but_raises_no_alert(self):
         self.place("left-alone")
         self.muster("unmanage", "left-alone")
         self.muster("silence", "add", "--for", "24h", "alertname=~.+", "--comment", "tonight")
@@ -98,7 +98,7 @@ class Problems(stage.IncidentCase):
             self.muster(*remedy.strip("`").split()[1:])
         self.wait(lambda: self.kinds() == [], "no problem")
 
-    def test_a_healthy_cluster_has_none_through_a_rollout_a_drain_reboots_and_restarts(self):
+    def test_a_healthy_cluster_has_no_problems_during_a_rollout_a_drain_reboots_and_restarts(self):
         update = {"minReady": "500ms"}
         specs = [
             {"name": "web", "replicas": 3, "port": "auto", "command": [str(self.cluster.hello)], "update": update,
@@ -113,7 +113,7 @@ class Problems(stage.IncidentCase):
                     try:
                         seen.extend(self.problems(node.name))
                     except (OSError, harness.Failure):
-                        continue  # it is down, or there is an election
+                        continue  # the agent is down, or an election is in progress
         for spec in specs:
             self.apply(**spec)
         self.cluster.wait_whole()
@@ -123,7 +123,7 @@ class Problems(stage.IncidentCase):
             self.cluster.wait_whole(60)
             self.muster("node", "drain", "n4", "--wait")
             self.muster("node", "uncordon", "n4")
-            for stop in (signal.SIGINT, signal.SIGUSR1):  # as a reboot and as an upgrade do
+            for stop in (signal.SIGINT, signal.SIGUSR1):  # the signals of a reboot and of an upgrade
                 for node in self.cluster.nodes.values():
                     node.wanted = False
                     node.agent.send_signal(stop)

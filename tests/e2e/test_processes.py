@@ -1,4 +1,4 @@
-"""Does all that a copy started end with it, and what does it see, say and leave to read?"""
+"""Tests that all processes of an instance exit with it, and tests adoption, output and isolation of instances."""
 import json
 import os
 import pathlib
@@ -12,7 +12,7 @@ import cluster as harness
 from test_probes import results
 from test_secured import SecuredCase
 
-# A classic daemon: it forks twice, begins a session of its own, and its start returns.
+# A classic daemon: it forks twice and starts its own session, and the original process exits.
 DAEMON = """
 import os, sys, time
 if os.fork(): sys.exit(0)
@@ -20,7 +20,7 @@ os.setsid()
 if os.fork(): os._exit(0)
 time.sleep(3600)
 """
-# Its first thread ends, the other serves.
+# A process whose first thread exits while a second thread keeps running.
 THREADS = """
 import ctypes, threading, time
 threading.Thread(target=time.sleep, args=(3600,)).start()
@@ -29,7 +29,7 @@ ctypes.CDLL(None).syscall(60, 0)
 
 
 class OneNode(unittest.TestCase):
-    """One agent, with what `settings` adds to its configuration."""
+    """A cluster of one agent. `settings` is appended to the agent's configuration."""
     settings = ""
 
     @classmethod
@@ -45,8 +45,8 @@ class OneNode(unittest.TestCase):
     def tearDown(self):
         self.cluster.restore()
 
-    def run_copy(self, name, command, phase="ready", **keys):
-        """Applies a workload of one copy; its instance when it is in this phase."""
+    def run_instance(self, name, command, phase="ready", **keys):
+        """Applies a workload with one instance, waits until the instance is in `phase`, and returns it."""
         keys = {"port": None, "liveness": None, "readiness": None, "replicas": 1,
                 "resources": None, **keys}
         self.cluster.apply(self.cluster.spec(name, command=command, **keys))
@@ -69,22 +69,22 @@ class OneNode(unittest.TestCase):
         return sorted(path.name for path in (self.node.data / "logs").iterdir())
 
 
-class Endings(OneNode):
-    def test_a_daemon_does_not_outlive_its_start_and_its_operator_is_told_why(self):
-        copy = self.run_copy("legacy", ["/usr/bin/python3", "-c", DAEMON], phase="backoff")
-        self.assertIn("foreground", copy["why"])
+class Exits(OneNode):
+    def test_a_daemon_is_killed_when_its_first_process_exits_and_the_reason_is_reported(self):
+        instance = self.run_instance("legacy", ["/usr/bin/python3", "-c", DAEMON], phase="backoff")
+        self.assertIn("foreground", instance["why"])
         since = self.cluster.last_event()
         for _ in range(2):
-            self.cluster.wait_event("instance-backoff", since, f"instance/{copy['instance']}")
+            self.cluster.wait_event("instance-backoff", since, f"instance/{instance['instance']}")
             self.assertLessEqual(len(self.sleepers("legacy")), 2)
             since = self.cluster.last_event()
         self.cluster.remove("legacy")
         self.assertEqual(self.sleepers("legacy"), [])
 
-    def test_a_helper_with_a_session_of_its_own_ends_in_its_own_time(self):
+    def test_a_helper_with_its_own_session_gets_time_to_exit(self):
         last = self.cluster.directory / "last-words"
         helper = f"trap 'sleep 0.5; echo done >{last}; exit' TERM; while :; do sleep 0.1; done"
-        self.run_copy("helped", ["/bin/sh", "-c", f"setsid sh -c \"{helper}\" & exec sleep 3600"])
+        self.run_instance("helped", ["/bin/sh", "-c", f"setsid sh -c \"{helper}\" & exec sleep 3600"])
         self.cluster.wait_for(lambda: len(self.sleepers("helped")) >= 2, "the helper to run")
         self.cluster.remove("helped")
         self.assertEqual(self.sleepers("helped"), [])
@@ -95,16 +95,16 @@ class Endings(OneNode):
         loop = f"trap 'echo $0 >>{notes}; sleep 0.3; exit' USR1; echo >>{notes}; while :; do sleep 0.1; done"
         for mode, receivers in (("control-group", ["child", "first"]), ("mixed", ["first"])):
             notes.write_text("")
-            self.run_copy("signalled", ["/bin/sh", "-c", f'sh -c "$1" child & {loop}', "first", loop],
-                          stopSignal="SIGUSR1", killMode=mode)
+            self.run_instance("signalled", ["/bin/sh", "-c", f'sh -c "$1" child & {loop}', "first", loop],
+                              stopSignal="SIGUSR1", killMode=mode)
             self.cluster.wait_for(lambda: notes.read_text() == "\n\n", "both to have their handler")
             self.cluster.remove("signalled")
             self.assertEqual((sorted(notes.read_text().split()), self.sleepers("signalled")), (receivers, []))
 
-    def test_what_an_agent_could_not_stop_any_more_the_next_one_ends(self):
+    def test_the_unfinished_stop_of_a_killed_agent_is_completed_by_the_next_agent(self):
         stubborn = "trap '' TERM; while :; do sleep 0.1; done"
         script = f"setsid sh -c \"{stubborn}\" & exec sleep 3600"
-        self.run_copy("stubborn", ["/bin/sh", "-c", script], stopGracePeriod="60s")
+        self.run_instance("stubborn", ["/bin/sh", "-c", script], stopGracePeriod="60s")
         leader = self.cluster.instances("stubborn")[0]["pid"]
         self.cluster.wait_for(lambda: len(self.sleepers("stubborn")) >= 2, "the helper to run")
         self.cluster.muster("stop", "stubborn")
@@ -115,39 +115,39 @@ class Endings(OneNode):
         self.cluster.wait_for(lambda: not self.sleepers("stubborn"), "nothing of it to run", 20)
         self.cluster.wait_for(lambda: "stubborn" not in self.cluster.workloads(), "its end", 20)
 
-    def test_what_a_probe_started_ends_with_it_and_with_its_agent(self):
+    def test_the_subprocesses_of_a_probe_are_killed_on_timeout_and_after_an_agent_restart(self):
         probe = {"exec": {"command": ["/bin/sh", "-c", "setsid sleep 3601 & sleep 3601"]},
                  "periodSeconds": 0.2, "timeoutSeconds": 0.5}
-        self.run_copy("probed", ["/bin/sleep", "3600"], phase="running", readiness=probe)
+        self.run_instance("probed", ["/bin/sleep", "3600"], phase="running", readiness=probe)
 
-        def asked():  # and not the copy itself
+        def probe_pids():  # the probe's processes, without the instance itself
             return {one.pid for one in harness.processes(self.cluster.name) if one.instance == 0}
-        first = self.cluster.wait_for(lambda: len(now := asked()) > 1 and now, "a probe", 20, 0.02)
-        self.cluster.wait_for(lambda: not first & asked(), "it and its helper to end", 20, 0.02)
-        self.cluster.wait_for(lambda: len(asked()) > 1, "another one", 20, 0.02)
+        first = self.cluster.wait_for(lambda: len(now := probe_pids()) > 1 and now, "a probe", 20, 0.02)
+        self.cluster.wait_for(lambda: not first & probe_pids(), "it and its helper to end", 20, 0.02)
+        self.cluster.wait_for(lambda: len(probe_pids()) > 1, "another one", 20, 0.02)
         self.cluster.kill_agent("n1")
-        left = asked()
+        left = probe_pids()
         self.assertTrue(left)
         self.cluster.start()
-        self.cluster.wait_for(lambda: not left & asked(), "what was left to end", 20, 0.02)
+        self.cluster.wait_for(lambda: not left & probe_pids(), "what was left to end", 20, 0.02)
         self.cluster.wait_for(lambda: self.cluster.instances("probed"), "an answer", 20)
 
-    def test_the_control_group_of_a_copy_that_ended_unseen_goes(self):
-        copy = self.run_copy("grouped", ["/bin/sleep", "3600"], restart={"policy": "never"})
-        group = self.group_of(copy["pid"])
+    def test_the_control_group_is_removed_if_an_instance_exited_while_its_agent_was_down(self):
+        instance = self.run_instance("grouped", ["/bin/sleep", "3600"], restart={"policy": "never"})
+        group = self.group_of(instance["pid"])
         if not group:
-            self.skipTest("no control groups may be made here")
+            self.skipTest("control groups cannot be created here")
         self.assertTrue(group.is_dir())
         self.cluster.kill_agent("n1")
-        harness.send(copy["pid"], signal.SIGKILL)
-        self.cluster.wait_for(lambda: not self.sleepers("grouped"), "the copy to end")
+        harness.send(instance["pid"], signal.SIGKILL)
+        self.cluster.wait_for(lambda: not self.sleepers("grouped"), "the instance to exit")
         self.assertTrue(group.is_dir())
         self.cluster.start()
         self.cluster.wait_for(lambda: not group.is_dir(), "its control group to go", 30, 0.1)
         self.cluster.wait_for(lambda: self.cluster.instances("grouped"), "an answer", 20)
 
     def group_of(self, pid):
-        """The directory of the control group that was made for this process."""
+        """Returns the directory of the control group that was created for this process."""
         for line in pathlib.Path(f"/proc/{pid}/cgroup").read_text().splitlines():
             name = pathlib.PurePath(line.split(":", 2)[2]).name
             if name.startswith("muster-"):
@@ -155,12 +155,12 @@ class Endings(OneNode):
         return None
 
     def test_a_process_without_its_first_thread_is_adopted_and_stopped(self):
-        copy = self.run_copy("threads", ["/usr/bin/python3", "-c", THREADS])
-        status = pathlib.Path(f"/proc/{copy['pid']}/status")
+        instance = self.run_instance("threads", ["/usr/bin/python3", "-c", THREADS])
+        status = pathlib.Path(f"/proc/{instance['pid']}/status")
         self.cluster.wait_for(lambda: "State:\tZ" in status.read_text(), "its first thread to end")
         self.cluster.kill_agent("n1")
         self.cluster.start().wait_for(lambda: self.cluster.instances("threads"), "an answer", 20)
-        self.assertEqual(self.in_phase("threads", "ready")["pid"], copy["pid"])
+        self.assertEqual(self.in_phase("threads", "ready")["pid"], instance["pid"])
         self.assertEqual(self.cluster.instances("threads")[0]["restarts"], 0)
         self.cluster.muster("stop", "threads")
         self.cluster.wait_for(lambda: not status.exists(), "the process to end")
@@ -168,26 +168,26 @@ class Endings(OneNode):
 
 @unittest.skipUnless(os.geteuid() == 0, "only root can become another user")
 class Demoted(OneNode):
-    def test_an_agent_that_may_not_end_a_copy_says_who_can(self):
-        copy = self.run_copy("rooted", ["/bin/sleep", "3600"])
+    def test_an_agent_that_may_not_kill_an_instance_logs_the_command_that_can(self):
+        instance = self.run_instance("rooted", ["/bin/sleep", "3600"])
         self.cluster.kill_agent("n1")
         subprocess.run(["chown", "-R", "nobody", self.node.directory], check=True)
         as_root = self.cluster.command
         self.cluster.command = lambda node: ["setpriv", "--reuid", "nobody", "--clear-groups", *as_root(node)]
         self.cluster.start().wait_for(lambda: self.cluster.instances("rooted"), "an answer", 20)
         self.cluster.muster("stop", "rooted")
-        remedy = f"kill -- -{copy['pid']}"
-        self.cluster.wait_for(lambda: remedy in self.node.log.read_text(), "a word about it")
+        remedy = f"kill -- -{instance['pid']}"
+        self.cluster.wait_for(lambda: remedy in self.node.log.read_text(), "the log message")
         subprocess.run(["sh", "-c", remedy], check=True)
         self.cluster.wait_for(lambda: "rooted" not in self.cluster.workloads(), "its end", 20)
 
 
 class Adoptions(OneNode):
-    def test_a_ready_copy_stays_so_until_its_new_agent_knows_better(self):
+    def test_an_adopted_instance_stays_ready_until_its_probe_fails(self):
         closed = self.cluster.directory / "closed"
         probe = {"exec": {"command": ["/bin/sh", "-c", f"sleep 1; test ! -e {closed}"]},
                  "periodSeconds": 0.2, "timeoutSeconds": 20, "failureThreshold": 1}
-        copy = self.run_copy("slow", ["/bin/sleep", "3600"], readiness=probe)
+        instance = self.run_instance("slow", ["/bin/sleep", "3600"], readiness=probe)
         since = self.cluster.last_event()
         self.cluster.kill_agent("n1")
         self.cluster.start()
@@ -196,7 +196,7 @@ class Adoptions(OneNode):
         of_it = [event["text"] for event in self.cluster.events(since)
                  if event["kind"] == "instance-running"]
         self.assertEqual(of_it, [])
-        self.assertEqual(self.in_phase("slow", "ready")["pid"], copy["pid"])
+        self.assertEqual(self.in_phase("slow", "ready")["pid"], instance["pid"])
         closed.touch()
         self.in_phase("slow", "running")
 
@@ -204,17 +204,17 @@ class Adoptions(OneNode):
 class Outputs(OneNode):
     settings = "logs: {max_bytes: 64KiB, keep: 3, keep_ended: 12s, max_ended_bytes: 1MiB}\n"
 
-    def test_stderr_that_is_opened_again_loses_nothing(self):
+    def test_reopening_stderr_loses_no_output(self):
         script = "echo 1; echo 2 >/dev/stderr; echo 3 >/dev/stdout; echo 4; exec sleep 3600"
         for user in ("root", "nobody") if os.geteuid() == 0 else (None,):
             with self.subTest(user=user):
-                self.run_copy("entry", ["/bin/sh", "-c", script], user=user)
+                self.run_instance("entry", ["/bin/sh", "-c", script], user=user)
                 self.cluster.wait_for(lambda: self.log("entry") == "1\n2\n3\n4\n", "its output")
                 self.cluster.remove("entry")
 
-    def test_a_burst_stays_within_its_bound_and_goes_on_without_the_agent(self):
-        self.run_copy("noisy", ["/bin/sh", "-c",
-                                "i=0; while :; do seq $i $((i+9999)); i=$((i+10000)); done"])
+    def test_a_burst_of_output_stays_within_the_limit_and_is_stored_without_the_agent(self):
+        self.run_instance("noisy", ["/bin/sh", "-c",
+                                    "i=0; while :; do seq $i $((i+9999)); i=$((i+10000)); done"])
         largest = 0
 
         def sample(seconds):
@@ -238,24 +238,24 @@ class Outputs(OneNode):
         stats = self.cluster.wait_for(lambda: self.node.of_logs(os.stat), "a file of output")
         return max(stat.st_mtime_ns for stat in stats)
 
-    def test_why_a_job_failed_can_be_read_until_its_time_is_over(self):
-        copy = self.run_copy("migrate", ["/bin/sh", "-c", "echo cannot lock table; exit 3"],
-                             phase="done", restart={"policy": "never"})
-        self.assertEqual(copy["why"], "exit 3")
+    def test_the_output_of_a_failed_job_is_readable_until_it_expires(self):
+        instance = self.run_instance("migrate", ["/bin/sh", "-c", "echo cannot lock table; exit 3"],
+                                     phase="done", restart={"policy": "never"})
+        self.assertEqual(instance["why"], "exit 3")
         self.assertEqual(self.log("migrate"), "cannot lock table\n")
         self.cluster.remove("migrate")
         self.assertEqual(self.log("migrate"), "cannot lock table\n")
-        name = f"{copy['instance']}.log"
+        name = f"{instance['instance']}.log"
         self.assertIn(name, self.files())
         self.cluster.wait_for(lambda: name not in self.files(), "its file to go", 30, 0.1)
 
 
-class Surroundings(OneNode):
+class Isolation(OneNode):
     settings = "allow_root_workloads: true\n"
 
-    @unittest.skipUnless(os.geteuid() == 0, "only root may give a program a view of its own")
-    def test_a_workload_does_not_see_what_its_agent_keeps(self):
-        self.run_copy("curious", ["/bin/sh", "-c", f"ls -A {self.node.data}; env; exec sleep 3600"])
+    @unittest.skipUnless(os.geteuid() == 0, "mount isolation needs root")
+    def test_a_workload_cannot_see_the_data_directory_of_its_agent(self):
+        self.run_instance("curious", ["/bin/sh", "-c", f"ls -A {self.node.data}; env; exec sleep 3600"])
         self.cluster.wait_for(lambda: "MUSTER_TOKEN" in self.log("curious"), "its output")
         text = self.log("curious")
         for name in os.listdir(self.node.data):
@@ -266,9 +266,9 @@ class Surroundings(OneNode):
         self.assertNotIn("MUSTER_CA", variables)
 
 
-@unittest.skipUnless(os.geteuid() == 0, "only root may give a program a view of its own")
+@unittest.skipUnless(os.geteuid() == 0, "mount isolation needs root")
 class OnAMaster(SecuredCase):
-    def test_the_identity_is_hidden_and_the_way_to_the_api_is_not(self):
+    def test_the_node_identity_is_hidden_but_the_api_address_and_ca_are_available(self):
         os.chmod(self.directory, 0o755)
         identity = self.directory / "n1" / "identity"
         script = (f"cat {identity}/admin.token {identity}/node.key; openssl x509 -noout -issuer "
@@ -288,11 +288,11 @@ class OnAMaster(SecuredCase):
                 self.ask("stop", name, status=0)
 
 
-@unittest.skipUnless(os.geteuid() == 0, "only root can be kept from being it")
+@unittest.skipUnless(os.geteuid() == 0, "the test needs an agent that runs as root")
 class WithoutRoot(OneNode):
     settings = "allow_root_workloads: false\n"
 
-    def test_nothing_runs_as_root_where_the_node_says_so(self):
+    def test_nothing_runs_as_root_if_the_node_forbids_it(self):
         keys = {"port": None, "liveness": None, "readiness": None, "replicas": 1}
         self.cluster.apply(self.cluster.spec("rooted", command=["/bin/sleep", "3600"], **keys))
 
@@ -301,7 +301,7 @@ class WithoutRoot(OneNode):
             return "root" in json.dumps([workload.get("unplaceable"), workload["instances"]])
         self.cluster.wait_for(refused, "a reason that names root", 20)
         self.assertEqual(self.sleepers("rooted"), [])
-        self.run_copy("other", ["/bin/sh", "-c", "id -u; exec sleep 3600"], user="nobody")
+        self.run_instance("other", ["/bin/sh", "-c", "id -u; exec sleep 3600"], user="nobody")
         self.cluster.wait_for(lambda: self.log("other") == "65534\n", "its output")
 
 

@@ -1,8 +1,8 @@
-"""Runs the commands in docs/recipes/ to the letter, on machines with their own network and file system.
+"""Runs the commands in docs/recipes/ exactly as written, on machines with their own network and file system.
 
-A page has two kinds of code blocks. A `sh` block begins with `# on MACHINES`. A `yaml` block begins with `# FILE`, and
-is saved on the machine of the next command. The machines have no systemd, so `systemctl` and `sudo` are stand-ins, and
-`apt install` only checks that the package is installed.
+A page has two kinds of code blocks. A `sh` block begins with `# on MACHINES`. A `yaml` block begins with `#
+FILE`, and is saved on the machine of the next command. The machines have no systemd, so `systemctl` and `sudo`
+are stand-ins, and `apt install` only verifies that the package is installed.
 """
 import collections
 import json
@@ -64,7 +64,7 @@ match " ".join(sys.argv[1:]):
     case other:
         sys.exit(f"no stand-in for systemctl {other}")
 """
-# What the post-installation script of a package leaves on a machine.
+# Commands that reproduce the effect of each package's post-installation script.
 POSTINST = {
     "nginx": "mkdir -p /var/lib/nginx /var/log/nginx /var/www/html && echo $NODE >/var/www/html/index.html",
     "redis-server": "install -d -o redis -g redis /var/lib/redis",
@@ -77,7 +77,7 @@ Step = collections.namedtuple("Step", "heading where command files")
 
 
 def steps_of(page):
-    """The commands of a page, in order. Fails if the page has a command outside of a `sh` block."""
+    """Returns the commands of a page, in order. Fails if the page has a command outside of a `sh` block."""
     text, steps, files = page.read_text(), [], {}
     if stray := COMMAND_IN_PROSE.findall(BLOCK.sub("", text)):
         raise harness.Failure(f"{page.name}: no test runs {stray}")
@@ -98,13 +98,13 @@ def steps_of(page):
 
 
 def memory_directory():
-    """Each machine has a copy of /etc, which takes seconds to write and remove on a busy disk."""
+    """Returns /dev/shm if usable: writing and removing each machine's copy of /etc is slow on a busy disk."""
     usable = os.path.isdir("/dev/shm") and not os.statvfs("/dev/shm").f_flag & os.ST_NOEXEC
     return "/dev/shm" if usable else None
 
 
 class Host(Machine):
-    """A machine that also has its own copy of each directory that a recipe writes to."""
+    """A machine that also has a private version of each directory that a recipe writes to."""
 
     def __init__(self, name, address, directory):
         super().__init__(address, directory)
@@ -124,7 +124,7 @@ class Host(Machine):
                    f"cp -r {harness.ROOT}/systemd/examples /usr/share/doc/muster")
 
     def run(self, command, text="", seconds=60):
-        """The output of a command that must succeed."""
+        """Runs a command that must succeed, and returns its output."""
         try:
             done = subprocess.run(
                 ["nsenter", "-t", self.inside, "-n", "-m", "-p", "--", "sh", "-c", f"cd || exit\n{command}"],
@@ -140,12 +140,12 @@ class Host(Machine):
 
 
 class Recipe:
-    """The nodes and a workstation, which is also the client and the switch."""
+    """Mixin that sets up the nodes and a workstation. The workstation is also the client and the network switch."""
     page, names, floating_ip = None, ("n1", "n2", "n3"), FLOATING_IP
 
     def setUp(self):
         if os.geteuid() != 0:
-            self.skipTest("only root can make machines of their own")
+            self.skipTest("isolated machines need root")
         self.steps, self.token = steps_of(RECIPES / self.page) if self.page else [], ""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-recipe-", dir=memory_directory()))
         self.addCleanup(shutil.rmtree, self.directory)
@@ -173,7 +173,7 @@ class Recipe:
         return host
 
     def create_cluster(self):
-        """A secured cluster of three masters, and a token for the workstation, as in INSTALLING.md."""
+        """Creates a secured cluster of three masters and a token for the workstation, as in INSTALLING.md."""
         first, *others = self.nodes.values()
         first.run(f"muster init --name n1 --advertise {first.address} && systemctl enable --now muster")
         token = self.wait_for(lambda: first.run("muster token create --role master --uses 2"), "a join token").strip()
@@ -251,7 +251,7 @@ class Recipe:
         self.assertEqual(self.steps, [])
 
     def holder(self):
-        """The one running node that has the floating IP."""
+        """Waits until exactly one running node has the floating IP, and returns its name."""
         def holders():
             found = [name for name, node in self.nodes.items()
                      if node.on and f" {self.floating_ip}/" in node.run("ip address show eth0")]
@@ -259,7 +259,7 @@ class Recipe:
         return self.wait_for(holders, "one node to have the floating IP")[0]
 
     def instances(self, workload):
-        """The instances that are ready."""
+        """Returns the instances that are ready."""
         shown = json.loads(self.admin.run(f"muster workloads {workload} -o json"))
         return [one for one in shown["instances"] if one["phase"] == "ready" and not one["lost"]]
 
@@ -301,7 +301,7 @@ class FloatingIp(Recipe, unittest.TestCase):
     def wait_both_ready(self):
         self.wait_for(lambda: len(self.instances("vip")) == 2, "both instances to be ready")
 
-    def test_the_address_leaves_a_stopped_nginx_and_a_dead_master(self):
+    def test_the_floating_ip_moves_away_from_a_stopped_nginx_and_a_dead_master(self):
         self.follow("Create the cluster")
         self.follow("Add the floating IP", {"sudo muster workloads": " active "})
         self.wait_both_ready()
@@ -388,15 +388,15 @@ class Https(Recipe, unittest.TestCase):
 
     def test_both_load_balancers_serve_the_certificate_and_its_renewal(self):
         self.create_cluster()
-        authority = Pebble(self, ("10.0.0.1", "10.0.0.2"))
+        ca = Pebble(self, ("10.0.0.1", "10.0.0.2"))
         self.follow("Install the programs")
         self.follow("Prepare the job")
-        authority.edit_job("acme.yaml")
+        ca.edit_job("acme.yaml")
         self.follow("Get the certificate", {"muster job runs": " succeeded "})
         self.follow("Serve the site", {"curl": " 200 "})
-        first = self.wait_for(authority.served_serial, "one certificate at both")
+        first = self.wait_for(ca.served_serial, "one certificate at both")
         self.follow("Renew early", {"muster secret history": r"^2 "})
-        self.wait_for(lambda: authority.served_serial() not in (None, first), "the new certificate at both")
+        self.wait_for(lambda: ca.served_serial() not in (None, first), "the new certificate at both")
         self.assert_all_was_run()
 
         self.repeat(self.admin, "muster job runs acme", r" succeeded .*\n.* succeeded ")
@@ -407,7 +407,7 @@ class Https(Recipe, unittest.TestCase):
 class NightlyJob(Recipe, unittest.TestCase):
     page = "nightly-job.md"
 
-    def test_it_writes_an_archive_also_after_the_loss_of_its_node(self):
+    def test_the_job_writes_an_archive_even_after_the_loss_of_its_node(self):
         (self.shared / "uploads").mkdir()
         (self.shared / "uploads/photo").write_text("a cat")
         self.create_cluster()

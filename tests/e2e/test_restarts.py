@@ -1,4 +1,4 @@
-"""Which copies go on, and which begin anew, when a workload is rolled back, restarted or emptied?"""
+"""Tests which instances keep running and which are replaced on a rollback, a restart or a scale to zero."""
 import json
 import unittest
 
@@ -8,7 +8,7 @@ from shared import ClusterCase
 
 class Restarts(ClusterCase):
     def post(self, path, status=200):
-        address = self.cluster.nodes["n5"].address  # no master: it finds the way
+        address = self.cluster.nodes["n5"].address  # not a master, so it forwards the request
         answer = harness.request(address, "POST", path)
         self.assertEqual(answer.status, status, answer.body)
         return json.loads(answer.body)
@@ -16,32 +16,32 @@ class Restarts(ClusterCase):
     def pids(self, workload="web"):
         return {process.pid for process in self.cluster.processes(workload)}
 
-    def test_rolling_back_to_the_former_spec_leaves_its_copies_alone(self):
+    def test_rolling_back_to_the_former_spec_keeps_its_instances_running(self):
         cluster = self.cluster
         self.run_web(replicas=3)
         healthy = self.pids()
         hanging = {"tcpSocket": {"port": 1}, "periodSeconds": 0.1}
         cluster.apply(cluster.spec(replicas=3, readiness=hanging, port=8090))
-        cluster.wait_for(lambda: len(self.pids()) == 4, "a copy of the new spec", 10, 0.02)
+        cluster.wait_for(lambda: len(self.pids()) == 4, "an instance of the new spec", 10, 0.02)
         cluster.wait_for(lambda: any(one["probe"] for one in cluster.instances("web")),
                          "its probe's answer", 10, 0.05)
         cluster.apply(cluster.spec(replicas=3))
-        cluster.wait_for(lambda: cluster.settled("web"), "the former copies alone", 15, 0.05)
+        cluster.wait_for(lambda: cluster.settled("web"), "only the former instances", 15, 0.05)
         self.assertEqual(self.pids(), healthy)
         self.assertEqual({one["revision"] for one in cluster.instances("web")}, {3})
 
-    def test_a_restart_replaces_every_copy_and_never_has_fewer_ready(self):
+    def test_a_restart_replaces_every_instance_and_never_reduces_the_ready_count(self):
         cluster = self.cluster
         self.run_web(replicas=2, update=harness.AT_ONCE)
         before = self.pids()
         with harness.Sampler(cluster, "web") as sampler:
             self.assertIn("restarted copy by copy", self.post("/v1/workloads/web/restart")["result"])
             cluster.wait_for(lambda: not self.pids() & before and cluster.settled("web"),
-                             "two new copies", 30, 0.02)
+                             "two new instances", 30, 0.02)
         self.assertGreaterEqual(sampler.fewest_ready(), 2)
         self.post("/v1/workloads/nothing/restart", 404)
 
-    def test_a_job_that_is_over_is_run_again(self):
+    def test_a_job_that_has_finished_is_run_again(self):
         cluster = self.cluster
         cluster.apply(cluster.spec("job", replicas=1, port=None, command=["/bin/false"],
                                    readiness=None, liveness=None, restart={"policy": "never"}))
@@ -54,7 +54,7 @@ class Restarts(ClusterCase):
         cluster.wait_for(lambda: ended() and ended() != first and len(ended()) == 1,
                          "the job to end once more", 15, 0.05)
 
-    def test_without_copies_a_workload_is_kept(self):
+    def test_scaling_to_zero_keeps_the_workload(self):
         cluster = self.cluster
         self.run_web(replicas=2)
         cluster.apply(cluster.spec(replicas=0))

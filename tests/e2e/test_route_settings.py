@@ -1,4 +1,4 @@
-"""The HTTP load balancer passes requests on as they came, and applies the settings of routes. On a Lan, as root."""
+"""Tests that the HTTP load balancer forwards requests unchanged and applies route settings. On a Lan, as root."""
 import contextlib
 import http.client
 import itertools
@@ -16,7 +16,7 @@ MARKS = itertools.count()
 
 
 def certify(directory, name):
-    """A self-signed certificate for NAME.example, and its key."""
+    """Creates a self-signed certificate for NAME.example. Returns the paths of the certificate and of its key."""
     files = directory / f"{name}.pem", directory / f"{name}.key"
     subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
                     "-subj", f"/CN={name}.example", "-addext", f"subjectAltName=DNS:{name}.example", "-out", files[0],
@@ -26,7 +26,7 @@ def certify(directory, name):
 
 class SiteCase(Case):
     def site(self, routes, name="web", replicas=1, service=None, **keys):
-        """Returns when both load balancers have the routes."""
+        """Applies a workload with these routes, and waits until both load balancers have them."""
         mark = f"mark{next(MARKS)}.example"
         self.place(name, replicas, {"routes": [*routes, {"host": mark}], "drain": "0s", **(service or {})},
                    **{**SITE, "port": "auto", **keys})
@@ -48,11 +48,11 @@ class Requests(SiteCase):
                      "//static/logo.png", "/resize/300x200/https://img.example/a.jpg", "/notes/...and-more", "/a/..b",
                      "/100%", "/%%", "/a%00b", "/a;jsessionid=1/b", "/caf%C3%A9", "/login?next=/../a",
                      "/" + "%C3%A9" * 4000):
-            self.assertEqual(self.said(path)["path"], path)
+            self.assertEqual(self.get_json(path)["path"], path)
         for path in ("/a/../b", "/a/.", "/a/%2e%2E/b", "/a/.%2e", "/a%2F..%2fb", "/a/..;/b", "/a\\..\\b", "/a/..%5Cb"):
             self.assertEqual(self.get(path).status, 400, path)
 
-    def test_no_spelling_of_a_path_gets_past_the_networks_of_its_route(self):
+    def test_no_spelling_of_a_path_bypasses_the_allow_list_of_its_route(self):
         self.site([{}, {"path": "/admin/db", "allow": [TRUSTED, "192.0.2.0/24", "2001:db8::/32"]},
                    {"path": "/my%20files", "allow": ["192.0.2.0/24"]}, {"path": "/a:b", "allow": ["192.0.2.0/24"]}])
         spellings = ("/admin/db", "/admin/db/x", "//admin//db", "/%61dmin/d%62", "/admin%2Fdb", "/admin\\db",
@@ -63,7 +63,7 @@ class Requests(SiteCase):
             self.assertEqual(answer.status, 403, path[:40])
         self.assertEqual([self.get(path).status for path in ("/admin", "/admin/dbx", "/my%21files")], [200] * 3)
         with contextlib.closing(http.client.HTTPConnection(self.router, 80, timeout=10)) as client:
-            for _ in range(2):  # the second one takes another way through HAProxy
+            for _ in range(2):  # HAProxy uses another backend for a POST on a reused connection
                 client.request("POST", "/admin/db", "x", HOST)
                 answer = client.getresponse()
                 self.assertEqual((answer.status, bool(answer.read())), (403, True))
@@ -80,7 +80,7 @@ class Requests(SiteCase):
             self.assertEqual(self.curl(*words, f"http://{self.lan.nodes[at].address}/crash"), ["502"])
             self.assertEqual(len(notes.read_text().split()), deliveries, (at, words))
 
-    def test_a_login_for_a_connection_works_and_serves_nobody_else(self):
+    def test_a_login_that_is_bound_to_a_connection_works_and_is_not_shared_with_other_clients(self):
         self.site([{}], replicas=2)
         url = f"http://{self.router}/login"
         for words in ([], ["-X", "PUT", "-d", "x"], ["-d", "x"]):
@@ -145,10 +145,10 @@ class Requests(SiteCase):
                    {"host": "sub.example", "rewrite": "/sub"}])
         for path, seen in (("/app", "/"), ("/app/", "/"), ("/app/a//b%2Fc?d=/app", "/a//b%2Fc?d=/app"),
                            ("//%61pp;x/a", "/a"), ("/old/api", "/v2/a%20b"), ("/old//api/x/", "/v2/a%20b/x/")):
-            self.assertEqual(self.said(path)["path"], seen, path)
-        self.assertEqual(self.said("/a?b", "sub.example")["path"], "/sub/a?b")
+            self.assertEqual(self.get_json(path)["path"], seen, path)
+        self.assertEqual(self.get_json("/a?b", "sub.example")["path"], "/sub/a?b")
 
-    def test_headers_are_set_and_removed_and_stay_text(self):
+    def test_headers_are_set_and_removed_and_their_values_are_not_interpreted(self):
         odd = "a  \"b\" 'c' %[src] $HOME \\n # d if TRUE"
         policy = "default-src 'self'; " * 190 + "x"
         self.site([{"path": "/a", "requestHeaders": {"X-Odd": odd, "Cookie": "", "Host": "inner.example"},
@@ -158,7 +158,7 @@ class Requests(SiteCase):
         self.assertEqual([seen.get(name) for name in ("x-odd", "cookie", "host", "muster-peer")],
                          [odd, None, "inner.example", None])
         self.assertEqual([answer.headers.get(name) for name in ("content-security-policy", "server")], [policy, None])
-        self.assertEqual(self.said("/b", Cookie="c")["headers"]["cookie"], "c")
+        self.assertEqual(self.get_json("/b", Cookie="c")["headers"]["cookie"], "c")
 
     def test_workloads_that_share_a_route_must_agree_on_its_settings(self):
         self.site([{"allow": [TRUSTED, "::/0"]}])
@@ -174,7 +174,7 @@ class Requests(SiteCase):
         self.site([{"timeout": "300ms"}])
         self.assertEqual(self.get("/silent").status, 504)
 
-    def test_a_cookie_keeps_a_client_at_its_instance_while_that_serves(self):
+    def test_a_cookie_keeps_a_client_at_its_instance_while_that_instance_is_ready(self):
         self.site([{}], service={"sticky": "cookie"})
         self.site([{}], replicas=2, service={"sticky": "cookie"})
         cookies = {}
@@ -190,7 +190,8 @@ class Requests(SiteCase):
             self.assertEqual({(json.loads(one.body)["index"], one.headers.get("set-cookie")) for one in answers},
                              {(index, None)})
         self.site([{}], service={"sticky": "cookie"})
-        self.wait(lambda: len({self.said("/", Cookie=one)["index"] for one in cookies.values()}) == 1, "one instance")
+        self.wait(lambda: len({self.get_json("/", Cookie=one)["index"] for one in cookies.values()}) == 1,
+                  "one instance")
         renewed = [self.get("/", Cookie=one).headers.get("set-cookie") for one in cookies.values()]
         self.assertEqual(renewed.count(None), 1, renewed)
 
@@ -206,7 +207,7 @@ class Requests(SiteCase):
         self.site([{}], service={"tls": good}, **keys)
         reloads = self.reloads()
         self.site([{}], replicas=2, service={"tls": good}, **keys)
-        self.wait(lambda: {self.said("/")["index"] for _ in range(4)} == {"0", "1"}, "an instance that came later")
+        self.wait(lambda: {self.get_json("/")["index"] for _ in range(4)} == {"0", "1"}, "an instance that came later")
         self.assertEqual(self.reloads(), reloads)
 
     def test_a_tcp_port_is_balanced_and_closed_again(self):
@@ -228,7 +229,7 @@ class Requests(SiteCase):
         self.place("web", 3, {"listen": 5001}, **SITE, port=5001, constraints=None)
         self.assertEqual({one["node"] for one in self.lan.instances("web")}, {"n3", "n4", "n5"})
 
-    def test_what_cannot_work_is_refused_with_its_place(self):
+    def test_unusable_settings_are_refused_with_their_position(self):
         file = self.lan.directory / "bad.yaml"
         for service, complaint in (
                 ("routes: [{rewrite: '/a\" if TRUE'}]", r"4:30: service.routes\[0\].rewrite: .* is not a path"),

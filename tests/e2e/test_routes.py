@@ -1,4 +1,4 @@
-"""Does a router send each request where its routes say, and as it came? On a Lan, as root."""
+"""Tests that the HTTP load balancer sends each request, unchanged, where its routes say. On a Lan, as root."""
 import collections
 import contextlib
 import http.client
@@ -35,7 +35,7 @@ class Routes(Case):
                 ("shop.example", "/apix", "root"), ("shop.example", "/", "root"), ("shop.example", "/any", "root"),
                 ("other.example", "/api", "wild"), ("10.80.0.1", "/any/x", "wild"),
                 ("shop.example", "/.well-known/a", "root")):
-            self.assertEqual(self.said(path, host)["workload"], name, (host, path))
+            self.assertEqual(self.get_json(path, host)["workload"], name, (host, path))
         for host, path, status in (
                 ("example", "/", 404), ("a.b.example", "/", 404), ("shop.example/api", "/", 400),
                 ("shop.example,x", "/", 400),
@@ -49,7 +49,7 @@ class Routes(Case):
         before = self.reloads()
         self.place("canary", 1, {"name": "web", "weight": 5, "routes": [{"host": "new.example"}], "drain": "0s"},
                    constraints=["node == n3"])
-        self.wait(lambda: collections.Counter(self.said("/", "new.example")["node"] for _ in range(25)) ==
+        self.wait(lambda: collections.Counter(self.get_json("/", "new.example")["node"] for _ in range(25)) ==
                   {"n3": 5, "n4": 10, "n5": 10}, "a share by weight")
         self.lan.remove("canary")
         for node in ("n4", "n5"):
@@ -60,9 +60,9 @@ class Routes(Case):
         self.wait(lambda: self.get("/").status == 200, "one to be back")
         self.assertEqual(self.reloads(), before)
 
-    def test_connections_to_a_copy_that_came_without_a_reload_are_kept_too(self):
+    def test_connections_to_an_instance_that_was_added_without_a_reload_are_reused(self):
         self.place(replicas=0)
-        self.wait(lambda: self.get("/").status == 503, "a route without copies")
+        self.wait(lambda: self.get("/").status == 503, "a route without instances")
         self.place(replicas=1, port=8091)
         self.wait(self.shop_is_reached, "the instance")
         ports = set()
@@ -72,9 +72,9 @@ class Routes(Case):
                 ports.add(json.load(client.getresponse())["client_port"])
         self.assertLess(len(ports), 4)
 
-    def test_a_request_gets_past_many_dead_copies_in_a_row(self):
+    def test_a_request_gets_past_many_dead_instances_in_a_row(self):
         self.place("living", 1, {"drain": "0s"}, constraints=["node == n5"])
-        for number in range(101, 107):  # where nobody listens
+        for number in range(101, 107):  # addresses at which nothing listens
             self.proxy.ip(f"address add {lan.NETWORK}{number}/24 dev eth0")
         self.lan.apply(external("row", [f"{self.lan.nodes['n5'].address}:8080",
                                         *(f"{lan.NETWORK}{number}:8080" for number in range(101, 107))],
@@ -96,15 +96,15 @@ class Routes(Case):
         self.wait(lambda: not is_known(), "it to be deleted")
         self.assertGreater(time.monotonic() - began, 8)
 
-    def test_a_copy_learns_that_its_client_has_gone(self):
-        with socket.create_server((lan.OWN, 9000)) as copy:
-            copy.settimeout(1)
+    def test_a_client_disconnect_reaches_the_instance(self):
+        with socket.create_server((lan.OWN, 9000)) as backend:
+            backend.settimeout(1)
             self.lan.apply(external("poll", [f"{lan.OWN}:9000"], routes=SHOP["routes"]))
 
             def abandoned():
                 with socket.create_connection((self.router, 80), 5) as client:
                     client.sendall(b"GET / HTTP/1.1\r\nHost: shop.example\r\n\r\n")
-                    return copy.accept()[0]
+                    return backend.accept()[0]
             with self.wait(abandoned, "a request") as request:
                 request.setblocking(False)
                 self.wait(lambda: request.recv(1000) == b"", "its end")
@@ -113,26 +113,26 @@ class Routes(Case):
         self.assertNotRegex(pathlib.Path(f"/proc/{self.lan.haproxies('n1')[-1]}/status").read_text(),
                             r"\n(Uid|Gid|Groups):\s0\s")
 
-    def test_a_new_copy_starts_slowly(self):
+    def test_a_new_instance_gets_little_traffic_during_slow_start(self):
         self.place(service={**SHOP, "slowStart": "10m"})
         self.place("other", 0, {"routes": [{"host": "other.example"}]})
         self.wait(lambda: self.get("/", "other.example").status == 503, "a reload, which gives all their whole weight")
         self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])
-        self.wait(lambda: "n3" in {self.said("/")["node"] for _ in range(100)}, "the new one")
-        self.assertLess([self.said("/")["node"] for _ in range(90)].count("n3"), 10)
+        self.wait(lambda: "n3" in {self.get_json("/")["node"] for _ in range(100)}, "the new one")
+        self.assertLess([self.get_json("/")["node"] for _ in range(90)].count("n3"), 10)
 
-    def test_only_a_trusted_proxy_says_who_the_client_is(self):
+    def test_only_a_trusted_proxy_may_set_the_client_address(self):
         self.place(service={**SHOP, "balance": "ip-hash"})
-        self.wait(self.shop_is_reached, "the first router")
+        self.wait(self.shop_is_reached, "the first load balancer")
 
         def chosen():
             with within(self.proxy):
-                return [self.said("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"] for i in range(30)]
+                return [self.get_json("/", at="n2", **{"X-Forwarded-For": f"1.2.3.{i}"})["node"] for i in range(30)]
         self.wait(lambda: len(set(chosen())) == 2, "both behind the second")
         forged = {"X-Forwarded-For": "1.2.3.4", "X-Forwarded-Proto": "https"}
 
         def seen(at):
-            headers = self.said("/", at=at, **forged)["headers"]
+            headers = self.get_json("/", at=at, **forged)["headers"]
             return headers["x-forwarded-for"], headers["x-forwarded-proto"]
 
         def with_proxy_header():
@@ -144,14 +144,14 @@ class Routes(Case):
         with within(self.proxy):
             self.assertEqual(seen("n2"), (f"1.2.3.4, {TRUSTED}", "https"))
             self.assertIn(b'"x-forwarded-for": "5.6.7.8"', with_proxy_header())
-        self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])  # sorts before the others
+        self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])  # its name sorts first
         before = self.wait(lambda: "n3" in (first := chosen()) and first == chosen() and first, "a share for all three")
         reloads = metric(self.lan, "n2", "muster_router_reloads_total")
         self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))
         self.wait(lambda: metric(self.lan, "n2", "muster_router_reloads_total") > reloads, "a reload")
         self.assertEqual(chosen(), before, "a reload moves no client")
 
-    def test_a_port_that_is_taken_harms_no_other(self):
+    def test_a_port_that_is_in_use_does_not_affect_the_other_ports(self):
         self.shop()
         node = self.lan.nodes["n1"]
         usual = node.config.read_text()
@@ -165,7 +165,7 @@ class Routes(Case):
                 with taken:
                     self.lan.start("n1")
                     self.wait(lambda port=port: f":{port}: Address already" in parts(self.lan, "n1")["router"],
-                              "it to be said")
+                              "the error")
                     clients.wait_more()
                 self.wait(lambda port=port: harness.request(self.router, "GET", "/metrics", port=port).status == 200,
                           "the port to be used")
@@ -196,7 +196,7 @@ class Routes(Case):
         except ssl.SSLError:
             return None
 
-    def test_certificates_come_and_change_without_a_reload_and_a_broken_one_harms_nothing(self):
+    def test_certificates_are_added_and_changed_without_a_reload_and_a_broken_one_is_ignored(self):
         self.shop()
         before = self.reloads()
         for _ in range(2):
@@ -209,33 +209,33 @@ class Routes(Case):
         self.assertRegex(curl, r'"x-forwarded-proto": "https".* 2$')
         self.assertEqual(self.reloads(), before)
         (self.lan.certificates / "shop.crt").write_text("-----BEGIN CERTIFICATE-----\nhalf")
-        self.wait(lambda: "no whole certificate" in parts(self.lan, "n1")["router.certificates"], "it to be said")
+        self.wait(lambda: "no complete PEM certificate" in parts(self.lan, "n1")["router.certificates"], "the error")
         harness.send(self.lan.haproxies("n1")[0], signal.SIGKILL)
         self.wait(lambda: self.shop_is_reached() and self.shown() == made, "another HAProxy with the old certificate")
-        self.assertEqual(self.lan.nodes["n1"].log.read_text().count("no whole certificate"), 1)
+        self.assertEqual(self.lan.nodes["n1"].log.read_text().count("no complete PEM certificate"), 1)
         (self.lan.certificates / "shop.crt").unlink()
         self.wait(lambda: self.shown() is None, "the certificate to go")
         self.assertEqual(self.reloads(), before)
 
-    def test_an_expired_certificate_is_named_and_replaces_no_other(self):
-        def said():
+    def test_an_expired_certificate_is_reported_and_does_not_replace_a_valid_one(self):
+        def certificate_error():
             return parts(self.lan, "n1")["router.certificates"] or ""
         expired = self.certify("old", expired=True)
-        self.wait(lambda: self.shown() == expired and "has expired, and is served" in said(), "it to be said")
+        self.wait(lambda: self.shown() == expired and "has expired, and is served" in certificate_error(), "the error")
         valid = self.certify("old")
-        self.wait(lambda: self.shown() == valid and "expired" not in said(), "the renewed one")
+        self.wait(lambda: self.shown() == valid and "expired" not in certificate_error(), "the renewed one")
         self.certify("old", expired=True)
-        self.wait(lambda: "it has expired; the one before stays" in said(), "it to be refused")
+        self.wait(lambda: "it has expired; the one before stays" in certificate_error(), "it to be refused")
         self.assertEqual(self.shown(), valid)
         (self.lan.certificates / "old.crt").unlink()
         self.wait(lambda: self.shown() is None, "the certificate to go")
 
-    def test_an_endpoint_that_its_virtual_address_cannot_lead_to_is_named(self):
+    def test_an_endpoint_that_its_service_ip_cannot_reach_is_reported(self):
         self.lan.apply(external("six", ["[fd80::254]:80"], address="auto"))
         wait_listed(self.lan, "six", 1)
         self.assertIn("does not lead to it", self.lan.get("/v1/services/six", "n3")["endpoints"][0]["why"])
 
-    def test_grpc_passes(self):
+    def test_grpc_is_forwarded(self):
         (self.lan.directory / "all").write_text("1")
         command = ["/usr/bin/python3", "-I", str(harness.ROOT / "tests/e2e/grpc_health.py"), str(self.lan.directory)]
         self.place("rpc", 1, {"routes": [{"path": "/grpc.health.v1.Health"}], "protocol": "http2", "drain": "0s"},
@@ -247,10 +247,10 @@ class Routes(Case):
         self.place("mixed", 1, {"routes": [{"path": "/one", "protocol": "http1"}, {"path": "/two"}],
                                 "protocol": "http2", "drain": "0s"}, port="auto")
         self.wait(lambda: self.get("/one").status == 200, "the route with HTTP/1.1")
-        with contextlib.suppress(TimeoutError):  # the instance knows no HTTP/2
+        with contextlib.suppress(TimeoutError):  # the instance does not support HTTP/2
             self.assertGreaterEqual(self.get("/two").status, 500)
 
-    def test_its_exporter_is_found(self):
+    def test_http_sd_lists_the_haproxy_exporter(self):
         found = self.wait(lambda: self.lan.get("/v1/sd/prometheus?service=muster-router", "n4"), "a target")
         self.assertEqual([one["targets"] for one in found], [[f"{self.router}:8405"]])
         self.assertIn(b"haproxy_process_", harness.request(self.router, "GET", "/metrics", port=8405).body)

@@ -1,4 +1,4 @@
-"""A secret that a program prints appears only in the program's own output."""
+"""Tests that a secret that a program prints appears only in the program's own output."""
 import json
 import os
 import re
@@ -18,7 +18,7 @@ from test_secured import SecuredCase
 PASSWORD = "tulip-peony-orchid"  # no digits, which a timestamp may contain by chance
 PARTS = re.compile("tulip|peony|orchid")
 IMAGE = "registry.test/hello:1"
-STREAMS = ("/v1/events/stream", "/v1/live")  # they never end, and repeat what other routes show
+STREAMS = ("/v1/events/stream", "/v1/live")  # these never end, and repeat what other routes show
 QUICK = {"periodSeconds": 0.2, "timeoutSeconds": 10, "failureThreshold": 1}
 
 
@@ -28,7 +28,7 @@ def prints(kind, text="$DB"):
 
 class Output(Checking, OwnCase):
     def echo_server(self):
-        """Answers with the password, as a server does that repeats its configuration."""
+        """Starts a server that sends the password, like one that echoes its configuration. Returns a probe for it."""
         server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
 
         def serve():
@@ -43,7 +43,7 @@ class Output(Checking, OwnCase):
         return {"host": "127.0.0.1", "port": server.getsockname()[1], "expect": "^never$"}
 
     def workloads(self):
-        """By the first word of what their program prints."""
+        """Returns the workload specs, keyed by the first word that their program prints."""
         def probe(kind, text="$DB"):
             return {"exec": {"command": prints(kind, text)}, **QUICK}
         file = {"files": {"url": {"secret": "db"}}, "env": {}}
@@ -53,7 +53,7 @@ class Output(Checking, OwnCase):
             "startup": {"startup": probe("startup")},
             "file": {**file, "readiness": probe("file", "$(cat $MUSTER_FILES/url)")},
             "password": {"readiness": probe("password", "$(echo $DB | cut -d: -f3 | cut -d@ -f1)")},
-            "cut": {"readiness": probe("cut", "x" * 164 + "$DB")},  # its line is cut inside the password
+            "cut": {"readiness": probe("cut", "x" * 164 + "$DB")},  # the line is truncated inside the password
             "banner": {"readiness": {"tcpSocket": self.echo_server(), **QUICK}},
             "poststart": {"postStart": prints("poststart")},
             "prestop": {"preStop": prints("prestop")},
@@ -62,7 +62,7 @@ class Output(Checking, OwnCase):
             "container": {"driver": "podman", "image": IMAGE, "readiness": probe("container")}}
 
     def everything(self, names):
-        """{where: text} of all that muster shows, but for `logs` and `exec`."""
+        """Returns {source: text} for everything that muster shows, except `logs` and `exec`."""
         shown = {f"journal of {name}": node.log.read_text() for name, node in self.cluster.nodes.items()}
         shown["notifications"] = json.dumps(self.receiver.notifications)
         commands = [["events"], ["alerts"], ["workloads"], ["status"], ["nodes"], ["failovers"], ["checks"],
@@ -137,7 +137,7 @@ class AlertingSecrets(SecuredCase):
         return self.ask("alerts", "apply", "-f", self.write("alerts.yaml", {
             "route": {"receiver": "r"}, "receivers": [{"name": "r", "webhook_configs": [hook]}]}))
 
-    def test_an_operator_cannot_name_one_anywhere(self):
+    def test_an_operator_cannot_refer_to_an_alerting_secret_anywhere(self):
         operator, pager = self.token("operator"), {"secret": "pager"}
         self.assertEqual(self.alerts_with("pager").returncode, 0)
         self.ask("config", "put", "admins", self.write("conf", "{{secret pager}}"), status=0)
@@ -157,7 +157,7 @@ class AlertingSecrets(SecuredCase):
         refusals.append(self.ask("config", "put", "own", self.directory / "conf", token=operator))
         for refused in refusals:
             self.assertIn("secret pager is used by the alerting configuration", refused.stderr, refused.args)
-        self.ask("apply", "-f", self.write("spec", specs[2]), status=0)  # an admin may
+        self.ask("apply", "-f", self.write("spec", specs[2]), status=0)  # an admin is allowed to
 
         self.ask("apply", "-f", self.write("spec", {**nowhere, "name": "early", "env": {"KEY": {"secret": "later"}}}),
                  token=operator, status=0)

@@ -1,4 +1,4 @@
-"""Is a secret where it is needed, and nowhere else?"""
+"""Tests that a secret is available where it is needed, and nowhere else."""
 import base64
 import json
 import os
@@ -15,7 +15,7 @@ VALUE = "correct-horse-battery-staple"
 
 
 def holders(directory, *values):
-    """The files below it with one of these in them."""
+    """Returns the files below `directory` that contain one of the values, in plain text or in Base64."""
     forms = [form for value in values for form in (value.encode(), base64.b64encode(value.encode())[:-4])]
     return sorted(str(path.relative_to(directory)) for path in directory.rglob("*")
                   if path.is_file() and any(form in path.read_bytes() for form in forms))
@@ -25,14 +25,14 @@ class Keys(OwnCase):
     def keyring(self, node):
         return node.directory / "secrets.keyring"
 
-    def begin_sealed(self, masters, workers):
-        def sealed(node):
+    def begin_encrypted(self, masters, workers):
+        def keyring_setting(node):
             if node.name == "n1":
                 self.muster_alone("keyring", "generate", "-f", self.keyring(node))
             elif node.master:
                 shutil.copy(self.keyring(self.cluster.nodes["n1"]), self.keyring(node))
             return f"secrets: {{keyring: {self.keyring(node)}}}\n" if node.master else ""
-        return self.begin(masters, workers, sealed)
+        return self.begin(masters, workers, keyring_setting)
 
     def muster_alone(self, *words):
         return subprocess.run([self.cluster.binary, *words], check=True, capture_output=True, text=True).stdout
@@ -41,8 +41,8 @@ class Keys(OwnCase):
         self.cluster.stop(name)
         self.cluster.start(name).wait_whole()
 
-    def test_only_the_node_with_the_copy_has_it_and_no_disk_or_answer(self):
-        cluster = self.begin_sealed(3, 2)
+    def test_a_secret_reaches_only_the_node_of_its_instance_and_no_disk_or_response(self):
+        cluster = self.begin_encrypted(3, 2)
         self.assertRegex(self.muster("status"), r"secrets +encrypted with key \w{8}\n")
         put = subprocess.run([cluster.binary, "--address", f"{cluster.nodes['n4'].address}:{harness.HTTP}", "secret",
                               "put", "db"], input=VALUE, text=True, capture_output=True, check=True)
@@ -55,24 +55,24 @@ class Keys(OwnCase):
                           env=[{"name": "NOTES", "value": "/dev/null"}, {"name": "DSN", "value": {"secret": "db"}}]))
         self.assertEqual(self.contents(), [VALUE])
         self.muster("snapshot", "save", cluster.directory / "snapshot", node=cluster.coordinator())
-        said = [self.muster(*words.split(), "-o", "json") for words in (
+        outputs = [self.muster(*words.split(), "-o", "json") for words in (
             "secret list", "secret history db", "events", "workloads app", "config get app", "why workload app",
             "config render app --node n5")]
-        said += [harness.request(node.address, "GET", path).body.decode() for node in cluster.nodes.values()
-                 for path in ("/metrics", "/v1/files/app", "/v1/secrets/db")]
-        (cluster.directory / "said").write_text("\n".join(said))
+        outputs += [harness.request(node.address, "GET", path).body.decode() for node in cluster.nodes.values()
+                    for path in ("/metrics", "/v1/files/app", "/v1/secrets/db")]
+        (cluster.directory / "said").write_text("\n".join(outputs))
         self.assertEqual(holders(cluster.directory, VALUE), [])
         self.assertEqual([node.name for node in cluster.nodes.values() if holders(node.files_dir(), VALUE)], ["n5"])
         self.assertIn("used by workload app", self.muster("secret", "delete", "db", status=1))
-        self.secret("db", "another")  # a variable needs a new process, whatever onFileChange says
+        self.secret("db", "another")  # an environment variable needs a new process, regardless of onFileChange
         self.wait(lambda: [variables(one.pid)["DSN"] for one in cluster.processes("app")] == ["another"], "a new one")
         self.wait(lambda: not holders(cluster.nodes["n5"].files_dir(), VALUE), "the old one to be gone")
         watching = self.enterContext(subprocess.Popen(put.args[:4] + ["history", "db", "-w"], stdout=subprocess.PIPE))
         self.addCleanup(watching.terminate)
         self.assertIn(b"SEALED BY", watching.stdout.readline())
 
-    def test_a_master_without_the_key_says_so_and_hands_the_lead_over(self):
-        cluster = self.begin_sealed(3, 0)
+    def test_a_master_without_the_key_reports_it_and_hands_leadership_over(self):
+        cluster = self.begin_encrypted(3, 0)
         self.secret("db", VALUE)
         lacking = next(node for node in cluster.masters() if node.name != cluster.coordinator())
         self.keyring(lacking).unlink()
@@ -85,7 +85,7 @@ class Keys(OwnCase):
         self.start(reader(self.notes, replicas=1, conf={"secret": "db"}))
         self.assertEqual(self.contents(), [VALUE])
 
-    def test_what_was_kept_in_the_clear_or_under_another_key_is_sealed_anew(self):
+    def test_a_secret_that_was_stored_unencrypted_or_with_another_key_is_encrypted_again(self):
         cluster = self.begin(1, 0)
         node = cluster.nodes["n1"]
         self.assertIn("not encrypted", self.muster("status"))
@@ -101,14 +101,14 @@ class Keys(OwnCase):
             self.keyring(node).write_text(self.keyring(node).read_text() + old)
             self.restart("n1")
             first = cluster.status()["secrets"]["keys"][0]
-            self.wait(lambda: cluster.get("/v1/secrets")["secrets"][0]["sealed_by"] == first, "it to be sealed")
+            self.wait(lambda: cluster.get("/v1/secrets")["secrets"][0]["sealed_by"] == first, "re-encryption")
             keys.add(first)
         self.assertEqual(len(keys), 2)
         self.start(reader(self.notes, replicas=1, conf={"secret": "db"}))
         self.assertEqual(self.contents(), [VALUE])
 
     @unittest.skipUnless(os.geteuid() == 0, "other users take root")
-    def test_the_page_on_security_says_who_reads_the_secrets_of_an_instance(self):
+    def test_only_processes_of_the_same_user_can_read_a_secret_as_the_manual_says(self):
         self.begin(1, 0)
         self.secret("db", VALUE)
         self.start(json.dumps({"name": "api", "user": "nobody", "command": ["/bin/sleep", "1h"],
@@ -120,13 +120,13 @@ class Keys(OwnCase):
         self.assertIn("**every process of the same user on such a node**",
                       (harness.ROOT / "docs" / "SECURITY.md").read_text())
 
-    def test_a_plain_cluster_beyond_loopback_takes_none(self):
+    def test_a_plain_cluster_beyond_loopback_refuses_secrets(self):
         self.prepare()
         cluster = self.cluster = self.enterContext(harness.Cluster(masters=1, workers=0, label="config"))
         node = cluster.nodes["n1"]
         inside = ["unshare", "--net", "sh", "-ec", 'ip link set lo up; ip addr add 10.6.0.1/32 dev lo; exec "$@"', "-"]
         if os.geteuid() != 0:
-            self.skipTest("only root makes a network of its own")
+            self.skipTest("a network namespace needs root")
         node.config.write_text(cluster.config_text(node).replace(node.address, "10.6.0.1") + "insecure: true\n")
         cluster.command = lambda one: [*inside, cluster.binary, "agent", "-c", one.config]
         cluster.start()
@@ -136,7 +136,7 @@ class Keys(OwnCase):
                               capture_output=True, check=False)
         self.assertIn("plain and reaches beyond loopback", done.stderr)
 
-    def test_the_document_for_alerts_is_a_set_and_its_receivers_take_secrets(self):
+    def test_the_alerting_configuration_is_a_config_set_and_its_receivers_accept_secrets(self):
         cluster = self.begin(1, 0)
         receiver = self.enterContext(Receiver())
         hook = {"url": receiver.url, "headers": {"X-Inline": "inline-token", "X-Kept": {"secret": "token"}},
@@ -198,7 +198,7 @@ class Keys(OwnCase):
                        "telegram_bot_token": key, "smtp_auth_secret": key},
             "receivers": [{"name": "nobody"}, {"name": "mail", "email_configs": [mail]},
                           {"name": "all", **{f"{kind}_configs": one for kind, one in kinds.items()}}]})))
-        self.assertEqual(self.muster("alerts", "test", "all").count("took it"), 11)
+        self.assertEqual(self.muster("alerts", "test", "all").count("accepted it"), 11)
         self.assertLessEqual({"Bearer s3cret", "GenieKey s3cret", "Basic dTpzM2NyZXQ=", "Basic aWQ6czNjcmV0",
                               "Bearer issued"}, {one.headers.get("Authorization") for one in receiver.requests})
         self.assertIn(b"token=s3cret&user=s3cret", receiver.at("/1/messages.json")[0].body)
@@ -216,7 +216,7 @@ class Secured(test_secured.SecuredCase):
             with open(cls.directory / "n1.yaml", "a", encoding="utf-8") as config:
                 config.write(f"secrets: {{keyring: {cls.directory}/secrets.keyring}}\n")
 
-    def test_each_role_does_what_it_may(self):
+    def test_each_role_has_exactly_its_permissions(self):
         file = self.directory / "file.yaml"
         file.write_text("log: {level: info}\n")
         viewer, operator = self.token("viewer"), self.token("operator")
@@ -248,12 +248,12 @@ class Secured(test_secured.SecuredCase):
         self.assertIn("at version 2", self.ask("secret", "put", "hook", "-f", url, node="n2").stdout)
         document.write_text("{route: {receiver: r}, receivers: [{name: r}]}")
         self.assertEqual(self.ask("alerts", "apply", "-f", document).returncode, 0)
-        self.assertIn("only admins change it",  # the admin could revert to the version that uses it
+        self.assertIn("only admins change it",  # the admin could roll back to the version that uses the secret
                       self.ask("secret", "put", "hook", "-f", url, token=operator).stderr)
         self.assertEqual(self.ask("alerts", "withdraw").returncode, 0)
         self.assertEqual(self.ask("secret", "delete", "hook", token=operator).returncode, 0)
 
-    def test_the_key_of_the_authority_is_sealed_and_a_snapshot_needs_the_keyring(self):
+    def test_the_ca_key_is_encrypted_and_a_snapshot_needs_the_keyring(self):
         self.ask("ca", "rotate", status=0)
         self.wait(lambda: sum(event["kind"] == "authority-retired" for event in self.events()), "the rotation", 40)
         self.ask("snapshot", "save", self.directory / "snapshot", status=0)
@@ -266,7 +266,7 @@ class Secured(test_secured.SecuredCase):
             config.write_text(text.replace("secrets.keyring", keyring))
             done = self.muster("snapshot", "restore", self.directory / "snapshot", "-c", config, status=None)
             self.assertEqual(done.returncode != 0, bool(status), done.stderr)
-            self.assertEqual("is sealed with key" in done.stderr, bool(status))
+            self.assertEqual("is encrypted with key" in done.stderr, bool(status))
             self.assertEqual("warning: this node lacks key" in done.stderr, bool(status))
 
 

@@ -1,4 +1,4 @@
-"""A service IP does not pass to another service while its range has unused addresses."""
+"""Tests that a service IP is not reassigned to another service while its range has unused addresses."""
 import json
 import unittest
 

@@ -1,4 +1,4 @@
-"""Does every agent know where services are ready, and say so over HTTP, DNS and in Consul's words?"""
+"""Tests that every agent knows the ready endpoints, and serves them over HTTP, DNS and the Consul API."""
 import concurrent.futures
 import json
 import os
@@ -15,8 +15,8 @@ from services import backend, dig, external, metric, parts, ready_nodes, running
 QUESTION = b"\3web\7service\6muster\0\0\1\0\1"
 
 
-class Named(harness.Cluster):
-    """Every agent answers DNS and Consul's API; n5 under Consul's domain."""
+class DnsCluster(harness.Cluster):
+    """A cluster in which every agent serves DNS and the Consul API. n5 uses Consul's DNS domain."""
 
     def config_text(self, node, **changes):
         dns = {"listen": f"{node.address}:8600", **({"domain": "consul", "ttl": "3s"} if node.name == "n5" else {})}
@@ -27,7 +27,7 @@ class Named(harness.Cluster):
 class Case(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.cluster = Named(label="services").start()
+        cls.cluster = DnsCluster(label="services").start()
         cls.addClassCleanup(cls.cluster.close)
 
     def setUp(self):
@@ -60,7 +60,7 @@ class Case(unittest.TestCase):
 
 
 class Lists(Case):
-    def test_a_copy_is_in_while_it_is_ready_and_why_says_so(self):
+    def test_an_instance_is_listed_while_it_is_ready_and_why_explains_it(self):
         self.place()
         before = harness.request(self.address("n4"), "GET", "/v1/services/web").headers["Muster-Index"]
         with concurrent.futures.ThreadPoolExecutor() as pool:
@@ -68,7 +68,7 @@ class Lists(Case):
                                f"/v1/services/web?index={before}&wait=20s", timeout=25)
             self.cluster.apply(external("db", ["10.0.0.50:5432"]))
             wait_listed(self.cluster, "db", 1)
-            self.assertFalse(held.done(), "another service is no news")
+            self.assertFalse(held.done(), "a change of another service must not end the wait")
             harness.request(self.address("n5"), "GET", "/unready", port=8080)
             self.assertEqual(json.loads(held.result().body)["ready"], 1)
         self.assertRegex(self.muster("services"), r"db +1/1 +5432 +round-robin\nweb +1/2 +8080")
@@ -80,7 +80,7 @@ class Lists(Case):
         self.assertEqual(metric(self.cluster, "n4", 'muster_service_endpoints{service="web",state="not-ready"}'), 1)
         self.assertRegex(self.muster("status"), "for services +consul, dns")
 
-    def test_auto_gives_each_copy_a_port_of_its_own(self):
+    def test_auto_gives_each_instance_its_own_port(self):
         self.place(replicas=3, port="auto", constraints=["node == n4"])
         ports = {one["port"] for one in self.cluster.get("/v1/services/web", "n5")["endpoints"]}
         self.assertEqual(len(ports), 3)
@@ -89,7 +89,7 @@ class Lists(Case):
         self.assertEqual({int(one.data.split()[2]) for one in self.dig("web.service.muster", "SRV").answer}, ports)
         self.assertEqual(len(self.dig("web.service.muster").answer), 1)
 
-    def test_who_uses_a_service_waits_until_there_is_one_and_is_told_of_it_alone(self):
+    def test_uses_waits_for_a_service_and_passes_only_its_address(self):
         self.cluster.apply(external("other", ["10.0.0.51:80"]))
         self.cluster.apply(backend(self.cluster, replicas=1, uses=["my-db"], constraints=["node == n4"]))
         self.wait(lambda: "waits for service my-db" in self.cluster.instances("web")[0]["why"], "it to say why")
@@ -107,7 +107,7 @@ class Lists(Case):
         self.assertEqual([one["replaces"] for one in self.cluster.instances("canary")], [0])
         self.assertEqual([one["name"] for one in self.cluster.get("/v1/services")["services"]], ["web"])
 
-    def test_a_copy_leaves_the_list_and_drains_before_it_is_told_to_end(self):
+    def test_an_instance_leaves_the_list_and_drains_before_it_is_stopped(self):
         self.place(replicas=1, service={"drain": "1500ms"})
         began = time.monotonic()
         self.muster("stop", "web")
@@ -116,7 +116,7 @@ class Lists(Case):
         self.wait(lambda: not self.cluster.processes("web"), "its end")
         self.assertGreater(time.monotonic() - began, 1.5)
 
-    def test_what_cannot_work_is_refused_naming_the_owner(self):
+    def test_unusable_services_are_refused_and_a_conflict_names_the_other_workload(self):
         self.cluster.apply(external("shop", ["10.0.0.1:80"], routes=[{"host": "Shop.example", "path": "/api/"}]))
         for spec, words in (
                 (external("b", ["10.0.0.2:80"], routes=[{"host": "shop.example", "path": "/api"}]), "by workload shop"),
@@ -193,7 +193,7 @@ class Dns(Case):
         self.wait(lambda: self.dig("web.service.muster").answer[0].data == n5, "the other")
         self.assertGreaterEqual(metric(self.cluster, "n1", 'muster_dns_queries_total{rcode="NXDOMAIN",type="A"}'), 3)
 
-    def test_that_one_kind_of_address_is_not_ready_is_not_remembered_for_long(self):
+    def test_the_negative_ttl_is_short_while_an_address_family_has_no_ready_endpoint(self):
         self.cluster.apply(backend(self.cluster, replicas=1, constraints=["node == n4"]))
         self.cluster.apply(external("far", ["[fd00::5]:8080"], name="web"))
         wait_listed(self.cluster, "web", 2)
@@ -201,7 +201,7 @@ class Dns(Case):
         wait_listed(self.cluster, "web", 1)
         self.assertEqual([one.ttl for one in self.dig("web.service.muster").authority], [1])
 
-    def test_what_does_not_fit_loses_its_additional_records_and_then_says_so(self):
+    def test_too_large_answers_lose_their_additional_records_and_are_then_truncated(self):
         self.cluster.apply(external("few", [f"10.0.0.{i}:80" for i in range(1, 11)]) + "---\n" +
                            external("many", [f"10.0.0.{i}:80" for i in range(1, 201)]))
         wait_listed(self.cluster, "many", 200)
@@ -224,20 +224,21 @@ class Dns(Case):
             answers = [client.recv(512) for _ in range(4)]
         self.assertEqual([(one[1], one[3] & 15) for one in answers], [(2, 1), (3, 1), (4, 1), (5, 4)])
         self.assertEqual(metric(self.cluster, "n2", 'muster_dns_queries_total{rcode="dropped",type="other"}'), 3)
-        with socket.create_connection((self.address("n2"), 8600), 5) as client:  # two at once; the second is AXFR
+        # two queries at once; the second is AXFR
+        with socket.create_connection((self.address("n2"), 8600), 5) as client:
             client.sendall(b"".join(struct.pack("!H", len(one)) + one
                                     for one in (head(6) + QUESTION, head(7) + b"\6muster\0\0\xfc\0\1")))
             with client.makefile("rb") as stream:
                 answers = [stream.read(struct.unpack("!H", stream.read(2))[0]) for _ in range(2)]
         self.assertEqual([(one[1], one[3] & 15) for one in answers], [(6, 3), (7, 5)])
 
-    def test_other_resolvers_ask_it_by_what_forward_prints(self):
+    def test_other_resolvers_work_with_the_configuration_that_dns_forward_prints(self):
         self.place("a.web")
         here, directory = self.cluster.network + "53", self.cluster.directory
         (directory / "unbound.conf").write_text(
             f"server:\n interface: {here}@5301\n access-control: 127.0.0.0/8 allow\n username: ''\n chroot: ''\n"
             f" pidfile: ''\n qname-minimisation-strict: yes\n private-address: 127.0.0.0/8\n"
-            " local-zone: . static\n"  # as it has home.arpa by itself
+            " local-zone: . static\n"  # like the built-in zone for home.arpa
             f"stub-zone:\n name: .\n stub-addr: {here}@5309\n" + self.muster("dns", "forward", "unbound"))
         (directory / "dnsmasq.conf").write_text(self.muster("dns", "forward", "dnsmasq"))
         with running("/usr/sbin/unbound", "-d", "-c", directory / "unbound.conf"), running(
@@ -250,8 +251,8 @@ class Dns(Case):
                               for asked in (("a.web.service.muster", "TXT"), ("none.service.muster",))], [60, 1])
         self.assertIn(f"forwarders {{ {self.address('n4')} port 8600; }}", self.muster("dns", "forward", "bind"))
 
-    def test_before_the_first_list_nothing_is_claimed(self):
-        with Named(masters=1, workers=1, label="unlisted") as cluster:
+    def test_before_the_first_service_list_queries_fail(self):
+        with DnsCluster(masters=1, workers=1, label="unlisted") as cluster:
             node = cluster.start("n2").nodes["n2"]
             cluster.wait_for(lambda: dig(node.address, "web.service.muster").status == "SERVFAIL", "SERVFAIL")
             for path, port in (("/v1/services", harness.HTTP), ("/v1/sd/prometheus?service=web", harness.HTTP),
@@ -261,7 +262,7 @@ class Dns(Case):
             node.agent.send_signal(signal.SIGINT)
             self.assertEqual(node.agent.wait(15), 0)
 
-    def test_a_plain_agent_answers_under_its_names(self):
+    def test_a_plain_agent_serves_http_under_its_own_dns_names(self):
         for node, host, status in (("n1", "masters.muster:7948", 200), ("n4", "n4.node.muster", 200),
                                    ("n4", "masters.muster", 421), ("n4", "n1.node.muster", 421)):
             self.assertEqual(harness.request(self.address(node), "GET", "/v1/status", headers={"Host": host}).status,
@@ -272,7 +273,7 @@ class Consul(Case):
     def ask(self, path, method="GET", **more):
         return harness.request(self.address("n4"), method, path, port=8500, **more)
 
-    def test_its_reads_and_its_names_work(self):
+    def test_consul_reads_and_dns_names_work(self):
         self.place()
         harness.request(self.address("n5"), "GET", "/unready", port=8080)
         wait_listed(self.cluster, "web", 1)
@@ -293,14 +294,14 @@ class Consul(Case):
         for name in ("web.service.consul", f"web.service.{self.cluster.name}.consul", "web.web.service.consul"):
             self.assertEqual([(one.ttl, one.data) for one in self.dig(name, at="n5").answer], [(3, self.address("n4"))])
 
-    def test_the_body_of_a_refused_request_is_not_read_without_end(self):
+    def test_the_body_of_a_refused_request_is_not_read_indefinitely(self):
         with socket.create_connection((self.address("n4"), 8500), timeout=10) as client:
             client.sendall(b"PUT /v1/acl/token HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1000000000\r\n\r\n")
             self.assertIn(b" 501 ", client.recv(4096))
             with self.assertRaises(ConnectionError):
                 client.sendall(bytes(64 << 20))
 
-    def test_a_tag_may_have_dots_and_an_endpoint_is_named_once(self):
+    def test_a_tag_may_have_dots_and_an_endpoint_is_listed_once(self):
         for name in ("v1.2", "v2"):
             self.cluster.apply(external(name, ["10.0.0.53:5432"], name="db"))
         wait_listed(self.cluster, "db", 2)
@@ -309,7 +310,7 @@ class Consul(Case):
         for name in ("_db._tcp.consul", f"_db._tcp.{self.cluster.name}.consul"):
             self.assertEqual(len(self.dig(name, "SRV", at="n5").answer), 1, name)
 
-    def test_a_thousand_wait_and_all_hear_of_a_change(self):
+    def test_a_thousand_blocking_queries_all_receive_a_change(self):
         self.cluster.apply(external("db", ["10.0.0.1:80"]))
         wait_listed(self.cluster, "db", 1)
         index = self.ask("/v1/health/service/db").headers["X-Consul-Index"]
@@ -332,10 +333,10 @@ class Consul(Case):
             self.cluster.wait_for(lambda: {one["instance"] for one, _ in prometheus.query("up")} == wanted,
                                   "all targets", 40, 0.1)
 
-    def test_prometheus_finds_copies_by_http_sd(self):
+    def test_prometheus_finds_instances_by_http_sd(self):
         self.scraped({"http_sd_configs": [{"url": f"http://{self.address('n4')}:{harness.HTTP}/v1/sd/prometheus"
                                                   "?service=web", "refresh_interval": "1s"}]})
 
     @unittest.skipUnless("MUSTER_PROMETHEUS" in os.environ, "Debian's Prometheus is built without consul_sd")
-    def test_prometheus_finds_copies_by_consul_sd(self):
+    def test_prometheus_finds_instances_by_consul_sd(self):
         self.scraped({"consul_sd_configs": [{"server": f"{self.address('n4')}:8500", "refresh_interval": "1s"}]})

@@ -1,4 +1,4 @@
-"""Do the masters keep sets of files in versions, and refuse what cannot work?"""
+"""Tests that the masters store versions of config sets, and refuse invalid ones."""
 import json
 import os
 import re
@@ -14,7 +14,7 @@ class Versions(SharedCase):
         return harness.request(self.cluster.nodes["n4"].address, method, path, body and json.dumps(body),
                                headers={name.replace("_", "-"): value for name, value in headers.items()})
 
-    def test_a_version_never_changes_and_equal_content_makes_none(self):
+    def test_a_version_never_changes_and_equal_content_creates_no_new_version(self):
         self.assertIn("at version 1", self.put("web", "--comment", "first", "--if-version", 0, a="1\n2\n", b="same\n"))
         self.assertIn("unchanged, at version 1", self.put("web", a="1\n2\n", b="same\n"))
         self.assertIn("at version 1, not 7", self.put("web", "--if-version", 7, a="x", status=1))
@@ -35,7 +35,7 @@ class Versions(SharedCase):
         self.put("web", "--comment", "fourth", a="4")
         self.assertTrue(any("fourth" in line for line in watching.stdout))
 
-    def test_the_version_is_the_etag_and_bytes_stay_as_they_are(self):
+    def test_the_version_is_the_etag_and_bytes_are_preserved(self):
         odd = b"\xef\xbb\xbfa\r\n\x00\xff"
         self.write("tree/conf.d/odd", odd)
         self.write("tree/.git/config", "left out")
@@ -50,7 +50,7 @@ class Versions(SharedCase):
         self.assertEqual(self.ask("DELETE", "/v1/config/web", If_Match='"1"').status, 400)
         self.assertEqual(self.ask("GET", "/v1/config/web?version=9").status, 404)
 
-    def test_ten_versions_stay_and_those_in_use(self):
+    def test_ten_versions_are_kept_as_well_as_those_in_use(self):
         self.put("app", conf="good")
         self.start(reader(self.notes, replicas=1, readiness={
             "exec": {"command": ["/bin/grep", "-q", "good", "$(MUSTER_FILES)/conf"]}, "periodSeconds": 0.1}))
@@ -62,7 +62,7 @@ class Versions(SharedCase):
         self.assertIn("used by", self.muster("config", "delete", "app", status=1))
         self.assertIn("app uses app/conf", self.put("app", other="x", status=1))
 
-    def test_what_cannot_work_is_refused_at_put_with_its_place(self):
+    def test_unusable_config_sets_are_refused_with_the_reason(self):
         self.assertIn("at most 4 MiB", self.put("web", t=b"x" * ((4 << 20) + 1), status=78))
         large = b"x" * 3_000_000
         self.assertIn("at most 8 MiB", self.put("web", a=large, b=large, c=large, status=78))
@@ -71,7 +71,7 @@ class Versions(SharedCase):
             answer = self.ask("PUT", "/v1/config/web", {"files": [{"name": name, "content": ""}]})
             self.assertEqual(answer.status, 400, name)
         self.assertEqual(self.cluster.get("/v1/config")["sets"], [])
-        # Another tool's template is a file like any other, until a workload takes it for one of these.
+        # A template of another tool is an ordinary file, until a workload uses it as a muster template.
         self.put("app", conf='{{ range service "web" }}')
         spec = self.write("app.yaml", reader(self.notes))
         self.assertIn("app/conf:1: ", self.run_muster("apply", "-f", spec).stderr)
@@ -79,7 +79,7 @@ class Versions(SharedCase):
         self.write("app.yaml", reader(self.notes, port="auto"))
         self.assertIn("each restart would ask for more", self.muster("apply", "-f", spec, status=1))
 
-    def test_a_flawed_template_is_refused_with_its_place_once_a_workload_uses_it(self):
+    def test_a_flawed_template_is_refused_with_its_position_once_a_workload_uses_it(self):
         self.assertIn("conf:1: ", self.run_muster("config", "put", "app", self.write("conf", "{{key a}}{{b}}")).stderr)
         self.put("app", conf="good")
         self.start(reader(self.notes, replicas=1))
@@ -91,8 +91,8 @@ class Versions(SharedCase):
         self.assertEqual(self.cluster.get("/v1/config/app")["version"], 2)
 
 
-class Alone(OwnCase):
-    def test_64_mib_in_all_and_equal_contents_count_once(self):
+class SingleNode(OwnCase):
+    def test_the_total_limit_is_64_mib_and_equal_contents_count_once(self):
         self.begin(1, 0)
         half = os.urandom(512 * 1024)
         for number in range(3):
@@ -100,7 +100,7 @@ class Alone(OwnCase):
         for number in range(63):
             self.put(f"set{number}", a=os.urandom(len(half)), b=os.urandom(len(half)))
         self.assertIn("64 MiB", self.put("more", a=os.urandom(len(half)), b=os.urandom(len(half)), status=1))
-        # More than a stream takes at once.
+        # More data than a stream accepts at once.
         files = {f"f{n}{part}": {"config": f"set{n}/{part}"} for n in range(20) for part in "ab"}
         self.start(reader(self.notes, replicas=1, command=["/bin/sleep", "600"], files=files))
         self.assertEqual(len(list(self.directories()["n1"].iterdir())), 40)

@@ -1,4 +1,4 @@
-"""Does each setting do what it says, in an agent that runs?"""
+"""Tests that each setting has its documented effect in a running agent."""
 import itertools
 import json
 import pathlib
@@ -14,8 +14,8 @@ from shared import ClusterCase
 
 FIXTURES = harness.ROOT / "tests/fixtures"
 
-# Writes down when it began and what it is asked; answers /slow after a second, and others without
-# the header X-Probe with 500.
+# A server that records its start and each request. It answers /slow after one second. It answers with status 500 unless
+# the request has the expected X-Probe header.
 SERVICE = """
 import http.server, json, os, sys, time
 def note(*what):
@@ -44,7 +44,7 @@ class Probes(ClusterCase):
         return self.cluster.directory / f"{self.id()}.{port}"
 
     def run_probed(self, kind, port=8091, **probe):
-        """One copy of the service on n4, under this probe."""
+        """Runs one instance of the service on n4, with this probe."""
         self.cluster.apply(json.dumps({
             "name": "probed" if port == 8091 else f"probed-{port}",
             "command": ["python3", "-c", SERVICE, str(self.file(port)), str(port)],
@@ -59,36 +59,36 @@ class Probes(ClusterCase):
     def phase(self):
         return self.cluster.instances("probed")[0]["phase"]
 
-    def test_a_request_is_as_the_spec_has_it_and_counts_as_often_as_it_says(self):
+    def test_a_request_matches_the_spec_and_the_delay_and_threshold_apply(self):
         http = {"path": "/x?y=1", "host": self.address, "port": 8091, "scheme": "http",
                 "httpHeaders": [{"name": "X-Probe", "value": "a b"}]}
         self.run_probed("readiness", httpGet=http, initialDelaySeconds=3, successThreshold=4,
                         failureThreshold=2, timeoutSeconds=5)
-        self.cluster.wait_for(lambda: self.phase() == "ready", "the copy to be ready", 20, 0.02)
+        self.cluster.wait_for(lambda: self.phase() == "ready", "the instance to be ready", 20, 0.02)
         (began, *where), *asked = self.notes()
         self.assertEqual(where, ["began", "/usr/share", "good day"])
         self.assertGreaterEqual(len(asked), 4)
-        self.assertGreater(asked[0][0] - began, 1)  # the delay counts from before Python began
+        self.assertGreater(asked[0][0] - began, 1)  # the delay counts from before Python started
         self.assertEqual({tuple(one[1:]) for one in asked}, {("/x?y=1", "a b")})
 
-    def test_an_answer_that_takes_too_long_is_none(self):
+    def test_an_answer_after_the_timeout_is_a_failure(self):
         http = {"path": "/slow", "httpHeaders": [{"name": "X-Probe", "value": "a b"}]}
         self.run_probed("readiness", httpGet=http, timeoutSeconds=0.3)
-        self.cluster.wait_for(lambda: len(self.notes()) > 4, "the copy to be asked again", 20, 0.02)
+        self.cluster.wait_for(lambda: len(self.notes()) > 4, "the instance to be probed again", 20, 0.02)
         self.assertNotEqual(self.phase(), "ready")
         self.run_probed("readiness", httpGet=http, timeoutSeconds=10 * harness.SCALE)
-        self.cluster.wait_for(lambda: self.phase() == "ready", "the copy to be ready", 30, 0.02)
+        self.cluster.wait_for(lambda: self.phase() == "ready", "the instance to be ready", 30, 0.02)
 
     def test_a_port_that_is_open_is_enough_for_tcp(self):
         tcp = {"host": self.address, "port": 8091}
         self.run_probed("readiness", tcpSocket=tcp, initialDelaySeconds=0.1, successThreshold=2,
                         failureThreshold=2, timeoutSeconds=5)
-        self.cluster.wait_for(lambda: self.phase() == "ready", "the copy to be ready", 20, 0.02)
+        self.cluster.wait_for(lambda: self.phase() == "ready", "the instance to be ready", 20, 0.02)
         self.run_probed("readiness", tcpSocket={"host": self.address, "port": 8092})
-        self.cluster.wait_for(lambda: self.phase() == "running", "the copy to be no more ready", 20,
+        self.cluster.wait_for(lambda: self.phase() == "running", "the instance to become unready", 20,
                               0.02)
 
-    def test_a_probe_of_each_kind_restarts_what_fails_it(self):
+    def test_a_probe_of_each_kind_restarts_an_instance_that_fails_it(self):
         checks = [{"httpGet": {"path": "/", "host": self.address, "port": 8091, "scheme": "http",
                                "httpHeaders": [{"name": "X-Probe", "value": "other"}]}},
                   {"tcpSocket": {"host": self.address, "port": 8109}},
@@ -106,7 +106,7 @@ class Probes(ClusterCase):
 
 class Settings(unittest.TestCase):
     def cluster(self, text, masters=1, workers=0):
-        """A cluster whose agents have these lines in their configuration, too."""
+        """Starts a cluster with `text` appended to each agent's configuration."""
         made = harness.Cluster(masters=masters, workers=workers, label="settings")
         self.addCleanup(made.close)
         for node in made.nodes.values():
@@ -124,9 +124,9 @@ class Settings(unittest.TestCase):
         found = re.search("^" + re.escape(series) + r" (\S+)$", self.metrics(made, node), re.M)
         return float(found[1]) if found else 0.0
 
-    def test_what_metrics_show_of_a_machine_is_chosen_by_patterns(self):
+    def test_machine_metrics_are_filtered_by_patterns(self):
         roots = f"procfs: {FIXTURES}/proc, sysfs: {FIXTURES}/sys, rootfs: {FIXTURES}"
-        shown = {  # settings: what is there, and what is not
+        shown = {  # settings: (series that must be present, series that must be absent)
             "arp: {device_include: '^eth0$'}, diskstats: {device_include: '^sda', device_exclude: ''}, "
             "netdev: {device_include: '^eno'}, netclass: {ignored_devices: '^eno1$'}, "
             "filesystem: {mount_points_exclude: '^/srv$', fs_types_exclude: '^xfs$'}, "
@@ -174,7 +174,7 @@ class Settings(unittest.TestCase):
         self.assertEqual(set(re.findall(r'^node_systemd_unit_state{name="([^"]+)"', text, re.M)),
                          {"cron.service", "failed@one.service"})
 
-    def test_members_probe_and_gossip_as_often_as_they_are_told(self):
+    def test_members_probe_and_gossip_at_the_configured_intervals(self):
         made = self.cluster(
             "membership: {profile: local, probe_interval: 50ms, probe_timeout: 20ms, "
             "indirect_checks: 1, suspicion_mult: 8, suspicion_max_mult: 2, gossip_interval: 20ms, "
@@ -184,19 +184,19 @@ class Settings(unittest.TestCase):
         began, before = time.monotonic(), self.value(made, "muster_gossip_probes_total")
         made.wait_for(lambda: self.value(made, "muster_gossip_probes_total") >= before + 40,
                       "40 probes", 30, 0.05)
-        # By default these take 8 s.
+        # With the default settings, 40 probes take 8 s.
         self.assertLess(time.monotonic() - began, 7 * harness.SCALE)
         made.kill_node("n3")
         made.wait_for(lambda: made.members("n1")["n3"]["state"] == "failed", "n3 to be missed", 20)
 
-    def test_masters_stand_for_election_when_their_time_is_up(self):
+    def test_masters_start_an_election_after_the_configured_timeout(self):
         began = time.monotonic()
         made = self.cluster("consensus: {election_timeout: 3s, heartbeat_interval: 500ms}\n",
                             masters=3)
         made.wait_for(made.coordinator, "a coordinator", 30, 0.02)
         self.assertGreater(time.monotonic() - began, 2.5)  # 0.45 s to 0.9 s by default
 
-    def test_an_agent_that_leaves_when_it_is_terminated_is_not_missed(self):
+    def test_with_leave_on_terminate_a_terminated_agent_leaves_the_cluster(self):
         made = self.cluster("leave_on_terminate: true\n", masters=1, workers=1)
         made.wait_whole(30)
         self.assertEqual(made.stop("n2"), 0)
@@ -206,10 +206,10 @@ class Settings(unittest.TestCase):
         made = self.cluster("allow_workloads: IS_WORKER\n", masters=1, workers=1).wait_whole(30)
         made.apply(made.spec(replicas=2, command=["sleep", "600"], port=None, liveness=None,
                              readiness=None))
-        made.wait_for(lambda: made.workload("web")["ready"] == 2, "both copies to be ready", 30)
+        made.wait_for(lambda: made.workload("web")["ready"] == 2, "both instances to be ready", 30)
         self.assertEqual({one["node"] for one in made.instances("web")}, {"n2"})
 
-    def test_what_does_not_change_is_told_again_after_a_while(self):
+    def test_an_unchanged_alert_is_sent_again_after_the_repeat_interval(self):
         with Receiver() as receiver:
             made = harness.Cluster(masters=1, workers=1, receivers=[("hook", receiver.url)],
                                    label="settings")
@@ -227,7 +227,7 @@ class Settings(unittest.TestCase):
             self.assertEqual({headers["X-Team"] for _, headers, _ in receiver.notifications},
                              {"blue"})
 
-    def test_snapshots_that_are_taken_by_themselves_are_sealed(self):
+    def test_automatic_snapshots_are_encrypted(self):
         with tempfile.TemporaryDirectory() as directory:
             passphrase, kept = pathlib.Path(directory, "passphrase"), pathlib.Path(directory, "kept")
             passphrase.touch(0o600)
@@ -242,7 +242,7 @@ class Settings(unittest.TestCase):
             self.assertEqual(shown.returncode, 0, shown.stderr)
             made.close()
 
-    def test_output_and_history_take_no_more_room_than_they_may(self):
+    def test_output_and_history_stay_within_their_size_limits(self):
         made = self.cluster("logs: {max_bytes: 1KiB, keep: 2}\nmetrics: {deadline: 10s}\n"
                             "history: {interval: 1s, keep: 10m, downsample_after: 10m, "
                             "max_bytes: 4MiB}\n").wait_whole(30)
@@ -254,7 +254,7 @@ class Settings(unittest.TestCase):
         made.wait_for(lambda: made.get("/v1/history?series=load1&since=10m&step=1s", "n1")[
             "series"][0]["mean"], "a history", 30, 0.2)
 
-    def test_a_dev_agent_listens_where_it_is_told(self):
+    def test_a_dev_agent_listens_on_the_given_address_and_ports(self):
         binary = harness.binary("muster", "MUSTER_BINARY")
         address = f"{harness.free_network()}7"
         with tempfile.TemporaryDirectory() as directory, subprocess.Popen(

@@ -1,4 +1,4 @@
-"""Does work leave a node that is alive and cannot do it, and is somebody told? On a Lan, as root."""
+"""Tests that workloads move off a node that is alive but unhealthy, and that this is reported. On a Lan, as root."""
 import json
 import shutil
 import subprocess
@@ -9,7 +9,7 @@ import lan
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class SickNodes(unittest.TestCase):
-    """n4 and n5 take the workloads."""
+    """The workloads run on n4 and n5."""
 
     @classmethod
     def setUpClass(cls):
@@ -40,7 +40,7 @@ class SickNodes(unittest.TestCase):
     def conditions(self, node):
         return [one["kind"] for one in self.lan.node_records()[node]["conditions"]]
 
-    def test_a_full_disk_passes_work_on_and_is_named(self):
+    def test_a_full_disk_moves_the_workload_and_is_reported(self):
         filler = self.lan.nodes["n4"].data / "filler"
         self.addCleanup(self.wait, lambda: not self.conditions("n4"), "n4 to be healthy")
         self.addCleanup(filler.unlink)
@@ -90,7 +90,7 @@ class SickNodes(unittest.TestCase):
         put("at {{node address}}")
         self.wait(lambda: self.ready("paged") not in ({}, before), "a good version to be rolled out")
 
-    def test_a_label_restarts_nothing_and_a_dry_run_says_so(self):
+    def test_a_label_restarts_nothing_and_a_dry_run_predicts_that(self):
         self.lan.apply(self.spec("web"))
         before = self.wait(lambda: self.ready("web"), "it to run")
         file = self.lan.directory / "web.yaml"
@@ -103,7 +103,7 @@ class SickNodes(unittest.TestCase):
         self.assertEqual(self.ready("web"), before)
 
     @unittest.skipUnless(shutil.which("nft"), "it takes nftables")
-    def test_a_blocked_port_is_named_on_both_sides(self):
+    def test_a_blocked_port_is_reported_on_both_sides(self):
         def nft(*words):
             subprocess.run([*self.lan.hosts["n5"].inside, "nft", *words], check=True)
         nft("table inet f { chain o { type filter hook output priority 0; tcp dport 7947 drop; }; }")
@@ -119,7 +119,7 @@ class SickNodes(unittest.TestCase):
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class CoordinatorsLink(unittest.TestCase):
-    def test_the_lead_goes_to_a_master_that_can_have_the_floating_ip(self):
+    def test_leadership_moves_to_a_master_that_can_hold_the_floating_ip(self):
         cluster = lan.Lan(3, 0, "failover: {coordinator_address: {ip: 10.8.0.60/24, interface: eth1}}\n", "link")
         self.addCleanup(cluster.close)
         for name in cluster.nodes:

@@ -1,4 +1,4 @@
-"""Large inputs over slow links. test_slow_links_large.py has those that take longer."""
+"""Tests large inputs over slow links. test_slow_links_large.py has the tests that take longer."""
 import os
 import unittest
 

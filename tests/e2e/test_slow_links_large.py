@@ -1,4 +1,4 @@
-"""Tens of megabytes of each kind over slow links: ./run test-slow-links."""
+"""Tests tens of megabytes of each kind of data over slow links. Run with `./run test-slow-links`."""
 import hashlib
 import json
 import os
@@ -111,20 +111,20 @@ class Downloads(SlowCase):
     def setUpClass(cls):
         super().setUpClass()
         cls.host = cls.lan.add_host("web")
-        cls.host.ip("route replace 10.80.0.0/24 dev eth0 congctl reno")  # it sends until the queue overflows
+        cls.host.ip("route replace 10.80.0.0/24 dev eth0 congctl reno")  # Reno sends until the queue overflows
         cls.files = cls.lan.directory / "www"
         cls.files.mkdir()
         server = cls.enterClassContext(subprocess.Popen(
             [*cls.host.inside, sys.executable, "-u", "-m", "http.server", "-b", cls.host.address, "-d", cls.files],
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL))
         cls.addClassCleanup(server.kill)
-        server.stdout.readline()  # it listens
+        server.stdout.readline()  # waits until the server listens
 
     def publish(self, name, content):
         (self.files / name).write_bytes(content)
         return {"url": f"http://{self.host.address}:8000/{name}", "sha256": hashlib.sha256(content).hexdigest()}
 
-    def test_an_artifact_of_32_mib_fills_the_link_and_no_queue(self):
+    def test_an_artifact_of_32_mib_fills_the_link_without_delaying_other_requests(self):
         artifact = self.publish("large", os.urandom(32 * MIB))
         self.lan.set_rate(RATE)
         began, slowest = time.monotonic(), 0

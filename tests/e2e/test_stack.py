@@ -1,4 +1,7 @@
-"""The stack in systemd/examples/shop goes through planned work under load, with default settings. `./run test-stack`"""
+"""Tests planned maintenance of the stack in systemd/examples/shop under load, with default settings.
+
+Run with `./run test-stack`.
+"""
 import collections
 import json
 import subprocess
@@ -15,7 +18,7 @@ Request = collections.namedtuple("Request", "at kind number result")
 
 
 class Stack(test_recipes.Recipe, unittest.TestCase):
-    def patiently(self, command):
+    def run_slow(self, command):
         return self.workstation.run(command, seconds=600)
 
     def sql(self, statement, database="shop"):
@@ -40,19 +43,19 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
 
     def install_stack(self):
         self.create_cluster()
-        self.authority = Pebble(self, LOAD_BALANCERS)
+        self.ca = Pebble(self, LOAD_BALANCERS)
         self.follow_page("postgresql.md", "Install PostgreSQL")
         self.nodes["n1"].run("sed -i '1i host shop all all scram-sha-256' /var/lib/postgresql/group/pg_hba.conf && "
                              "sed -i '1i host all postgres 10.0.0.0/24 trust' /var/lib/postgresql/group/pg_hba.conf")
         self.follow_page("redis.md", "Install Redis", "Start the group")
         self.follow_page("https.md", "Install the programs", "Prepare the job")
         self.workstation.run("cp -r /usr/share/doc/muster/shop . && muster config put shop shop/shop.py")
-        self.authority.edit_job("shop/acme.yaml")
-        self.patiently("muster apply -f shop/db.yaml --wait")
+        self.ca.edit_job("shop/acme.yaml")
+        self.run_slow("muster apply -f shop/db.yaml --wait")
         self.sql("create role shop; create database shop owner shop", "postgres")
         self.add_database_user("blue")
-        self.patiently(f"{APPLY} --wait && muster job start acme")
-        self.wait_for(self.authority.served_serial, "the certificate")
+        self.run_slow(f"{APPLY} --wait && muster job start acme")
+        self.wait_for(self.ca.served_serial, "the certificate")
         self.wait_release(1)
 
     def wait_settled(self):
@@ -71,17 +74,17 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
 
     def release_with_a_migration(self):
         self.edit_release(2)
-        self.patiently(f"{APPLY} --wait")
+        self.run_slow(f"{APPLY} --wait")
         self.wait_release(2)
         self.sql("select placed_at from orders")
 
     def failed_migration(self):
         before = {one["instance"] for one in self.instances("web")}
         self.edit_release(3)
-        self.assertIn("migration 3 is missing", self.patiently(f"! {APPLY} --wait 2>&1"))
+        self.assertIn("migration 3 is missing", self.run_slow(f"! {APPLY} --wait 2>&1"))
         self.assertEqual({one["instance"] for one in self.workload("web")["instances"]}, before)
         self.edit_release(2)
-        self.patiently(f"{APPLY} --wait")
+        self.run_slow(f"{APPLY} --wait")
         self.wait_release(2)
 
     def secret_rotation(self):
@@ -94,12 +97,12 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
         self.wait_release(1)
 
     def certificate_renewal(self):
-        before = self.authority.served_serial()
+        before = self.ca.served_serial()
         self.admin.run("muster kv delete acme/shop-tls && muster job start acme")
-        self.wait_for(lambda: self.authority.served_serial() not in (None, before), "the new certificate")
+        self.wait_for(lambda: self.ca.served_serial() not in (None, before), "the new certificate")
 
     def drain(self, name):
-        self.patiently(f"muster node drain {name} --wait && muster node uncordon {name}")
+        self.run_slow(f"muster node drain {name} --wait && muster node uncordon {name}")
         self.wait_settled()
 
     def start_clients(self):

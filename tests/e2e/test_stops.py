@@ -1,4 +1,4 @@
-"""A planned stop waits for open requests, whichever way they came. On a Lan, as root."""
+"""Tests that a planned stop waits for open requests, however they reached the instance. On a Lan, as root."""
 import contextlib
 import http.client
 import signal
@@ -11,7 +11,7 @@ SERVICE = {**SHOP, "drain": "0s", "listen": 7000}
 
 
 class Download:
-    """A response that has begun. Its rest comes 2 s later, and the instance ends at once on SIGTERM."""
+    """A response in progress. The rest arrives `seconds` later. The instance exits at once on SIGTERM."""
 
     def __init__(self, address, port, seconds=2):
         self.connection = http.client.HTTPConnection(address, port, timeout=30)
@@ -43,14 +43,14 @@ class Stops(Case):
         return node.agent
 
     def on_both(self, begin):
-        """One download from each instance."""
+        """Starts downloads until both instances serve at least one."""
         downloads = []
         while len({one.node for one in downloads}) < 2:
             downloads.append(begin())
         return downloads
 
-    def test_a_scale_down_waits_for_each_way_of_traffic(self):
-        address = self.virtual()
+    def test_a_scale_down_waits_for_requests_by_route_tcp_port_and_service_ip(self):
+        address = self.service_ip()
 
         def by_service_ip():
             with within(self.lan.hosts["n3"]):
@@ -79,7 +79,7 @@ class Stops(Case):
         download = Download(self.router, 80, 4)
         self.muster("stop", "web")
         self.place("brief", 1, {**SHOP, "drain": "0s"}, port="auto", stopGracePeriod="1s")
-        self.wait(lambda: self.said("/")["workload"] == "brief", "the reload")
+        self.wait(lambda: self.get_json("/")["workload"] == "brief", "the reload")
         endless = Download(self.router, 80, 600)
         self.muster("stop", "brief")
         self.assertEqual([endless.is_whole(), download.is_whole()], [False, True])

@@ -1,4 +1,7 @@
-"""Does traffic reach what is ready, through routers and virtual addresses, whatever fails? On a Lan, as root."""
+"""Tests that traffic reaches ready instances through HTTP load balancers and service IPs, despite failures.
+
+Runs on a Lan, as root.
+"""
 import collections
 import concurrent.futures
 import contextlib
@@ -24,7 +27,7 @@ TRUSTED = f"{lan.NETWORK}99"
 
 
 class Routed(lan.Lan):
-    """n1 is a router, n2 one behind a trusted proxy; n4 and n5 take the workloads."""
+    """n1 and n2 are HTTP load balancers, and n2 is behind a trusted proxy. The workloads run on n4 and n5."""
 
     def __init__(self, more_settings="", second_router=(), **keys):
         second_router = dict(second_router)
@@ -39,10 +42,10 @@ class Routed(lan.Lan):
                 config.write(f"router: {json.dumps({**router, **more})}\n")
 
     def haproxies(self, name):
-        """The oldest first, which is the master. Process ids do not tell: they wrap around."""
+        """Returns the HAProxy process IDs, oldest (the master) first. Sorts by start time, because IDs wrap around."""
         found = []
         for pid in self.hosts[name].pids():
-            with contextlib.suppress(OSError):  # it has ended since
+            with contextlib.suppress(OSError):  # the process has exited meanwhile
                 command, _, fields = pathlib.Path(f"/proc/{pid}/stat").read_text(encoding="utf-8").rpartition(")")
                 if command.endswith("(haproxy"):
                     found.append((int(fields.split()[19]), pid))
@@ -63,7 +66,7 @@ class Case(unittest.TestCase):
 
     def setUp(self):
         self.lan.restore(20)
-        self.wait(lambda: self.get("/").status == self.get("/", at="n2").status == 404, "routers without routes")
+        self.wait(lambda: self.get("/").status == self.get("/", at="n2").status == 404, "load balancers without routes")
 
     def wait(self, condition, what):
         return self.lan.wait_for(condition, what, 20, 0.02)
@@ -71,7 +74,7 @@ class Case(unittest.TestCase):
     def get(self, path, host="shop.example", at="n1", **headers):
         return harness.request(self.lan.nodes[at].address, "GET", path, port=80, headers={"Host": host, **headers})
 
-    def said(self, *words, **more):
+    def get_json(self, *words, **more):
         return json.loads(self.get(*words, **more).body)
 
     def place(self, name="web", replicas=2, service=None, **keys):
@@ -83,9 +86,9 @@ class Case(unittest.TestCase):
     def shop(self, **keys):
         self.place(**keys)
         wait_listed(self.lan, "web", 2)
-        self.wait(lambda: {self.said("/")["node"] for _ in range(30)} == {"n4", "n5"}, "both behind the router")
+        self.wait(lambda: {self.get_json("/")["node"] for _ in range(30)} == {"n4", "n5"}, "both to get requests")
 
-    def virtual(self, name="web"):
+    def service_ip(self, name="web"):
         return self.wait(lambda: self.lan.get(f"/v1/services/{name}", "n3")["address"], "its address")
 
     def by_address(self, address, port=8080, count=1, at="n3"):
@@ -101,26 +104,27 @@ class Case(unittest.TestCase):
 
 
 class Addresses(Case):
-    def test_they_balance_by_weight_and_refuse_without_an_endpoint(self):
+    def test_service_ips_balance_by_weight_and_refuse_connections_without_an_endpoint(self):
         self.place(replicas=1, service={"address": "auto", "port": 80, "drain": "0s"}, port="auto")
         self.place("canary", 1, {"name": "web", "weight": 5, "drain": "0s"}, port="auto")
-        address = self.virtual()
+        address = self.service_ip()
         self.wait(lambda: collections.Counter(one["workload"] for one in self.by_address(address, 80, 12)) ==
                   {"web": 8, "canary": 4}, "a share by weight")
         self.assertEqual([one.data for one in dig("127.0.0.1", "web.service.muster",
                                                   inside=self.lan.hosts["n3"].inside).answer], [address])
         for one in self.lan.get("/v1/services/web")["endpoints"]:
-            self.assertEqual(len(self.by_address(address, 80, 3, at=one["node"])), 3)  # also to itself
+            # also from an endpoint's own node
+            self.assertEqual(len(self.by_address(address, 80, 3, at=one["node"])), 3)
         self.lan.remove("canary")
         self.place(replicas=0, service={"address": "auto", "port": 80}, port="auto")
         wait_listed(self.lan, "web", 0)
         with self.assertRaises(ConnectionRefusedError):
             self.by_address(address, 80)
 
-    def test_ip_hash_keeps_a_client_and_datagrams_leave_who_is_not_ready(self):
+    def test_ip_hash_keeps_a_client_and_datagrams_move_off_an_unready_endpoint(self):
         self.place(service={"address": "auto", "balance": "ip-hash", "drain": "0s"})
         wait_listed(self.lan, "web", 2)
-        address = self.virtual()
+        address = self.service_ip()
         with within(self.lan.hosts["n3"]), socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
             client.settimeout(0.2)
             client.connect((address, 8080))
@@ -134,18 +138,18 @@ class Addresses(Case):
             harness.request(self.lan.nodes[first].address, "GET", "/unready", port=8080)
             self.wait(lambda: answer() != first, "the same socket to reach the other")
 
-    def test_they_change_while_the_router_of_their_node_hangs(self):
-        for pid in self.lan.haproxies("n1"):  # a worker from before a reload may end meanwhile
+    def test_service_ips_change_while_the_load_balancer_of_their_node_hangs(self):
+        for pid in self.lan.haproxies("n1"):  # a worker from before a reload may exit meanwhile
             send(pid, signal.SIGSTOP)
             self.addCleanup(send, pid, signal.SIGCONT)
-        for name, port in (("first", 8081), ("second", 8082)):  # a route of a new service takes a reload
+        for name, port in (("first", 8081), ("second", 8082)):  # a route of a new service needs a reload
             self.place(name, 1, {**SHOP, "routes": [{"host": f"{name}.example"}]}, port=port)
-            address = self.virtual(name)
+            address = self.service_ip(name)
             self.lan.wait_for(lambda: self.by_address(address, port, at="n1"), f"the address of {name}", 5)
 
-    def test_a_table_or_link_that_somebody_takes_away_comes_back(self):
+    def test_a_table_or_link_that_is_deleted_externally_is_restored(self):
         self.place()
-        address = self.virtual()
+        address = self.service_ip()
         for command in (["nft", "flush", "ruleset"], ["nft", "flush", "table", "muster"],
                         ["ip", "link", "del", "muster0"]):
             self.wait(lambda: self.by_address(address), "an answer")
@@ -154,7 +158,7 @@ class Addresses(Case):
 
     def test_datagrams_that_were_sent_while_there_were_no_rules_get_through_afterwards(self):
         self.place()
-        address, inside = self.virtual(), self.lan.hosts["n3"].inside
+        address, inside = self.service_ip(), self.lan.hosts["n3"].inside
         self.wait(lambda: self.by_address(address), "an answer")
         self.lan.kill_agent("n3")
         subprocess.run([*inside, "nft",
@@ -176,7 +180,7 @@ class Addresses(Case):
             self.assertIsNone(dig(self.router, "masters.muster", way, inside=self.proxy.inside).status)
         self.assertEqual(dig("127.0.0.9", "masters.muster", inside=self.lan.hosts["n4"].inside).status, "NOERROR")
 
-    def test_a_range_that_is_in_use_is_refused_and_who_leaves_takes_all_away(self):
+    def test_a_range_that_is_in_use_is_refused_and_a_leaving_agent_cleans_up(self):
         node, host = self.lan.nodes["n2"], self.lan.hosts["n2"]
         node.wanted = False
         node.agent.send_signal(signal.SIGINT)
@@ -196,9 +200,9 @@ class Addresses(Case):
 class Suspects(Case):
     more_settings = "membership: {suspicion_mult: 20}\n"
 
-    def test_a_connection_that_a_suspect_does_not_answer_goes_to_another(self):
+    def test_an_unanswered_connection_to_a_suspected_node_goes_to_another_endpoint(self):
         self.shop()
-        address = self.virtual()
+        address = self.service_ip()
         self.wait(lambda: {one["node"] for one in self.by_address(address, count=2)} == {"n4", "n5"}, "both")
         with within(self.lan.hosts["n3"]):
             clients = [self.enterContext(socket.socket()) for _ in range(32)]
@@ -218,9 +222,9 @@ class Failures(Case):
     def clients(self, **more):
         return Clients(self.lan.switch, self.router, 80, headers=HOST, **more)
 
-    def test_a_pulled_cable_fails_no_get_and_ends_connections(self):
+    def test_a_pulled_cable_fails_no_get_request_and_aborts_connections_to_the_node(self):
         self.shop()
-        address = self.virtual()
+        address = self.service_ip()
         self.wait(lambda: {one["node"] for one in self.by_address(address, count=2)} == {"n4", "n5"}, "both")
         with within(self.lan.hosts["n3"]):
             idle = [socket.create_connection((to, 8080), 15) for to in (address, address, self.lan.nodes["n5"].address)]
@@ -243,9 +247,9 @@ class Failures(Case):
             with within(self.lan.hosts["n5"]):
                 return self.lan.get(path, "n5")
         self.wait(lambda: own_view("/v1/status")["members"]["failed"] == 4, "n5 to miss all others")
-        self.assertEqual(own_view("/v1/services/web")["ready"], 2, "who is cut off empties nothing")
+        self.assertEqual(own_view("/v1/services/web")["ready"], 2, "a node that is cut off must keep its endpoints")
 
-    def test_who_is_connecting_to_a_node_as_it_fails_is_told(self):
+    def test_when_a_node_fails_a_pending_connect_to_it_is_aborted(self):
         self.shop()
         with within(self.lan.hosts["n3"]):
             client = self.enterContext(socket.socket())
@@ -285,7 +289,7 @@ class Failures(Case):
         self.assertEqual(len(notes.read_text().split()), 1)
         return answer.result()
 
-    def test_updates_and_new_services_break_no_kept_connection(self):
+    def test_updates_and_new_services_break_no_keep_alive_connection(self):
         self.shop(port="auto", update=harness.AT_ONCE)
         before = self.reloads()
         with self.clients(count=8, rate=500) as clients, socket.create_connection((self.router, 80), 5) as websocket:
@@ -304,13 +308,13 @@ class Failures(Case):
             old = {one["instance"] for one in self.lan.instances("web")}
             self.assertEqual(self.lan.muster("restart", "web").returncode, 0)
             self.wait(lambda: self.lan.settled("web") and not old & {one.instance for one in self.lan.processes("web")},
-                      "new copies")
+                      "new instances")
             clients.wait_more()
-            quiet.request("GET", "/", headers=HOST)  # a worker from before all that has it
+            quiet.request("GET", "/", headers=HOST)  # a worker from before the reloads holds this connection
             self.assertEqual(quiet.getresponse().status, 200)
         self.assertEqual(clients.failures, [])
 
-    def test_a_router_that_is_killed_under_load_is_back_at_once(self):
+    def test_a_restart_of_a_load_balancer_that_is_killed_under_load_is_immediate(self):
         self.shop()
         before = self.lan.haproxies("n1")
         with self.clients() as clients:
@@ -326,18 +330,18 @@ class Failures(Case):
             clients.wait_more()
         self.assertEqual((clients.failures, metric(self.lan, "n1", "muster_router_up")), ([], 1))
 
-    def test_traffic_flows_on_without_a_copy_an_agent_the_coordinator_and_all_masters(self):
+    def test_traffic_survives_the_loss_of_an_instance_an_agent_the_coordinator_and_all_masters(self):
         self.shop()
-        address, master = self.virtual(), self.lan.haproxies("n1")[0]
+        address, master = self.service_ip(), self.lan.haproxies("n1")[0]
         with self.clients() as clients:
             harness.send(self.lan.processes("web")[0].pid, signal.SIGKILL)
             clients.wait_more()
-            self.wait(lambda: self.lan.settled("web"), "the copy to be back")
+            self.wait(lambda: self.lan.settled("web"), "the instance to be back")
             self.lan.kill_agent("n1")
             clients.wait_more()
             self.lan.start("n1")
             self.lan.wait_whole()
-            self.wait(lambda: parts(self.lan, "n1")["router"] == "", "the router to be adopted")
+            self.wait(lambda: parts(self.lan, "n1")["router"] == "", "HAProxy to be adopted")
             self.lan.kill_agent(self.lan.coordinator())
             clients.wait_more()
             for node in self.lan.masters():

@@ -1,6 +1,6 @@
-"""What does somebody hear who wants units of systemd where there is none, or writes them wrongly?
+"""Tests the errors for systemd units on nodes without systemd, and for invalid unit specs.
 
-What the driver does where there is one: tests/systemd/units_test.py.
+tests/systemd/units_test.py tests the driver with a real systemd.
 """
 import json
 import pathlib
@@ -16,7 +16,7 @@ class Units(ClusterCase):
         done = self.cluster.muster("apply", "-f", path)
         self.assertEqual((done.returncode, done.stderr), (0, ""))
 
-    def test_a_node_without_systemd_is_no_place_for_a_unit(self):
+    def test_a_unit_is_not_placed_on_a_node_without_systemd(self):
         for name, workload in (("postgresql", "postgresql"), ("template", "workers"), ("service", "beacon")):
             with self.subTest(name):
                 text = (EXAMPLES / f"{name}.yaml").read_text(encoding="utf-8")
@@ -30,7 +30,7 @@ class Units(ClusterCase):
         nodes = json.loads(self.cluster.muster("nodes", "-o", "json").stdout)["nodes"]
         self.assertEqual([node["drivers"] for node in nodes], [["process"]] * 5)
 
-    def test_what_cannot_be_a_unit_is_refused_with_its_place(self):
+    def test_an_invalid_unit_spec_is_refused_with_its_position(self):
         path = self.cluster.directory / "bad.yaml"
         for lines, place, word in (
                 ("unit: ssh", "3:7: unit", "ssh.service is one that every node needs"),

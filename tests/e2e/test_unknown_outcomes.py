@@ -1,4 +1,4 @@
-"""What may or may not have happened is no success, and is not done a second time."""
+"""Tests that a run with an unknown outcome does not count as a success, and is not repeated."""
 import json
 import os
 import unittest
@@ -9,11 +9,11 @@ from configured import OwnCase
 
 
 class UnknownOutcomes(OwnCase):
-    def test_a_migration_that_ended_with_its_agent_releases_nothing(self):
+    def test_a_migration_that_died_with_its_agent_does_not_start_its_dependents(self):
         self.check_interrupted_migration(lambda cluster: None)
 
     @unittest.skipUnless(os.geteuid() == 0, "a mount namespace takes root")
-    def test_a_migration_that_ended_in_a_power_cut_releases_nothing(self):
+    def test_a_migration_that_died_in_a_power_cut_does_not_start_its_dependents(self):
         def change_boot_id(cluster):
             boot_id, usual = self.here / "boot_id", cluster.command
             boot_id.write_text(f"{uuid.uuid4()}\n")
@@ -26,7 +26,7 @@ class UnknownOutcomes(OwnCase):
         self.start(json.dumps({"name": "migrate", "command": ["/bin/sleep", "1h"], "constraints": ["node == n2"],
                                "restart": {"policy": "never"}}))
         cluster.apply(json.dumps({"name": "app", "command": ["/bin/sleep", "1h"], "after": ["migrate"]}))
-        cluster.stop("n2")  # so that it has stored the process
+        cluster.stop("n2")  # a clean stop ensures that the agent has stored the process
         cluster.kill_node("n2")
         while_down(cluster)
         cluster.start("n2")
@@ -57,7 +57,7 @@ class UnknownOutcomes(OwnCase):
         self.assertIn("it is not run again", self.muster("job", "runs", "bill"))
         self.assertEqual(self.notes.read_text(), "ran\n")
 
-    def test_a_restore_does_not_make_up_a_scheduled_time(self):
+    def test_a_restore_does_not_catch_up_on_a_missed_scheduled_run(self):
         if harness.SCALE > 1:
             self.skipTest("a sanitizer's binaries take no preloaded library")
         cluster = self.begin(1, 0)

@@ -1,4 +1,4 @@
-"""Are the CPU, memory and restarts of each instance shown, recorded, and there for rules?"""
+"""Tests that the CPU, memory and restarts of each instance are shown, recorded and available to alert rules."""
 import json
 import os
 import re

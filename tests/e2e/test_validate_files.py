@@ -1,4 +1,4 @@
-"""validateFiles keeps a bad configuration from every instance."""
+"""Tests that validateFiles keeps a bad configuration from reaching any instance."""
 import json
 import os
 import re
@@ -19,7 +19,7 @@ class Validation(SharedCase):
     def pids(self, name="app"):
         return sorted(one["pid"] for one in self.cluster.instances(name) if one["phase"] == "ready")
 
-    def test_a_refused_version_reaches_no_process_whatever_the_reaction(self):
+    def test_a_refused_version_reaches_no_process_regardless_of_on_file_change(self):
         for keys in ({"onFileChange": {"signal": "SIGHUP"}}, {}, {"exclusive": True, "replicas": 1}):
             with self.subTest(keys):
                 self.put("app", conf="good")
@@ -33,7 +33,7 @@ class Validation(SharedCase):
                 self.wait(lambda: set(self.contents()) == {"better"}, "the next version")
                 self.cluster.remove("app")
 
-    def test_a_revert_with_wait_fails_only_for_a_refused_version(self):
+    def test_a_rollback_with_wait_fails_only_for_a_refused_version(self):
         self.put("app", conf="a typo")
         self.put("app", conf="fine")
         self.start(self.validated())
@@ -90,7 +90,7 @@ class Validation(SharedCase):
         self.wait(lambda: len(self.noted("hup", "better")) == 2, "the next value")
 
     @unittest.skipUnless(os.geteuid() == 0 and shutil.which("nginx"), "it takes root and nginx")
-    def test_debians_nginx_runs_from_one_config_set_and_a_typo_stops_there(self):
+    def test_debians_nginx_runs_from_one_config_set_and_a_typo_never_reaches_it(self):
         tree = shutil.copytree("/etc/nginx", self.here / "nginx")
 
         def edit(name, pattern, text):

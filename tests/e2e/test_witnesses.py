@@ -1,4 +1,4 @@
-"""In a cluster of more than ten nodes, do witnesses find the dead ones, and only those?"""
+"""Tests that witnesses detect the dead nodes, and no others, in a cluster of more than ten nodes."""
 import signal
 import unittest
 
@@ -8,7 +8,8 @@ import cluster as harness
 class Witnesses(unittest.TestCase):
     def setUp(self):
         self.cluster = cluster = self.enterContext(harness.Cluster(workers=11))
-        # Gossip waits for more confirmations than it can get, and needs over 7 s. The witnesses need 3 s.
+        # With these settings, gossip waits for more confirmations than it can get, and needs over 7 s. The witnesses
+        # need 3 s.
         for node in cluster.nodes.values():
             slow = "membership: {suspicion_mult: 13, suspicion_max_mult: 20}\n"
             node.config.write_text(node.config.read_text() + slow)

@@ -1,11 +1,11 @@
-"""What of the product do the tests of a run really use, and what is there to be used?
+"""Records which features of muster a test run uses, and lists the features that exist.
 
-watch() sees, from then on, each process that this one starts and each request that it sends. What
-counts is what went well: a command that ended with 0 (an agent that ran until it was ended), a
-request that was answered, a file that such a command took. Alerts are those that a receiver got.
+After watch(), each process that this process starts and each request that it sends is recorded. Only successes
+count: a command that exited with 0, an agent that ran until it was stopped, a successful request, and a file that
+such a command accepted. An alert counts when a receiver accepted it.
 
-What there is, the product says itself: `--help` of each command, the keys that it names when it
-refuses one, docs/openapi.yaml, and the alerts in alerting/.
+The existing features come from muster itself: `--help` of each command, the valid keys that it lists when it
+refuses a key, docs/openapi.yaml, and the alerts in alerting/.
 """
 import collections
 import functools
@@ -26,23 +26,23 @@ sys.path.append(str(harness.ROOT / "cmake"))
 import reference  # noqa: E402
 
 LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
-OPTION = re.compile(r"^  ((?:-\w,)?--[\w.-]+(?:,--[\w.-]+)*)"  # its names, and a value's type
+OPTION = re.compile(r"^  ((?:-\w,)?--[\w.-]+(?:,--[\w.-]+)*)"  # the option's names and the type of its value
                     r"(?: (?!Excludes:|Needs:)([A-Z{]\S*))?", re.M)
-ENDS = re.compile(r"[;&|\n]+")  # of a simple command of a shell
+ENDS = re.compile(r"[;&|\n]+")  # separates the simple commands of a shell script
 
 Start = collections.namedtuple("Start", "words process given")
 
-starts = []  # of the binary, with the texts of the files that it was given: [(option, text)]
-requests = set()  # (METHOD, path) that were answered with success
-specs = []  # texts of workloads that a master took
-alerts_told = set()  # names of those that a receiver took
-Process = subprocess.Popen  # which is not watched
-whole = False  # every test of the suite runs
+starts = []  # each start of the binary; `given` holds its input files as [(option, text)]
+requests = set()  # (METHOD, path) of the successful requests
+specs = []  # texts of the workloads that a master accepted
+alerts_notified = set()  # names of the alerts that a receiver accepted
+Process = subprocess.Popen  # the original class, whose processes are not recorded
+whole = False  # whether the whole suite runs
 
 
 # --- what is used --------------------------------------------------------------------------------
 def commands_in(arguments):
-    """The words behind each `muster` that a process is to run, itself or as a shell."""
+    """Yields the arguments of each `muster` command that a process runs, directly or in a shell script."""
     words = [str(word) for word in arguments]
     for at, word in enumerate(words):
         if pathlib.Path(word).name == "muster":
@@ -52,7 +52,7 @@ def commands_in(arguments):
             for command in ENDS.split(words[at + 1]):
                 try:
                     parts = shlex.split(command, comments=True)
-                except ValueError:  # half a quoted text
+                except ValueError:  # the split cut through a quoted string
                     continue
                 parts = parts[1:] if parts[:1] == ["exec"] else parts
                 if parts and pathlib.Path(parts[0]).name == "muster":
@@ -61,7 +61,7 @@ def commands_in(arguments):
 
 
 def texts_given(words, directory):
-    """(option, text) of each file that is named to be read, as it is now."""
+    """Yields (option, current content) for each input file that the arguments name."""
     for option, value in zip(words, words[1:]):
         file = pathlib.Path(directory or ".", value)
         if option in ("-c", "--config", "-f", "--file") and value != "-" and file.is_file():
@@ -106,7 +106,7 @@ def watch():
     def taken(self, headers, body):
         status = take(self, headers, body)
         if status < 300:
-            alerts_told.update(one["labels"].get("alertname") for one in json.loads(body)["alerts"])
+            alerts_notified.update(one["labels"].get("alertname") for one in json.loads(body)["alerts"])
         return status
 
     Receiver.take = taken
@@ -116,23 +116,23 @@ def watch():
 
 def well(start):
     status = start.process.poll()
-    return status is None or status <= 0  # what is ended by a signal ran until then
+    return status is None or status <= 0  # a process that a signal killed ran well until then
 
 
 def paths_in(item, before=""):
-    """The keys of a document, from the outermost on: `alerts.receivers.url`."""
+    """Yields the full path of each key of a document, such as `alerts.receivers.url`."""
     if isinstance(item, list):
         for one in item:
             yield from paths_in(one, before)
     elif isinstance(item, dict):
         for key, value in item.items():
-            name = "on" if key is True else key  # which YAML 1.1 takes for a truth
+            name = "on" if key is True else key  # YAML 1.1 parses `on` as a boolean
             yield f"{before}{name}"
             yield from paths_in(value, f"{before}{name}.")
 
 
 class SharedAnchors(yaml.SafeLoader):
-    """As in muster, an anchor also holds in the later documents of its file."""
+    """Keeps an anchor valid in the later documents of its file, as muster does."""
 
     def compose_document(self):
         anchors = self.anchors
@@ -153,7 +153,7 @@ def keys_used(command, texts=()):
 
 
 def commands_used():
-    """`muster GROUP VERB` and `muster GROUP VERB --option`; options of all commands as muster's."""
+    """Returns each used `muster GROUP VERB` and `muster GROUP VERB --option`. A global option is `muster --option`."""
     known = commands()
     found = set()
     for start in starts:
@@ -183,9 +183,9 @@ def routes_used(templates):
             if any(asked == method and fits(template, path) for asked, path in requests)}
 
 
-# --- what there is -------------------------------------------------------------------------------
+# --- what exists ---------------------------------------------------------------------------------
 def said(*words):
-    """What muster prints, for a question that is no use of it."""
+    """Runs muster and returns its output. The command is not recorded as used."""
     with Process([harness.binary("muster", "MUSTER_BINARY"), *words], stdin=subprocess.DEVNULL,
                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
         return process.communicate(timeout=20 * harness.SCALE)[0]
@@ -193,7 +193,7 @@ def said(*words):
 
 @functools.lru_cache(maxsize=None)
 def commands():
-    """{command: {option as it may be written: (its long name, whether a value follows)}}"""
+    """Returns {command: {each spelling of an option: (its long name, whether it takes a value)}}."""
     found = {}
 
     def look(words):
@@ -205,7 +205,7 @@ def commands():
         found[" ".join(["muster", *words])] = options
         listed = "".join(re.findall(r"^(?:Sub|\w+ )commands:\n((?:  .*\n?)+)", text, re.M))
         for verb in re.findall(r"^  ([a-z][a-z-]*)", listed, re.M):
-            if verb == "help":  # it has nothing but what it explains
+            if verb == "help":  # `help` has no options or subcommands of its own
                 found["muster help"] = {}
             else:
                 look([*words, verb])
@@ -214,14 +214,14 @@ def commands():
 
 
 def commands_to_use():
-    groups = {name.rpartition(" ")[0] for name in commands()}  # do nothing by themselves
+    groups = {name.rpartition(" ")[0] for name in commands()}  # a group does nothing without a subcommand
     return {name for name in commands() if name not in groups} | {
         f"{name} {long}" for name, options in commands().items() for long, _ in options.values()
         if long != "--help"}
 
 
 def keys(around, command=("validate", "-f")):
-    """The keys that muster reads in a kind of file; `around` is a file of that kind."""
+    """Returns the keys that muster accepts in one kind of file. `around` is a file of that kind."""
     return reference.known_keys(around, lambda file: said(*command, file))
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs a program to which some system calls do not exist, as in an old kernel.
+"""Runs a program for which some system calls fail with ENOSYS, as on an old kernel.
 
 without_calls.py NUMBER[,NUMBER...] COMMAND...
 """
@@ -9,9 +9,9 @@ import os
 import struct
 import sys
 
-NO_NEW_PRIVILEGES, SECCOMP, FILTER = 38, 22, 2  # of prctl(2)
-LOAD, EQUAL, RETURN = 0x20, 0x15, 0x06  # of linux/bpf_common.h
-FAIL, ALLOW = 0x0005_0000 | errno.ENOSYS, 0x7fff_0000  # of linux/seccomp.h
+NO_NEW_PRIVILEGES, SECCOMP, FILTER = 38, 22, 2  # from prctl(2)
+LOAD, EQUAL, RETURN = 0x20, 0x15, 0x06  # from linux/bpf_common.h
+FAIL, ALLOW = 0x0005_0000 | errno.ENOSYS, 0x7fff_0000  # from linux/seccomp.h
 
 
 class Program(ctypes.Structure):

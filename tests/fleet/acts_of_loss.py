@@ -1,4 +1,6 @@
-"""What befalls a fleet? Acts in which nodes are lost. Each returns whom it hit; what is still broken is then mended."""
+"""The acts in which nodes are lost. Each act returns a description of the nodes that it affected. plan.py then
+clears the remaining faults.
+"""
 import math
 import signal
 import time
@@ -7,7 +9,7 @@ from typing import Sequence
 import machines
 from agents import Node
 from catalogue import GROUP, LEASED, SERVICES
-from estate import some
+from estate import summarize
 from lines import ZONES
 from reused import HTTP, Load, pause
 from traffic import Loss
@@ -16,18 +18,20 @@ from week import Week
 
 
 def heal(week: Week, loss: Loss) -> dict[str, float]:
-    """Until all runs without the lost nodes. For each workload that moved, when its last new copy was ready."""
+    """Waits until all workloads run without the lost nodes. Returns, for each workload that moved, the time at which
+    its last new instance was ready.
+    """
     known = {one["instance"] for workload in week.workloads.values() for one in workload["instances"]}
     week.settle()
     loss.ended = min(loss.ended, time.time())
     week.serve()
-    new = sorted((one["at_ms"] / 1000, name) for name, one in week.copies() if one["instance"] not in known)
+    new = sorted((one["at_ms"] / 1000, name) for name, one in week.instances() if one["instance"] not in known)
     return {name: at for at, name in new}
 
 
 def lose(week: Week, nodes: Sequence[Node], silently: bool = True) -> Loss:
-    loss = week.strike(nodes)
-    week.estate.kill(nodes, silently)
+    loss = week.begin_loss(nodes)
+    week.fleet.kill(nodes, silently)
     return loss
 
 
@@ -39,7 +43,7 @@ def lose_worker(week: Week, silently: bool, figure: str) -> str:
     ready = heal(week, loss)
     if plain := [at - loss.began for name, at in ready.items() if name not in LEASED]:
         week.figures.add(f"{figure} -> ready elsewhere", "s", max(plain), median=1.5, p99=3)
-        week.figures.add(f"{figure}: processors busy meanwhile", "%", busy)
+        week.figures.add(f"{figure}: CPUs busy meanwhile", "%", busy)
         week.failovers.append({"how": figure, "node": node.name, "workloads": len(plain),
                                "seconds": round(max(plain), 3), "busy_percent": round(busy)})
     if leased := [at - loss.began for name, at in ready.items() if name in LEASED]:
@@ -56,10 +60,12 @@ def power_cut(week: Week) -> str:
 
 
 def sick_node(week: Week) -> str:
-    """The emptiest worker has a full disk. Another one dies before anybody knows that, or after it has been told."""
+    """Fills the disk of the emptiest worker, and cuts the power of another worker. The power cut comes either before
+    or after the NodeUnhealthy alert.
+    """
     sick, since = week.draw_worker(), time.time()
     heal(week, lose(week, [sick]))
-    week.mend()
+    week.clear_faults()
     week.settle()
     victim = week.draw([node for node in week.hosts_of() if node is not sick])
     sick.fill_disk()
@@ -72,37 +78,37 @@ def sick_node(week: Week) -> str:
     return f"{victim} dies, {sick} is sick"
 
 
-def mortal_coordinator(week: Week) -> Node:
-    estate = week.estate
-    if estate.leader.veteran:
+def stoppable_coordinator(week: Week) -> Node:
+    fleet = week.fleet
+    if fleet.leader.long_lived:
         hand_over(week, other_master(week))
-    return estate.leader
+    return fleet.leader
 
 
 def other_master(week: Week) -> Node:
-    """Neither the coordinator nor a veteran."""
-    return week.draw([master for master in week.estate.masters if master is not week.estate.leader])
+    """Draws a master that is neither the coordinator nor long-lived."""
+    return week.draw([master for master in week.fleet.masters if master is not week.fleet.leader])
 
 
-def hand_over(week: Week, heir: Node) -> None:
-    estate = week.estate
-    estate.ask("POST", "/v1/masters/transfer", {"name": heir.name})
-    estate.until(f"{heir} to lead", lambda: estate.coordinator() is not heir and f"{estate.leader} does")
+def hand_over(week: Week, successor: Node) -> None:
+    fleet = week.fleet
+    fleet.ask("POST", "/v1/masters/transfer", {"name": successor.name})
+    fleet.until(f"{successor} to lead", lambda: fleet.coordinator() is not successor and f"{fleet.leader} does")
 
 
 def coordinator_lost(week: Week) -> str:
-    """With a worker, so that its successor has work to move."""
-    nodes = [mortal_coordinator(week), week.draw_worker()]
+    """Cuts the power of the coordinator and of a worker, so that the next coordinator has instances to move."""
+    nodes = [stoppable_coordinator(week), week.draw_worker()]
     loss = lose(week, nodes)
     week.await_alerts("NodeFailed", nodes, loss.began)
     heal(week, loss)
-    return some(nodes)
+    return summarize(nodes)
 
 
 def agent_killed(week: Week) -> str:
-    """Its copies run on, and the next agent adopts them."""
+    """Kills a worker's agent and starts it again. The instances keep running, and the new agent adopts them."""
     node = week.draw_worker()
-    loss = week.strike([node])
+    loss = week.begin_loss([node])
     node.end(signal.SIGKILL)
     node.start()
     heal(week, loss)
@@ -110,11 +116,13 @@ def agent_killed(week: Week) -> str:
 
 
 def masters_stall(week: Week) -> str:
-    """A majority at a time stands still, as on a host that has too much to do. No request may fail for that."""
+    """Repeatedly freezes a majority of the masters, as an overloaded host would. No request may fail because of
+    that.
+    """
     lengths = [week.random.uniform(0.3, 4) for _ in range(6)]
     for seconds in lengths:
-        nodes = week.random.sample(week.estate.masters, 3)
-        week.struck.update(node.name for node in nodes)
+        nodes = week.random.sample(week.fleet.masters, 3)
+        week.faults.update(node.name for node in nodes)
         try:
             for node in nodes:
                 node.freeze(True)
@@ -126,8 +134,8 @@ def masters_stall(week: Week) -> str:
 
 
 def cut_off(week: Week, nodes: Sequence[Node], ports: list[str]) -> None:
-    loss = week.strike(nodes)
-    week.estate.sever(ports)
+    loss = week.begin_loss(nodes)
+    week.fleet.sever(ports)
     for node in nodes:
         node.cut_off = True
     week.await_alerts("NodeFailed", nodes, loss.began)
@@ -135,21 +143,21 @@ def cut_off(week: Week, nodes: Sequence[Node], ports: list[str]) -> None:
 
 
 def partition(week: Week) -> str:
-    """A node with leased work runs on alone, and perhaps the coordinator too."""
-    nodes = [week.draw(week.hosts_of(*LEASED))] + [week.estate.leader] * week.random.randrange(2)
+    """Cuts off a node with leased work, and half of the time the coordinator too. Both keep running."""
+    nodes = [week.draw(week.hosts_of(*LEASED))] + [week.fleet.leader] * week.random.randrange(2)
     cut_off(week, nodes, [node.port for node in nodes])
-    return some(nodes)
+    return summarize(nodes)
 
 
 def zone_cut_off(week: Week) -> str:
     zone = week.random.choice(ZONES)
-    cut_off(week, [node for node in week.estate.nodes if node.zone == zone], [f"line-{zone}"])
+    cut_off(week, [node for node in week.fleet.nodes if node.zone == zone], [f"line-{zone}"])
     return f"zone {zone}"
 
 
 def zone_lost(week: Week) -> str:
-    zone = week.random.choice(sorted(set(ZONES) - {node.zone for node in week.estate.nodes if node.veteran}))
-    nodes = [node for node in week.estate.nodes if node.zone == zone]
+    zone = week.random.choice(sorted(set(ZONES) - {node.zone for node in week.fleet.nodes if node.long_lived}))
+    nodes = [node for node in week.fleet.nodes if node.zone == zone]
     loss = lose(week, nodes)
     week.await_alerts("NodeFailed", nodes, loss.began)
     if ready := heal(week, loss):
@@ -158,25 +166,29 @@ def zone_lost(week: Week) -> str:
 
 
 def draw_share(week: Week, percent: int) -> list[Node]:
-    """Workers with work, so many of all nodes: the brake does not count empty ones.
+    """Draws workers that run instances, as many as `percent` of all nodes. The mass-failure brake ignores empty
+    nodes.
 
-    One copy of each service is spared: behind a brake none would replace it."""
-    count = math.ceil(len(week.estate.nodes) * percent / 100)
-    if sum(not node.veteran for node in week.hosts_of()) < count + len(SERVICES):
+    One instance of each service is spared, because nothing is replaced while the brake is engaged.
+    """
+    count = math.ceil(len(week.fleet.nodes) * percent / 100)
+    if sum(not node.long_lived for node in week.hosts_of()) < count + len(SERVICES):
         week.rebalance()
     spared = [week.random.choice(week.hosts_of(name)) for name in SERVICES]
-    return week.random.sample([node for node in week.hosts_of() if not node.veteran and node not in spared], count)
+    return week.random.sample([node for node in week.hosts_of() if not node.long_lived and node not in spared], count)
 
 
 def confirm_group_is_off(week: Week, lost: Sequence[Node]) -> None:
-    """When all members are lost, none is activated until the operator says that the active one's node is off."""
+    """Forgets the active member's node if all members of the group are lost. No member is activated until the
+    operator confirms in this way that the node is off.
+    """
     members = [one for one in week.workloads[GROUP]["instances"] if not one["lost"]]
-    if not all(week.estate.named[one["node"]] in lost for one in members):
+    if not all(week.fleet.named[one["node"]] in lost for one in members):
         return
     node = next(one["node"] for one in members if one["standing"] == "active")
-    week.estate.until(f"{GROUP} to name {node}", lambda: f"`muster node forget {node}`" not in (
-        week.estate.look(f"/v1/workloads/{GROUP}").get("waiting") or "") and "it does not")
-    week.estate.ask("DELETE", f"/v1/nodes/{node}")
+    week.fleet.until(f"{GROUP} to name {node}", lambda: f"`muster node forget {node}`" not in (
+        week.fleet.get_once(f"/v1/workloads/{GROUP}").get("waiting") or "") and "it does not")
+    week.fleet.ask("DELETE", f"/v1/nodes/{node}")
     print(f"    all members of {GROUP} were lost: {node} is forgotten", flush=True)
 
 
@@ -191,17 +203,17 @@ def many_lost(week: Week) -> str:
 
 
 def brake(week: Week) -> str:
-    estate, nodes = week.estate, draw_share(week, 45)
+    fleet, nodes = week.fleet, draw_share(week, 45)
     loss = lose(week, nodes)
-    estate.until("the brake", lambda: not estate.look("/v1/brake")["engaged"] and "it is not engaged")
+    fleet.until("the brake", lambda: not fleet.get_once("/v1/brake")["engaged"] and "it is not engaged")
     week.figures.add("45 % lost -> brake engaged", "s", time.time() - loss.began)
-    estate.until("BrakeEngaged to be told", lambda: not week.told.since(loss.began, "BrakeEngaged") and "it is not")
-    estate.until("all verdicts", lambda: some(one["name"] for one in estate.look("/v1/nodes")["nodes"]
-                                              if one["state"] == "alive" and estate.named[one["name"]] in nodes))
+    fleet.until("BrakeEngaged to be sent", lambda: not week.alert_log.since(loss.began, "BrakeEngaged") and "it is not")
+    fleet.until("all verdicts", lambda: summarize(one["name"] for one in fleet.get_once("/v1/nodes")["nodes"]
+                                                  if one["state"] == "alive" and fleet.named[one["name"]] in nodes))
     released = time.time()
-    done = estate.leader.muster("--address", f"https://{estate.leader.address}:{HTTP}", "--ca",
-                                f"{machines.DISK}/muster/identity/ca.pem", "--token-file", str(estate.token_file),
-                                "brake", "release")
+    done = fleet.leader.muster("--address", f"https://{fleet.leader.address}:{HTTP}", "--ca",
+                               f"{machines.DISK}/muster/identity/ca.pem", "--token-file", str(fleet.token_file),
+                               "brake", "release")
     if done.returncode:
         raise Stuck(f"muster brake release ends with {done.returncode}: {done.stderr.strip()}")
     confirm_group_is_off(week, nodes)
@@ -212,12 +224,12 @@ def brake(week: Week) -> str:
 
 
 def receiver_down(week: Week) -> str:
-    """A node fails meanwhile. Its alert is told when the receiver is back."""
+    """Fails a node while the receiver is down. The alert must be delivered when the receiver is back."""
     node, asked = week.draw_worker(), len(week.receiver.requests)
     week.receiver.refuse(10 ** 9)
     loss = lose(week, [node])
     heal(week, loss)
-    week.estate.until("three tries", lambda: sum(
+    week.fleet.until("three tries", lambda: sum(
         b"NodeFailed" in one.body for one in week.receiver.requests[asked:]) < 3 and "there were fewer")
     week.receiver.refuse(0)
     week.await_alerts("NodeFailed", [node], loss.began)
@@ -225,29 +237,29 @@ def receiver_down(week: Week) -> str:
 
 
 def master_replaced(week: Week) -> str:
-    """Its machine is gone with its disk; a new one takes its name."""
-    estate, node = week.estate, week.draw(week.estate.masters)
+    """Loses a master together with its disk. A new machine joins under the same name."""
+    fleet, node = week.fleet, week.draw(week.fleet.masters)
     loss = lose(week, [node])
     week.await_alerts("NodeFailed", [node], loss.began)
     heal(week, loss)
-    estate.ask("DELETE", f"/v1/masters/{node}")
+    fleet.ask("DELETE", f"/v1/masters/{node}")
     try:
-        estate.ask("POST", f"/v1/nodes/{node}/revoke")
-    except Stuck as stuck:  # without its fifth master the week could not go on
+        fleet.ask("POST", f"/v1/nodes/{node}/revoke")
+    except Stuck as stuck:  # the run cannot continue without its fifth master
         week.verdicts.add(stuck.promise, [f"right after the master was removed: {stuck}"])
-        estate.until(f"{node} to be revoked", lambda: not estate.api.ask(
-            estate.coordinator(), "POST", f"/v1/nodes/{node}/revoke"))
-    estate.wipe(node)
-    estate.boot([node])
-    estate.join_master(node)
+        fleet.until(f"{node} to be revoked", lambda: not fleet.api.ask(
+            fleet.coordinator(), "POST", f"/v1/nodes/{node}/revoke"))
+    fleet.wipe(node)
+    fleet.boot([node])
+    fleet.join_master(node)
     return node.name
 
 
 def blackout(week: Week) -> str:
-    """All nodes lose their power, and start at once."""
-    estate = week.estate
-    loss = lose(week, estate.nodes)
-    estate.boot(estate.nodes)
-    week.start_at_once(estate.nodes, "all start at once")
+    """Cuts the power of all nodes, and then starts them all at once."""
+    fleet = week.fleet
+    loss = lose(week, fleet.nodes)
+    fleet.boot(fleet.nodes)
+    week.start_at_once(fleet.nodes, "all start at once")
     heal(week, loss)
     return "all nodes"

@@ -1,4 +1,4 @@
-"""What does an operator do on a node? Set its agent up, start it, restart it and end it, as muster.service would."""
+"""One node of the fleet: sets up its agent, and starts and stops the agent as muster.service would."""
 import pathlib
 import signal
 import subprocess
@@ -6,25 +6,26 @@ from typing import Any, Optional
 
 import yaml  # type: ignore[import]
 
-from machines import DISK, Machine, prefer
+from machines import DISK, Machine, set_session_nice
 from verdicts import Stuck, Violated
 
 MASTERS = 5
-EDGES = ("n6", "n7", "n8")  # one worker in each zone has a router and virtual addresses
-VETERANS = ("n3", "n6", "n9")  # of zone c: their agents are not ended, so that what grows in them shows
+EDGES = ("n6", "n7", "n8")  # one worker in each zone has an HTTP load balancer and service IPs
+# The nodes, all in zone c, whose agents are not stopped after the opening acts, so that leaks become visible.
+LONG_LIVED = ("n3", "n6", "n9")
 DNS_PORT = 8600
-ENDS_WITHIN = 90  # seconds: TimeoutStopSec=
+STOP_TIMEOUT = 90  # seconds, as TimeoutStopSec= in muster.service
 
 
 class Node(Machine):
     def __init__(self, number: int, directory: pathlib.Path, binary: pathlib.Path) -> None:
         super().__init__(number, directory)
-        self.master, self.edge, self.veteran = number <= MASTERS, self.name in EDGES, self.name in VETERANS
+        self.master, self.edge, self.long_lived = number <= MASTERS, self.name in EDGES, self.name in LONG_LIVED
         self.binary = binary
         self.config, self.log = self.directory / "muster.yaml", self.directory / "agent.log"
         self.identity = self.disk / "muster/identity"
         self.environment: dict[str, str] = {}
-        self.agent: Optional[subprocess.Popen[bytes]] = None  # None: nobody expects one to run
+        self.agent: Optional[subprocess.Popen[bytes]] = None  # None while no agent is expected to run
         self.powered = self.cut_off = False
         self.starts = 0
 
@@ -41,7 +42,9 @@ class Node(Machine):
                                   text=True, timeout=60)
 
     def set_up(self, *words: str, token: str = "") -> str:
-        """`muster init` or `join`, and this fleet's settings. What it said when it failed."""
+        """Runs `muster init` or `muster join`, and adds the fleet's settings to the configuration. Returns the error
+        message, or an empty string on success.
+        """
         done = self.muster(*words, "--name", self.name, "--advertise", self.address, "--data-dir", f"{DISK}/muster",
                            "-c", str(self.config), text=token)
         if done.returncode:
@@ -49,9 +52,9 @@ class Node(Machine):
         settings: dict[str, Any] = yaml.safe_load(self.config.read_text())
         settings["node"]["zone"] = self.zone
         settings["dns"] = {"listen": f"127.0.0.1:{DNS_PORT}"}
-        settings["metrics"] = {"disable": ["arp"]}  # the kernel would go through the neighbours of all nodes
+        settings["metrics"] = {"disable": ["arp"]}  # the kernel would scan the neighbours of all nodes
         if self.master:
-            # The moves of a week come within hours here.
+            # No limit on moves, because a week's moves happen within hours here.
             settings.update(allow_workloads=False, failover={"moves_per_minute": 0})
         if self.edge:
             settings.update(router={"http": "0.0.0.0:80"}, services={"range": "10.96.0.0/16"})
@@ -63,22 +66,22 @@ class Node(Machine):
             variables = [f"{key}={value}" for key, value in self.environment.items()]
             self.agent = subprocess.Popen([*self.inside(), "env", *variables, self.binary, "agent", "-c", self.config],
                                           stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
-        if self.master:  # else it would have a hundredth of a processor when all nodes are busy
-            prefer(self.agent.pid, -15)
+        if self.master:  # otherwise a master gets 1 % of a CPU when all nodes are busy
+            set_session_nice(self.agent.pid, -15)
         self.starts += 1
 
     def end(self, number: signal.Signals) -> None:
-        """SIGUSR1: it will be back. SIGINT: it leaves. SIGKILL: it says nothing."""
+        """Stops the agent: SIGUSR1 for a restart, SIGINT to leave the cluster, or SIGKILL for a crash."""
         self.require_running()
         agent, self.agent = self.agent, None
         assert agent
         agent.send_signal(number)
         try:
-            status = agent.wait(ENDS_WITHIN)
+            status = agent.wait(STOP_TIMEOUT)
         except subprocess.TimeoutExpired:
             agent.kill()
             agent.wait()
-            raise Stuck(f"the agent of {self} still ran {ENDS_WITHIN} s after {number.name}") from None
+            raise Stuck(f"the agent of {self} still ran {STOP_TIMEOUT} s after {number.name}") from None
         if status != (-number if number == signal.SIGKILL else 0):
             raise Violated("agents", f"the agent of {self} ended with {status} at {number.name}")
 

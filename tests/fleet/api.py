@@ -1,4 +1,4 @@
-"""How are agents asked cheaply? Over HTTPS connections that are kept, one to each agent. One Api serves one thread."""
+"""An HTTPS client for the agents' API that keeps one connection open to each agent. Use one Api per thread."""
 import functools
 import http.client
 import json
@@ -11,8 +11,8 @@ from reused import HTTP
 Json = Any
 
 
-class Answered(OSError):
-    """With another status than was hoped for."""
+class HttpError(OSError):
+    """The agent answered with a status of 300 or more."""
 
     def __init__(self, status: int, text: str) -> None:
         super().__init__(text)
@@ -20,14 +20,15 @@ class Answered(OSError):
 
 
 @functools.lru_cache(maxsize=8)
-def trusting(authorities: str) -> ssl.SSLContext:
-    return ssl.create_default_context(cadata=authorities)
+def tls_context(ca_pem: str) -> ssl.SSLContext:
+    return ssl.create_default_context(cadata=ca_pem)
 
 
 class Api:
     def __init__(self, token: str, timeout: float = 8.0) -> None:
         self.token, self.timeout = token, timeout
-        self.kept: dict[str, tuple[int, http.client.HTTPSConnection]] = {}  # with the agent's start that it is to
+        # Maps a node's name to its connection, and to the value of Node.starts when the connection was opened.
+        self.kept: dict[str, tuple[int, http.client.HTTPSConnection]] = {}
 
     def connection(self, node: Node) -> http.client.HTTPSConnection:
         start, kept = self.kept.pop(node.name, (0, None))
@@ -36,10 +37,10 @@ class Api:
         if kept:
             kept.close()
         return http.client.HTTPSConnection(node.address, HTTP, timeout=self.timeout,
-                                           context=trusting((node.identity / "ca.pem").read_text()))
+                                           context=tls_context((node.identity / "ca.pem").read_text()))
 
     def idle(self, stream: ssl.SSLSocket) -> bool:
-        """False when the agent has closed it meanwhile."""
+        """Returns False if the agent has closed the connection."""
         stream.setblocking(False)
         try:
             stream.recv(1)
@@ -51,7 +52,9 @@ class Api:
 
     def ask(self, node: Node, method: str, path: str, body: Json = None,
             headers: Optional[dict[str, str]] = None) -> Json:
-        """The JSON of a good answer. Raises Answered for another one, and OSError for none."""
+        """Returns the JSON body of a successful response. Raises HttpError for any other status, and OSError if
+        there is no response.
+        """
         sent = {"Authorization": f"Bearer {self.token}", **(headers or {})}
         if body is not None and not isinstance(body, str):
             body, sent["Content-Type"] = json.dumps(body), "application/json"
@@ -65,7 +68,7 @@ class Api:
             raise OSError(f"{node}: {method} {path}: {problem!r}") from problem
         self.kept[node.name] = node.starts, connection
         if answer.status >= 300:
-            raise Answered(answer.status, f"{node}: {method} {path}: {answer.status} {text[:400]!r}")
+            raise HttpError(answer.status, f"{node}: {method} {path}: {answer.status} {text[:400]!r}")
         return json.loads(text or "null")
 
     def get(self, node: Node, path: str) -> Json:

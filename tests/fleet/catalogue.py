@@ -1,4 +1,4 @@
-"""What runs on the fleet? Its workloads, and the document for its alerts."""
+"""The fleet's workloads and its alerting configuration."""
 import json
 import pathlib
 from typing import Any, Iterable
@@ -14,10 +14,10 @@ EXCLUSIVE = ("billing", "mailer", "gateway")
 GROUP = "db"
 LEASED = (*EXCLUSIVE, GROUP)
 FLOATING = {"gateway": "10.80.9.1", GROUP: "10.80.9.2"}
-LEASE = "6s"  # the manual asks for more than 2s where many agents register and restarts are slow
+LEASE = "6s"  # the manual advises more than 2s where many agents register and restarts are slow
 WEB_PORT, WEB_HOST = 8080, "shop.example"
-USUAL: Spec = {"restart": {"initialDelay": "200ms", "maxDelay": "2s"}, "stopGracePeriod": "2s",
-               "update": {"minReady": "500ms", "maxSurge": "50%"}}
+DEFAULTS: Spec = {"restart": {"initialDelay": "200ms", "maxDelay": "2s"}, "stopGracePeriod": "2s",
+                  "update": {"minReady": "500ms", "maxSurge": "50%"}}
 
 
 def specs(nodes: int, hello: pathlib.Path, witnessed: pathlib.Path) -> dict[str, Spec]:
@@ -35,7 +35,7 @@ def specs(nodes: int, hello: pathlib.Path, witnessed: pathlib.Path) -> dict[str,
     found[GROUP] = {"command": witness("member", GROUP), "lease": LEASE, "group": {"standbys": 2, **hooks}}
     for name, address in FLOATING.items():
         found[name]["floatingAddress"] = {"ip": f"{address}/16", "interface": "eth0"}
-    return {name: {"name": name, **USUAL, **spec} for name, spec in found.items()}
+    return {name: {"name": name, **DEFAULTS, **spec} for name, spec in found.items()}
 
 
 def file_of(several: Iterable[Spec]) -> str:
@@ -43,7 +43,9 @@ def file_of(several: Iterable[Spec]) -> str:
 
 
 def alerts_document(url: str) -> str:
-    """Each alert goes out alone. The built-in rules would all speak of the one machine that the nodes share."""
+    """Returns the alerting configuration. Each alert is sent separately. The built-in rules are off, because they
+    would all report on the one machine that the nodes share.
+    """
     return json.dumps({
         "route": {"receiver": "operator", "group_by": ["..."], "group_wait": "100ms", "group_interval": "500ms"},
         "receivers": [{"name": "operator", "webhook_configs": [{"url": url}]}],

@@ -1,7 +1,7 @@
-"""Why does nothing of a run outlive it? It has namespaces and a control group of its own.
+"""Confines a run to its own namespaces and control group, so that nothing outlives the run.
 
-The program runs itself again inside them. When the first process in there ends, the kernel ends all others, and with
-them go their networks and mounts. The process outside removes the control groups.
+The program runs itself again inside them. When the first process inside exits, the kernel kills all the others,
+and their networks and mounts disappear. The outer process removes the control groups.
 """
 import os
 import pathlib
@@ -16,13 +16,13 @@ from reused import pause
 MARK = "MUSTER_FLEET_INSIDE"
 NO_NAMESPACES = 77
 PREFIX = "muster-fleet-"
-GROUPS = pathlib.Path("/sys/fs/cgroup")  # inside: the run's own group, of version 2
+GROUPS = pathlib.Path("/sys/fs/cgroup")  # inside the namespaces, this is the run's own cgroup v2
 UNSHARE = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--cgroup", "--pid", "--fork",
            "--kill-child", "--mount-proc"]
-# The shell stays, for somebody has to reap the orphans.
-FIRST = f'umount -l {GROUPS} && mount -t cgroup2 none {GROUPS} && mount -t tmpfs tmpfs /run && "$@"; exit $?'
-TRIAL = ("ip link add b0 type bridge && ip link add v0 type veth peer name v1 && ip tuntap add t0 mode tap && "
-         "nft add table bridge trial")
+# The shell stays as the first process, to reap orphans.
+INIT_SCRIPT = f'umount -l {GROUPS} && mount -t cgroup2 none {GROUPS} && mount -t tmpfs tmpfs /run && "$@"; exit $?'
+NETWORK_TEST = ("ip link add b0 type bridge && ip link add v0 type veth peer name v1 && ip tuntap add t0 mode tap && "
+                "nft add table bridge probe")
 
 
 def inside() -> bool:
@@ -38,7 +38,7 @@ def own_group() -> pathlib.Path:
 
 
 def joining(group: pathlib.Path) -> list[str]:
-    """Words before a command that shall run in that group."""
+    """Returns a command prefix that runs a command in the control group."""
     return ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"', str(group)]
 
 
@@ -47,7 +47,7 @@ def kill_group(group: pathlib.Path) -> None:
 
 
 def remove_group(group: pathlib.Path) -> None:
-    """Ends all that is in it or below it."""
+    """Kills all processes in the control group and its subgroups, and removes the groups."""
     kill_group(group)
     deadline = time.monotonic() + 60
     while "populated 1" in (group / "cgroup.events").read_text():
@@ -59,7 +59,7 @@ def remove_group(group: pathlib.Path) -> None:
 
 
 def remove_abandoned(parent: pathlib.Path) -> None:
-    """The empty groups of runs whose outer process was killed."""
+    """Removes the empty control groups of earlier runs whose outer process was killed."""
     for group in parent.glob(PREFIX + "*"):
         if not pathlib.Path("/proc", group.name.removeprefix(PREFIX)).exists() and \
                 "populated 0" in (group / "cgroup.events").read_text():
@@ -67,7 +67,7 @@ def remove_abandoned(parent: pathlib.Path) -> None:
 
 
 def run_inside() -> int:
-    """The exit status of this program in there."""
+    """Runs this program again inside the namespaces, and returns its exit status."""
     try:
         remove_abandoned(own_group())
         group = own_group() / f"{PREFIX}{os.getpid()}"
@@ -79,15 +79,15 @@ def run_inside() -> int:
         group.rmdir()
         print("this kernel cannot kill a control group, as Linux 5.14 can", file=sys.stderr)
         return NO_NAMESPACES
-    confined = [*joining(group), *UNSHARE, "sh", "-c", FIRST, "fleet"]
+    confined = [*joining(group), *UNSHARE, "sh", "-c", INIT_SCRIPT, "fleet"]
     try:
-        tried = subprocess.run([*confined, "sh", "-c", TRIAL], capture_output=True, text=True, timeout=60)
+        tried = subprocess.run([*confined, "sh", "-c", NETWORK_TEST], capture_output=True, text=True, timeout=60)
         if tried.returncode:
             print(f"no namespaces with bridges, taps and packet rules: {tried.stderr.strip()}", file=sys.stderr)
             return NO_NAMESPACES
         most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 65536), most))  # as muster.service has it
-        signal.signal(signal.SIGINT, lambda *_: None)  # the one inside gets it too, and reports
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 65536), most))  # the same limit as in muster.service
+        signal.signal(signal.SIGINT, lambda *_: None)  # the inner process gets SIGINT too, and prints the report
         plain = {key: value for key, value in os.environ.items() if not key.startswith("MUSTER_")}
         return subprocess.run([*confined, sys.executable, "-B", *sys.argv], env={**plain, MARK: "1"}).returncode
     finally:

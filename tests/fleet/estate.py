@@ -1,4 +1,6 @@
-"""How are all nodes handled together? Formed into a secured cluster, asked, switched off and on, and waited for."""
+"""All nodes as a whole: forms the secured cluster, sends requests to it, powers nodes off and on, and waits for
+conditions.
+"""
 import concurrent.futures
 import pathlib
 import re
@@ -10,7 +12,7 @@ from typing import Callable, Iterable, Sequence
 
 import machines
 from agents import MASTERS, Node
-from api import Answered, Api, Json
+from api import HttpError, Api, Json
 from confinement import kill_group
 from reused import HTTP, Failure, pause
 from verdicts import Stuck
@@ -18,8 +20,8 @@ from verdicts import Stuck
 REPORTED_FAILED = re.compile(rb": member \S+ is failed\b")
 
 
-def some(things: Iterable[object]) -> str:
-    """Up to five of them in words; empty when there is none."""
+def summarize(things: Iterable[object]) -> str:
+    """Lists up to five items as text. Returns an empty string if there are none."""
     listed = [str(one) for one in things]
     return "; ".join(listed[:5]) + (f"; and {len(listed) - 5} more" if len(listed) > 5 else "")
 
@@ -29,7 +31,7 @@ def for_each(nodes: Iterable[Node], do: Callable[[Node], object]) -> None:
         list(pool.map(do, nodes))
 
 
-class Estate:
+class Fleet:
     def __init__(self, count: int, directory: pathlib.Path, binary: pathlib.Path) -> None:
         self.directory = directory
         self.nodes = [Node(number, directory, binary) for number in range(1, count + 1)]
@@ -37,14 +39,16 @@ class Estate:
         self.masters, self.workers = self.nodes[:MASTERS], self.nodes[MASTERS:]
         self.edges = [node for node in self.nodes if node.edge]
         self.lines = machines.wire(self.nodes)
-        self.severed: set[str] = set()  # ports
+        self.severed: set[str] = set()  # the bridge ports that drop all frames
         self.api, self.token_file = Api(""), directory / "admin.token"
-        self.leader = self.masters[0]  # as last known
-        self.patience = 45 + count / 2  # seconds in which anything must come about
+        self.leader = self.masters[0]  # the last known coordinator
+        self.timeout = 45 + count / 2  # seconds; the timeout of every wait
 
     def until(self, what: str, complaint: Callable[[], object], every: float = 0.2, longer: float = 0) -> None:
-        """Returns when there is no complaint any more. An agent that does not answer is one."""
-        deadline = time.monotonic() + self.patience + longer
+        """Waits until `complaint` returns a false value. An agent that does not answer counts as a complaint. Raises
+        Stuck after the timeout.
+        """
+        deadline = time.monotonic() + self.timeout + longer
         while True:
             if self.lines.poll() is not None:
                 raise RuntimeError("the lines between the zones have ended: see above")
@@ -57,11 +61,11 @@ class Estate:
             if not last:
                 return
             if time.monotonic() > deadline:
-                raise Stuck(f"waited {self.patience + longer:g} s for {what}: {last}")
+                raise Stuck(f"waited {self.timeout + longer:g} s for {what}: {last}")
             pause(every)
 
     def coordinator(self) -> Node:
-        """Raises OSError while there is none."""
+        """Returns the coordinator. Raises OSError while there is none."""
         for master in sorted(self.masters, key=lambda one: one is not self.leader):
             if master.present:
                 status = self.api.get(master, "/v1/status")
@@ -70,18 +74,18 @@ class Estate:
                     return master
         raise OSError("no master coordinates")
 
-    def look(self, path: str) -> Json:
-        """One try, for complaints."""
+    def get_once(self, path: str) -> Json:
+        """Sends one GET request to the coordinator, without retries. For use in the complaints of until()."""
         return self.api.get(self.coordinator(), path)
 
     def ask(self, method: str, path: str, body: Json = None) -> Json:
-        """Until a coordinator has answered; a change is done once however often it is sent."""
+        """Repeats a request until a coordinator answers. A request ID ensures that a change is applied only once."""
         answers, once = [], {} if method == "GET" else {"Muster-Request-Id": uuid.uuid4().hex}
 
         def unanswered() -> None:
             try:
                 answers.append(self.api.ask(self.coordinator(), method, path, body, once))
-            except Answered as answer:
+            except HttpError as answer:
                 if answer.status in (503, 504):
                     raise
                 raise Stuck(f"refused: {answer}") from answer
@@ -89,7 +93,7 @@ class Estate:
         return answers[0]
 
     def voters(self) -> set[str]:
-        return {one["name"] for one in self.look("/v1/masters")["masters"] if one["role"] in ("leader", "follower")}
+        return {one["name"] for one in self.get_once("/v1/masters")["masters"] if one["role"] in ("leader", "follower")}
 
     def registered(self, node: Node) -> None:
         self.until(f"{node} to be registered",
@@ -107,11 +111,11 @@ class Estate:
         self.until(f"{node} to vote", lambda: "" if node.name in self.voters() else "it does not")
 
     def form(self) -> None:
-        """The masters run, and the workers are ready to."""
+        """Forms the cluster. Afterwards the masters run, and the workers have joined but are not started."""
         self.boot(self.nodes)
         first = self.masters[0]
-        if said := first.set_up("init", "--cluster", "fleet"):
-            raise Stuck(said)
+        if error := first.set_up("init", "--cluster", "fleet"):
+            raise Stuck(error)
         shutil.copy(first.identity / "admin.token", self.token_file)
         self.api.token = self.token_file.read_text().strip()
         first.start()
@@ -133,7 +137,9 @@ class Estate:
         machines.sever(self.severed)
 
     def kill(self, nodes: Sequence[Node], silently: bool) -> None:
-        """All their processes at once. Silently, as without power; else their kernels still refuse connections."""
+        """Kills all processes of the nodes at once. With `silently`, the nodes also drop all packets, as after a
+        power cut. Otherwise their kernels still refuse connections.
+        """
         for node in nodes:
             node.require_running()
         if silently:
@@ -158,5 +164,5 @@ class Estate:
         return {node.name: node.log.stat().st_size if node.log.exists() else 0 for node in self.nodes}
 
     def failures_reported(self, since: dict[str, int]) -> int:
-        """How often any agent has said that a member failed."""
+        """Counts the log lines that report a failed member, in all logs after the offsets in `since`."""
         return sum(len(REPORTED_FAILED.findall(node.log.read_bytes(), since[node.name])) for node in self.nodes)

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does each judge of the fleet notice a planted violation, and pass what is right? No agent runs."""
+"""Tests that each checker of the fleet detects an injected violation and accepts correct behaviour. No agent runs."""
 import itertools
 import os
 import pathlib
@@ -18,24 +18,24 @@ import week
 import writes
 from agents import Node
 from reused import HERE, Figures
-from told import Notification, Told
+from told import Notification, AlertLog
 from twice import Holders, Witnesses
 from verdicts import Violated
 
 
 class Requests(unittest.TestCase):
-    def test_a_failure_counts_unless_it_meets_a_loss(self) -> None:
+    def test_a_failed_request_counts_unless_it_overlaps_a_node_loss(self) -> None:
         losses = [traffic.Loss(100, 102)]
         for began, ended, count in ((90, 99, 1), (99, 101, 0), (101, 106, 0), (102.5, 103, 1)):
             self.assertEqual(len(traffic.unexcused([traffic.Failed("router", began, ended, "503")], losses)), count)
 
 
 class Writes(unittest.TestCase):
-    def test_what_is_lost_done_though_refused_or_changed(self) -> None:
+    def test_a_write_is_wrong_if_it_is_lost_altered_or_applied_although_refused(self) -> None:
         for outcome, value in ((writes.ACKNOWLEDGED, ""), (writes.REFUSED, "k"), (writes.UNKNOWN, "x")):
             self.assertEqual(len(writes.judge({"k": outcome}, {"k": value} if value else {})), 1, outcome)
 
-    def test_an_unknown_outcome_may_be_either(self) -> None:
+    def test_a_write_of_unknown_outcome_may_be_present_or_absent(self) -> None:
         outcomes = {"a": writes.ACKNOWLEDGED, "b": writes.REFUSED, "c": writes.UNKNOWN, "d": writes.UNKNOWN}
         self.assertEqual(writes.judge(outcomes, {"a": "a", "c": "c"}), [])
 
@@ -59,7 +59,7 @@ class Twice(unittest.TestCase):
             os.killpg(process.pid, signal.SIGKILL)
             process.wait()
 
-    def said(self, lines: int) -> list[str]:
+    def check_after(self, lines: int) -> list[str]:
         deadline = time.monotonic() + 30
         while (self.place / "said").read_text().count("\n") < lines:
             self.assertLess(time.monotonic(), deadline)
@@ -72,30 +72,30 @@ class Twice(unittest.TestCase):
             self.assertLess(time.monotonic(), deadline)
         return process
 
-    def test_an_exclusive_copy_after_another_and_beside_it(self) -> None:
+    def test_exclusive_instances_may_follow_each_other_but_not_overlap(self) -> None:
         first = self.witness("exclusive", "n1", 1)
-        self.assertEqual(self.said(1), [])
+        self.assertEqual(self.check_after(1), [])
         self.end(first)
         self.witness("exclusive", "n2", 2)
-        self.assertEqual(self.said(2), [])
+        self.assertEqual(self.check_after(2), [])
         self.witness("exclusive", "n3", 3)
-        self.assertRegex(self.said(3)[0], "began on n3 while another was there")
+        self.assertRegex(self.check_after(3)[0], "began on n3 while another was there")
 
-    def test_a_promotion_after_a_demotion_or_a_death_and_without(self) -> None:
+    def test_a_promotion_is_allowed_only_after_a_demotion_or_a_death(self) -> None:
         members = {node: self.member(node) for node in ("n1", "n2", "n3")}
         for role, node in (("promote", "n1"), ("demote", "n1"), ("promote", "n2")):
             self.assertEqual(self.witness(role, node).wait(), 0)
         self.end(members["n2"])
         self.witness("promote", "n3").wait()
-        self.assertEqual(self.said(3), [])
+        self.assertEqual(self.check_after(3), [])
         self.witness("promote", "n1").wait()
-        self.assertRegex(self.said(5)[0], "beside instance n3")
+        self.assertRegex(self.check_after(5)[0], "beside instance n3")
 
-    def test_a_token_that_goes_back(self) -> None:
+    def test_a_decreasing_fencing_token_is_detected(self) -> None:
         (self.place / "said").write_text("began 5 n1 now\nbegan 4 n2 now\n")
-        self.assertRegex(self.said(2)[0], "token 4 after 5")
+        self.assertRegex(self.check_after(2)[0], "token 4 after 5")
 
-    def test_two_holders_of_an_address_but_not_a_move_within_a_round(self) -> None:
+    def test_two_holders_of_an_address_are_detected_but_a_move_within_a_round_is_allowed(self) -> None:
         holders = Holders("10.80.9.1")
         found = [len(holders.note(frozenset(macs))) for macs in ("a", "ab", "b", "bc", "bc", "bc")]
         self.assertEqual(found, [0, 0, 0, 0, 1, 0])
@@ -108,34 +108,35 @@ def notification(status: str, key: str, name: str = "NodeFailed") -> Notificatio
 
 class Alerts(unittest.TestCase):
     def test_a_repeat_counts_unless_it_has_the_same_key(self) -> None:
-        heard = [notification("firing", "1"), notification("firing", "1"), notification("resolved", "2")]
-        told = Told(heard)
-        self.assertEqual((told.check(), told.repeats, told.without_end(101)), ([], 1, []))
-        heard.append(notification("resolved", "3"))
-        self.assertRegex(told.check()[0], "told as resolved again")
+        received = [notification("firing", "1"), notification("firing", "1"), notification("resolved", "2")]
+        alert_log = AlertLog(received)
+        self.assertEqual((alert_log.check(), alert_log.repeats, alert_log.unresolved(101)), ([], 1, []))
+        received.append(notification("resolved", "3"))
+        self.assertRegex(alert_log.check()[0], "sent as resolved again")
 
-    def test_one_that_is_not_told_or_never_ends(self) -> None:
-        told = Told([notification("firing", "1"), notification("firing", "2", "CoordinatorChanged")])
-        self.assertEqual(told.missing("NodeFailed", ["n7", "n8"], 99), ["no NodeFailed of n8"])
-        self.assertEqual(told.missing("NodeFailed", ["n7"], 101), ["no NodeFailed of n7"])
-        self.assertEqual([len(told.without_end(now)) for now in (101, 200)], [1, 2])
+    def test_missing_and_unresolved_alerts_are_detected(self) -> None:
+        alert_log = AlertLog([notification("firing", "1"), notification("firing", "2", "CoordinatorChanged")])
+        self.assertEqual(alert_log.missing("NodeFailed", ["n7", "n8"], 99), ["no NodeFailed of n8"])
+        self.assertEqual(alert_log.missing("NodeFailed", ["n7"], 101), ["no NodeFailed of n7"])
+        self.assertEqual([len(alert_log.unresolved(now)) for now in (101, 200)], [1, 2])
 
 
-def copy(node: str, phase: str = "ready", lost: bool = False) -> dict[str, Any]:
+def instance(node: str, phase: str = "ready", lost: bool = False) -> dict[str, Any]:
     return {"instance": 1, "node": node, "phase": phase, "lost": lost}
 
 
 class Convergence(unittest.TestCase):
-    def complaints(self, *copies: dict[str, Any], **more: Any) -> int:
-        return len(list(settled.of_workloads({"w": {"instances": copies, **more}}, {"w": 1}, {"n1", "n2"})))
+    def complaints(self, *instances: dict[str, Any], **more: Any) -> int:
+        return len(list(settled.of_workloads({"w": {"instances": instances, **more}}, {"w": 1}, {"n1", "n2"})))
 
-    def test_copies_that_lack_are_too_many_not_ready_or_on_a_dead_node(self) -> None:
-        self.assertEqual(self.complaints(copy("n1"), copy("n9", lost=True)), 0)
-        for copies in ((), (copy("n1"), copy("n2", lost=True)), (copy("n1", "backoff"),), (copy("n9"),)):
-            self.assertEqual(self.complaints(*copies), 1, copies)
-        self.assertEqual(self.complaints(copy("n1"), rollout={"under_way": True, "state": "rolling"}), 1)
+    def test_instances_that_are_missing_surplus_not_ready_or_on_a_dead_node_are_detected(self) -> None:
+        self.assertEqual(self.complaints(instance("n1"), instance("n9", lost=True)), 0)
+        for instances in ((), (instance("n1"), instance("n2", lost=True)), (instance("n1", "backoff"),),
+                          (instance("n9"),)):
+            self.assertEqual(self.complaints(*instances), 1, instances)
+        self.assertEqual(self.complaints(instance("n1"), rollout={"under_way": True, "state": "rolling"}), 1)
 
-    def test_a_record_that_differs_from_the_machines(self) -> None:
+    def test_a_record_that_differs_from_the_machines_is_detected(self) -> None:
         records = [{"name": "n1", "state": "alive", "registered": True}, {"name": "n2", "state": "failed"}]
         self.assertEqual([len(list(settled.of_nodes(records, present))) for present in ({"n1"}, {"n2"})], [0, 2])
         self.assertEqual([len(list(settled.of_processes("n1", {1}, running))) for running in ({1}, {2})], [0, 2])
@@ -143,21 +144,22 @@ class Convergence(unittest.TestCase):
 
 class Agents(unittest.TestCase):
     def node(self, *command: str) -> Node:
-        node = Node.__new__(Node)  # without a machine
+        node = Node.__new__(Node)  # skips the creation of a machine
         node.name, node.log, node.agent = "n1", pathlib.Path(os.devnull), subprocess.Popen(command)
         return node
 
-    def test_one_that_ends_by_itself(self) -> None:
+    def test_an_agent_that_exits_on_its_own_is_detected(self) -> None:
         node = self.node("false")
         assert node.agent
         node.agent.wait()
         self.assertRaisesRegex(Violated, "ended by itself with 1", node.require_running)
 
-    def test_one_that_ends_badly_when_it_is_told_to(self) -> None:
+    def test_an_agent_that_fails_when_it_is_stopped_is_detected(self) -> None:
         self.assertRaisesRegex(Violated, "ended with -10", self.node("sleep", "60").end, signal.SIGUSR1)
 
-    def test_a_broken_invariant_in_a_log(self) -> None:
-        self.assertEqual(week.alarming("n1", "well\nE invariant broken: x\nwell\n"), ["n1 says: invariant broken: x"])
+    def test_a_broken_invariant_in_a_log_is_detected(self) -> None:
+        self.assertEqual(week.log_findings("n1", "well\nE invariant broken: x\nwell\n"),
+                         ["n1 says: invariant broken: x"])
 
 
 class Growth(unittest.TestCase):

@@ -1,7 +1,8 @@
-"""How do frames get from one zone to another? Late, through this program; not every kernel has netem.
+"""Forwards Ethernet frames between the zones with a delay. This is a program because not every kernel has netem.
 
-It makes a tap for each zone, says so in a line, and passes frames on by the zone in their destination's MAC. The header
-of virtio travels along, so that checksums and segmentation stay offloaded.
+It creates a tap device for each zone, and prints an empty line when they exist. It then forwards each frame by
+the zone in its destination MAC address. The virtio header is forwarded too, so that checksums and segmentation
+stay offloaded.
 """
 import collections
 import fcntl
@@ -11,15 +12,15 @@ import struct
 import time
 
 ZONES = "abc"
-TICK = 0.002  # seconds. To wake for each frame would take too much of the processors from the agents
-DELAY = {("a", "b"): 1, ("a", "c"): 2, ("b", "c"): 3}  # ticks each way, after the one in which a frame came
+TICK = 0.002  # seconds; waking for each frame would take too much CPU time from the agents
+DELAY = {("a", "b"): 1, ("a", "c"): 2, ("b", "c"): 3}  # ticks in each direction, after the tick of a frame's arrival
 TUNSETIFF, TUNSETOFFLOAD = 0x400454CA, 0x400454D0
 TAP_WITH_HEADER = 0x0002 | 0x1000 | 0x4000  # IFF_TAP, IFF_NO_PI, IFF_VNET_HDR
 CHECKSUMS_AND_SEGMENTS = 0x01 | 0x02
 HEADER = 10
 TO_ZONE, FROM_ZONE = HEADER + 3, HEADER + 9  # the fourth byte of a MAC: 1 to 3, and 0 for the operator
 
-Frames = list[tuple[int, bytes]]  # each with the tap that it goes to
+Frames = list[tuple[int, bytes]]  # (target tap, frame)
 
 
 def open_tap(name: str) -> int:
@@ -29,11 +30,11 @@ def open_tap(name: str) -> int:
     return tap
 
 
-def take(tap: int, ways: list[tuple[int, int, int]], due: collections.deque[Frames]) -> None:
-    """All that waits. The operator is in every zone, so its frames go nowhere."""
+def read_frames(tap: int, routes: list[tuple[int, int, int]], due: collections.deque[Frames]) -> None:
+    """Reads all waiting frames and queues them in `due`. The operator is in every zone, so its frames are dropped."""
     try:
         while frame := os.read(tap, 66000):
-            for zone, target, ticks in ways:
+            for zone, target, ticks in routes:
                 if frame[FROM_ZONE] and (frame[TO_ZONE] == zone or frame[HEADER] & 1):
                     due[ticks].append((target, frame))
     except BlockingIOError:
@@ -42,17 +43,17 @@ def take(tap: int, ways: list[tuple[int, int, int]], due: collections.deque[Fram
 
 def main() -> None:
     taps = {zone: open_tap(f"line-{zone}") for zone in ZONES}
-    ways: dict[int, list[tuple[int, int, int]]] = {tap: [] for tap in taps.values()}
+    routes: dict[int, list[tuple[int, int, int]]] = {tap: [] for tap in taps.values()}
     for pair, ticks in DELAY.items():
         for source, target in (pair, pair[::-1]):
-            ways[taps[source]].append((ZONES.index(target) + 1, taps[target], ticks))
+            routes[taps[source]].append((ZONES.index(target) + 1, taps[target], ticks))
     due: collections.deque[Frames] = collections.deque([] for _ in range(max(DELAY.values()) + 1))
     print(flush=True)
-    input()  # until the taps are up
+    input()  # waits until the parent has brought the taps up
     while True:
         began = time.monotonic()
-        for tap in select.select(ways, [], [], 0)[0]:
-            take(tap, ways[tap], due)
+        for tap in select.select(routes, [], [], 0)[0]:
+            read_frames(tap, routes[tap], due)
         for tap, frame in due.popleft():
             os.write(tap, frame)
         due.append([])

@@ -1,8 +1,9 @@
-"""What does an agent run on? A machine: namespaces of its own, a control group, and a disk in memory.
+"""The simulated machine on which an agent runs: its own namespaces, a control group, and a disk in memory.
 
-All machines are on one Ethernet segment: a bridge for each zone, and lines.py between those. The operator, which is
-this program, has the same address on each bridge, so it reaches a zone without delay and also while that is cut off.
-Neighbours are static, for the kernel's limit of learned ones counts all namespaces together.
+All machines are on one Ethernet segment. Each zone has a bridge, and lines.py connects the bridges. The operator,
+which is this program, has the same address on each bridge. So it reaches every zone without delay, even a zone
+that is cut off. Neighbour entries are static, because the kernel's limit on learned entries covers all namespaces
+together.
 """
 import contextlib
 import errno
@@ -18,11 +19,11 @@ from lines import ZONES
 from reused import HERE, enter
 
 OPERATOR, OPERATOR_MAC = "10.80.0.1", "02:00:00:00:00:01"
-DISK = "/run/disk"  # as a machine sees its own
+DISK = "/run/disk"  # where a machine sees its own disk
 DISK_SIZE = "320m"
 NO_IPV6 = "[ ! -d /proc/sys/net/ipv6 ] || echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6"
-# In a new machine: of all disks it keeps its own, and it gets its own /run, /sys and id of the boot.
-# This stays its first process, and reaps the orphans.
+# The first process of a new machine. It hides the other machines' disks, and mounts the machine's own /run, /sys and
+# boot ID. Then it stays, to reap orphans.
 BOOT = f"""set -e
 {NO_IPV6}
 mount --bind "$1" "$2/disk"
@@ -54,14 +55,14 @@ def ip(commands: Iterable[str], inside: Iterable[str] = ()) -> None:
     run([*inside, "ip", "-batch", "-"], "".join(f"{command}\n" for command in commands))
 
 
-def prefer(pid: int, nice: int) -> None:
-    """Its session's share of the processors, where the kernel shares them by session."""
+def set_session_nice(pid: int, nice: int) -> None:
+    """Sets the nice value of the process's session, if the kernel schedules by session (autogroup)."""
     if (share := pathlib.Path(f"/proc/{pid}/autogroup")).exists():
         share.write_text(str(nice))
 
 
 def sever(ports: Iterable[str]) -> None:
-    """From one moment on these ports drop everything in silence, and no others do."""
+    """Makes exactly these bridge ports drop all frames silently. The change is atomic."""
     run(["nft", "-f", "-"], "flush set bridge fleet severed\n" +
         "".join(f'add element bridge fleet severed {{ "{port}" }}\n' for port in ports))
 
@@ -72,7 +73,7 @@ class Machine:
         zone, host = (number - 1) % 3 + 1, (number - 1) // 3 + 1
         self.address, self.mac = f"10.80.{zone}.{host}", f"02:00:00:{zone:02x}:00:{host:02x}"
         self.directory = directory / self.name
-        self.disk = pathlib.Path("/run/disks", self.name)  # as the operator sees it
+        self.disk = pathlib.Path("/run/disks", self.name)  # where the operator sees the disk
         self.group = GROUPS / self.name
         self.boots, self.namespace, self.mounts, self.processes = 0, -1, -1, -1
         self.first: Optional[subprocess.Popen[bytes]] = None
@@ -82,17 +83,21 @@ class Machine:
 
     @property
     def port(self) -> str:
-        """Each boot has another: the last one goes with its namespace, when the kernel gets to it."""
+        """The name of the machine's bridge port. It changes with each boot, because the kernel removes the old port,
+        together with the old namespace, only some time later.
+        """
         return f"{self.name}-{self.boots}"
 
     def inside(self) -> list[str]:
-        """Words before a command. One that reads /proc/self must also be started with starting()."""
+        """Returns a command prefix that runs a command in this machine. A command that reads /proc/self must also be
+        started inside starting().
+        """
         held = f"/proc/{os.getpid()}/fd"
         return [*joining(self.group), "nsenter", f"--net={held}/{self.namespace}", f"--mount={held}/{self.mounts}"]
 
     @contextlib.contextmanager
     def starting(self) -> Iterator[None]:
-        """Processes that this thread starts meanwhile see only those of this machine."""
+        """Processes that this thread starts inside this context join the machine's PID namespace."""
         own = os.open("/proc/self/ns/pid", os.O_RDONLY)
         try:
             enter(self.processes)
@@ -102,7 +107,7 @@ class Machine:
             os.close(own)
 
     def boot(self, neighbours: Iterable["Machine"]) -> None:
-        """Only the disk is as it was."""
+        """Boots or reboots the machine. Only the disk survives a reboot."""
         if self.first:
             ip([f"link set {self.port} nomaster"])
             remove_group(self.group)
@@ -131,7 +136,7 @@ class Machine:
             *(f"neighbour replace {address} lladdr {mac} dev eth0" for address, mac in known)], self.inside())
 
     def pids(self) -> list[int]:
-        """Raises FileNotFoundError when a group goes meanwhile."""
+        """Returns the machine's process IDs. Raises FileNotFoundError if a control group is removed meanwhile."""
         return [int(pid) for directory, _, _ in os.walk(self.group)
                 for pid in pathlib.Path(directory, "cgroup.procs").read_text().split()]
 
@@ -156,18 +161,18 @@ class Machine:
 
 
 def wire(machines: Iterable[Machine]) -> "subprocess.Popen[bytes]":
-    """Makes the bridges and the lines between them; the process of those."""
+    """Creates the bridges and the lines between them. Returns the lines.py process."""
     run(["sh", "-c", NO_IPV6])
     if (filtered := pathlib.Path("/proc/sys/net/bridge/bridge-nf-call-iptables")).exists():
-        filtered.write_text("0")  # of this namespace: it would cost each frame more than the bridge does
+        filtered.write_text("0")  # only in this namespace; filtering would cost more per frame than bridging
     run(["nft", "-f", "-"], RULES)
     lines = subprocess.Popen([sys.executable, "-B", HERE / "lines.py"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                              start_new_session=True)
     if not lines.stdout or not lines.stdin or not lines.stdout.readline():
         raise RuntimeError("the lines between the zones cannot be made: see above")
-    # A cable does not wait for a processor.
+    # The lines get the highest priority, because a real cable never waits for a CPU.
     os.setpriority(os.PRIO_PROCESS, lines.pid, -20)
-    prefer(lines.pid, -20)
+    set_session_nice(lines.pid, -20)
     commands = ["link set lo up", f"address add {OPERATOR}/32 dev lo"]
     for number, zone in enumerate(ZONES, 1):
         commands += [f"link add zone-{zone} address {OPERATOR_MAC} up type bridge forward_delay 0 mcast_snooping 0",

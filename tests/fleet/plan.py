@@ -1,4 +1,4 @@
-"""Which acts make a week, and in which order? The seed shuffles all of them, again and again."""
+"""Chooses the order of the acts and performs them. The seed shuffles all acts again for each round."""
 import itertools
 import random
 import time
@@ -16,8 +16,8 @@ ACTS: dict[str, Callable[[Week], str]] = {act.__name__.replace("_", "-"): act fo
     care.wrong_configuration, care.workers_back, loss.kill, loss.power_cut, loss.coordinator_lost, loss.agent_killed,
     loss.partition, loss.zone_cut_off, loss.zone_lost, loss.many_lost, loss.brake, loss.receiver_down,
     loss.master_replaced, loss.masters_stall, loss.sick_node)}
-OPENING = ("upgrade", "blackout")  # they end every agent, so they come once
-OFTEN = ("kill", "kill", "power-cut", "deploy")  # in each round besides
+OPENING = ("upgrade", "blackout")  # these acts stop every agent, so they run only once
+OFTEN = ("kill", "kill", "power-cut", "deploy")  # extra acts in each round
 
 Played = dict[str, object]
 
@@ -33,7 +33,7 @@ def draw(seed: int, only: Sequence[str]) -> Iterator[str]:
 
 def forming(week: Week) -> str:
     week.begin()
-    return f"{len(week.estate.nodes)} nodes, {len(week.specs)} workloads"
+    return f"{len(week.fleet.nodes)} nodes, {len(week.specs)} workloads"
 
 
 def ending(week: Week) -> str:
@@ -43,8 +43,10 @@ def ending(week: Week) -> str:
 
 
 def perform(week: Week, name: str, act: Callable[[Week], str], played: list[Played]) -> bool:
-    """False: the cluster is not whole afterwards, so that no further act would tell anything."""
-    began, about, whole, load = time.time(), "broken off", False, Load()
+    """Performs one act. Returns False if the cluster has not recovered, because further acts would then prove
+    nothing.
+    """
+    began, about, recovered, load = time.time(), "broken off", False, Load()
     shares: dict[str, int] = {}
     week.verdicts.act = f"{len(played)} {name}"
     print(f"{clock(began)} {week.verdicts.act}", flush=True)
@@ -55,20 +57,20 @@ def perform(week: Week, name: str, act: Callable[[Week], str], played: list[Play
         if act is forming:
             return False
     try:
-        week.make_whole()
+        week.recover()
         shares = week.measure(quiet=act is care.quiet)
-        week.verdicts.add("writes", week.writer.check(week.estate))
-        week.verdicts.seen["converges"]["times whole"] += 1
-        whole = True
+        week.verdicts.add("writes", week.writer.check(week.fleet))
+        week.verdicts.seen["converges"]["recoveries"] += 1
+        recovered = True
     except Violated as violated:
         week.verdicts.add(violated.promise, [str(violated)])
     week.judge(began)
     seconds, busy = round(time.time() - began, 1), round(load.percent())
     played.append({"act": name, "began": clock(began), "seconds": seconds, "about": about, "busy_percent": busy,
                    "percent_of_a_core": shares})
-    print(f"    {about}; {'whole' if whole else 'NOT whole'} after {seconds} s; processors {busy} % busy"
+    print(f"    {about}; {'recovered' if recovered else 'NOT recovered'} after {seconds} s; CPUs {busy} % busy"
           + "".join(f", {who} {used} % of one" for who, used in shares.items()), flush=True)
-    return whole
+    return recovered
 
 
 def play(week: Week, seed: int, minutes: float, only: Sequence[str], played: list[Played]) -> None:

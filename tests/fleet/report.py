@@ -1,4 +1,4 @@
-"""What does a run say in the end? What was promised, what was seen, and the figures: as JSON, and that as text."""
+"""Builds the final report, as JSON and as text: the guarantees, what was observed, and the figures."""
 import collections
 import dataclasses
 import os
@@ -8,10 +8,10 @@ from plan import ACTS, Played
 from verdicts import PROMISES
 from week import Week
 
-# Those with an aim that a short run, or one with --only, may not get to.
-AIMED_AT = ("all start at once: false reports of failure", "node killed -> ready elsewhere", "30 % lost -> all ready",
-            "45 % lost: brake released -> all ready", "coordinator: processor, quiet", "growth: memory",
-            "growth: descriptors", "rolling upgrade: copies restarted")
+# The figures with a target that a short run, or a run with --only, may not measure.
+TARGETED = ("all start at once: false reports of failure", "node killed -> ready elsewhere", "30 % lost -> all ready",
+            "45 % lost: brake released -> all ready", "coordinator: CPU, quiet", "growth: memory",
+            "growth: descriptors", "rolling upgrade: instances restarted")
 
 
 def gather(week: Week, command: str, played: list[Played]) -> dict[str, Any]:
@@ -21,7 +21,7 @@ def gather(week: Week, command: str, played: list[Played]) -> dict[str, Any]:
               for name in figures.missed() for key, limit in figures.rows[name][2].items()
               if summaries[name][key] > limit]
     return {
-        "command": command, "nodes": len(week.estate.nodes), "processors": os.cpu_count(),
+        "command": command, "nodes": len(week.fleet.nodes), "processors": os.cpu_count(),
         "workloads": len(week.specs), "drivers_used": ["process"], "drivers_offered": sorted(week.drivers),
         "upgrade": "from another binary" if week.programs.before else "a restart of the same binary",
         "versions_met": sorted(week.versions_met), "acts": played,
@@ -30,14 +30,14 @@ def gather(week: Week, command: str, played: list[Played]) -> dict[str, Any]:
                             "violations": sum(one.promise == name for one in violations)}
                      for name, text in PROMISES.items()},
         "violations": [dataclasses.asdict(one) for one in violations],
-        "figures": summaries, "missed": missed, "not_measured": [name for name in AIMED_AT if name not in summaries],
+        "figures": summaries, "missed": missed, "not_measured": [name for name in TARGETED if name not in summaries],
         "failovers": week.failovers}
 
 
 def text_of(report: dict[str, Any], table: str) -> str:
     acts = collections.Counter(one["act"] for one in report["acts"])
     lines = ["", report["command"],
-             f"{report['nodes']} nodes on {report['processors']} processors, {report['workloads']} workloads",
+             f"{report['nodes']} nodes on {report['processors']} CPUs, {report['workloads']} workloads",
              f"drivers: used {', '.join(report['drivers_used'])}; offered {', '.join(report['drivers_offered'])}",
              f"the upgrade is {report['upgrade']}; versions that ran together: "
              + "; ".join(" with ".join(versions) for versions in report["versions_met"]),

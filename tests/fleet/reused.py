@@ -1,4 +1,4 @@
-"""What does the fleet take from the other tests? All of it passes through here, as they have no types."""
+"""Imports what the fleet uses from the other tests. All such imports are here, because those modules are untyped."""
 import pathlib
 import sys
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Plays an operator's week on a fleet of real, secured agents, and judges muster's promises (docs/dev/fleet.md).
+"""Runs an operator's week on a fleet of real, secured agents, and checks muster's guarantees (docs/dev/fleet.md).
 
-Exit status 1: a promise was violated. 77: this machine cannot make the namespaces.
+Exit status 1 means that a guarantee was violated, and 77 that this machine cannot create the namespaces.
 """
 import argparse
 import json
@@ -18,22 +18,22 @@ import report
 from reused import ROOT
 from week import Programs, Week
 
-KEPT = ROOT / "build/fleet"
+LOG_ROOT = ROOT / "build/fleet"
 INTERRUPTED = 130
 
 
 def parse_options() -> tuple[argparse.Namespace, Programs]:
     parser = argparse.ArgumentParser(prog="./run fleet", description=__doc__)
     parser.add_argument("--nodes", type=int, default=200, help="20 to 750, five of them masters (200)")
-    parser.add_argument("--minutes", type=float, default=120, help="no act begins later (120)")
+    parser.add_argument("--minutes", type=float, default=120, help="start no act after this time (120)")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10 ** 6))
     parser.add_argument("--only", metavar="ACT,...", type=lambda text: text.split(","), default=[],
-                        help=f"these in turn, again and again: {', '.join(plan.ACTS)}")
+                        help=f"repeat only these acts, in turn: {', '.join(plan.ACTS)}")
     parser.add_argument("--before", metavar="BINARY", type=pathlib.Path,
-                        help="muster of the last release, with which the fleet begins")
+                        help="the last release's binary, with which the fleet starts")
     parser.add_argument("--json", metavar="FILE", type=pathlib.Path, help="also write the report there")
-    parser.add_argument("--keep", action="store_true", help="keep the logs although no promise was violated")
-    parser.add_argument("--binaries", type=pathlib.Path, default=ROOT / "build/release", help="where muster lies")
+    parser.add_argument("--keep", action="store_true", help="keep the logs even if no guarantee was violated")
+    parser.add_argument("--binaries", type=pathlib.Path, default=ROOT / "build/release", help="the build directory")
     options = parser.parse_args()
     if not 20 <= options.nodes <= 750:
         parser.error("--nodes: 20 to 750")
@@ -59,9 +59,9 @@ def main() -> int:
     options, programs = parse_options()
     if not confinement.inside():
         return confinement.run_inside()
-    KEPT.mkdir(parents=True, exist_ok=True)
-    directory = pathlib.Path(tempfile.mkdtemp(prefix=time.strftime(f"%m%d-%H%M-seed-{options.seed}-"), dir=KEPT))
-    tempfile.tempdir = "/run"  # the run's own
+    LOG_ROOT.mkdir(parents=True, exist_ok=True)
+    directory = pathlib.Path(tempfile.mkdtemp(prefix=time.strftime(f"%m%d-%H%M-seed-{options.seed}-"), dir=LOG_ROOT))
+    tempfile.tempdir = "/run"  # the run's private tmpfs
     print(f"{command_of(options)}\nlogs: {directory}", flush=True)
     week, status = Week(options.nodes, directory, programs), 0
     played: list[plan.Played] = []
@@ -69,7 +69,7 @@ def main() -> int:
         plan.play(week, options.seed, options.minutes, options.only, played)
     except KeyboardInterrupt:
         status = INTERRUPTED
-    finally:  # hours of figures are not lost to a fault of this program
+    finally:  # a bug in this program must not lose hours of figures
         week.sum_up()
         gathered = report.gather(week, command_of(options), played)
         print(report.text_of(gathered, week.figures.table()))
@@ -79,8 +79,8 @@ def main() -> int:
     if status or options.keep:
         print(f"\nthe agents' logs are in {directory}")
     else:
-        week.traffic.withdraw(week.estate.nodes)
-        week.estate.kill(week.estate.nodes, silently=False)
+        week.traffic.withdraw(week.fleet.nodes)
+        week.fleet.kill(week.fleet.nodes, silently=False)
         shutil.rmtree(directory)
     return status
 

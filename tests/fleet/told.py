@@ -1,7 +1,7 @@
-"""Is each alert told once? What a receiver has accepted, alert by alert.
+"""Verifies that each alert is notified once, from the notifications that the receiver has accepted.
 
-Delivery is at least once, so a repeat with the Idempotency-Key of the first is counted and is no fault: a receiver
-drops it. A repeat with another key would wake somebody twice.
+Delivery is at least once. A repeat with the Idempotency-Key of the first notification is counted, but is no
+violation, because a receiver drops it. A repeat with another key would page somebody twice.
 """
 import dataclasses
 from typing import Any
@@ -9,14 +9,14 @@ from typing import Any
 from verdicts import clock
 
 Notification = tuple[float, dict[str, str], Any]  # unix seconds, headers, body
-LINGERING = "CoordinatorChanged"  # ends by itself after a minute
+LINGERING = "CoordinatorChanged"  # an alert that resolves automatically after a minute
 
 
 @dataclasses.dataclass
 class Alert:
     labels: dict[str, str]
-    told_at: float
-    keys: dict[str, set[str]] = dataclasses.field(default_factory=dict)  # by status
+    notified_at: float
+    keys: dict[str, set[str]] = dataclasses.field(default_factory=dict)  # the idempotency keys seen for each status
 
     @property
     def name(self) -> str:
@@ -24,12 +24,12 @@ class Alert:
 
     def __str__(self) -> str:
         about = " ".join(self.labels[label] for label in ("alertname", "node", "workload") if label in self.labels)
-        return f"{about} (first told at {clock(self.told_at)})"
+        return f"{about} (first sent at {clock(self.notified_at)})"
 
 
-class Told:
+class AlertLog:
     def __init__(self, notifications: list[Notification]) -> None:
-        self.notifications, self.read = notifications, 0  # a list that grows
+        self.notifications, self.read = notifications, 0  # the receiver keeps appending to this list
         self.alerts: dict[tuple[str, str], Alert] = {}
         self.wrong: list[str] = []
         self.repeats = 0
@@ -47,19 +47,20 @@ class Told:
         if key in keys:
             self.repeats += 1
         elif keys:
-            self.wrong.append(f"{alert} was told as {status} again at {clock(at)}, with another key")
+            self.wrong.append(f"{alert} was sent as {status} again at {clock(at)}, with another key")
         keys.add(key)
 
     def since(self, moment: float, name: str = "") -> list[Alert]:
-        return [one for one in self.all() if one.told_at >= moment and "firing" in one.keys and name in ("", one.name)]
+        return [one for one in self.all()
+                if one.notified_at >= moment and "firing" in one.keys and name in ("", one.name)]
 
     def missing(self, name: str, nodes: list[str], moment: float) -> list[str]:
-        heard = {one.labels.get("node") for one in self.since(moment, name)}
-        return [f"no {name} of {node}" for node in nodes if node not in heard]
+        notified = {one.labels.get("node") for one in self.since(moment, name)}
+        return [f"no {name} of {node}" for node in nodes if node not in notified]
 
-    def without_end(self, now: float) -> list[Alert]:
+    def unresolved(self, now: float) -> list[Alert]:
         return [one for one in self.all() if "resolved" not in one.keys and
-                not (one.name == LINGERING and now < one.told_at + 90)]
+                not (one.name == LINGERING and now < one.notified_at + 90)]
 
     def check(self) -> list[str]:
         self.all()

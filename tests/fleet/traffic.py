@@ -1,4 +1,6 @@
-"""Is each request answered? Clients ask all the time through each edge: its router, a name, and a virtual address."""
+"""Verifies that each request is answered. Clients send requests continuously through each edge node, in three ways:
+the HTTP load balancer, a DNS name and a service IP.
+"""
 import collections
 import dataclasses
 import http.client
@@ -12,7 +14,7 @@ from catalogue import WEB_HOST, WEB_PORT
 from reused import within
 from verdicts import clock
 
-TIMEOUT = 5.0  # seconds, for a name and for an answer
+TIMEOUT = 5.0  # seconds, for the DNS lookup and for the response
 GRACE = 10.0  # seconds after a loss of nodes in which requests may fail
 EVERY = 0.2
 
@@ -27,7 +29,7 @@ class Failed:
 
 @dataclasses.dataclass
 class Loss:
-    """From the blow until the cluster has healed, and for GRACE at most."""
+    """The period in which requests may fail: from a node loss until the cluster has healed, but at most GRACE."""
     began: float
     ended: float
 
@@ -46,7 +48,7 @@ def socket_of(node: Node, kind: int) -> socket.socket:
 
 
 def resolve(node: Node, service: str) -> str:
-    """The first address that the node's agent names. As a resolver does, it asks again while nobody answers."""
+    """Returns the service's first address from the node's DNS server. Retries on a timeout, as a resolver does."""
     name = b"".join(bytes([len(label)]) + label.encode() for label in (service, "service", "muster", ""))
     question = b"\0\1\0\0\0\1\0\0\0\0\0\0" + name + b"\0\1\0\1"
     with socket_of(node, socket.SOCK_DGRAM) as asking:
@@ -65,7 +67,7 @@ def resolve(node: Node, service: str) -> str:
 
 
 def fetch(stream: socket.socket, address: str, port: int) -> None:
-    """Raises OSError unless a copy greets."""
+    """Sends one HTTP request. Raises OSError unless a muster-hello instance answers."""
     with stream:
         try:
             stream.settimeout(TIMEOUT)
@@ -93,7 +95,7 @@ def fetch_by_name(edge: Node, service: str, port: int) -> None:
 
 
 class Client(threading.Thread):
-    """One way through one edge. It tries no request twice."""
+    """Sends requests in one of the WAYS through one edge node. No request is retried."""
 
     def __init__(self, edge: Node, way: str, failures: collections.deque[Failed]) -> None:
         super().__init__(name=f"{way} of {edge}", daemon=True)
@@ -126,7 +128,7 @@ class Traffic:
             client.start()
 
     def withdraw(self, nodes: Sequence[Node]) -> None:
-        """Nothing is promised through an edge that is itself off or cut off."""
+        """Pauses the clients of these nodes. Nothing is guaranteed through an edge node that is off or cut off."""
         for client in self.clients:
             if client.edge in nodes:
                 client.asks = False

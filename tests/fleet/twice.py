@@ -1,4 +1,6 @@
-"""Is anything there twice? Leased copies say so themselves (witness.sh); floating addresses are asked for by ARP."""
+"""Detects split brain. Leased instances report overlaps themselves (witness.sh), and ARP requests find the holders
+of floating IPs.
+"""
 import collections
 import contextlib
 import fcntl
@@ -19,7 +21,7 @@ EVERY = 0.1
 class Witnesses:
     def __init__(self, directory: pathlib.Path, workloads: Iterable[str]) -> None:
         self.directory = directory
-        self.read = {name: 0 for name in workloads}  # lines
+        self.read = {name: 0 for name in workloads}  # lines already read, per workload
         self.token = {name: 0 for name in self.read}
         self.beginnings = 0
         for name in self.read:
@@ -27,9 +29,9 @@ class Witnesses:
             (directory / name / "said").touch()
 
     def acts(self, name: str, instance: str) -> bool:
-        """It is active, lives, and is not frozen."""
+        """Returns whether the instance is active, alive and not frozen."""
         folder = self.directory / name
-        with contextlib.suppress(OSError):  # without a freezer
+        with contextlib.suppress(OSError):  # there may be no freezer file
             if (folder / f"freezer.{instance}").read_text() == "1\n":
                 return False
         with open(folder / f"member.{instance}") as lock:
@@ -40,7 +42,9 @@ class Witnesses:
         return False
 
     def check(self) -> list[str]:
-        """What they have said since the last time, and who acts beside another now, as after a thaw."""
+        """Returns the violations that the witnesses have reported since the last call. Also reports instances that
+        are active at the same time now, as can happen after a thaw.
+        """
         wrong = []
         for name in self.read:
             for line in (self.directory / name / "said").read_text().splitlines()[self.read[name]:]:
@@ -54,7 +58,7 @@ class Witnesses:
                 self.token[name] = int(token)
                 self.beginnings += 1
             acting = sorted(mark.suffix[1:] for mark in (self.directory / name).glob("active.*"))
-            for _ in range(2):  # looking takes time, in which one may follow another
+            for _ in range(2):  # twice, because one instance may succeed another during a single pass
                 acting = [instance for instance in acting if self.acts(name, instance)]
             if len(acting) > 1:
                 wrong.append(f"the instances {' and '.join(acting)} of {name} act at once")
@@ -62,7 +66,9 @@ class Witnesses:
 
 
 class Holders:
-    """Who answers for an address. A round takes time, so only two that answer in two rounds had it at once."""
+    """Tracks the MAC addresses that answer for one IP address. A round of requests takes time, so two holders count
+    as simultaneous only if both answer in two consecutive rounds.
+    """
 
     def __init__(self, address: str) -> None:
         self.address = address
@@ -78,7 +84,7 @@ class Holders:
 
 
 class Addresses(threading.Thread):
-    """Asks on the bridge of each zone, so it also hears a zone that is cut off."""
+    """Sends ARP requests on the bridge of each zone, so that it also reaches a zone that is cut off."""
 
     def __init__(self, addresses: Iterable[str]) -> None:
         super().__init__(name="addresses", daemon=True)
@@ -101,7 +107,7 @@ class Addresses(threading.Thread):
             self.rounds += 1
 
     def answers(self) -> list[tuple[str, str]]:
-        """Addresses and MACs. An announcement is no answer."""
+        """Returns (IP address, MAC address) for each reply received. Gratuitous ARP announcements are ignored."""
         found: list[tuple[str, str]] = []
         while True:
             try:

@@ -1,4 +1,4 @@
-"""What do the agents take, and does it grow? Samples from /proc, each time that the cluster is whole."""
+"""Measures the agents' resource usage and its growth. Samples are read from /proc after each recovery from an act."""
 import collections
 import dataclasses
 import os
@@ -9,19 +9,19 @@ from typing import Iterable, Iterator, Sequence
 from agents import Node
 from reused import Figures
 
-WARM = 15 * 60  # seconds of an agent's life in which it may grow
-FULL = 30 * 60  # by then a master's decision log has reached its size limit
-SPAN = 5 * 60  # the least between two samples that are compared
+WARM = 15 * 60  # seconds after an agent's start in which its usage may grow
+FULL = 30 * 60  # by this age, a master's decision log has reached its size limit
+SPAN = 5 * 60  # the minimum time between two samples that are compared
 MIB = 1 << 20
 
 
 @dataclasses.dataclass
 class Sample:
-    agent: tuple[str, int]  # its node, and which start there
+    agent: tuple[str, int]  # the node's name, and the value of Node.starts
     leads: bool
-    copies: int
+    instances: int
     age: float
-    processor: float  # seconds
+    cpu_seconds: float  # seconds
     memory: int
     threads: int
     descriptors: int
@@ -29,32 +29,34 @@ class Sample:
 
 
 def read_process(pid: int) -> tuple[float, float, int, int]:
-    """Seconds of age and of processor, resident bytes, threads."""
+    """Returns the process's age and CPU time in seconds, its resident bytes and its number of threads."""
     words, ticks = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split(), os.sysconf("SC_CLK_TCK")
-    field = dict(enumerate(map(int, words[1:]), 4))  # as proc(5) counts them
+    field = dict(enumerate(map(int, words[1:]), 4))  # numbered as in proc(5)
     return (time.clock_gettime(time.CLOCK_BOOTTIME) - field[22] / ticks, (field[14] + field[15]) / ticks,
             field[24] * os.sysconf("SC_PAGE_SIZE"), field[20])
 
 
 def share(pid: int) -> float:
-    """Percent of one processor, over its life."""
-    age, processor, _, _ = read_process(pid)
-    return 100 * processor / age
+    """Returns the process's average usage since its start, in percent of one CPU."""
+    age, cpu_seconds, _, _ = read_process(pid)
+    return 100 * cpu_seconds / age
 
 
-def sample(node: Node, leads: bool, copies: int) -> Sample:
+def sample(node: Node, leads: bool, instances: int) -> Sample:
     node.require_running()
     assert node.agent
-    return Sample((node.name, node.starts), leads, copies, *read_process(node.agent.pid),
+    return Sample((node.name, node.starts), leads, instances, *read_process(node.agent.pid),
                   len(os.listdir(f"/proc/{node.agent.pid}/fd")), node.disk_used())
 
 
 def comparable(samples: Iterable[Sample], warm: float) -> Iterator[tuple[Sample, Sample]]:
-    """Of each warm agent the two samples furthest apart in which it had the same role and as many copies."""
+    """Yields, for each agent, the two samples that are furthest apart and have the same role and number of
+    instances. Samples from before the age `warm` are ignored.
+    """
     alike = collections.defaultdict(list)
     for one in samples:
         if one.age >= warm:
-            alike[one.agent, one.leads, one.copies].append(one)
+            alike[one.agent, one.leads, one.instances].append(one)
     longest = {row[0].agent: row for row in sorted(alike.values(), key=lambda row: row[-1].age - row[0].age)}
     return ((row[0], row[-1]) for row in longest.values() if row[-1].age - row[0].age >= SPAN)
 
@@ -70,9 +72,10 @@ def add_growth(figures: Figures, samples: Sequence[Sample]) -> None:
 
 
 def add_round(figures: Figures, before: Iterable[Sample], now: Iterable[Sample], quiet: bool) -> dict[str, int]:
-    """Returns the percent of a processor that the coordinator, and all agents together, have used meanwhile.
+    """Adds the samples to the figures. Returns the percent of one CPU that the coordinator, and all agents together,
+    have used since `before`.
 
-    Only of those that are the same processes, in the same role, as before.
+    CPU usage counts only for agents that are the same process, in the same role, in both samples.
     """
     earlier = {(one.agent, one.leads): one for one in before}
     shares: dict[str, float] = collections.defaultdict(float)
@@ -84,11 +87,11 @@ def add_round(figures: Figures, before: Iterable[Sample], now: Iterable[Sample],
         else:
             figures.add("other agents: memory", "MiB", one.memory / MIB)
         if last := earlier.get((one.agent, one.leads)):
-            used = 100 * (one.processor - last.processor) / (one.age - last.age)
+            used = 100 * (one.cpu_seconds - last.cpu_seconds) / (one.age - last.age)
             shares["agents"] += used
             if one.leads:
                 shares["coordinator"] = used
-                figures.add(f"coordinator: processor, {'quiet' if quiet else 'in acts'}", "% core", used, median=20)
+                figures.add(f"coordinator: CPU, {'quiet' if quiet else 'in acts'}", "% core", used, median=20)
             elif quiet:
-                figures.add("other agents: processor, quiet", "% core", used)
+                figures.add("other agents: CPU, quiet", "% core", used)
     return {who: round(used) for who, used in shares.items()}

@@ -1,20 +1,20 @@
-"""What is promised, how often was each promise looked at, and what broke one?"""
+"""Lists the guarantees, and records how often each was checked and what violated it."""
 import collections
 import dataclasses
 import time
 
 PROMISES = {
-    "requests": "each request is answered, but for 10 s at most after nodes are lost",
-    "exclusive": "no exclusive instance, active member or floating IP is there twice",
-    "writes": "no acknowledged write is lost, and no refused one is done",
-    "alerts": "each alert is told once, and so is its end",
-    "converges": "each act does what the manual says, and afterwards all is whole",
+    "requests": "each request is answered, except for up to 10 s after nodes are lost",
+    "exclusive": "no exclusive instance, active member or floating IP exists twice",
+    "writes": "no acknowledged write is lost, and no refused write is applied",
+    "alerts": "each alert is sent once as firing and once as resolved",
+    "converges": "each act does what the manual says, and the cluster recovers afterwards",
     "agents": "no agent crashes",
 }
 
 
 class Violated(Exception):
-    """A promise is broken so that the act cannot go on."""
+    """A guarantee was violated in a way that stops the act."""
 
     def __init__(self, promise: str, text: str) -> None:
         super().__init__(text)
@@ -22,7 +22,7 @@ class Violated(Exception):
 
 
 class Stuck(Violated):
-    """What must come about has not."""
+    """An expected state was not reached."""
 
     def __init__(self, text: str) -> None:
         super().__init__("converges", text)
@@ -37,7 +37,7 @@ class Violation:
 
 
 def clock(unix: float) -> str:
-    """As in the agents' logs."""
+    """Formats a time as the agents' logs do."""
     return time.strftime("%H:%M:%S", time.gmtime(unix)) + f".{int(unix % 1 * 1000):03}Z"
 
 

@@ -1,12 +1,12 @@
 #!/bin/sh
-# witness.sh ROLE DIRECTORY: a copy that notices when it is there twice, and says so in DIRECTORY/said.
-# All nodes share the directory and the kernel, so a lock is held exactly as long as its process lives.
-# A process whose control group is frozen lives, but does not act; twice.py sees to it that it stays so.
-#   exclusive                         the copy of an exclusive workload
+# witness.sh ROLE DIRECTORY: an instance that detects a second active instance, and reports it in DIRECTORY/said. All
+# nodes share the directory and the kernel, so a lock is held exactly as long as its process lives. A process in a
+# frozen control group lives, but is not active. twice.py detects an overlap after a thaw.
+#   exclusive                         the instance of an exclusive workload
 #   member, check, promote, demote    a member of a group, and its hooks
 set -eu
 cd "$2"
-self=${MUSTER_INSTANCE_ID:-$(cat "on.$MUSTER_NODE")} # hooks are not told
+self=${MUSTER_INSTANCE_ID:-$(cat "on.$MUSTER_NODE")}  # hooks do not get MUSTER_INSTANCE_ID
 say() { echo "$1 $MUSTER_FENCING_TOKEN $MUSTER_NODE $(date -u +%T.%3NZ) ${2:-}" >>said; }
 lives() { ! flock --shared --nonblock "member.$1" true; }
 acts() { ! grep -qsx 1 "freezer.$1" && lives "$1"; }

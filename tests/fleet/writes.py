@@ -1,4 +1,4 @@
-"""Is an acknowledged write kept? One new key after another goes in, through masters and edges in turn."""
+"""Verifies that acknowledged writes are kept. New keys are written continuously, through masters and edges in turn."""
 import base64
 import collections
 import itertools
@@ -7,17 +7,17 @@ import time
 from typing import Sequence
 
 from agents import Node
-from api import Answered, Api
-from estate import Estate
+from api import HttpError, Api
+from estate import Fleet
 
 EVERY = 0.1
-KEPT_FOR = 5  # acts after which a key is looked for; then it is deleted, so that the state does not grow
+KEPT_FOR = 5  # a key is verified after this many acts, and then deleted so that the state does not grow
 ACKNOWLEDGED, REFUSED, UNKNOWN = "acknowledged", "refused", "of unknown outcome"
 OUTCOMES = {502: f"{UNKNOWN} (502)", 503: REFUSED, 504: UNKNOWN}
 
 
 def judge(outcomes: dict[str, str], found: dict[str, str]) -> list[str]:
-    """The value of each key is its name."""
+    """Returns the violations among the keys found. The expected value of each key is its name."""
     wrong = []
     for key, outcome in outcomes.items():
         if outcome == ACKNOWLEDGED and key not in found:
@@ -30,33 +30,35 @@ def judge(outcomes: dict[str, str], found: dict[str, str]) -> list[str]:
 
 
 class Writer(threading.Thread):
-    """It also asks those that are cut off: they must not acknowledge what the others never get."""
+    """Writes keys, also through nodes that are cut off. Those must not acknowledge a write that the others never
+    get.
+    """
 
-    def __init__(self, doors: Sequence[Node], token: str) -> None:
+    def __init__(self, nodes: Sequence[Node], token: str) -> None:
         super().__init__(name="writer", daemon=True)
-        self.doors, self.api = doors, Api(token, timeout=1.5)
+        self.nodes, self.api = nodes, Api(token, timeout=1.5)
         self.batch = 0
         self.outcomes: dict[int, dict[str, str]] = collections.defaultdict(dict)
         self.counts: collections.Counter[str] = collections.Counter()
         self.odd: list[str] = []
-        self.said: set[str] = set()
+        self.reported: set[str] = set()
         self.last_acknowledged = 0.0
 
     def run(self) -> None:
-        for number, door in enumerate(itertools.cycle(self.doors)):
-            if door.agent:
+        for number, node in enumerate(itertools.cycle(self.nodes)):
+            if node.agent:
                 batch, began = self.batch, time.time()
-                key = f"fleet/{batch}/{number}-through-{door}"
-                outcome = self.outcomes[batch][key] = self.write(door, key)
+                key = f"fleet/{batch}/{number}-through-{node}"
+                outcome = self.outcomes[batch][key] = self.write(node, key)
                 self.counts[outcome] += 1
                 if outcome == ACKNOWLEDGED:
                     self.last_acknowledged = began
             time.sleep(EVERY)
 
-    def write(self, door: Node, key: str) -> str:
+    def write(self, node: Node, key: str) -> str:
         try:
-            self.api.ask(door, "PUT", f"/v1/kv/{key}", key)
-        except Answered as answer:
+            self.api.ask(node, "PUT", f"/v1/kv/{key}", key)
+        except HttpError as answer:
             if answer.status not in OUTCOMES:
                 self.odd.append(f"a write got an answer that no fault explains: {answer}")
             return OUTCOMES.get(answer.status, UNKNOWN)
@@ -64,18 +66,18 @@ class Writer(threading.Thread):
             return UNKNOWN
         return ACKNOWLEDGED
 
-    def check(self, estate: Estate) -> list[str]:
+    def check(self, fleet: Fleet) -> list[str]:
         self.batch += 1
         outcomes = {key: outcome for batch in list(self.outcomes.values()) for key, outcome in batch.copy().items()}
         found, start = {}, ""
         while True:
-            page = estate.ask("GET", f"/v1/kv?prefix=fleet/&limit=500{start}")
+            page = fleet.ask("GET", f"/v1/kv?prefix=fleet/&limit=500{start}")
             found.update({one["key"]: base64.b64decode(one["value_base64"]).decode() for one in page["keys"]})
             if not page.get("next"):
                 break
             start = f"&from={page['next']}"
         if self.outcomes.pop(self.batch - KEPT_FOR, None):
-            estate.ask("DELETE", f"/v1/kv?prefix=fleet/{self.batch - KEPT_FOR}/")
-        news = [text for text in judge(outcomes, found) + self.odd if text not in self.said]
-        self.said.update(news)
-        return news
+            fleet.ask("DELETE", f"/v1/kv?prefix=fleet/{self.batch - KEPT_FOR}/")
+        unreported = [text for text in judge(outcomes, found) + self.odd if text not in self.reported]
+        self.reported.update(unreported)
+        return unreported

@@ -1,5 +1,5 @@
-// Can a document for alerts, a post of alerts or a node's file of rules do more than be refused?
-// libFuzzer's entry point: the input is tried as each. What is taken is then used.
+// Fuzzes the parsers of the alerting configuration, of posted alerts and of a node's rules file.
+// libFuzzer's entry point tries the input as each of them, and then uses whatever was accepted.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -11,7 +11,7 @@
 #include "agent/config/re2_whole_match.h"
 #include "agent/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
-#include "alerting/node/remembered.h"
+#include "alerting/node/rules_file.h"
 #include "alerting/receivers/curl_messages.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/routing.h"
@@ -24,13 +24,13 @@ using namespace muster::alerting;
 
 constexpr WallTime kNow{std::chrono::seconds(1'800'000'000)};
 
-void evaluate(const std::vector<NodeRule>& rules, Remembered remembered) {
+void evaluate(const std::vector<NodeRule>& rules, EvaluatorState state) {
   Evaluator evaluator({{{"node", "n1"}},
                        {},
                        std::chrono::seconds(10),
                        agent::make_whole_match(),
                        render_annotation},
-                      std::move(remembered));
+                      std::move(state));
   evaluator.configure(rules);
   for (int i = 0; i < 3; ++i) {
     const auto value = static_cast<float>(i);
@@ -41,7 +41,7 @@ void evaluate(const std::vector<NodeRule>& rules, Remembered remembered) {
   CHECK(evaluator.firing().size() <= kAlertsOfNodeMax);
 }
 
-void tell(const Integration& to, const Notification& notification) {
+void render_notification(const Integration& to, const Notification& notification) {
   if (to.channel == Channel::Email) {
     for (const std::string& header : mail_for(to, notification).headers) CHECK(valid_utf8(header));
   } else if (const auto message = message_for(to, notification)) {
@@ -53,12 +53,12 @@ void use(const Document& document) {
   Notification notification;
   notification.alerts = {
       {{{{"alertname", "A"}, {"team", "\xff\"<\n"}}, {{"summary", "{{a}}"}}, kNow}, "f"}};
-  for (const Way& way :
-       ways_of(document, notification.alerts[0].alert, agent::make_whole_match())) {
-    (void)is_open(document, *way.route, kNow);
+  for (const DeliveryPath& path :
+       delivery_paths_of(document, notification.alerts[0].alert, agent::make_whole_match())) {
+    (void)is_open(document, *path.route, kNow);
   }
   for (const Receiver& receiver : document.receivers) {
-    for (const Integration& to : receiver.integrations) tell(to, notification);
+    for (const Integration& to : receiver.integrations) render_notification(to, notification);
   }
   evaluate(document.nodes.rules, {});
 }
@@ -67,22 +67,23 @@ void use(const Document& document) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto document = agent::read_alert_document(text, {.advises = true})) use(**document);
-  if (const auto file = read_rules_file(text)) evaluate(builtin_rules(), file->remembered);
+  if (const auto document = agent::read_alert_document(text, {.wants_advice = true}))
+    use(**document);
+  if (const auto file = read_rules_file(text)) evaluate(builtin_rules(), file->state);
   std::string problems;
   Notification posted;
-  const std::string mended = agent::am_mended(std::string(text));
-  CHECK(valid_utf8(mended));
-  // nlohmann stops at a NUL, and does not look at what follows.
-  CHECK(mended == text || text.find('\0') != std::string::npos || !nlohmann::json::accept(text));
-  const auto alerts = agent::parse_posted_alerts(mended, kNow, problems);
+  const std::string sanitized = agent::am_sanitize_json(std::string(text));
+  CHECK(valid_utf8(sanitized));
+  // nlohmann stops at a NUL and ignores the rest.
+  CHECK(sanitized == text || text.find('\0') != std::string::npos || !nlohmann::json::accept(text));
+  const auto alerts = agent::parse_posted_alerts(sanitized, kNow, problems);
   for (const AlertRecord& alert : alerts.value_or(std::vector<AlertRecord>())) {
     CHECK(check_alert(alert));
     posted.alerts.push_back({alert_of(alert), fingerprint(alert.labels)});
   }
   for (const Channel channel : {Channel::Webhook, Channel::Email, Channel::Teams, Channel::Ntfy,
                                 Channel::Discord, Channel::Pushover, Channel::Opsgenie}) {
-    if (!posted.alerts.empty()) tell({.channel = channel}, posted);
+    if (!posted.alerts.empty()) render_notification({.channel = channel}, posted);
   }
   return 0;
 }

@@ -1,4 +1,5 @@
-// Can an artifact write outside its directory? libFuzzer's entry point: the input is an archive.
+// Fuzzes the unpacking of artifacts, which must write nothing outside their directory. The input of
+// libFuzzer's entry point is an archive.
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>

@@ -1,5 +1,5 @@
-// Can a definition of a Consul service or check harm an agent? libFuzzer's entry point: whatever is
-// accepted also passes the coordinator's validation, and a body of the API never runs a program.
+// Fuzzes the parsers of Consul service and check definitions. An accepted definition must also pass
+// the coordinator's validation, and a request body of the API must never run a program.
 #include <cstddef>
 #include <cstdint>
 

@@ -1,5 +1,5 @@
-// libFuzzer's entry point for what Consul's clients send about sessions: whatever is accepted is
-// within the limits, so that a command can carry it.
+// Fuzzes the parsers of session requests from Consul clients. Accepted input must be within the
+// limits, so that a command can carry it.
 #include <cstddef>
 #include <cstdint>
 

@@ -1,5 +1,5 @@
-// Can a schedule harm a coordinator? libFuzzer's entry point: what is parsed comes, soon enough to
-// be found, and ever later, also where the clocks are changed.
+// Fuzzes the parser of cron schedules. An accepted schedule must have a next time that is near
+// enough to be found, and its times must increase, even across daylight saving changes.
 #include <cstddef>
 #include <cstdint>
 

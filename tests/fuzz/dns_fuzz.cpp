@@ -1,5 +1,5 @@
-// Can a message of DNS harm an agent? libFuzzer's entry point: whatever comes, what goes back fits
-// what the client takes, and is a message that another parser reads.
+// Fuzzes the DNS server. For any message, the reply must fit the size that the client accepts, and
+// another parser must be able to read it.
 #include <cstdbool>  // else ldns makes macros of bool, true and false
 #include <cstddef>
 #include <cstdint>
@@ -49,7 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::string bytes = write_reply(*question, zone.answer(*question, rng), tcp);
     CHECK(tcp || bytes.size() <=
                      (question->edns_bytes ? discovery::kUdpBytesMax : discovery::kUdpBytesPlain));
-    CHECK(!discovery::read_question(bytes));  // two agents cannot keep each other busy
+    CHECK(!discovery::read_question(bytes));  // two agents cannot answer each other in a loop
     ldns_pkt* read = nullptr;
     CHECK(ldns_wire2pkt(&read, reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()) ==
           LDNS_STATUS_OK);

@@ -1,5 +1,5 @@
-// libFuzzer's entry point for Go templates. The input is a template, and also a file of data.
-// Rendering ends within its limits, a fault has a position, and no value becomes a tag in HTML.
+// Fuzzes Go templates. The input is used as a template and as a data file. Rendering must end
+// within its limits, every error must have a position, and no value may become a tag in HTML.
 #include <cstddef>
 #include <cstdint>
 #include <string_view>

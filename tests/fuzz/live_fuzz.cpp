@@ -1,6 +1,6 @@
-// Can what a coordinator tells, or a viewer's Last-Event-ID, harm an agent? libFuzzer's entry
-// point: each line is both. What viewers get stays one line of JSON, and a second board follows
-// exactly.
+// Fuzzes LiveBoard. Each line of the input is used as an update from the coordinator and as a
+// viewer's Last-Event-ID. Viewers must always get one line of JSON, and a second board that follows
+// the first must end up identical.
 #include <cstddef>
 #include <cstdint>
 
@@ -23,7 +23,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CHECK(board.take(line).has_value() || board.cursor() == before);
     const std::string rows = board.since(line, live_topics(line).value_or(all)).rows;
     CHECK(rows.empty() || (read_json(rows).is_object() && rows.find_first_of("\r\n") == rows.npos));
-    const auto taken = follower.take(board.told(board.since(cursor, all)));
+    const auto taken = follower.take(board.encode_update(board.since(cursor, all)));
     CHECK(taken.has_value());
     cursor = *taken;
   }

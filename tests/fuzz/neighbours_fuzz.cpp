@@ -1,5 +1,5 @@
-// Can a packet of a neighbour harm who checks for a duplicate address? libFuzzer's entry point: a
-// packet says nothing of an address that is not in it.
+// Fuzzes the parser of neighbours' packets that duplicate address detection uses. A packet must
+// never count for an address that it does not contain.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::span<const std::uint8_t> packet(data, size);
   for (const char* text : {"10.80.0.50", "fd80::50"}) {
     const IpAddress ip = parse_ip(text).value();
-    if (workloads::interest_in(ip, packet) == workloads::Interest::None) continue;
+    if (workloads::address_claim_in(ip, packet) == workloads::AddressClaim::None) continue;
     const auto bytes = std::span(ip.bytes).first(ip.size());
     CHECK(std::search(packet.begin(), packet.end(), bytes.begin(), bytes.end()) != packet.end());
   }

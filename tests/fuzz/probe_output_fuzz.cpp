@@ -1,6 +1,6 @@
-// Can the target of a check harm an agent? libFuzzer's entry point: the same bytes as the output of
-// a Nagios plugin, as the reply of a DNS server, and as an HTTP response. Their first line is also
-// an assertion.
+// Fuzzes the parsers of what the target of a check returns. The input is used as the output of a
+// Nagios plugin, as the reply of a DNS server, and as an HTTP response. Its first line is also used
+// as an assertion.
 #include <cmath>
 #include <cstddef>
 #include <cstdint>

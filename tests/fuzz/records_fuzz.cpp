@@ -1,5 +1,5 @@
-// Can the records of an RPC stream harm an agent? libFuzzer's entry point: the bytes come in parts
-// on two streams after each other, while a large frame is being sent the other way.
+// Fuzzes the records of an RPC stream. The input arrives in parts on two streams, one after the
+// other, while a large frame is being sent in the other direction.
 #include <cstddef>
 #include <cstdint>
 #include <memory>

@@ -1,5 +1,5 @@
-// Can a template harm an agent? libFuzzer's entry point: what the scan lets pass can be rendered,
-// and asks for no name that the scan has not seen, which no agent would be sent.
+// Fuzzes the templates of config files. A template that passes the scan must render. It must use
+// only names that the scan found, because agents are sent no others.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -23,13 +23,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       return name.size() % 3 == 0 ? nullptr : std::make_shared<const std::string>("{{key x}}&");
     };
   };
-  const auto copies = [&](const std::string& name) {
-    return std::vector<ServiceCopy>(among(names.services)(name) ? 3 : 0, {{"fd00::1", 80}, "n1"});
+  const auto instances = [&](const std::string& name) {
+    return std::vector<ServiceInstance>(among(names.services)(name) ? 3 : 0,
+                                        {{"fd00::1", 80}, "n1"});
   };
-  const Result<std::string> made = render_template(
-      text, {among(names.keys), among(names.secrets), copies, {{"zone", "a"}}, size % 2 == 0});
-  CHECK(names.flaw.empty() == (made || made.error().code != Code::InvalidArgument));
-  CHECK(made ? made->size() <= kRenderedBytesMax : made.error().code != Code::Internal);
+  const Result<std::string> rendered = render_template(
+      text, {among(names.keys), among(names.secrets), instances, {{"zone", "a"}}, size % 2 == 0});
+  CHECK(names.flaw.empty() == (rendered || rendered.error().code != Code::InvalidArgument));
+  CHECK(rendered ? rendered->size() <= kRenderedBytesMax : rendered.error().code != Code::Internal);
   if (check_env_template(text)) {
     const std::string secret = "p@ss\n";
     const auto find = [&, named = secrets_in_template(text)](const std::string& name) {

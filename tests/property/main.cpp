@@ -1,12 +1,15 @@
-// muster-property: no sequence of commands aborts a master, and every state survives its snapshot.
+// muster-property tests that no sequence of commands aborts a master, and that every state can be
+// loaded unchanged from its snapshot.
 //
 //   muster-property FIRST_SEED COMMANDS [--verbose] [--views PERCENT]
 //
-// Plays one sequence of commands for each seed from FIRST_SEED on, until COMMANDS were applied.
-// After each command it runs the planner and every other reader of the state, and writes and reads
-// a snapshot. What the planner decides is applied too, often after an operator's command has come
-// between. Exit status 1: a property is violated. An abort prints its seed as well.
-// The API views take four fifths of the time; --views runs them after that share of the commands.
+// It plays one sequence of commands for each seed from FIRST_SEED on, until it has applied COMMANDS
+// commands. After each command it runs the planner and every other reader of the state, and writes
+// and reads a snapshot. The planner's decisions are applied too, often with an operator's command
+// in between. The exit status is 1 if a property is violated. An abort also prints its seed.
+//
+// The API views take four fifths of the time. --views runs them after only that share of the
+// commands.
 #include <array>
 #include <csignal>
 #include <cstdio>
@@ -20,7 +23,7 @@
 
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 #include "failover/state/commands.h"
 #include "tests/property/random_commands.h"
 #include "tests/property/state_readers.h"
@@ -29,7 +32,7 @@ namespace muster::property {
 namespace {
 
 constexpr std::uint64_t kCommandsPerSeed = 100;
-// In so many commands, every kind must have been accepted at least once.
+// In a run of at least this many commands, every kind must be accepted at least once.
 constexpr std::uint64_t kCommandsForAllKinds = 100'000;
 
 struct Options {
@@ -48,7 +51,7 @@ class Sequence {
  public:
   Sequence(std::uint64_t seed, const Options& options)
       : rng_(~seed), views_rng_(seed * 31), commands_(seed), options_(options) {
-    if (rng_.chance(10)) version_ = kStateVersion - 1;  // the masters are upgraded on the way
+    if (rng_.chance(10)) version_ = kStateVersion - 1;  // the masters are upgraded during the run
     elect();
   }
 
@@ -68,7 +71,7 @@ class Sequence {
     std::vector<CommandBody> plan = readers_->plan(state_, now_, rng_);
     if (batch_.empty()) batch_.assign(plan.begin(), plan.end());
     if (Status ok = readers_->read(state_, now_); !ok) return ok;
-    Rng names(views_rng_.next());  // the same with any --views
+    Rng names(views_rng_.next());  // the same names for any value of --views
     if (names.below(100) < options_.views_percent) {
       if (Status ok = readers_->check_views(state_, now_, names); !ok) return ok;
     }
@@ -81,7 +84,7 @@ class Sequence {
     readers_ = std::make_unique<StateReaders>(version_);
   }
 
-  // Another master goes on from its snapshot, perhaps after an upgrade or a restore.
+  // Another master continues from its snapshot, perhaps after an upgrade or a restore.
   void fail_over() {
     state_ = codec_.decode_state(codec_.encode_state(state_)).value();
     if (rng_.chance(70)) version_ = kStateVersion;
@@ -90,7 +93,7 @@ class Sequence {
     elect();
   }
 
-  // As the coordinator does, it proposes only what it can decode again.
+  // Like the coordinator, this proposes only commands that can be decoded again.
   Command next_command() {
     for (;;) {
       Command command{.body = {}, .at = now_, .version = version_};
@@ -124,24 +127,24 @@ class Sequence {
   WallTime now_{std::chrono::hours(500'000)};
   ClusterState state_;
   std::unique_ptr<StateReaders> readers_;
-  std::deque<CommandBody> batch_;  // decided, and not applied yet
+  std::deque<CommandBody> batch_;  // planned commands that are not applied yet
 };
 
 std::array<char, 128> how_to_repeat{};
 std::size_t how_to_repeat_bytes = 0;
 
-void say_how_to_repeat() {
+void print_how_to_repeat() {
   if (::write(STDERR_FILENO, how_to_repeat.data(), how_to_repeat_bytes) < 0) std::_Exit(1);
 }
 
-std::optional<Options> parse_options(const std::vector<std::string>& words) {
-  if (words.size() < 2) return std::nullopt;
-  const auto number = [&](std::size_t i) { return std::strtoull(words[i].c_str(), nullptr, 10); };
+std::optional<Options> parse_options(const std::vector<std::string>& args) {
+  if (args.size() < 2) return std::nullopt;
+  const auto number = [&](std::size_t i) { return std::strtoull(args[i].c_str(), nullptr, 10); };
   Options options{number(0), number(1)};
-  for (std::size_t i = 2; i < words.size(); ++i) {
-    if (words[i] == "--verbose") {
+  for (std::size_t i = 2; i < args.size(); ++i) {
+    if (args[i] == "--verbose") {
       options.verbose = true;
-    } else if (words[i] == "--views" && i + 1 < words.size()) {
+    } else if (args[i] == "--views" && i + 1 < args.size()) {
       options.views_percent = static_cast<std::uint32_t>(number(++i));
     } else {
       return std::nullopt;
@@ -152,7 +155,8 @@ std::optional<Options> parse_options(const std::vector<std::string>& words) {
 
 int run(const Options& options) {
   const std::uint64_t commands = options.commands;
-  std::signal(SIGABRT, [](int /*signal*/) { say_how_to_repeat(); });  // abort() goes on after it
+  // abort() continues afterwards
+  std::signal(SIGABRT, [](int /*signal*/) { print_how_to_repeat(); });
   Totals totals;
   for (std::uint64_t seed = options.first_seed; totals.commands < commands; ++seed) {
     how_to_repeat_bytes = static_cast<std::size_t>(
@@ -164,7 +168,7 @@ int run(const Options& options) {
       const Status held = sequence.step(totals);
       if (held) continue;
       std::fprintf(stderr, "%s\n", held.error().text.c_str());
-      say_how_to_repeat();
+      print_how_to_repeat();
       return 1;
     }
   }

@@ -103,7 +103,7 @@ CommandBody RandomCommands::lose_node() {
                       ? NodeConditions()
                       : NodeConditions{{static_cast<ConditionKind>(rng_.below(std::uint64_t{4})),
                                         "sick", "eth0"}}};
-    case 2: return NodeParting{node(), {rng_.chance(50) ? 0U : 5000U}};
+    case 2: return NodeShutdownNotice{node(), {rng_.chance(50) ? 0U : 5000U}};
     default: return NodeFailed{node(), "silent"};
   }
 }
@@ -167,13 +167,13 @@ CommandBody RandomCommands::steer_workload() {
 }
 
 CommandBody RandomCommands::steer_rollout() {
-  const auto order = rng_.chance(40) ? RollOrder::Revert : static_cast<RollOrder>(below(3));
+  const auto order = rng_.chance(40) ? RolloutOrder::Revert : static_cast<RolloutOrder>(below(3));
   return SteerRollout{workload(), order, rng_.chance(70) ? 0 : below(6)};
 }
 
 CommandBody RandomCommands::stop_workload() { return StopWorkload{workload()}; }
 
-// Most agents do what they were told.
+// Most agents carry out their assignments.
 CommandBody RandomCommands::report_progress() {
   ReportInstances report;
   for (const auto& [id, placed] : state_->placements) {
@@ -209,7 +209,7 @@ CommandBody RandomCommands::report_trouble() {
   status.standing = rng_.chance(70) ? Standing::Standby : static_cast<Standing>(below(5));
   status.files.stale = rng_.chance(20);
   status.at = now_;
-  // The longest text that an agent can send, which other texts are then made from.
+  // Sometimes uses the longest text that an agent can send, because other texts are built from it.
   status.why = rng_.below(500) == 0 ? std::string(kEventTextBytesMax - below(200), 'x')
                : rng_.chance(15)    ? kUnwatched
                                     : "exit 1";
@@ -267,7 +267,7 @@ CommandBody RandomCommands::change_identity() {
     case 9: return RenewLease{id, held.holder, held.token};
     case 10: return ReleaseLease{id, held.holder, held.token};
     case 11: return ForgetMaster{node()};
-    case 12: return Reseal{id, 0, {}, {"key", std::make_shared<const std::string>("sealed")}};
+    case 12: return Reencrypt{id, 0, {}, {"key", std::make_shared<const std::string>("sealed")}};
     default: return ExpireLease{id, held.token, held.renewed};
   }
 }
@@ -280,7 +280,9 @@ CommandBody RandomCommands::change_alerts() {
     case 0: return PostAlerts{{alert}};
     case 1: return ChangeAlerts{AlertSource::Node, {alert}};
     case 2: return AcknowledgeAlert{id, hours(1)};
-    case 3: return NoteTelling{static_cast<Telling>(below(4)), 1, {id}, "team", false, "", now_};
+    case 3:
+      return RecordNotification{
+          static_cast<NotificationStep>(below(4)), 1, {id}, "team", false, "", now_};
     case 4:
       return PutSilence{"i0",
                         {{{"node", MatchKind::Equal, node()}}, now_, now_ + hours(1), "ann", ""}};
@@ -362,7 +364,7 @@ CommandBody RandomCommands::any_kind() {
   CommandBody body = command_of_kind(below(kCommandTable.size()), *state_, now_, rng_);
   if (auto* resize = get_if<ResizeDecisionLog>(&body); resize != nullptr && rng_.chance(70))
     resize->bytes += kDecisionLogSizeMin;
-  // The coordinator checks these, or fills them in, before it proposes them.
+  // The coordinator validates or completes these commands before it proposes them.
   if (holds_alternative<PutWorkload>(body)) return put_workload();
   if (holds_alternative<ApplyManifest>(body)) return apply_manifest();
   if (holds_alternative<PutConfig>(body)) return change_files();

@@ -1,8 +1,10 @@
-// Random commands of every kind for a small cluster, in the order in which they may reach the log.
+// Generates random commands of every kind for a small cluster, in an order in which they could
+// reach the log.
 //
-// Test code; one seed gives one sequence. Names come from small pools, so commands meet each other:
-// nodes, workloads, config sets and secrets are removed while others still refer to them. Each seed
-// draws its own mix of actions and of workload features (swarm testing: Groce and others, 2012).
+// Test code; the same seed gives the same sequence. Names come from small pools, so commands
+// interact: nodes, workloads, config sets and secrets are removed while others still refer to them.
+// Each seed chooses its own mix of actions and of workload features (swarm testing: Groce and
+// others, 2012).
 #pragma once
 
 #include <cstdint>
@@ -19,8 +21,8 @@ class RandomCommands {
  public:
   explicit RandomCommands(std::uint64_t seed);
 
-  // What an operator, an agent or membership brings about next. A client's command has passed the
-  // checks that the coordinator makes before it proposes one.
+  // Returns the next command from an operator, an agent or membership. A client's command has
+  // passed the validation that the coordinator performs before it proposes a command.
   [[nodiscard]] CommandBody next(const ClusterState& state, WallTime now);
 
  private:
@@ -51,26 +53,27 @@ class RandomCommands {
   void add_placement_rules(WorkloadSpec& spec);
   void add_update_rules(WorkloadSpec& spec);
   void add_service_and_files(WorkloadSpec& spec);
-  [[nodiscard]] bool wants(std::size_t feature);  // a seed leaves out about half of the features
+  [[nodiscard]] bool wants(std::size_t feature);  // a seed disables about half of the features
 
   [[nodiscard]] std::uint32_t below(std::uint64_t n);
   [[nodiscard]] std::string node() { return "n" + std::to_string(below(nodes_)); }
   [[nodiscard]] std::string workload() { return "w" + std::to_string(below(workloads_)); }
   [[nodiscard]] std::string config_set() { return "c" + std::to_string(below(2)); }
   [[nodiscard]] std::string secret() { return "s" + std::to_string(below(2)); }
-  [[nodiscard]] const Placement* placement();  // null: there is none
+  [[nodiscard]] const Placement* placement();  // null if there is none
 
   Rng rng_;
   std::uint32_t nodes_;
   std::uint32_t workloads_;
   std::uint64_t features_;
-  std::vector<Action> actions_;  // each as often as its weight says
-  // Of the call to next():
+  std::vector<Action> actions_;  // each action is repeated according to its weight
+  // The arguments of the current call to next():
   const ClusterState* state_ = nullptr;
   WallTime now_{};
 };
 
-// A command of this alternative of CommandBody, with every field drawn from the same small pools.
+// Returns a command of this alternative of CommandBody, with every field chosen from the same small
+// pools.
 [[nodiscard]] CommandBody command_of_kind(std::size_t kind, const ClusterState& state, WallTime now,
                                           Rng& rng);
 

@@ -1,4 +1,4 @@
-// A command of any kind, filled in by its list of fields: so a new kind is covered by itself.
+// Fills in a command of any kind from its field list, so that a new kind is covered automatically.
 #include <iterator>
 #include <memory>
 #include <string_view>
@@ -30,7 +30,7 @@ class FieldFiller {
     if (field == "id") return "i" + digit;
     if (field == "host") return "10.0.0." + digit;
     if (field == "name") return "wnnsci"[rng_.below(6)] + digit;
-    return "n" + digit;  // also a valid name for whatever else needs one
+    return "n" + digit;  // also a valid name for any other field
   }
 
   std::uint64_t number(std::string_view field) {
@@ -43,7 +43,7 @@ class FieldFiller {
   template <class V>
   void fill(V& value, std::string_view field) {
     if constexpr (std::is_same_v<V, WorkloadSpec>) {
-      return;  // RandomCommands makes valid ones
+      return;  // RandomCommands creates valid specs
     } else if constexpr (std::is_same_v<V, std::string>) {
       value = text(field);
     } else if constexpr (std::is_same_v<V, Blob>) {

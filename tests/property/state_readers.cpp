@@ -21,7 +21,7 @@ std::string any_key(const Map& map, Rng& rng) {
   return std::next(map.begin(), static_cast<long>(rng.below(map.size())))->first;
 }
 
-// Something that the braces in this path can stand for.
+// Returns a value for the placeholder in braces in this path.
 std::string name_for(std::string_view path, const ClusterState& state, Rng& rng) {
   const auto has = [&](std::string_view word) { return path.find(word) != path.npos; };
   if (!has("{")) return "";
@@ -44,46 +44,48 @@ std::vector<CommandBody> StateReaders::plan(const ClusterState& state, WallTime 
     std::move(more.begin(), more.end(), std::back_inserter(commands));
   };
   sampling_.on_change();
-  if (auto look = sampling_.look(state, Instant(now.time_since_epoch()))) add(look->commands);
-  failover::Plan timed = timetable_.plan(state, now);
+  if (auto evaluation = sampling_.evaluate(state, Instant(now.time_since_epoch())))
+    add(evaluation->commands);
+  failover::Plan timed = cron_scheduler_.plan(state, now);
   add(timed.commands);
   failover::Removals removals = failover::removals(state, now);
   add(removals.commands);
-  failover::Circumstances beside;
-  beside.version = version_;
-  if (rng.chance(50)) beside.readings = &sampling_.readings();
-  if (rng.chance(10)) beside.silent = beside.unheard = {any_key(state.nodes, rng)};
-  if (rng.chance(10)) beside.suspected = {any_key(state.nodes, rng)};
-  failover::Plan plan = planner_.plan(state, now, beside);
+  failover::PlanContext context;
+  context.version = version_;
+  if (rng.chance(50)) context.readings = &sampling_.readings();
+  if (rng.chance(10)) context.silent = context.unheard = {any_key(state.nodes, rng)};
+  if (rng.chance(10)) context.suspected = {any_key(state.nodes, rng)};
+  failover::Plan plan = planner_.plan(state, now, context);
   add(plan.commands);
   agent::Waits waits;
   for (const auto& [name, why] : plan.waits) waits.put(name, why);
   waits_ = std::make_shared<const agent::Waits>(waits);
   if (rng.chance(1)) {  // `muster plan`
-    failover::Supposition supposed;
-    (rng.chance(50) ? supposed.drain : supposed.zone) = rng.chance(50) ? "a" : "n1";
+    failover::WhatIfScenario scenario;
+    (rng.chance(50) ? scenario.drain : scenario.zone) = rng.chance(50) ? "a" : "n1";
     static_cast<void>(
-        failover::what_if(state, now, supposed, {.beside = beside, .rounds_max = 30}));
+        failover::what_if(state, now, scenario, {.beside = context, .rounds_max = 30}));
   }
   return commands;
 }
 
-// Each node's agent must get from its frame exactly what the coordinator means.
+// Each node's agent must decode from its frame exactly the assignments that the coordinator
+// intends.
 Status StateReaders::check_assignments(const ClusterState& state) {
   prefetcher_.follow(state);
   for (const NodeName& node : prefetcher_.advance(SIZE_MAX))
     static_cast<void>(prefetcher_.of(node));
-  const auto changed = assigning_.follow(state);
+  const auto changed = assignment_tracker_.follow(state);
   for (const auto& [node, record] : state.nodes) {
     const auto instances = changed.find(node);
     const auto [entry, first] = assigned_.try_emplace(node);
     const failover::AssignmentChanges changes =
-        first                        ? failover::AssignmentChanges{assigning_.of(node), {}}
-        : instances != changed.end() ? assigning_.changes_of(instances->second)
+        first                        ? failover::AssignmentChanges{assignment_tracker_.of(node), {}}
+        : instances != changed.end() ? assignment_tracker_.changes_of(instances->second)
                                      : failover::AssignmentChanges();
     for (const auto& removed : changes.removed) entry->second.erase(removed.instance);
     for (const rpc::Assignment& item : changes.items) entry->second[item.instance] = item;
-    const std::vector<rpc::Assignment> items = assigning_.of(node);
+    const std::vector<rpc::Assignment> items = assignment_tracker_.of(node);
     if (!std::ranges::equal(entry->second, items,
                             [](const auto& has, const auto& is) { return has.second == is; }))
       return fail(Code::Internal, "the changes of the assignments of " + node + " are incomplete");
@@ -130,7 +132,7 @@ Status StateReaders::check_views(const ClusterState& state, WallTime now, Rng& r
   view.services.services = listing_.services();
   live_.follow(view);
   const agent::Query query;
-  // Events only ever grow at their end, and would take most of the time if all were shown.
+  // Events are only ever appended, and rendering all of them would take most of the time.
   static const agent::Query kNewest = agent::Query::parse("limit=3").value();
   for (const agent::Route& route : agent::routes()) {
     const auto* reader = std::get_if<agent::FromView>(&route.answer);
@@ -145,7 +147,7 @@ Status StateReaders::check_views(const ClusterState& state, WallTime now, Rng& r
 }
 
 Status StateReaders::read(const ClusterState& state, WallTime now) {
-  static_cast<void>(alerting::evaluate(state, now, {}, &notables_));
+  static_cast<void>(alerting::evaluate(state, now, {}, &rule_candidates_));
   listing_.follow(state);
   if (!state.events.empty()) {
     const EventRecord& event = state.events.back();

@@ -1,7 +1,7 @@
-// Everything that reads the masters' state, run as a coordinator runs it after each change.
+// Runs all code that reads the masters' state, as a coordinator does after each change.
 //
 // Test code. The readers keep their indexes from one state to the next, as they do in a master.
-// They abort where a master would; a wrong result is an Error.
+// They abort where a master would. A wrong result is returned as an Error.
 #pragma once
 
 #include <memory>
@@ -10,10 +10,10 @@
 
 #include "agent/api/live_rows.h"
 #include "agent/api/view.h"
-#include "alerting/notables.h"
+#include "alerting/rule_candidates.h"
 #include "base/rng.h"
 #include "discovery/listing.h"
-#include "failover/assigning.h"
+#include "failover/assignment_tracker.h"
 #include "failover/autoscale/sampling.h"
 #include "failover/jobs/cron_scheduler.h"
 #include "failover/placement.h"
@@ -23,14 +23,14 @@ namespace muster::property {
 
 class StateReaders {
  public:
-  // `version`: of the commands that all masters read.
+  // `version` is the command version that all masters can read.
   explicit StateReaders(std::uint32_t version) : version_(version) {}
 
   // Returns what the coordinator would propose.
   [[nodiscard]] std::vector<CommandBody> plan(const ClusterState& state, WallTime now, Rng& rng);
-  // The alert rules, the service list and the assignments.
+  // Runs the alert rules, and updates the service list and the assignments.
   [[nodiscard]] Status read(const ClusterState& state, WallTime now);
-  // Every view of the API. Pre: read().
+  // Renders every view of the API. Pre: read().
   [[nodiscard]] Status check_views(const ClusterState& state, WallTime now, Rng& rng);
 
  private:
@@ -39,12 +39,13 @@ class StateReaders {
 
   std::uint32_t version_;
   failover::Planner planner_;
-  failover::CronScheduler timetable_{{}};
+  failover::CronScheduler cron_scheduler_{{}};
   failover::Sampling sampling_;
-  failover::Assigning assigning_;
-  std::map<NodeName, std::map<InstanceId, rpc::Assignment>> assigned_;  // by its changes
+  failover::AssignmentTracker assignment_tracker_;
+  // Built only from the changes that the tracker reports.
+  std::map<NodeName, std::map<InstanceId, rpc::Assignment>> assigned_;
   failover::Prefetcher prefetcher_;
-  alerting::Notables notables_;
+  alerting::RuleCandidates rule_candidates_;
   discovery::Listing listing_;
   agent::LiveRows live_{"epoch"};
   std::shared_ptr<const agent::Waits> waits_;

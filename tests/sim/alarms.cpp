@@ -8,16 +8,16 @@ namespace {
 using namespace std::chrono_literals;
 
 std::shared_ptr<const alerting::Document> document() {
-  const auto made = alerting::webhooks_to({"people", "boss"});
-  made->route.receivers = {0};
-  made->route.group_interval = 1s;
-  made->route.repeat_interval = 15s;
-  made->route.escalate = {{4s, 1}};
-  made->resolve_timeout = 8s;
-  made->inhibit_rules = {{{{"alertname", MatchKind::Equal, "Posted"}},
-                          {{"alertname", MatchKind::Equal, "Rule0"}},
-                          {}}};
-  return made;
+  const auto config = alerting::webhooks_to({"people", "boss"});
+  config->route.receivers = {0};
+  config->route.group_interval = 1s;
+  config->route.repeat_interval = 15s;
+  config->route.escalate = {{4s, 1}};
+  config->resolve_timeout = 8s;
+  config->inhibit_rules = {{{{"alertname", MatchKind::Equal, "Posted"}},
+                            {{"alertname", MatchKind::Equal, "Rule0"}},
+                            {}}};
+  return config;
 }
 
 }  // namespace
@@ -28,19 +28,20 @@ Alarms::Alarms(World& world, std::uint64_t seed) : world_(world), rng_(seed) {
     world_.configure(name).info.state_version = kStateVersion;
     world_.configure(name).master.alerts.document = document();
     world_.configure(name).master.alerts.retry_cap = 3s;
-    world_.configure(name).master.alerts.patience = 1s;
+    world_.configure(name).master.alerts.driver_grace = 1s;
   }
   world_.receivers = [this] { return answer(); };
   every_second();
 }
 
 Answer Alarms::answer() {
-  if (!lively_ || rng_.chance(40)) return {};
+  if (!active_ || rng_.chance(40)) return {};
   if (rng_.chance(70)) return {false, 500};
-  return {true, 0, rng_.below(Duration(5s))};  // it has it, and its answer is lost
+  // The receiver gets the notification, but its answer is lost.
+  return {true, 0, rng_.below(Duration(5s))};
 }
 
-void Alarms::meddle() {
+void Alarms::send_random_command() {
   const NodeName& through =
       world_.names()[static_cast<std::size_t>(rng_.below(world_.names().size()))];
   const auto state = world_.state();
@@ -59,11 +60,11 @@ void Alarms::meddle() {
 
 void Alarms::every_second() {
   world_.at(world_.now() + 1s, [this] { every_second(); });
-  if (lively_) meddle();
+  if (active_) send_random_command();
   for (const NodeName& name : world_.names()) {
     if (!world_.alive(name)) continue;
     const std::string rule = "Rule" + std::to_string(rng_.below(std::uint64_t{3}));
-    if (lively_ && rng_.chance(30) && firing_[name].erase(rule) == 0) {
+    if (active_ && rng_.chance(30) && firing_[name].erase(rule) == 0) {
       firing_[name][rule] = {{{"alertname", rule}, {"node", name}}, {}, world_.view(name)->now};
     }
     agent::RulesEvaluated found;
@@ -72,27 +73,27 @@ void Alarms::every_second() {
   }
 }
 
-void Alarms::end_all() { firing_.clear(); }
+void Alarms::resolve_all() { firing_.clear(); }
 
-std::map<std::pair<std::string, std::string>, alerting::NotifiedAlert> Alarms::last_words(
-    bool on_record) const {
+std::map<std::pair<std::string, std::string>, alerting::NotifiedAlert> Alarms::last_notifications(
+    bool only_recorded) const {
   std::map<std::pair<std::string, std::string>, alerting::NotifiedAlert> last;
   for (const Delivered& one : world_.delivered()) {
     for (const alerting::NotifiedAlert& alert : one.notification.alerts) {
-      if (on_record && one.unrecorded && alert.firing) continue;
+      if (only_recorded && one.unrecorded && alert.firing) continue;
       last[{one.notification.receiver, alert.fingerprint}] = alert;
     }
   }
   return last;
 }
 
-std::string Alarms::untold_begin() const {
-  const auto last = last_words(false);
+std::string Alarms::missed_firing_notification() const {
+  const auto last = last_notifications(false);
   for (const auto& [node, alerts] : firing_) {
     for (const auto& [name, alert] : alerts) {
       for (const char* receiver : {"people", "boss"}) {
-        const auto word = last.find({receiver, fingerprint(alert.labels)});
-        if (word == last.end() || !word->second.firing)
+        const auto notified = last.find({receiver, fingerprint(alert.labels)});
+        if (notified == last.end() || !notified->second.firing)
           return std::string(receiver) + " does not know of " + name + " on " + node;
       }
     }
@@ -100,16 +101,16 @@ std::string Alarms::untold_begin() const {
   return "";
 }
 
-std::string Alarms::untold_end() const {
+std::string Alarms::missed_resolved_notification() const {
   const auto is_ours = [](const alerting::Labels& labels) {
     const std::string_view name = text_in(labels, "alertname");
     return name.starts_with("Rule") || name == "Posted" || name == "NodeFailed";
   };
-  for (const auto& [whose, word] : last_words(true)) {
-    const alerting::Labels& labels = word.alert.labels;
-    if (!word.firing || !is_ours(labels)) continue;
-    return whose.first + " believes that " + std::string(labels.at("alertname")) + " fires on " +
-           std::string(text_in(labels, "node")) + ", " + whose.second;
+  for (const auto& [key, notified] : last_notifications(true)) {
+    const alerting::Labels& labels = notified.alert.labels;
+    if (!notified.firing || !is_ours(labels)) continue;
+    return key.first + " believes that " + std::string(labels.at("alertname")) + " fires on " +
+           std::string(text_in(labels, "node")) + ", " + key.second;
   }
   const auto state = world_.state();
   if (!state) return "there is no coordinator";

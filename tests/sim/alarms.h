@@ -1,7 +1,8 @@
-// Does whoever was told of a begin hear of its end, whatever fails?
+// The mode `alerts`: tests that every receiver of a firing notification also gets the resolved
+// notification, whatever fails.
 //
-// Lets the rules of nodes fire and end, others post, people silence and acknowledge, and receivers
-// refuse, hang and lose their answers. Everything is drawn from one seed.
+// Node rules fire and resolve, clients post alerts, and operators silence and acknowledge them.
+// Receivers refuse requests, hang and lose their answers. One seed determines everything.
 #pragma once
 
 #include <map>
@@ -14,28 +15,30 @@ namespace muster::sim {
 
 class Alarms {
  public:
-  // Before the agents start. `world` outlives this object, and does not run after it.
+  // Pre: no agent runs yet. `world` outlives this object, and does not run after its destruction.
   Alarms(World& world, std::uint64_t seed);
 
-  // Nothing begins or ends any more, and receivers are well.
-  void calm() { lively_ = false; }
-  void end_all();
-  // Each says what is wrong; empty: nothing.
-  [[nodiscard]] std::string untold_begin() const;  // of a rule that fires
-  [[nodiscard]] std::string untold_end() const;  // after end_all(); or an alert that is still kept
+  // From now on no rule fires or resolves, and the receivers work.
+  void calm() { active_ = false; }
+  void resolve_all();
+  // These two describe a violation, or return an empty string. The first finds a firing rule that a
+  // receiver was not notified of.
+  [[nodiscard]] std::string missed_firing_notification() const;
+  // Call after resolve_all(). Also finds an alert that the masters still store.
+  [[nodiscard]] std::string missed_resolved_notification() const;
 
  private:
   void every_second();
-  void meddle();
+  void send_random_command();
   [[nodiscard]] Answer answer();
-  // By receiver and fingerprint.
-  [[nodiscard]] std::map<std::pair<std::string, std::string>, alerting::NotifiedAlert> last_words(
-      bool on_record) const;
+  // The last notified state of each alert, by receiver and fingerprint.
+  [[nodiscard]] std::map<std::pair<std::string, std::string>, alerting::NotifiedAlert>
+  last_notifications(bool only_recorded) const;
 
   World& world_;
   Rng rng_;
-  bool lively_ = true;
-  std::map<NodeName, std::map<std::string, AlertRecord>> firing_;  // by name
+  bool active_ = true;
+  std::map<NodeName, std::map<std::string, AlertRecord>> firing_;  // by alert name
 };
 
 }  // namespace muster::sim

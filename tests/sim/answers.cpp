@@ -18,7 +18,7 @@ Answers answers_to(const Effect*) = delete;
 #define NO_ANSWER(Kind) \
   Answers answers_to(const Kind* /*kind*/) { return {#Kind}; }
 
-// A driver keeps its events in order, so a row also has those that follow an answer.
+// A driver delivers its events in order, so a row also lists the events that follow an answer.
 ANSWERS(health::SendPacket, PacketArrived, GossipUnreachable)
 ANSWERS(health::StartSync, SyncEnded)
 ANSWERS(health::StartStreamPing, StreamPingConnected, StreamPingEnded)
@@ -69,10 +69,10 @@ NO_ANSWER(Measured)
 NO_ANSWER(Halt)
 NO_ANSWER(Unguard)
 NO_ANSWER(DropAddress)
-NO_ANSWER(NudgeProcess)
-NO_ANSWER(KeepSupplies)
-NO_ANSWER(configuration::KeepTrial)
-NO_ANSWER(health::KeepChecks)
+NO_ANSWER(SignalMainProcess)
+NO_ANSWER(StoreConfigItems)
+NO_ANSWER(configuration::SaveProbation)
+NO_ANSWER(health::SaveChecks)
 NO_ANSWER(EndConnections)
 NO_ANSWER(SetCertificates)
 

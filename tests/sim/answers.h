@@ -1,6 +1,7 @@
-// Which events answer each kind of effect, so that the world can delay or withhold them.
+// Lists the events that answer each kind of effect, so that the simulator can delay or withhold
+// them.
 //
-// A kind of effect that has no row here does not compile.
+// answers.cpp does not compile if a kind of effect has no row.
 #pragma once
 
 #include <string_view>
@@ -13,9 +14,9 @@ namespace muster::sim {
 
 struct Answers {
   std::string_view effect;
-  bool (*includes)(const agent::Event&) = nullptr;  // null: the agent waits for nothing
+  bool (*includes)(const agent::Event&) = nullptr;  // null if the agent expects no answer
 };
 
-[[nodiscard]] std::vector<Answers> awaited_answers();  // of all effects that have some
+[[nodiscard]] std::vector<Answers> awaited_answers();  // one row for each effect that has answers
 
 }  // namespace muster::sim

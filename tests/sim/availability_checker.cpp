@@ -11,7 +11,7 @@
 namespace muster::sim {
 namespace {
 
-constexpr InstanceId kInstancesMax = 400;  // several times what an operator causes in a run
+constexpr InstanceId kInstancesMax = 400;  // several times as many as the operator causes in a run
 
 bool fires(const ClusterState& state, std::string_view label, std::string_view value) {
   return std::ranges::any_of(state.alerts, [&](const auto& one) {
@@ -19,7 +19,8 @@ bool fires(const ClusterState& state, std::string_view label, std::string_view v
   });
 }
 
-// What its instances can be started as; empty: nothing that works.
+// Returns a working spec with which the workload's instances can be started, or nothing if there is
+// none.
 std::optional<WorkloadSpec> working_spec(const ClusterState& state, const WorkloadRecord& record) {
   const std::optional<Revision> stable = failover::stable_of(state, record);
   const bool paused = record.roll.pause != Pause::No;
@@ -32,11 +33,11 @@ std::optional<WorkloadSpec> working_spec(const ClusterState& state, const Worklo
 }  // namespace
 
 bool needs_operator(const ClusterState& state, const WorkloadSpec& spec) {
-  const Placements copies = placements_of(state, spec.name);
-  return std::ranges::any_of(copies, [&](const Placement* holder) {
+  const Placements placements = placements_of(state, spec.name);
+  return std::ranges::any_of(placements, [&](const Placement* holder) {
     return spec.group && failover::may_stay_active(state, *holder) &&
-           std::ranges::all_of(copies, [&](const Placement* one) {
-             return one->lost || failover::fence_of(state, *holder, *one, copies).kind ==
+           std::ranges::all_of(placements, [&](const Placement* one) {
+             return one->lost || failover::fence_of(state, *holder, *one, placements).kind ==
                                      failover::HolderFence::Kind::None;
            });
   });
@@ -57,8 +58,8 @@ std::size_t AvailabilityChecker::serving(const WorkloadRecord& record) const {
   return count;
 }
 
-std::size_t AvailabilityChecker::owed(const ClusterState& state,
-                                      const WorkloadRecord& record) const {
+std::size_t AvailabilityChecker::required(const ClusterState& state,
+                                          const WorkloadRecord& record) const {
   const std::optional<WorkloadSpec> spec = working_spec(state, record);
   if (!spec || (!spec->after.empty() && !have_run_.contains(spec->command))) return 0;
   const auto nodes =
@@ -69,30 +70,31 @@ std::size_t AvailabilityChecker::owed(const ClusterState& state,
   const bool one_per_node = spec->port != 0 || spec->on_every_node || spec->group;
   std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
   wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
-  // A rollout that has no room beside the old instances takes that of one.
+  // A rollout that has no room beside the old instances stops one of them first.
   if (one_per_node && record.roll.open() && wanted != 0) --wanted;
   return spec->floating_address ? std::min<std::size_t>(wanted, 1) : wanted;
 }
 
-bool AvailabilityChecker::is_held_and_told(const ClusterState& state,
-                                           const WorkloadRecord& record) const {
+bool AvailabilityChecker::is_held_with_alert(const ClusterState& state,
+                                             const WorkloadRecord& record) const {
   if (state.brake) return fires(state, "alertname", "BrakeEngaged");
   const bool flaps = record.setbacks.size() >= Brakes().flaps;
   return (flaps || needs_operator(state, record.spec)) &&
          fires(state, "workload", record.spec.name);
 }
 
-void AvailabilityChecker::complain(const char* rule, const ClusterState& state,
-                                   const WorkloadRecord& record, const std::string& what) {
+void AvailabilityChecker::report_violation(const char* rule, const ClusterState& state,
+                                           const WorkloadRecord& record, const std::string& what) {
   const std::string& name = record.spec.name;
   std::string text = name + " " + what + "; revision " + std::to_string(record.revision) + " (" +
                      record.spec.command.front() + ") is " +
                      std::string(to_text(state_of(record.roll)));
   const auto waits = world_.view(world_.coordinator())->master->waits;
   if (waits && waits->contains(name)) text += "; " + waits->at(name);
-  for (const Placement* copy : placements_of(state, name)) {
-    text += "; " + failover::how_it_is(*copy) + " (revision " + std::to_string(copy->revision) +
-            (copy->lost ? ", lost" : "") + (copy->active ? ", active)" : ")");
+  for (const Placement* placement : placements_of(state, name)) {
+    text += "; " + failover::instance_status_text(*placement) + " (revision " +
+            std::to_string(placement->revision) + (placement->lost ? ", lost" : "") +
+            (placement->active ? ", active)" : ")");
   }
   for (const auto& [node, entry] : state.nodes) {
     if (sick_.contains(node)) text += "; " + node + " is sick";
@@ -102,40 +104,41 @@ void AvailabilityChecker::complain(const char* rule, const ClusterState& state,
   world_.report({world_.now(), rule, std::move(text), {world_.coordinator()}});
 }
 
-void AvailabilityChecker::look(bool calm) {
-  content_ = false;
+void AvailabilityChecker::observe(bool calm) {
+  satisfied_ = false;
   const NodeName leader = world_.coordinator();
   if (leader.empty()) return;
   const ClusterState& state = world_.node(leader).master()->state();
   const Instant now = world_.now();
-  content_ = calm;
+  satisfied_ = calm;
   if (state.next_instance > kInstancesMax) {
     world_.report({now,
-                   "no instance is replaced for ever",
+                   "no instance is replaced forever",
                    "there were " + std::to_string(state.next_instance),
                    {leader}});
   }
   for (const auto& [name, record] : state.workloads) {
-    for (const Placement* copy : placements_of(state, name)) {
-      if (copy->status.phase == Phase::Ready)
-        have_run_.insert(failover::spec_of(record, copy->revision).command);
+    for (const Placement* placement : placements_of(state, name)) {
+      if (placement->status.phase == Phase::Ready)
+        have_run_.insert(failover::spec_of(record, placement->revision).command);
     }
     if (!calm || record.spec.job || record.unmanaged) continue;
     Watched& watched = watched_[name];
-    const std::size_t there = serving(record);
-    const std::size_t least = owed(state, record);
-    const bool is_short = there < least && !is_held_and_told(state, record);
+    const std::size_t actual = serving(record);
+    const std::size_t least = required(state, record);
+    const bool is_short = actual < least && !is_held_with_alert(state, record);
     const bool wanted = record.spec.on_every_node ? least != 0 : record.replicas() != 0;
-    const bool silent = there == 0 && wanted && !fires(state, "workload", name);
+    const bool silent = actual == 0 && wanted && !fires(state, "workload", name);
     watched.short_since = is_short ? std::min(watched.short_since, now) : kNever;
-    watched.down_since = there == 0 && wanted ? std::min(watched.down_since, now) : kNever;
+    watched.down_since = actual == 0 && wanted ? std::min(watched.down_since, now) : kNever;
     if (is_short && now - watched.short_since > kReadyWithin) {
-      complain("what a healthy node can run is ready in time", state, record,
-               "has " + std::to_string(there) + " of " + std::to_string(least) + " instances");
+      report_violation(
+          "what a healthy node can run is ready in time", state, record,
+          "has " + std::to_string(actual) + " of " + std::to_string(least) + " instances");
     }
-    if (silent && now - watched.down_since > kToldWithin)
-      complain("what is down has an alert", state, record, "is down");
-    content_ = content_ && !is_short && !silent;
+    if (silent && now - watched.down_since > kAlertedWithin)
+      report_violation("a workload that is down has an alert", state, record, "is down");
+    satisfied_ = satisfied_ && !is_short && !silent;
   }
 }
 

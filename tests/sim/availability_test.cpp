@@ -1,5 +1,6 @@
-// Faults that pass must cost no process and no failover: production Nodes in virtual time, with a
-// replicated service, an exclusive workload, a floating IP and a group on three workers.
+// Tests that temporary faults cause no lost process and no failover. Runs production Nodes in
+// virtual time, with a replicated service, an exclusive workload, a floating IP and a group on
+// three workers.
 #include <algorithm>
 #include <array>
 #include <memory>
@@ -15,7 +16,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t kAvailabilityTrials = 20;
+constexpr std::uint64_t kAvailabilitySeeds = 20;
 constexpr const char* kGroupIp = "10.9.0.1/24";
 constexpr const char* kBareIp = "10.9.0.2/24";
 
@@ -68,7 +69,7 @@ struct Availability : testing::Test {
     pids_before = pids();
     tokens_before = world->state()->next_token;
   }
-  // Empty: nowhere.
+  // Returns the node that serves the workload, or empty if none does.
   [[nodiscard]] NodeName server_of(const WorkloadSpec& spec) const {
     for (const NodeName& node : world->names()) {
       if (spec.floating_address &&
@@ -94,7 +95,7 @@ struct Availability : testing::Test {
   bool is_served_for(Duration time) {
     return !world->run_until([&] { return !all_served(); }, time);
   }
-  // Within `limit`, and from then on.
+  // Expects all workloads to be served after `limit` and from then on, by their original processes.
   void expect_unharmed(Duration limit) {
     world->run_for(limit);
     EXPECT_TRUE(is_served_for(12s));
@@ -121,7 +122,7 @@ struct Availability : testing::Test {
 };
 
 TEST_F(Availability, TheWholeNetworkIsSilent) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, all_kinds());
     silence_all();
@@ -132,7 +133,7 @@ TEST_F(Availability, TheWholeNetworkIsSilent) {
 }
 
 TEST_F(Availability, TwoElectionsFollowEachOther) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, all_kinds());
     const NodeName first = world->coordinator();
@@ -145,7 +146,7 @@ TEST_F(Availability, TwoElectionsFollowEachOther) {
 }
 
 TEST_F(Availability, MastersAreFrozen) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, all_kinds());
     const std::vector<NodeName> frozen =
@@ -158,7 +159,7 @@ TEST_F(Availability, MastersAreFrozen) {
 }
 
 TEST_F(Availability, TheDisksOfTwoMastersStall) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, all_kinds());
     for (const NodeName& name : two_masters(seed))
@@ -172,7 +173,7 @@ TEST_F(Availability, TheDisksOfTwoMastersStall) {
 }
 
 TEST_F(Availability, TheHolderIsAwayForLessThanHalfItsLease) {
-  for (std::uint64_t seed = 1; seed <= 2 * kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= 2 * kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     const Duration lease = seed % 4 < 2 ? 2s : 30s;
     form(seed, {std::array{exclusive(lease), floating(lease), group(lease)}.at(seed % 3)});
@@ -180,19 +181,20 @@ TEST_F(Availability, TheHolderIsAwayForLessThanHalfItsLease) {
     seed % 2 == 0 ? world->partition({holder}) : world->kill_agent(holder);
     EXPECT_TRUE(is_served_for(lease / 2 - 10ms));
     seed % 2 == 0 ? world->heal() : world->start(holder);
-    // The simulated TCP backs off as Linux does without the options that agents set.
+    // The simulated TCP backs off like Linux without the socket options that agents set.
     expect_unharmed(seed % 2 == 0 && lease == 2s ? 1s : 0s);
   }
 }
 
 TEST_F(Availability, AnAnnouncedRestartTakesEightSeconds) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, all_kinds());
     const NodeName holder = server_of(specs.at(1 + seed % 3));
     world->restart(holder);
     ASSERT_TRUE(world->run_until([&] { return !world->alive(holder); }, 1s));
-    if (seed % 2 == 0) world->kill_node(world->coordinator());  // the next one honours it too
+    // The next coordinator also honours the announcement.
+    if (seed % 2 == 0) world->kill_node(world->coordinator());
     EXPECT_TRUE(is_served_for(8s));
     world->start(holder);
     expect_unharmed(0s);
@@ -200,7 +202,7 @@ TEST_F(Availability, AnAnnouncedRestartTakesEightSeconds) {
 }
 
 TEST_F(Availability, ARestartIsAnnouncedDuringAnElection) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, {exclusive()});
     const NodeName holder = server_of(specs.front());
@@ -248,13 +250,13 @@ TEST_F(Availability, WithoutAQuorumTheActiveMemberNeedsItsStandby) {
   EXPECT_FALSE(is_served_for(1600ms));
 }
 
-TEST_F(Availability, NoNewMemberIsPromotedBesideAGroupThatIsCutOff) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+TEST_F(Availability, NoNewMemberIsPromotedWhileTheGroupIsCutOff) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, {group()}, 3, 8);
     const NodeName holder = server_of(specs.front());
     std::set<NodeName> members;
-    for (const auto& [id, copy] : world->state()->placements) members.insert(copy.node);
+    for (const auto& [id, placement] : world->state()->placements) members.insert(placement.node);
     world->partition(members);
     EXPECT_FALSE(world->run_until([&] { return server_of(specs.front()) != holder; }, 20s));
     world->heal();
@@ -263,25 +265,25 @@ TEST_F(Availability, NoNewMemberIsPromotedBesideAGroupThatIsCutOff) {
   }
 }
 
-TEST_F(Availability, AGroupThatIsLostAsAWholeReturnsWhenItsHolderIsForgotten) {
+TEST_F(Availability, ACompletelyLostGroupRecoversWhenItsHolderIsForgotten) {
   form(1, {group()}, 3, 8);
   const NodeName holder = server_of(specs.front());
-  for (const auto state = world->state(); const auto& [id, copy] : state->placements)
-    world->power_off(copy.node);
+  for (const auto state = world->state(); const auto& [id, placement] : state->placements)
+    world->power_off(placement.node);
   EXPECT_FALSE(world->run_until([&] { return all_served(); }, 20s));
   world->write(world->coordinator(), ForgetNode{holder});
   EXPECT_TRUE(world->run_until([&] { return all_served(); }, 1s));
 }
 
-TEST_F(Availability, AGroupThatIsLostAsAWholeReturnsWhenAStandbysNodeDoes) {
+TEST_F(Availability, ACompletelyLostGroupRecoversWhenTheNodeOfAStandbyReturns) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, {group()}, 3, 8);
     const NodeName holder = server_of(specs.front());
     NodeName standby;
-    for (const auto state = world->state(); const auto& [id, copy] : state->placements) {
-      world->power_off(copy.node);
-      if (copy.node != holder) standby = copy.node;
+    for (const auto state = world->state(); const auto& [id, placement] : state->placements) {
+      world->power_off(placement.node);
+      if (placement.node != holder) standby = placement.node;
     }
     world->run_for(10s);
     if (seed % 2 == 0) world->write(world->coordinator(), ForgetNode{standby});
@@ -295,8 +297,8 @@ TEST_F(Availability, AGroupThatIsLostAsAWholeReturnsWhenAStandbysNodeDoes) {
 TEST_F(Availability, AStandbyThatWasReplacedNeedNotPromise) {
   form(1, {group()});
   const NodeName holder = server_of(specs.front());
-  for (const auto state = world->state(); const auto& [id, copy] : state->placements) {
-    if (copy.node != holder) world->power_off(copy.node);
+  for (const auto state = world->state(); const auto& [id, placement] : state->placements) {
+    if (placement.node != holder) world->power_off(placement.node);
   }
   EXPECT_TRUE(is_served_for(10s));
   for (const NodeName& name : two_masters(1)) world->power_off(name);
@@ -317,7 +319,7 @@ TEST_F(Availability, AThawedProcessHasItsAddress) {
 }
 
 TEST_F(Availability, TheCoordinatorIsCutFromAllWorkers) {
-  for (std::uint64_t seed = 1; seed <= kAvailabilityTrials; ++seed) {
+  for (std::uint64_t seed = 1; seed <= kAvailabilitySeeds; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, all_kinds());
     const NodeName coordinator = world->coordinator();
@@ -329,7 +331,7 @@ TEST_F(Availability, TheCoordinatorIsCutFromAllWorkers) {
   }
 }
 
-TEST_F(Availability, TheLeadGoesOnToTheOnlyMasterThatReachesTheWorkers) {
+TEST_F(Availability, LeadershipMovesToTheOnlyMasterThatReachesTheWorkers) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     SCOPED_TRACE(seed);
     form(seed, {exclusive()});
@@ -383,7 +385,7 @@ TEST_F(Availability, AStandbyIsPromotedAsSoonAsDemoteHasSucceeded) {
   EXPECT_EQ(world->violation(), "");
 }
 
-TEST_F(Availability, ANodeThatBootsWithoutAQuorumStartsWhatNeedsNoLease) {
+TEST_F(Availability, ANodeThatBootsWithoutAQuorumStartsInstancesThatNeedNoLease) {
   form(1, {service("web", 1), exclusive()}, 3, 4);
   for (const char* name : {"n2", "n3", "n4"}) world->power_off(name);
   world->start("n4");

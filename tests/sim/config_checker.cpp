@@ -7,17 +7,18 @@
 namespace muster::sim {
 namespace {
 
-constexpr Duration kUsedFor = std::chrono::milliseconds(29'900);  // clocks differ
+// 30 s, less a margin for clock drift
+constexpr Duration kUsedFor = std::chrono::milliseconds(29'900);
 
 }  // namespace
 
-std::string nature_of(const AgentsConfig& config) {
+std::string behaviour_of(const AgentsConfig& config) {
   const std::string text = config.files.empty() ? "good" : config.files.begin()->second;
   return text.substr(0, text.find(':'));
 }
 
 bool is_refused(const AgentsConfig& config, const NodeName& node) {
-  return nature_of(config) == "refused" || nature_of(config) == "refused on " + node;
+  return behaviour_of(config) == "refused" || behaviour_of(config) == "refused on " + node;
 }
 
 std::string files_text(const std::map<std::string, std::string>& files) {
@@ -27,13 +28,13 @@ std::string files_text(const std::map<std::string, std::string>& files) {
 }
 
 Result<std::string> plain_render(std::string_view text, const configuration::Sources& sources) {
-  std::string made(text);
+  std::string rendered(text);
   for (const std::string& key : configuration::scan_template(text).names.keys) {
     const Blob value = sources.key(key);
     if (!value) return fail(Code::NotFound, "there is no key " + key);
-    made += *value;
+    rendered += *value;
   }
-  return made;
+  return rendered;
 }
 
 void ConfigChecker::add(HostId id, const char* rule, const std::string& text, Instant now) {
@@ -51,8 +52,8 @@ void ConfigChecker::ended(HostId id, Instant now) {
 void ConfigChecker::given(HostId id, const AgentsConfig& config, bool promoted, Instant now) {
   constexpr const char* kRule = "a bad version is never on more nodes than its step allows";
   const std::string what =
-      "is given version " + std::to_string(config.version) + ", which is " + nature_of(config);
-  const bool bad = nature_of(config) == "refused" || nature_of(config) == "crashes";
+      "is given version " + std::to_string(config.version) + ", which is " + behaviour_of(config);
+  const bool bad = behaviour_of(config) == "refused" || behaviour_of(config) == "crashes";
   if (!is_refused(config, names_[id])) ended(id, now);
   if (config.attempt == 0) return bad ? add(id, kRule, what + ", as a good one", now) : void();
   Attempt& attempt = attempts_[config.attempt];
@@ -73,11 +74,12 @@ void ConfigChecker::started(HostId id, InstanceId instance, const std::string& f
   if (files.empty())
     add(id, "nothing starts without its files", "starts " + std::to_string(instance), now);
   if (!before || before.mapped() != files) return;
-  add(id, "no copy restarts twice for one version",
+  add(id, "no instance restarts twice for one version",
       "restarts " + std::to_string(instance) + " with " + files, now);
 }
 
-// An agent that dies between a signal and writing that down leaves it to the next to send it again.
+// If an agent dies after it sends a signal and before it records that, the next agent sends the
+// signal again.
 void ConfigChecker::signalled(HostId id, std::uint64_t life, const Process& process,
                               const std::string& files, Instant now) {
   const auto [last, first] = signalled_.try_emplace(process.pid, life);

@@ -1,8 +1,9 @@
-// Does a version of the agents' configuration stay within its step? Does a copy restart only for
-// something new?
+// Checks that a version of the agents' configuration reaches no more nodes than its step allows,
+// and that an instance restarts only for new files.
 //
-// Told by World of what happens. In the simulator a version of `agents` is one file that says what
-// it does: "good", "refused", "refused on NODE" or "crashes", and then something to tell it apart.
+// World reports what happens to this checker. In the simulator, a version of `agents` is one file
+// that names its behaviour: "good", "refused", "refused on NODE" or "crashes". A suffix makes each
+// version unique.
 #pragma once
 
 #include <map>
@@ -14,10 +15,11 @@
 
 namespace muster::sim {
 
-[[nodiscard]] std::string nature_of(const AgentsConfig& config);  // "good" for none
+[[nodiscard]] std::string behaviour_of(const AgentsConfig& config);  // "good" if it has no file
 [[nodiscard]] bool is_refused(const AgentsConfig& config, const NodeName& node);
 [[nodiscard]] std::string files_text(const std::map<std::string, std::string>& files);
-// In place of the library: a template is itself, and then the values of its keys.
+// Replaces the real template engine. The output is the template's text, followed by the values of
+// its keys.
 [[nodiscard]] Result<std::string> plain_render(std::string_view text,
                                                const configuration::Sources& sources);
 
@@ -27,7 +29,7 @@ class ConfigChecker {
       : names_(names), violations_(violations) {}
 
   void given(HostId id, const AgentsConfig& config, bool promoted, Instant now);
-  void ended(HostId id, Instant now);  // its agent
+  void ended(HostId id, Instant now);  // the host's agent has exited
   void restarts(InstanceId instance, const std::string& files) { restarted_[instance] = files; }
   void started(HostId id, InstanceId instance, const std::string& files, Instant now);
   void signalled(HostId id, std::uint64_t life, const Process& process, const std::string& files,
@@ -35,7 +37,7 @@ class ConfigChecker {
 
  private:
   struct Attempt {
-    std::vector<HostId> given;  // in their order
+    std::vector<HostId> given;  // the hosts that got the version, in order
     std::map<HostId, Instant> since;
     std::map<HostId, Duration> longest;
   };
@@ -44,11 +46,13 @@ class ConfigChecker {
   const std::vector<NodeName>& names_;
   Violations& violations_;
   std::map<std::uint64_t, Attempt> attempts_;
-  std::map<InstanceId, std::string> restarted_;      // with these files
-  std::map<std::int64_t, std::uint64_t> signalled_;  // by pid: the life of who did it last
+  std::map<InstanceId, std::string> restarted_;  // the files with which each was restarted
+  // By pid: the Host::life of the agent that last signalled the process.
+  std::map<std::int64_t, std::uint64_t> signalled_;
 };
 
-// Of a host in a calm cluster with this state: what is not as the newest versions say.
+// Describes how a host differs from the newest versions in `state`, or returns an empty string.
+// Pre: the cluster has no faults.
 [[nodiscard]] std::string config_disagreement(const Host& host, const ClusterState& state);
 
 }  // namespace muster::sim

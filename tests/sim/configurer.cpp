@@ -5,11 +5,11 @@
 namespace muster::sim {
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::milliseconds(100);
+constexpr Duration kConfigurerTick = std::chrono::milliseconds(100);
 
 }  // namespace
 
-Configurer::Configurer(World& world, std::uint64_t seed) : world_(world), rng_(seed) { look(); }
+Configurer::Configurer(World& world, std::uint64_t seed) : world_(world), rng_(seed) { tick(); }
 
 void Configurer::write(CommandBody body) {
   const NodeName& node =
@@ -18,10 +18,11 @@ void Configurer::write(CommandBody body) {
 }
 
 void Configurer::put_agents() {
-  constexpr std::array kNatures{"good",          "good",    "good",   "refused on n5",
-                                "refused on n1", "refused", "crashes"};
-  const std::string nature = kNatures.at(static_cast<std::size_t>(rng_.below(kNatures.size())));
-  write(PutConfig{"agents", {{"all.yaml", nature + ": " + std::to_string(++count_)}}});
+  constexpr std::array kBehaviours{"good",          "good",    "good",   "refused on n5",
+                                   "refused on n1", "refused", "crashes"};
+  const std::string behaviour =
+      kBehaviours.at(static_cast<std::size_t>(rng_.below(kBehaviours.size())));
+  write(PutConfig{"agents", {{"all.yaml", behaviour + ": " + std::to_string(++count_)}}});
 }
 
 void Configurer::put_workloads() {
@@ -40,7 +41,7 @@ void Configurer::put_workloads() {
 }
 
 void Configurer::kill_coordinator() {
-  world_.at(world_.now() + rng_.below(rng_.chance(50) ? kLookEvery : std::chrono::seconds(30)),
+  world_.at(world_.now() + rng_.below(rng_.chance(50) ? kConfigurerTick : std::chrono::seconds(30)),
             [this] {
               const NodeName leader = world_.coordinator();
               if (!on_ || leader.empty()) return;
@@ -51,31 +52,31 @@ void Configurer::kill_coordinator() {
             });
 }
 
-void Configurer::look() {
-  world_.at(world_.now() + kLookEvery, [this] { look(); });
+void Configurer::tick() {
+  world_.at(world_.now() + kConfigurerTick, [this] { tick(); });
   const NodeName leader = world_.coordinator();
   if (leader.empty()) return;
   const ClusterState state = world_.node(leader).master()->state();
   const Rollout& rollout = state.rollout;
   const auto once_in = [&](std::uint64_t seconds) { return rng_.below(10 * seconds) == 0; };
   if (!on_) {
-    if (rollout.paused) write(SteerConfig{Steering::Resume});
-    for (const auto& [name, record] : state.workloads) {  // full disks make roll-outs fail
+    if (rollout.paused) write(SteerConfig{ConfigRolloutOrder::Resume});
+    for (const auto& [name, record] : state.workloads) {  // full disks make rollouts fail
       if (record.roll.pause == Pause::Failed && once_in(5))
-        write(SteerRollout{name, RollOrder::Resume});
+        write(SteerRollout{name, RolloutOrder::Resume});
     }
     if (!rollout.under_way() ||
-        nature_of({0, 0, configuration::agents_files(state, rollout.version)}) != "good")
+        behaviour_of({0, 0, configuration::agents_files(state, rollout.version)}) != "good")
       return;
     world_.promoting = true;
-    if (once_in(1)) write(SteerConfig{Steering::Promote});
+    if (once_in(1)) write(SteerConfig{ConfigRolloutOrder::Promote});
     return;
   }
   const std::pair step(rollout.attempt, rollout.stage);
   if (std::exchange(step_, step) != step && rng_.chance(50)) kill_coordinator();
   if (once_in(rollout.under_way() ? 120 : 3)) put_agents();
   if (once_in(rollout.paused ? 2 : 60))
-    write(SteerConfig{rollout.paused ? Steering::Resume : Steering::Pause});
+    write(SteerConfig{rollout.paused ? ConfigRolloutOrder::Resume : ConfigRolloutOrder::Pause});
   if (!state.kv.contains("limit") || once_in(6)) {
     write(PutKey{"limit", std::make_shared<const std::string>(std::to_string(++count_))});
   }

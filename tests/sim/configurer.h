@@ -1,4 +1,5 @@
-// Who puts versions, good and bad, and changes keys, while coordinators die between and in steps?
+// The mode `config`: stores good and bad versions of config sets and changes keys, and kills
+// coordinators between and during the rollout steps.
 #pragma once
 
 #include <cstdint>
@@ -8,17 +9,17 @@
 
 namespace muster::sim {
 
-// For workloads whose roll-outs are not the subject.
+// For workloads whose rollouts are not under test.
 [[nodiscard]] inline UpdateSpec quick_update() { return {.min_ready = std::chrono::seconds(1)}; }
 
 class Configurer {
  public:
-  Configurer(World& world, std::uint64_t seed);  // begins at once
-  // Nothing new from now on; a version that is good everywhere is promoted, to save its time.
+  Configurer(World& world, std::uint64_t seed);  // starts at once
+  // Stops making changes. A version that is good on every node is promoted, to save time.
   void calm() { on_ = false; }
 
  private:
-  void look();
+  void tick();
   void write(CommandBody body);
   void put_agents();
   void put_workloads();
@@ -28,7 +29,7 @@ class Configurer {
   Rng rng_;
   bool on_ = true;
   std::uint64_t count_ = 0;
-  std::pair<std::uint64_t, Stage> step_{};  // that was last seen
+  std::pair<std::uint64_t, Stage> step_{};  // the last step that was observed
 };
 
 }  // namespace muster::sim

@@ -1,4 +1,5 @@
-// Does a cluster that is short of processors accuse nobody, and still find who is dead?
+// Tests that a cluster that is short of CPU declares no live node failed, and still detects dead
+// nodes.
 #include "crowd.h"
 
 #include <algorithm>
@@ -10,12 +11,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Idle, they send 2,000 messages a second; while there is news, seven times as many.
+// An idle cluster sends 2,000 messages a second, and seven times as many while it spreads updates.
 CrowdOptions crowd_of(Duration message, Duration claim = 3us) {
   return {.nodes = 200, .swim = {}, .message_work = message, .claim_work = claim, .join = true};
 }
 
-TEST(CrowdTest, AStartOfAllAtOnceAccusesNobody) {
+TEST(CrowdTest, StartingAllNodesAtOnceCausesNoFalseFailure) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     Crowd crowd(crowd_of(200us), seed);
     crowd.run_for(40s);
@@ -24,7 +25,7 @@ TEST(CrowdTest, AStartOfAllAtOnceAccusesNobody) {
   }
 }
 
-TEST(CrowdTest, TheNewsOfOneDeathKillsNobodyElse) {
+TEST(CrowdTest, GossipAboutOneFailureCausesNoFalseFailure) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     Crowd crowd(crowd_of(100us), seed);
     crowd.run_for(43s);
@@ -37,7 +38,7 @@ TEST(CrowdTest, TheNewsOfOneDeathKillsNobodyElse) {
   }
 }
 
-TEST(CrowdTest, WhoDiesMeanwhileIsFoundLateAndWhoDiesAfterwardsAsSoonAsEver) {
+TEST(CrowdTest, DetectionIsSlowDuringOverloadAndNormalAfterwards) {
   Crowd crowd(crowd_of(60us, 2us), 1);
   crowd.run_for(3s);
   crowd.kill(100, true);

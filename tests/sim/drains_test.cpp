@@ -1,4 +1,5 @@
-// A planned stop waits for every node that sends traffic: production Nodes in virtual time.
+// Tests that a planned stop waits for every node that sends traffic. Runs production Nodes in
+// virtual time.
 #include <set>
 
 #include <gtest/gtest.h>
@@ -51,7 +52,7 @@ struct Drains : testing::Test {
   std::set<NodeName> busy;
 };
 
-TEST_F(Drains, WithoutRequestsItTakesNoLongerThanTheDrainTime) {
+TEST_F(Drains, WithoutRequestsAStopTakesOnlyTheDrainTime) {
   scale_down();
   EXPECT_FALSE(stops_within(2s));
   EXPECT_TRUE(stops_within(1s));

@@ -1,7 +1,7 @@
-// Has every process that muster ends a cause that justifies it?
+// Checks that muster has a valid reason for every process that it stops.
 //
-// It judges by what the masters have agreed on and by what the world did, not by what the agent
-// says. An instance with a lease may also not be replaced while that lease is good.
+// The checker uses the masters' committed state and the simulated events, not the agent's reports.
+// It also checks that an instance is not replaced while its lease is valid.
 #pragma once
 
 #include <map>
@@ -16,23 +16,26 @@ namespace muster::sim {
 
 class EndChecker {
  public:
-  // A coordinator sends this. `asked`: when the heartbeat was sent, from which a lease counts.
+  // Called when a coordinator sends `ack`. `asked` is when the heartbeat was sent; a lease counts
+  // from that time.
   void on_answer(const rpc::HeartbeatAck& ack, Instant asked, Instant now);
-  // The state of any master, with its clocks now. Returns what is wrong with the changes since the
-  // newest one before.
+  // Takes the state of any master and that master's current clocks. Returns the violations among
+  // the changes since the newest earlier state.
   [[nodiscard]] std::vector<std::string> on_state(const ClusterState& state,
                                                   const WallAnchor& clock);
-  // Empty: the end of this process is justified.
+  // Describes the violation, or returns an empty string if stopping this process is justified.
   [[nodiscard]] std::string judge(const Host& host, const Process& process, Instant now) const;
 
  private:
   [[nodiscard]] bool has_cause_in_lease(const Host& host, const Process& process,
-                                        const Placement& copy, const WorkloadSpec& spec,
+                                        const Placement& placement, const WorkloadSpec& spec,
                                         Instant now) const;
 
   ClusterState state_;
-  std::map<InstanceId, std::map<Instant, Instant>> granted_;  // when -> when it was asked for
-  std::map<InstanceId, Instant> unwanted_;  // when the masters last agreed on its end, or its loss
+  // time of each grant -> time of its request
+  std::map<InstanceId, std::map<Instant, Instant>> granted_;
+  // When the masters last decided to stop the instance, or considered it lost.
+  std::map<InstanceId, Instant> unwanted_;
 };
 
 }  // namespace muster::sim

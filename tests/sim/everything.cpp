@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kEverythingLooks = 250ms;
+constexpr Duration kEverythingTick = 250ms;
 constexpr std::size_t kEverythingMasters = 3;
 constexpr std::array<const char*, 8> kWorkloadNames{"migrate", "web",  "api", "only",
                                                     "db",      "edge", "log", "urgent"};
@@ -42,7 +42,7 @@ Everything::Everything(World& world, std::uint64_t seed) : world_(world), rng_(s
     if (spec.command.front() == "crashes") return {{rng_.below(Duration(1s)), true}};
     return std::nullopt;
   };
-  look();
+  tick();
 }
 
 const NodeName& Everything::any_node() { return world_.names()[rng_.below(world_.names().size())]; }
@@ -52,14 +52,15 @@ const NodeName& Everything::any_worker() {
   return names[kEverythingMasters + rng_.below(names.size() - kEverythingMasters)];
 }
 
-WorkloadSpec Everything::drawn_spec(const std::string& name, const ClusterState& state) {
-  constexpr std::array<const char*, 6> kNatures{kGood,       kGood,     kGood,
-                                                kNeverReady, "crashes", "refused"};
+WorkloadSpec Everything::random_spec(const std::string& name, const ClusterState& state) {
+  constexpr std::array<const char*, 6> kBehaviours{kGood,       kGood,     kGood,
+                                                   kNeverReady, "crashes", "refused"};
   const bool first = !state.workloads.contains(name);
   WorkloadSpec spec;
   spec.name = name;
-  spec.command = {first || name == "migrate" ? kGood : kNatures.at(rng_.below(kNatures.size())),
-                  std::to_string(++applied_)};
+  spec.command = {
+      first || name == "migrate" ? kGood : kBehaviours.at(rng_.below(kBehaviours.size())),
+      std::to_string(++applied_)};
   if (name == "migrate") {
     spec.restart.when = RestartWhen::Never;
     spec.job = JobSpec{.schedule = !first && rng_.chance(30) ? "* * * * *" : ""};
@@ -94,23 +95,23 @@ CommandBody Everything::node_command() {
 
 CommandBody Everything::workload_command(const std::string& name, const ClusterState& state) {
   const auto record = state.workloads.find(name);
-  if (record == state.workloads.end()) return PutWorkload{drawn_spec(name, state)};
+  if (record == state.workloads.end()) return PutWorkload{random_spec(name, state)};
   switch (rng_.below(std::uint64_t{14})) {
     case 0: return StopWorkload{name};
     case 1: return RestartWorkload{name};
     case 2:
       return ScaleWorkload{name, 1 + static_cast<std::uint32_t>(rng_.below(std::uint64_t{4}))};
-    case 3: return SteerRollout{name, RollOrder::Pause};
-    case 4: return SteerRollout{name, RollOrder::Resume};
-    case 5: return SteerRollout{name, RollOrder::Promote};
-    case 6: return SteerRollout{name, RollOrder::Revert};
+    case 3: return SteerRollout{name, RolloutOrder::Pause};
+    case 4: return SteerRollout{name, RolloutOrder::Resume};
+    case 5: return SteerRollout{name, RolloutOrder::Promote};
+    case 6: return SteerRollout{name, RolloutOrder::Revert};
     case 7: return ManageWorkload{name, rng_.chance(80)};
     case 8: {
       WorkloadSpec labelled = record->second.spec;
       labelled.labels["change"] = std::to_string(++applied_);
       return PutWorkload{labelled};
     }
-    default: return PutWorkload{drawn_spec(name, state)};
+    default: return PutWorkload{random_spec(name, state)};
   }
 }
 
@@ -120,14 +121,14 @@ void Everything::operate() {
   const ClusterState state = world_.node(leader).master()->state();
   for (const char* name : kWorkloadNames) {
     if (applied_ < 2 * kWorkloadNames.size() && !state.workloads.contains(name) && rng_.chance(50))
-      world_.write(leader, PutWorkload{drawn_spec(name, state)});
+      world_.write(leader, PutWorkload{random_spec(name, state)});
   }
   if (!rng_.chance(25)) return;
   const char* name = kWorkloadNames.at(rng_.below(kWorkloadNames.size()));
   world_.write(leader, rng_.chance(25) ? node_command() : workload_command(name, state));
 }
 
-void Everything::sicken() {
+void Everything::make_node_sick() {
   const std::uint64_t kind = rng_.below(std::uint64_t{5});
   if (kind == 0 && std::exchange(has_wrong_clock_, true)) return;
   const NodeName& node = kind == 1 ? any_worker() : any_node();
@@ -146,8 +147,8 @@ void Everything::kill() {
   rng_.chance(80) ? world_.power_off(node) : world_.leave(node);
 }
 
-// What an operator leaves behind at the end of a day.
-void Everything::give_last_order() {
+// Sends a last command whose consequences the operator does not repair.
+void Everything::send_last_command() {
   const NodeName leader = world_.coordinator();
   if (leader.empty() || rng_.chance(50)) return;
   const ClusterState state = world_.node(leader).master()->state();
@@ -163,24 +164,24 @@ void Everything::give_last_order() {
 void Everything::calm() {
   calm_ = true;
   for (const NodeName& node : full_) world_.fill_disk(node, true);
-  give_last_order();
+  send_last_command();
   const auto soon = [&] { return world_.now() + 1s + rng_.below(kLastFaultWithin - 1s); };
-  if (rng_.chance(40)) world_.at(soon(), [this] { sicken(); });
+  if (rng_.chance(40)) world_.at(soon(), [this] { make_node_sick(); });
   if (rng_.chance(70)) world_.at(soon(), [this] { kill(); });
 }
 
-void Everything::look() {
-  world_.at(world_.now() + kEverythingLooks, [this] { look(); });
-  checker_.look(calm_);
-  outages_.look();
-  if (++looks_ % 20 == 0) {
+void Everything::tick() {
+  world_.at(world_.now() + kEverythingTick, [this] { tick(); });
+  checker_.observe(calm_);
+  outages_.observe();
+  if (++ticks_ % 20 == 0) {
     for (const NodeName& node : world_.names()) {
       if (world_.alive(node)) world_.check_state_directory(node);
     }
   }
   if (calm_) return;
   operate();
-  if (sick_.size() < 2 && rng_.chance(1)) sicken();
+  if (sick_.size() < 2 && rng_.chance(1)) make_node_sick();
 }
 
 }  // namespace muster::sim

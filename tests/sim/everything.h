@@ -1,8 +1,9 @@
-// All kinds of workload, an operator who uses every command, and sick nodes, all at once.
+// The mode `everything`: combines all kinds of workloads, an operator who uses every command, and
+// unhealthy nodes.
 //
-// When the faults of the network and the masters are over, the operator stops too, and leaves
-// rollouts paused, nodes drained and brakes engaged. Nodes stay sick, and some more fall sick or
-// die.
+// When the faults of the network and the masters are over, the operator stops too. Rollouts stay
+// paused, nodes stay drained and brakes stay engaged. Unhealthy nodes stay unhealthy, and more
+// nodes may become unhealthy or die.
 #pragma once
 
 #include <cstdint>
@@ -18,20 +19,20 @@ namespace muster::sim {
 
 class Everything {
  public:
-  static constexpr Duration kLastFaultWithin = std::chrono::seconds(6);  // of calm()
+  static constexpr Duration kLastFaultWithin = std::chrono::seconds(6);  // after calm()
 
   Everything(World& world, std::uint64_t seed);
-  void calm();  // after Faults::end()
-  [[nodiscard]] bool is_content() const { return checker_.is_content(); }
+  void calm();  // call after Faults::end()
+  [[nodiscard]] bool is_satisfied() const { return checker_.is_satisfied(); }
 
  private:
-  void look();
+  void tick();
   void operate();
-  [[nodiscard]] WorkloadSpec drawn_spec(const std::string& name, const ClusterState& state);
+  [[nodiscard]] WorkloadSpec random_spec(const std::string& name, const ClusterState& state);
   [[nodiscard]] CommandBody node_command();
   [[nodiscard]] CommandBody workload_command(const std::string& name, const ClusterState& state);
-  void give_last_order();
-  void sicken();
+  void send_last_command();
+  void make_node_sick();
   void kill();
   [[nodiscard]] const NodeName& any_node();
   [[nodiscard]] const NodeName& any_worker();
@@ -43,8 +44,8 @@ class Everything {
   std::set<NodeName> without_programs_;
   bool has_wrong_clock_ = false;
   AvailabilityChecker checker_{world_, sick_};
-  OutageChecker outages_{world_};  // only its rule about alerts
-  std::uint64_t looks_ = 0;
+  OutageChecker outages_{world_};  // only its rule for alerts is used
+  std::uint64_t ticks_ = 0;
   std::uint64_t applied_ = 0;
   bool calm_ = false;
 };

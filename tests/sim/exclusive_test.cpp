@@ -1,6 +1,6 @@
-// Exclusive workloads, groups and addresses in a cluster of production Nodes, virtual time. The
-// world itself sees to it that nothing runs twice; these say how soon work moves, and when it does
-// not.
+// Tests exclusive workloads, groups and floating IPs in a cluster of production Nodes, in virtual
+// time. World itself checks that nothing runs twice. These tests check how soon work moves, and
+// when it must not move.
 #include <memory>
 #include <string>
 
@@ -51,7 +51,7 @@ struct Leased : testing::Test {
     spec.group = GroupSpec{2, {promote}, {"down"}, {}, 5s, "n4", false};
     return spec;
   }
-  // Where its address is and it acts; empty: nowhere.
+  // Returns the node that has the floating IP and the active process, or empty if there is none.
   [[nodiscard]] NodeName serving() const {
     for (const NodeName& node : world->holders_of(kFloatingIp)) {
       for (const auto& [pid, process] : world->processes_on(node)) {
@@ -75,7 +75,7 @@ struct Leased : testing::Test {
   std::unique_ptr<World> world;
 };
 
-TEST_F(Leased, AnExclusiveCopyMovesWithinItsLeaseWhateverHappensToItsNode) {
+TEST_F(Leased, AnExclusiveInstanceMovesWithinItsLeaseWhateverHappensToItsNode) {
   for (int fault = 0; fault < 5; ++fault) {
     form();
     run(exclusive());
@@ -84,13 +84,13 @@ TEST_F(Leased, AnExclusiveCopyMovesWithinItsLeaseWhateverHappensToItsNode) {
     if (fault == 1) world->kill_agent(node);
     if (fault == 2) world->freeze(node);
     if (fault == 3) world->partition({node});
-    if (fault == 4) world->cut(node, world->coordinator());  // membership sees nothing wrong
+    if (fault == 4) world->cut(node, world->coordinator());  // gossip detects no failure
     EXPECT_TRUE(moves_from(node, 2600ms)) << fault;
     EXPECT_EQ(world->violation(), "") << fault;
   }
 }
 
-TEST_F(Leased, ANewCoordinatorWaitsForTheLeasesOfTheOneBefore) {
+TEST_F(Leased, ANewCoordinatorWaitsForTheLeasesOfItsPredecessor) {
   form();
   run(exclusive());
   const NodeName node = serving();
@@ -102,7 +102,7 @@ TEST_F(Leased, ANewCoordinatorWaitsForTheLeasesOfTheOneBefore) {
   EXPECT_TRUE(moves_from(node, 500ms));
 }
 
-TEST_F(Leased, TheDeathOfTheCoordinatorEndsNoCopy) {
+TEST_F(Leased, AFailureOfTheCoordinatorStopsNoInstance) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     form(seed);
     run(exclusive());
@@ -124,7 +124,7 @@ TEST_F(Leased, ACoordinatorWithoutAQuorumRenewsNothing) {
   EXPECT_TRUE(moves_from(node, 3s));
 }
 
-TEST_F(Leased, WithoutMastersOnlyWhatIsLeasedEndsAndTheirReturnChangesNothingElse) {
+TEST_F(Leased, LosingAllMastersAffectsOnlyLeasedInstances) {
   form();
   WorkloadSpec web;
   web.name = "web";
@@ -154,7 +154,7 @@ TEST_F(Leased, WithoutMastersOnlyWhatIsLeasedEndsAndTheirReturnChangesNothingEls
   EXPECT_EQ(pids(), before);
 }
 
-TEST_F(Leased, MastersThatWereCutOffMoveNothingForWhatTheyBelievedThen) {
+TEST_F(Leased, MastersThatWereCutOffMoveNothingBecauseOfTheirStaleView) {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     form(seed);
     WorkloadSpec web;
@@ -184,10 +184,11 @@ TEST_F(Leased, AMemberThatOnlyARestartDemotesIsNotCountedAsFailing) {
     EXPECT_TRUE(world->run_until([&] { return serving() == node; }, 1s));
     world->run_for(1s);
   }
-  for (const auto& [id, copy] : world->state()->placements) EXPECT_EQ(copy.status.restarts, 0U);
+  for (const auto& [id, placement] : world->state()->placements)
+    EXPECT_EQ(placement.status.restarts, 0U);
 }
 
-TEST_F(Leased, AnAgentThatRestartsKeepsWhatItHolds) {
+TEST_F(Leased, AnAgentThatRestartsKeepsItsLeases) {
   for (const WorkloadSpec& spec : {exclusive(), group()}) {
     form();
     run(spec);
@@ -202,7 +203,7 @@ TEST_F(Leased, AnAgentThatRestartsKeepsWhatItHolds) {
   }
 }
 
-TEST_F(Leased, AWallClockThatLeapsEndsNothing) {
+TEST_F(Leased, AWallClockJumpStopsNoInstance) {
   form();
   run(exclusive());
   const NodeName node = serving();
@@ -259,7 +260,7 @@ TEST_F(Leased, AGroupFailsOverAndReturnsOnlyWhenAsked) {
   EXPECT_EQ(pid_on(next), pid) << "it is demoted, not ended";
 }
 
-TEST_F(Leased, AHealthyCandidateGoesBeforeThePreferredOne) {
+TEST_F(Leased, AHealthyCandidateIsChosenOverAFailingPreferredOne) {
   form();
   run(group("fails-on-n4"));
   const NodeName node = serving();
@@ -269,14 +270,14 @@ TEST_F(Leased, AHealthyCandidateGoesBeforeThePreferredOne) {
   EXPECT_NE(serving(), "n4");
 }
 
-TEST_F(Leased, AGroupWhoseActiveProcessEndsDoesNotWaitForTheLease) {
+TEST_F(Leased, AGroupWhoseActiveProcessExitsDoesNotWaitForTheLease) {
   form();
   run(group());
   world->kill_process("n4", pid_on("n4"));
   EXPECT_TRUE(moves_from("n4", 500ms));
 }
 
-TEST_F(Leased, ARestartOfAGroupGoesThroughAllMembers) {
+TEST_F(Leased, RestartingAGroupRestartsAllMembers) {
   form();
   run(group());
   const Instant asked = world->now();

@@ -52,7 +52,7 @@ Healing::Healing(World& world, std::uint64_t seed)
   };
 }
 
-// Clients are sent to what the masters list, and are served by what runs.
+// An instance serves clients only if the masters list it as ready and its process really answers.
 bool Healing::is_served(const ClusterState& state, const WorkloadSpec& spec) const {
   const std::vector<NodeName> nodes =
       spec.floating_address ? world_.holders_of(spec.floating_address->ip) : world_.names();
@@ -67,8 +67,9 @@ bool Healing::is_served(const ClusterState& state, const WorkloadSpec& spec) con
   });
 }
 
-// Every member that is left has its data on the sick node, or the member there may still be active.
-bool Healing::stays_and_pages(const ClusterState& state, const WorkloadSpec& spec) const {
+// True if the workload has a firing alert and cannot move: every remaining member has its data on
+// the sick node, or the member there may still be active.
+bool Healing::is_stuck_with_alert(const ClusterState& state, const WorkloadSpec& spec) const {
   const bool stays =
       keeps_data(spec) &&
       std::ranges::all_of(placements_of(state, spec.name),
@@ -93,11 +94,12 @@ bool Healing::watch(Duration time) {
     const ClusterState& state = world_.node(leader).master()->state();
     for (const WorkloadSpec& spec : specs_) {
       Instant& at = served_at_[spec.name];
-      if (is_served(state, spec) || stays_and_pages(state, spec)) at = world_.now();
+      if (is_served(state, spec) || is_stuck_with_alert(state, spec)) at = world_.now();
       if (world_.now() - at <= kServedWithin) continue;
       std::string text = spec.name + " is not";
-      for (const Placement* copy : placements_of(state, spec.name))
-        text += "; " + failover::how_it_is(*copy) + (copy->lost ? ", lost" : "");
+      for (const Placement* placement : placements_of(state, spec.name))
+        text +=
+            "; " + failover::instance_status_text(*placement) + (placement->lost ? ", lost" : "");
       const auto waits = world_.view(leader)->master->waits;
       if (waits && waits->contains(spec.name)) text += "; " + waits->at(spec.name);
       world_.report({world_.now(), "what a healthy node can run is served", text, {leader}});
@@ -107,8 +109,8 @@ bool Healing::watch(Duration time) {
   return true;
 }
 
-bool Healing::await_whole(const char* rule, Duration limit) {
-  const auto is_whole = [&] {
+bool Healing::await_converged(const char* rule, Duration limit) {
+  const auto is_converged = [&] {
     const auto state = world_.state();
     return state && state->workloads.size() == specs_.size() && world_.disagreement().empty() &&
            std::ranges::all_of(specs_, [&](const WorkloadSpec& spec) {
@@ -116,17 +118,17 @@ bool Healing::await_whole(const char* rule, Duration limit) {
            });
   };
   for (const Instant end = world_.now() + limit; world_.violations().empty(); world_.run_for(1s)) {
-    if (is_whole()) return true;
+    if (is_converged()) return true;
     if (world_.now() >= end) world_.report({world_.now(), rule, world_.disagreement(), {sick_}});
   }
   return false;
 }
 
-// Every third seed has a program that fails, as that is the most common fault.
-void Healing::sicken() {
+// Every third seed has a failing program, because that is the most common fault.
+void Healing::make_node_sick() {
   if (seed_ % 3 == 0) {
     (seed_ % 2 == 0 ? crashes_ : stays_unready_) = true;
-    doing_ = "programs " + std::string(crashes_ ? "crash" : "stay unready") + " on " + sick_;
+    description_ = "programs " + std::string(crashes_ ? "crash" : "stay unready") + " on " + sick_;
     return;
   }
   const std::vector<Answers> all = awaited_answers();
@@ -134,7 +136,7 @@ void Healing::sicken() {
   const std::optional<Duration> late =
       seed_ % 3 == 1 ? std::nullopt : std::optional(500ms + rng_.below(Duration(40s)));
   world_.withhold(sick_, answers, late);
-  doing_ =
+  description_ =
       std::string(answers.effect) + " is answered " +
       (late ? "after " + duration_text(std::chrono::round<std::chrono::seconds>(*late)) : "never") +
       " on " + sick_;
@@ -143,13 +145,13 @@ void Healing::sicken() {
 void Healing::disturb() {
   const NodeName asked = other_;
   switch (rng_.below(std::uint64_t{4})) {
-    case 0: doing_ += ", and " + other_ + " dies"; return world_.power_off(other_);
+    case 0: description_ += ", and " + other_ + " dies"; return world_.power_off(other_);
     case 1:
-      doing_ += ", and " + other_ + " is drained";
+      description_ += ", and " + other_ + " is drained";
       world_.write(asked, MaintainNode{other_, Maintenance::Draining, 1h});
       return;
     case 2:
-      doing_ += ", and the workloads are changed";
+      description_ += ", and the workloads are changed";
       for (WorkloadSpec& spec : specs_) {
         spec.command.emplace_back("changed");
         spec.update.emplace().deadline = 40s;
@@ -157,7 +159,7 @@ void Healing::disturb() {
       }
       return;
     default:
-      doing_ += ", and its programs crash once";
+      description_ += ", and its programs crash once";
       for (const auto processes = world_.processes_on(sick_);
            const auto& [pid, process] : processes)
         world_.kill_process(sick_, pid);
@@ -180,15 +182,16 @@ void Healing::run() {
   const bool is_empty = rng_.chance(60);
   if (is_empty) world_.write(world_.coordinator(), MaintainNode{sick_, Maintenance::Cordoned});
   for (const WorkloadSpec& spec : specs_) world_.write(world_.coordinator(), PutWorkload{spec});
-  if (!await_whole("the workloads start", 30s)) return;
+  if (!await_converged("the workloads start", 30s)) return;
   if (is_empty) world_.write(world_.coordinator(), MaintainNode{sick_, Maintenance::None});
   world_.run_for(2s + rng_.below(Duration(10s)));
-  sicken();
+  make_node_sick();
   world_.run_for(rng_.below(Duration(2s)));
   disturb();
   if (!watch(5s + rng_.below(kServedWithin))) return;
   cure();
-  if (await_whole("all is whole when the node is well again", 6min)) world_.check_acknowledged();
+  if (await_converged("all workloads recover when the node is healthy again", 6min))
+    world_.check_acknowledged();
 }
 
 }  // namespace muster::sim

@@ -1,7 +1,8 @@
-// The mode `healing`: one node is sick in a way that nothing names, and work arrives there.
+// The mode `healing`: one node has a fault that no node condition describes, and instances are
+// placed on it.
 //
-// All settings are the defaults. The seed's number selects the sickness: the answers to one kind of
-// effect come late or never, or programs crash or stay unready on that node alone.
+// All settings are the defaults. The seed's number selects the fault: either the answers to one
+// kind of effect come late or never, or programs crash or stay unready on that node only.
 #pragma once
 
 #include <map>
@@ -16,17 +17,18 @@ class Healing {
  public:
   static constexpr Duration kServedWithin = std::chrono::seconds(60);
 
-  // Pre: the world has three masters and four workers or more, and no agent runs yet.
+  // Pre: the world has three masters and at least four workers, and no agent runs yet.
   Healing(World& world, std::uint64_t seed);
-  void run();  // ends early after a violation
-  [[nodiscard]] const std::string& doing() const { return doing_; }
+  void run();  // stops early after a violation
+  [[nodiscard]] const std::string& description() const { return description_; }
 
  private:
   [[nodiscard]] bool is_served(const ClusterState& state, const WorkloadSpec& spec) const;
-  [[nodiscard]] bool stays_and_pages(const ClusterState& state, const WorkloadSpec& spec) const;
-  [[nodiscard]] bool await_whole(const char* rule, Duration limit);
-  [[nodiscard]] bool watch(Duration time);  // and until all are served; false: a rule was broken
-  void sicken();
+  [[nodiscard]] bool is_stuck_with_alert(const ClusterState& state, const WorkloadSpec& spec) const;
+  [[nodiscard]] bool await_converged(const char* rule, Duration limit);
+  // Runs for `time`, and then until all workloads are served. Returns false after a violation.
+  [[nodiscard]] bool watch(Duration time);
+  void make_node_sick();
   void disturb();
   void cure();
 
@@ -35,11 +37,11 @@ class Healing {
   Rng rng_;
   std::vector<WorkloadSpec> specs_;
   NodeName sick_;
-  NodeName other_;  // a worker whose work is moved
+  NodeName other_;  // a worker whose instances are moved
   bool crashes_ = false;
   bool stays_unready_ = false;
-  std::map<std::string, Instant> served_at_;  // last
-  std::string doing_;
+  std::map<std::string, Instant> served_at_;  // when each workload was last served
+  std::string description_;
 };
 
 }  // namespace muster::sim

@@ -1,5 +1,5 @@
-// The figures that the healing rule promises, with default settings: production Nodes in virtual
-// time.
+// Tests the times and instance counts that the healing rule promises with default settings. Runs
+// production Nodes in virtual time.
 #include <algorithm>
 #include <memory>
 #include <set>
@@ -32,7 +32,7 @@ struct Heals : testing::Test {
     return spec;
   }
 
-  // Its workers are n4 to n7. Of equals, n5 is chosen after n4.
+  // The workers are n4 to n7. Among equal nodes, n5 is chosen after n4.
   void form(const std::vector<WorkloadSpec>& specs, Duration start_takes = 1s) {
     unready.clear();
     crashing.clear();
@@ -63,11 +63,11 @@ struct Heals : testing::Test {
     return world->node(world->coordinator()).master()->state();
   }
   [[nodiscard]] std::size_t serving(const std::string& name) const {
-    return std::ranges::count_if(placements_of(state(), name), [&](const Placement* copy) {
-      return copy->status.phase == Phase::Ready && !copy->lost &&
-             std::ranges::any_of(world->processes_on(copy->node), [&](const auto& one) {
-               return one.second.instance == copy->instance &&
-                      world->answers(copy->node, one.second);
+    return std::ranges::count_if(placements_of(state(), name), [&](const Placement* placement) {
+      return placement->status.phase == Phase::Ready && !placement->lost &&
+             std::ranges::any_of(world->processes_on(placement->node), [&](const auto& one) {
+               return one.second.instance == placement->instance &&
+                      world->answers(placement->node, one.second);
              });
     });
   }
@@ -77,14 +77,14 @@ struct Heals : testing::Test {
   [[nodiscard]] InstanceId extra() const { return state().next_instance - placed_before; }
   [[nodiscard]] std::vector<NodeName> nodes_of(const std::string& name = "web") const {
     std::vector<NodeName> nodes;
-    for (const Placement* copy : placements_of(state(), name)) {
-      if (!copy->lost) nodes.push_back(copy->node);
+    for (const Placement* placement : placements_of(state(), name)) {
+      if (!placement->lost) nodes.push_back(placement->node);
     }
     return nodes;
   }
   [[nodiscard]] std::set<InstanceId> running() const {
     std::set<InstanceId> all;
-    for (const auto& [id, copy] : state().placements) all.insert(id);
+    for (const auto& [id, placement] : state().placements) all.insert(id);
     return all;
   }
   void crash_all() {
@@ -109,7 +109,7 @@ TEST_F(Heals, ACrashAfterAGoodRunCostsLittleMoreThanTheStart) {
   EXPECT_EQ(extra(), 0U);
 }
 
-TEST_F(Heals, AReplacementThatFailsForItsNodeGetsASecondOne) {
+TEST_F(Heals, AReplacementThatFailsBecauseOfItsNodeGetsASecondInstance) {
   for (const bool exclusive : {false, true}) {
     for (std::set<NodeName>* sick : {&crashing, &unready}) {
       form({on_n4(service("web"), exclusive)});
@@ -123,7 +123,7 @@ TEST_F(Heals, AReplacementThatFailsForItsNodeGetsASecondOne) {
   }
 }
 
-TEST_F(Heals, ADrainWhoseSuccessorsAllCrashGoesBackAndComesToRest) {
+TEST_F(Heals, ADrainedInstanceReturnsAndStaysIfAllItsSuccessorsCrash) {
   form({on_n4(service("web"), true)});
   crashing = {"n5", "n6", "n7"};
   world->write(world->coordinator(), MaintainNode{"n4", Maintenance::Draining, 1h});
@@ -146,12 +146,12 @@ TEST_F(Heals, ARevisionIsBlamedOnlyAfterItHasFailedOnTwoNodes) {
     world->write(world->coordinator(), PutWorkload{spec});
     world->run_for(90s);
     EXPECT_EQ(state_of(state().workloads.at("web").roll),
-              is_bad ? RollState::Reverted : RollState::Done);
+              is_bad ? RolloutState::Reverted : RolloutState::Done);
     EXPECT_EQ(extra(), 2U);
   }
 }
 
-TEST_F(Heals, AProgramThatNeedsThreeMinutesIsNotHurried) {
+TEST_F(Heals, AProgramThatNeedsThreeMinutesToStartGetsNoSecondInstance) {
   for (const bool exclusive : {false, true}) {
     form({on_n4(service("web"), exclusive)}, 3min);
     EXPECT_EQ(state().next_instance, 2U);
@@ -161,7 +161,7 @@ TEST_F(Heals, AProgramThatNeedsThreeMinutesIsNotHurried) {
   }
 }
 
-TEST_F(Heals, TheClientsOfADatabaseThatIsAwayAreLeftWhereTheyAre) {
+TEST_F(Heals, TheClientsOfAnUnavailableDatabaseAreNotMoved) {
   std::vector<WorkloadSpec> many;
   for (int i = 0; i < 100; ++i) many.push_back(service("web" + std::to_string(i)));
   for (const auto& specs : {std::vector{service("web", 100)}, many}) {
@@ -179,7 +179,7 @@ TEST_F(Heals, TheClientsOfADatabaseThatIsAwayAreLeftWhereTheyAre) {
   }
 }
 
-TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsLeftWhereItIs) {
+TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsNotMoved) {
   WorkloadSpec unprobed = service("web", 6);
   unprobed.readiness = {};
   for (const WorkloadSpec& spec : {unprobed, service("web", 6)}) {
@@ -193,7 +193,7 @@ TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsLeftWhereItIs) {
   }
 }
 
-TEST_F(Heals, AnOutageOfOtherWorkloadsDoesNotHoldAFailoverBack) {
+TEST_F(Heals, AnOutageOfOtherWorkloadsDoesNotDelayAFailover) {
   form({on_n4(service("web")), service("a"), service("b"), service("c"), service("d")});
   world->is_unready_on = [](const NodeName&, const std::string& name) { return name != "web"; };
   world->run_for(75s);
@@ -238,7 +238,7 @@ TEST_F(Heals, ASickNodeLosesAllItsWorkAndIsThenChosenLast) {
   EXPECT_TRUE(is_served_within(2s, "next"));
 }
 
-TEST_F(Heals, WhatKeepsDataOrHasTheRuleSwitchedOffStays) {
+TEST_F(Heals, AWorkloadWithLocalDataOrWithHealingDisabledIsNotMoved) {
   WorkloadSpec with_data = on_n4(service("db"));
   with_data.host_volumes = {"data"};
   WorkloadSpec off = on_n4(service("web"));
@@ -259,7 +259,8 @@ TEST_F(Heals, AnIndexStaysWithItsDataThroughRebootsAndARestart) {
   form({spec});
   const auto indexes = [&] {
     std::map<NodeName, std::uint32_t> found;
-    for (const Placement* copy : placements_of(state(), "web")) found[copy->node] = *copy->index;
+    for (const Placement* placement : placements_of(state(), "web"))
+      found[placement->node] = *placement->index;
     return found;
   };
   const auto before = indexes();
@@ -277,7 +278,7 @@ TEST_F(Heals, AnIndexStaysWithItsDataThroughRebootsAndARestart) {
   EXPECT_EQ(indexes(), before);
 }
 
-TEST_F(Heals, AProcessThatIsNotSeenToEndGivesUpItsLease) {
+TEST_F(Heals, AProcessWhoseExitIsNotReportedGivesUpItsLease) {
   form({on_n4(service("web"), true)});
   const std::vector<Answers> all = awaited_answers();
   world->withhold("n4", *std::ranges::find(all, "SignalProcess", &Answers::effect), std::nullopt);

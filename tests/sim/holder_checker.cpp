@@ -33,31 +33,32 @@ bool HolderChecker::is_another_chosen() const {
       });
 }
 
-void HolderChecker::complain(const std::string& what) {
+void HolderChecker::report_violation(const std::string& what) {
   world_.report({world_.now(),
                  "a member that was healthy and active throughout is not demoted",
                  "instance " + std::to_string(holder_->process.instance) + " of " + spec_.name +
                      " on " + holder_->node + " " + what,
                  {holder_->node, world_.coordinator()}});
-  excuse();
+  allow_demotion();
 }
 
-void HolderChecker::look() {
+void HolderChecker::observe() {
   if (!holder_) return;
   const auto& processes = world_.processes_on(holder_->node);
   const auto found = processes.find(holder_->process.pid);
-  if (found == processes.end()) return complain("has ended");
+  if (found == processes.end()) return report_violation("has ended");
   const Process& process = found->second;
   if (!spec_.exclusive && !spec_.group) {
     const std::vector<NodeName> holders = world_.holders_of(spec_.floating_address->ip);
     if (holders == std::vector{holder_->node}) return;
-    // Replicas that are cut off lose their address to whoever gets no answer to an ARP probe.
+    // Replicas that are cut off lose their address to any node whose ARP probe gets no answer.
     const bool has = std::ranges::count(holders, holder_->node) != 0;
-    return !has && is_another_chosen() ? complain("has lost its address") : excuse();
+    return !has && is_another_chosen() ? report_violation("has lost its address")
+                                       : allow_demotion();
   }
-  if (is_another_chosen()) return complain("is replaced");
-  if (spec_.group && !process.promoted) return complain("is demoted");
-  if (process.paused_since != kNever || process.killed) excuse();  // its lease has expired
+  if (is_another_chosen()) return report_violation("is replaced");
+  if (spec_.group && !process.promoted) return report_violation("is demoted");
+  if (process.paused_since != kNever || process.killed) allow_demotion();  // its lease has expired
 }
 
 }  // namespace muster::sim

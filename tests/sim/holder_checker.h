@@ -1,6 +1,6 @@
 // Checks that a member that was healthy and active throughout is not demoted.
 //
-// It watches one process, until something happens that justifies its demotion.
+// The checker watches one process until something happens that justifies its demotion.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,8 @@ struct Holder {
   NodeName node;
   Process process;
 };
-// The process that runs exclusively, is promoted, or has the floating IP. Nothing: none does.
+// Returns the process that runs exclusively, is promoted, or has the floating IP. Returns nothing
+// if there is none.
 [[nodiscard]] std::optional<Holder> holder_of(const World& world, const WorkloadSpec& spec);
 
 class HolderChecker {
@@ -23,13 +24,14 @@ class HolderChecker {
   explicit HolderChecker(World& world) : world_(world) {}
 
   void watch(const WorkloadSpec& spec, Holder holder);
-  // An operator has moved the member, its node has failed, or it alone is cut off.
-  void excuse() { holder_.reset(); }
-  void look();  // every few milliseconds
+  // Stops watching, because an operator has moved the member, its node has failed, or only this
+  // member is cut off.
+  void allow_demotion() { holder_.reset(); }
+  void observe();  // call every few milliseconds
 
  private:
   [[nodiscard]] bool is_another_chosen() const;
-  void complain(const std::string& what);
+  void report_violation(const std::string& what);
 
   World& world_;
   WorkloadSpec spec_;

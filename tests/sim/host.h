@@ -128,11 +128,11 @@ struct Host {
 
   std::map<InstanceId, std::map<std::string, std::string>> files;  // in its memory
   std::map<InstanceId, std::uint64_t> files_seen;                  // likewise
-  Supplies supplies;                                               // likewise
+  ConfigItems config_items;                                        // likewise
   std::vector<StoredCheck> checks;                                 // on its disk
-  configuration::KeepTrial trial;                                  // on its disk
+  configuration::SaveProbation probation;                          // on its disk
   std::uint64_t configs_used = 0;
-  std::uint64_t drain_round = 0;  // of the last CheckDrains
+  std::uint64_t drain_round = 0;  // of the last InspectDrains
   std::map<std::int64_t, Process> processes;
   std::map<InstanceId, agent::Guard> guards;          // of its second fencer
   std::map<InstanceId, std::uint64_t> fencer_rounds;  // only the newest timer of each counts

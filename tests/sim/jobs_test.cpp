@@ -9,7 +9,7 @@
 namespace muster::sim {
 namespace {
 
-TEST(Jobs, NoneIsBegunAndNoneIsWaitedForOnceItIsEnough) {
+TEST(Jobs, NoJobIsStartedOrAwaitedOnceTheStopConditionHolds) {
   for (const std::size_t at_once : {1U, 2U, 4U}) {
     std::set<std::uint64_t> ended;
     run_jobs(
@@ -25,7 +25,7 @@ TEST(Jobs, NoneIsBegunAndNoneIsWaitedForOnceItIsEnough) {
   }
 }
 
-TEST(Jobs, EachRunsOnceWithoutAnEnd) {
+TEST(Jobs, EachJobRunsOnceWithoutAStopCondition) {
   std::multiset<std::uint64_t> ended;
   run_jobs(
       5, 9, 2, [](std::uint64_t) { return std::string("x"); },

@@ -1,6 +1,5 @@
-// The ladder of a copy that fails wherever it runs, while agents and coordinators die on each rung.
-#include "base/model/ladder.h"
-
+// Tests the escalation ladder of an instance that fails on every node: it is restarted, moved, and
+// finally given up. Agents and coordinators are killed on each rung of that ladder.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -8,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/model/restart_escalation.h"
 #include "world.h"
 
 namespace muster::sim {
@@ -39,7 +39,7 @@ struct Ladder : testing::Test {
     ASSERT_TRUE(world->write_result(request)->has_value());
     crash_all();
   }
-  // No process of it lives for long.
+  // Kills every process about 30 ms after its start.
   void crash_all() {
     for (const NodeName& name : world->names()) {
       std::set<std::int64_t> old;
@@ -50,26 +50,27 @@ struct Ladder : testing::Test {
     }
     world->at(world->now() + 10ms, [this] { crash_all(); });
   }
-  // What the masters have agreed on keeps the promises.
-  void look() {
+  // Checks the invariants in the masters' committed state.
+  void check_invariants() {
     const auto state = world->state();
     if (!state) return;
     bool wanted = false;
-    for (const auto& [id, copy] : state->placements) {
-      wanted = wanted || copy.wanted == Wanted::Run;
-      EXPECT_LE(copy.given_up_on.size(), kMoves);
-      if (!seen.emplace(id, copy.given_up_on.size()).second || copy.given_up_on.empty()) continue;
-      const auto before = seen.find(copy.replaces);
-      const bool moved = before != seen.end() && copy.given_up_on.size() > before->second;
-      EXPECT_TRUE(!moved || moves.insert(copy.replaces).second) << "two moves for one death";
+    for (const auto& [id, placement] : state->placements) {
+      wanted = wanted || placement.wanted == Wanted::Run;
+      EXPECT_LE(placement.given_up_on.size(), kMoves);
+      if (!seen.emplace(id, placement.given_up_on.size()).second || placement.given_up_on.empty())
+        continue;
+      const auto before = seen.find(placement.replaces);
+      const bool moved = before != seen.end() && placement.given_up_on.size() > before->second;
+      EXPECT_TRUE(!moved || moves.insert(placement.replaces).second) << "two moves for one death";
     }
-    EXPECT_TRUE(wanted || seen.empty()) << "the copy is lost";
+    EXPECT_TRUE(wanted || seen.empty()) << "the instance is lost";
   }
   [[nodiscard]] bool reached(Rung rung) const {
     for (const NodeName& name : world->names()) {
       if (!world->alive(name)) continue;
-      for (const auto& [id, copy] : world->node(name).supervisor().instances()) {
-        const InstanceStatus& status = copy.status();
+      for (const auto& [id, instance] : world->node(name).supervisor().instances()) {
+        const InstanceStatus& status = instance.status();
         if (rung == Rung::Backoff && status.phase == Phase::Backoff) return true;
         if (rung == Rung::GivenUpThere && status.phase == Phase::Done) return true;
       }
@@ -77,57 +78,60 @@ struct Ladder : testing::Test {
     const auto state = world->state();
     if (!state) return false;
     return std::any_of(state->placements.begin(), state->placements.end(), [&](const auto& one) {
-      const Placement& copy = one.second;
-      if (rung == Rung::GivenUpEverywhere) return given_up(*state, copy) == GivenUp::Everywhere;
-      if (copy.given_up_on.empty()) return false;
-      return rung == Rung::Moved || (rung == Rung::Backoff2 && copy.status.phase == Phase::Backoff);
+      const Placement& placement = one.second;
+      if (rung == Rung::GivenUpEverywhere)
+        return given_up(*state, placement) == GivenUp::Everywhere;
+      if (placement.given_up_on.empty()) return false;
+      return rung == Rung::Moved ||
+             (rung == Rung::Backoff2 && placement.status.phase == Phase::Backoff);
     });
   }
   bool climb_to(Rung rung) {
     return world->run_until(
         [&] {
-          look();
+          check_invariants();
           return reached(rung);
         },
         60s);
   }
-  // The agent that has the copy on this rung, as the masters know it.
+  // Returns the node of the current instance, according to the masters.
   [[nodiscard]] NodeName holder() const {
     const auto state = world->state();
-    for (const auto& [id, copy] : state->placements) {
-      if (copy.wanted == Wanted::Run && !copy.lost) return copy.node;
+    for (const auto& [id, placement] : state->placements) {
+      if (placement.wanted == Wanted::Run && !placement.lost) return placement.node;
     }
     return {};
   }
   void expect_given_up() {
     ASSERT_TRUE(climb_to(Rung::GivenUpEverywhere));
-    for (int slice = 0; slice < 100; ++slice) {  // and nobody begins anew
+    for (int slice = 0; slice < 100; ++slice) {  // nothing may start again afterwards
       world->run_for(100ms);
-      look();
+      check_invariants();
     }
     const auto state = world->state();
     ASSERT_TRUE(state);
-    std::size_t copies = 0;
-    for (const auto& [id, copy] : state->placements) {
-      if (copy.wanted != Wanted::Run) continue;
-      ++copies;
-      EXPECT_EQ(given_up(*state, copy), GivenUp::Everywhere);
-      EXPECT_EQ(copy.given_up_on.size(), kMoves);
-      const std::set<NodeName> nodes(copy.given_up_on.begin(), copy.given_up_on.end());
+    std::size_t wanted_count = 0;
+    for (const auto& [id, placement] : state->placements) {
+      if (placement.wanted != Wanted::Run) continue;
+      ++wanted_count;
+      EXPECT_EQ(given_up(*state, placement), GivenUp::Everywhere);
+      EXPECT_EQ(placement.given_up_on.size(), kMoves);
+      const std::set<NodeName> nodes(placement.given_up_on.begin(), placement.given_up_on.end());
       EXPECT_EQ(nodes.size(), kMoves) << "it went back to where it had failed";
-      EXPECT_FALSE(nodes.contains(copy.node));
+      EXPECT_FALSE(nodes.contains(placement.node));
     }
-    EXPECT_EQ(copies, 1U);
+    EXPECT_EQ(wanted_count, 1U);
     EXPECT_TRUE(world->processes("web").empty());
     EXPECT_EQ(world->violation(), "");
   }
 
   std::unique_ptr<World> world;
-  std::map<InstanceId, std::size_t> seen;  // how often it had been given up when it was placed
-  std::set<InstanceId> moves;              // copies that were moved
+  // How often each instance had been given up when it was placed.
+  std::map<InstanceId, std::size_t> seen;
+  std::set<InstanceId> moves;  // instances that were moved
 };
 
-TEST_F(Ladder, ACopyThatFailsEverywhereIsMovedAsOftenAsItMayAndThenGivenUp) {
+TEST_F(Ladder, AnInstanceThatFailsEverywhereIsMovedUpToItsLimitAndThenGivenUp) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     SCOPED_TRACE(seed);
     moves.clear();
@@ -138,8 +142,8 @@ TEST_F(Ladder, ACopyThatFailsEverywhereIsMovedAsOftenAsItMayAndThenGivenUp) {
   }
 }
 
-// Shorter than it takes to be held failed, and longer.
-TEST_F(Ladder, WhoeverDiesOnWhateverRungItIsMovedOnceForADeathAndNeverLost) {
+// The agent is down for less time than failure detection needs, and for more.
+TEST_F(Ladder, KillingAnAgentOnAnyRungNeitherRepeatsAMoveNorLosesTheInstance) {
   std::uint64_t seed = 100;
   for (const Rung rung : kRungs) {
     for (const bool coordinator : {false, true}) {
@@ -162,7 +166,7 @@ TEST_F(Ladder, WhoeverDiesOnWhateverRungItIsMovedOnceForADeathAndNeverLost) {
   }
 }
 
-TEST_F(Ladder, ARestartByHandBeginsAtItsFoot) {
+TEST_F(Ladder, AManualRestartStartsAtTheFirstRung) {
   form(7);
   ASSERT_TRUE(climb_to(Rung::GivenUpEverywhere));
   world->write("n2", RestartWorkload{"web"});
@@ -172,8 +176,8 @@ TEST_F(Ladder, ARestartByHandBeginsAtItsFoot) {
   EXPECT_EQ(moves.size(), kMoves);
 }
 
-// Starting takes 300 ms, and so does each hook.
-TEST(Hooks, AnAgentThatDiesAtAnyMomentOfAStartLeavesACopyThatGetsReadyOnce) {
+// A start takes 300 ms, and so does each hook.
+TEST(Hooks, KillingTheAgentAtAnyMomentOfAStartLeavesOneReadyProcess) {
   for (Duration moment{0}; moment < 1s; moment += 50ms) {
     SCOPED_TRACE(std::to_string(moment / 1ms) + " ms");
     WorldOptions options;
@@ -181,7 +185,7 @@ TEST(Hooks, AnAgentThatDiesAtAnyMomentOfAStartLeavesACopyThatGetsReadyOnce) {
     options.exec = 300ms;
     World world(options, 9);
     world.start_all();
-    const auto copy = [&]() -> const Placement* {
+    const auto placement = [&]() -> const Placement* {
       const auto state = world.state();
       return state && !state->placements.empty() ? &state->placements.begin()->second : nullptr;
     };
@@ -195,14 +199,14 @@ TEST(Hooks, AnAgentThatDiesAtAnyMomentOfAStartLeavesACopyThatGetsReadyOnce) {
     web.pre_stop = {"drain"};
     web.readiness.emplace().period = 100ms;
     world.write("n1", PutWorkload{web});
-    ASSERT_TRUE(world.run_until([&] { return copy() != nullptr; }, 5s));
-    const NodeName node = copy()->node;
+    ASSERT_TRUE(world.run_until([&] { return placement() != nullptr; }, 5s));
+    const NodeName node = placement()->node;
     world.run_for(moment);
     world.kill_agent(node);
     world.run_for(200ms);
     world.start(node);
     EXPECT_TRUE(world.run_until(
-        [&] { return copy() != nullptr && copy()->status.phase == Phase::Ready; }, 15s));
+        [&] { return placement() != nullptr && placement()->status.phase == Phase::Ready; }, 15s));
     EXPECT_EQ(world.processes("web").size(), 1U);
     world.write("n2", StopWorkload{"web"});
     EXPECT_TRUE(world.run_until([&] { return world.processes("web").empty(); }, 5s));

@@ -43,7 +43,7 @@ struct LockSessions : testing::Test {
   std::unique_ptr<World> world;
 };
 
-TEST_F(LockSessions, ANewCoordinatorCountsTheTtlAgainWhateverItsWallClockSays) {
+TEST_F(LockSessions, ANewCoordinatorRestartsTheTtlRegardlessOfItsWallClock) {
   form(1, {.ttl = 10s});
   world->run_for(15s);
   const NodeName before = world->coordinator();
@@ -66,7 +66,7 @@ TEST_F(LockSessions, ACoordinatorThatIsCutOffAcknowledgesNoRenewal) {
   EXPECT_EQ(world->violation(), "");
 }
 
-TEST_F(LockSessions, TheFailureOfItsNodeEndsOneThatWatchesIt) {
+TEST_F(LockSessions, ASessionThatWatchesItsNodeEndsWhenTheNodeFails) {
   form(3, {.node_checks = {"serfHealth"}});
   EXPECT_FALSE(ends_within(30s));
   world->power_off("n4");

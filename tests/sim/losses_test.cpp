@@ -1,4 +1,5 @@
-// Where does work go when many nodes are lost at once, and found one after the other?
+// Tests where instances are placed when many nodes fail at once and are detected one after the
+// other.
 #include <algorithm>
 #include <optional>
 #include <set>
@@ -13,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(ManyLost, NoCopyIsPlacedOnOneThatIsNotFoundYet) {
+TEST(ManyLost, NoInstanceIsPlacedOnAFailedNodeThatIsNotDetectedYet) {
   constexpr std::size_t kNodes = 40;
   constexpr std::size_t kLost = 12;
   WorldOptions options;
@@ -22,8 +23,8 @@ TEST(ManyLost, NoCopyIsPlacedOnOneThatIsNotFoundYet) {
   world.start_all();
   const auto ready = [&] {
     std::size_t count = 0;
-    for (const auto& [id, copy] : world.state()->placements)
-      count += world.alive(copy.node) && copy.status.phase == Phase::Ready ? 1U : 0U;
+    for (const auto& [id, placement] : world.state()->placements)
+      count += world.alive(placement.node) && placement.status.phase == Phase::Ready ? 1U : 0U;
     return count;
   };
   ASSERT_TRUE(
@@ -33,10 +34,10 @@ TEST(ManyLost, NoCopyIsPlacedOnOneThatIsNotFoundYet) {
   spec.command = {"service"};
   spec.replicas = kNodes;
   world.write(world.coordinator(), PutWorkload{spec});
-  world.run_for(20s);  // the unrest of the start is over
+  world.run_for(20s);  // the gossip backoff from the start is over
   ASSERT_EQ(ready(), kNodes);
   const InstanceId before = world.state()->next_instance;
-  // Of equal nodes these would be chosen first, by their names.
+  // Among equal nodes, these would be chosen first because of their names.
   for (std::size_t i = 10; i < 10 + kLost; ++i) world.power_off("n" + std::to_string(i));
   ASSERT_TRUE(world.run_until([&] { return ready() == kNodes; }, 15s));
   EXPECT_EQ(world.state()->next_instance - before, kLost);
@@ -93,7 +94,7 @@ struct Busy : testing::Test {
     world->run_for(20s);
     ASSERT_EQ(world->state()->placements.size(), spec.replicas);
   }
-  // Seconds until the coordinator has placed the first replacement.
+  // Returns the seconds until the coordinator has placed the first replacement.
   double time_to_place() {
     const Instant began = world->now();
     const InstanceId before = world->state()->next_instance;
@@ -127,7 +128,7 @@ TEST_F(Busy, AnAgentThatStallsForASecondKeepsItsWork) {
   EXPECT_EQ(failures(), 0U);
 }
 
-// Witnesses change nothing in gossip, so only their own verdicts can be additional false ones.
+// Witnesses do not affect gossip, so only their own verdicts can add false failures.
 struct NoNodeDies : Busy, testing::WithParamInterface<std::uint64_t> {
   void expect_no_verdict_of_witnesses(Duration time) {
     for (const Instant end = world->now() + time; world->now() < end;) {
@@ -173,7 +174,7 @@ TEST_P(NoNodeDies, WhileAllStartAtOnceOnBusyMachines) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, NoNodeDies, testing::Values(1, 2));
 
-TEST_F(Busy, ARackIsOneVerdictAndEachInstanceIsPlacedOnce) {
+TEST_F(Busy, ALostRackFailsInOneDecisionAndEachInstanceIsPlacedOnce) {
   constexpr std::size_t kRack = 12;
   ASSERT_NO_FATAL_FAILURE(deploy(1));
   const InstanceId before = world->state()->next_instance;

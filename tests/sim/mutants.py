@@ -12,17 +12,18 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SERVICES = (
     ("no drain", "agent/core/instance/instance_reactions.cpp", "&& now < drained_at_", "&& false"),
-    ("a drain that forgets the pause of news", "discovery/herald.cpp", "now + kServiceNewsEvery",
-     "now + 4 * kServiceNewsEvery"),
-    ("gossip is not heeded", "discovery/directory.cpp", "if (news.in_silence && !alone)", "if (!alone)"),
-    ("who hears nobody believes itself", "discovery/directory.cpp", "if (news.in_silence && !alone)", "if (false)"),
+    ("a drain that forgets the pause of news", "discovery/service_publisher.cpp", "now + kServiceUpdateInterval",
+     "now + 4 * kServiceUpdateInterval"),
+    ("gossip is not heeded", "discovery/directory.cpp", "if (update.in_silence && !alone)", "if (!alone)"),
+    ("who hears nobody believes itself", "discovery/directory.cpp", "if (update.in_silence && !alone)", "if (false)"),
     ("who is back stays out", "discovery/directory.cpp", "if (!state) list_.down.erase(node);", ""),
-    ("every list is taken for the first", "discovery/herald.cpp", "digest == first_digest_", "digest != 0"),
-    ("endpoints never go", "discovery/news.cpp", "service->endpoints.erase(id);", "(void)service;"),
+    ("every list is taken for the first", "discovery/service_publisher.cpp", "digest == first_digest_", "digest != 0"),
+    ("endpoints never go", "discovery/updates.cpp", "service->endpoints.erase(id);", "(void)service;"),
 )
 CONFIG = (
-    ("the 30 s are skipped", "configuration/trial.cpp", "now + kTrial", "now"),
-    ("a crash is forgotten", "configuration/trial.cpp", 'give_up("crashed", "crashed with it")', "tell(Verdict::Good)"),
+    ("the 30 s are skipped", "configuration/config_probation.cpp", "now + kProbationPeriod", "now"),
+    ("a crash is forgotten", "configuration/config_probation.cpp", 'give_up("crashed", "crashed with it")',
+     "record_verdict(Verdict::Good)"),
     ("all get what the canary does", "agent/core/coordinator/agent_updates.cpp",
      " && configuration::is_due(rollout, agent.node)", ""),
     ("what a process has seen is forgotten", "agent/core/instance/instance.cpp", "  ++saves_;",
@@ -30,7 +31,7 @@ CONFIG = (
     ("nobody gets a turn", "failover/rollout/file_turns.cpp", "busy == nullptr && next != nullptr", "false"),
 )
 ROLLOUTS = (
-    ("no minReady", "failover/rollout/judge.cpp", "draft_.now() < due && !done(*copy)", "false"),
+    ("no minReady", "failover/rollout/judge.cpp", "draft_.now() < due && !done(*placement)", "false"),
     ("reverts of reverts", "failover/state/commands_revisions.cpp", "if (roll.like != 0)", "if (false)"),
     ("runs without their time", "failover/state/commands_jobs.cpp", "job.last = c.until;", ""),
     ("no deadline", "failover/rollout/judge.cpp", "if (draft_.now() < due) return false;", "return false;"),
@@ -39,7 +40,7 @@ ROLLOUTS = (
 )
 EVERYTHING = (
     ("an instance stays on a node that cannot start it", "failover/placement/relocation.cpp",
-     "      move_unstartable(*copy);", ""),
+     "      move_unstartable(*placement);", ""),
     ("a removed job holds a repair back", "failover/placement/holds.cpp", "if (has_run && (!known",
      "if (false && (!known"),
     ("a canary stands for a lost instance", "failover/rollout/surge_planner.cpp",

@@ -1,4 +1,4 @@
-// The pairs of an operator's command and a situation that the simulator has to reach.
+// Lists the pairs of an operator command and a situation that the simulator must cover.
 #pragma once
 
 #include <set>
@@ -21,7 +21,7 @@ enum class Operation {
   RemoveMaster,
   Recover,
   Restore,
-  // From here on, a command is aimed at a node.
+  // The following commands target a node.
   Switch,
   Cordon,
   Drain,
@@ -37,9 +37,9 @@ enum class Situation {
   Failsafe,    // the members reach each other, but no master
   NoQuorum,    // two of three masters are off
   Paused,      // the holder's lease has expired
-  Extended,    // the holder's agent restarts
+  Extended,    // the lease is extended, because the holder's agent restarts
   Switchover,  // a standby is chosen, and is not active yet
-  Healing,     // a cut has just ended
+  Healing,     // a network partition has just ended
 };
 
 enum class Target { Cluster, Holder, Standby, Bystander };
@@ -52,7 +52,7 @@ struct OperationPair {
 
 [[nodiscard]] std::string to_text(const OperationPair& pair);  // "apply while paused"
 [[nodiscard]] const std::vector<OperationPair>& all_pairs();
-// The texts of all pairs that are not among `reached`.
+// Returns the texts of all pairs that are not in `reached`.
 [[nodiscard]] std::vector<std::string> missed_pairs(const std::set<std::string>& reached);
 
 }  // namespace muster::sim

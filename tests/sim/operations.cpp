@@ -11,13 +11,13 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr int kEpisodes = 2;
-constexpr Duration kWholeWithin = 90s;
+constexpr Duration kOperationsSettleWithin = 90s;
 
-bool begins_again(Operation operation) {
+bool refounds_cluster(Operation operation) {
   return operation == Operation::Recover || operation == Operation::Restore;
 }
 
-// The operator asks for a change of the holder.
+// True if the command asks for a change of the holder.
 bool moves_holder(const OperationPair& pair) {
   switch (pair.operation) {
     case Operation::Apply:
@@ -43,7 +43,7 @@ Operations::Operations(World& world, std::uint64_t seed)
     : world_(world),
       rng_(seed),
       pair_(all_pairs()[seed % all_pairs().size()]),
-      spec_(draw_spec()),
+      spec_(random_spec()),
       operator_(world, spec_, rng_.next()),
       checker_(world) {
   const bool forgets_soon = rng_.chance(30);
@@ -55,7 +55,7 @@ Operations::Operations(World& world, std::uint64_t seed)
   lossy_ = rng_.chance(15);
 }
 
-WorkloadSpec Operations::draw_spec() {
+WorkloadSpec Operations::random_spec() {
   WorkloadSpec spec;
   spec.name = "db";
   spec.command = {rng_.chance(20) ? "stubborn" : "service"};
@@ -78,7 +78,7 @@ WorkloadSpec Operations::draw_spec() {
 
 void Operations::run() {
   world_.start_all();
-  look();
+  tick();
   if (!settle()) return;
   for (int episode = 0; episode < kEpisodes && operator_.has_all_masters(); ++episode) {
     if (episode != 0) pair_ = all_pairs()[rng_.below(all_pairs().size())];
@@ -86,20 +86,22 @@ void Operations::run() {
   }
 }
 
-void Operations::look() {
-  checker_.look();
-  world_.at(world_.now() + 5ms, [this] { look(); });
+void Operations::tick() {
+  checker_.observe();
+  world_.at(world_.now() + 5ms, [this] { tick(); });
 }
 
-bool Operations::is_well() const { return world_.violations().empty() && world_.halts().empty(); }
+bool Operations::has_no_violation() const {
+  return world_.violations().empty() && world_.halts().empty();
+}
 
 bool Operations::settle() {
-  const Instant end = world_.now() + kWholeWithin;
+  const Instant end = world_.now() + kOperationsSettleWithin;
   std::string wrong;
-  for (int whole = 0; whole < 3; whole = wrong.empty() ? whole + 1 : 0) {
+  for (int converged = 0; converged < 3; converged = wrong.empty() ? converged + 1 : 0) {
     operator_.clean_up();
     world_.run_for(500ms);
-    if (!is_well()) return false;
+    if (!has_no_violation()) return false;
     wrong = world_.disagreement();
     if (wrong.empty() && !holder_of(world_, spec_)) wrong = "no instance serves";
     if (wrong.empty() || world_.now() < end) continue;
@@ -111,8 +113,8 @@ bool Operations::settle() {
 
 bool Operations::play_episode() {
   operator_.save_snapshot();
-  const bool has_history = begins_again(pair_.operation) && rng_.chance(70);
-  if (has_history && !make_history()) return false;
+  const bool has_history = refounds_cluster(pair_.operation) && rng_.chance(70);
+  if (has_history && !change_after_snapshot()) return false;
   if (!find_roles()) return true;
   const LinkQuality calm = world_.network().quality();
   if (lossy_) {
@@ -123,23 +125,24 @@ bool Operations::play_episode() {
   } else if (is_holder_wanted()) {
     checker_.watch(spec_, *holder_);
   }
-  // The snapshot does not have the exclusive instance that runs now.
-  if (has_history && spec_.exclusive && pair_.operation == Operation::Restore) checker_.excuse();
-  if (bring_about()) {
-    reached_.push_back(doing());
+  // The snapshot does not contain the exclusive instance that runs now.
+  if (has_history && spec_.exclusive && pair_.operation == Operation::Restore)
+    checker_.allow_demotion();
+  if (create_situation()) {
+    reached_.push_back(description());
     give_command();
   }
   if (rng_.chance(20)) add_fault();
   world_.run_for(rng_.below(8s));
   heal();
   world_.network().set_quality(calm);
-  const bool whole = is_well() && settle();
-  checker_.excuse();
-  return whole;
+  const bool converged = has_no_violation() && settle();
+  checker_.allow_demotion();
+  return converged;
 }
 
-// Something that the snapshot does not know.
-bool Operations::make_history() {
+// Makes a change that the snapshot does not contain.
+bool Operations::change_after_snapshot() {
   if (!find_roles()) return true;
   operator_.write(spec_.exclusive ? CommandBody(RestartWorkload{spec_.name})
                                   : CommandBody(SwitchOver{spec_.name, standby_}));
@@ -160,7 +163,7 @@ bool Operations::find_roles() {
   return !standby_.empty() || !needs_standby(pair_);
 }
 
-// An earlier command may have told it to end, and it takes its time.
+// An earlier command may have stopped the holder, which takes a while to exit.
 bool Operations::is_holder_wanted() const {
   const auto state = world_.state();
   const auto record = state->placements.find(holder_->process.instance);
@@ -173,27 +176,27 @@ bool Operations::is_holder_acting() const {
   return now && now->node == holder_->node;
 }
 
-bool Operations::bring_about() {
+bool Operations::create_situation() {
   const Duration lease = lease_of(spec_);
   const NodeName& holder = holder_->node;
   switch (pair_.situation) {
     case Situation::Failsafe:
     case Situation::Healing:
       world_.partition(members_);
-      if (spec_.exclusive) checker_.excuse();
+      if (spec_.exclusive) checker_.allow_demotion();
       world_.run_for(lease + rng_.below(5s));
       if (pair_.situation == Situation::Failsafe) return is_holder_acting();
       world_.heal();
       world_.run_for(rng_.below(1500ms));
       return true;
     case Situation::NoQuorum:
-      if (spec_.exclusive) checker_.excuse();
+      if (spec_.exclusive) checker_.allow_demotion();
       world_.power_off("n2");
       world_.power_off(rng_.chance(50) ? "n1" : "n3");
       world_.run_for(lease + rng_.below(2s));
       return world_.coordinator().empty();
     case Situation::Paused:
-      checker_.excuse();
+      checker_.allow_demotion();
       for (const NodeName& node : rng_.chance(50) ? world_.names() : std::vector{holder})
         world_.partition({node});
       world_.run_for(lease * 3 / 4 + rng_.below(lease / 2));
@@ -207,7 +210,7 @@ bool Operations::bring_about() {
       });
       return !world_.alive(holder) && is_holder_acting();
     case Situation::Switchover:
-      checker_.excuse();
+      checker_.allow_demotion();
       operator_.write(SwitchOver{spec_.name, standby_});
       return world_.run_until([&] { return !is_holder_acting(); }, 1s) && !holder_of(world_, spec_);
   }
@@ -222,18 +225,18 @@ void Operations::give_command() {
     const auto is_member = [&](const NodeName& name) { return members_.contains(name); };
     node = *std::ranges::find_if_not(world_.names().rbegin(), world_.names().rend(), is_member);
   }
-  // A bystander may have got a replacement, which a switchover can choose.
+  // A bystander may have received a replacement instance, which a switchover can choose.
   const bool has_standby =
       pair_.operation == Operation::Switch && !world_.processes_on(node).empty();
-  if (moves_holder(pair_) || has_standby) checker_.excuse();
+  if (moves_holder(pair_) || has_standby) checker_.allow_demotion();
   operator_.carry_out(pair_.operation, node);
 }
 
-// A member loses its power, or the standby's link is silent for a moment.
+// Powers off a member, or cuts it off for a moment.
 void Operations::add_fault() {
   world_.run_for(rng_.below(2s));
   const NodeName victim = standby_.empty() || rng_.chance(50) ? holder_->node : standby_;
-  if (victim == holder_->node) checker_.excuse();
+  if (victim == holder_->node) checker_.allow_demotion();
   if (rng_.chance(50)) return world_.power_off(victim);
   world_.partition({victim});
   world_.run_for(rng_.below(3s));
@@ -245,12 +248,12 @@ void Operations::heal() {
   const bool cut = pair_.situation == Situation::Failsafe || pair_.situation == Situation::Paused;
   world_.heal();
   if (cut && rng_.chance(40)) {
-    checker_.excuse();
+    checker_.allow_demotion();
     for (const char* master : {"n1", "n2", "n3"}) {
       world_.cut(master, holder_->node);
       world_.cut(holder_->node, master);
     }
-    world_.run_for(rng_.below(begins_again(pair_.operation) ? 20s : 8s));
+    world_.run_for(rng_.below(refounds_cluster(pair_.operation) ? 20s : 8s));
     world_.heal();
   }
   world_.run_for(rng_.below(3s));

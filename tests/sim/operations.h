@@ -1,8 +1,8 @@
-// The mode `operations`: operators' commands meet a leased workload in a critical situation.
+// The mode `operations`: runs operator commands against a leased workload in a critical situation.
 //
-// A run has two episodes. Each brings a situation about, gives one command in it, ends the
-// situation and waits until the cluster is whole. The seed's number selects the first pair, so
-// consecutive seeds go through all of them.
+// A run has two episodes. Each creates a situation, runs one command in it, ends the situation and
+// waits until the cluster has converged. The seed's number selects the first pair, so consecutive
+// seeds cover all pairs.
 #pragma once
 
 #include <optional>
@@ -19,23 +19,23 @@ namespace muster::sim {
 
 class Operations {
  public:
-  // Pre: the world has three masters and three workers or more, and no agent runs yet.
+  // Pre: the world has three masters and at least three workers, and no agent runs yet.
   Operations(World& world, std::uint64_t seed);
-  void run();  // ends early after a violation
+  void run();  // stops early after a violation
 
-  // The pairs whose command was given while the world showed the situation.
+  // The pairs whose command was run while the situation really existed.
   [[nodiscard]] const std::vector<std::string>& reached() const { return reached_; }
-  [[nodiscard]] std::string doing() const { return to_text(pair_); }
+  [[nodiscard]] std::string description() const { return to_text(pair_); }
 
  private:
-  [[nodiscard]] WorkloadSpec draw_spec();
-  void look();
-  [[nodiscard]] bool is_well() const;
+  [[nodiscard]] WorkloadSpec random_spec();
+  void tick();
+  [[nodiscard]] bool has_no_violation() const;
   [[nodiscard]] bool settle();
-  [[nodiscard]] bool play_episode();  // false: a rule was broken
-  [[nodiscard]] bool make_history();
+  [[nodiscard]] bool play_episode();  // false after a violation
+  [[nodiscard]] bool change_after_snapshot();
   [[nodiscard]] bool find_roles();
-  [[nodiscard]] bool bring_about();  // false: the situation did not arise
+  [[nodiscard]] bool create_situation();  // false if the situation did not arise
   [[nodiscard]] bool is_holder_wanted() const;
   [[nodiscard]] bool is_holder_acting() const;
   void give_command();
@@ -49,7 +49,7 @@ class Operations {
   OperatorCommands operator_;
   HolderChecker checker_;
   bool lossy_ = false;
-  std::optional<Holder> holder_;  // at the start of the episode, as are the next two
+  std::optional<Holder> holder_;  // This and the next two are set at the start of an episode.
   std::set<NodeName> members_;
   NodeName standby_;
   std::vector<std::string> reached_;

@@ -31,7 +31,7 @@ void OperatorCommands::carry_out(Operation operation, const NodeName& node) {
       write(StopWorkload{name});
       world_.run_for(rng_.below(2s));
       return write(PutWorkload{spec_});
-    case Operation::Rollback: return write(SteerRollout{name, RollOrder::Revert, 1});
+    case Operation::Rollback: return write(SteerRollout{name, RolloutOrder::Revert, 1});
     case Operation::Unmanage: return write(ManageWorkload{name, false});
     case Operation::Acknowledge: return write(Acknowledge{name, ""});
     case Operation::ReleaseBrake: return write(ReleaseBrake{});
@@ -43,8 +43,8 @@ void OperatorCommands::carry_out(Operation operation, const NodeName& node) {
       removed_master_ = world_.coordinator() == "n3" ? "n2" : "n3";
       world_.change_masters(entry(), rpc::MasterChange::Remove, removed_master_);
       return;
-    case Operation::Recover: return begin_again(false);
-    case Operation::Restore: return begin_again(true);
+    case Operation::Recover: return refound_cluster(false);
+    case Operation::Restore: return refound_cluster(true);
     case Operation::Switch: return write(SwitchOver{name, node});
     case Operation::Cordon: return write(MaintainNode{node, Maintenance::Cordoned});
     case Operation::Drain: return write(MaintainNode{node, Maintenance::Draining, 3s});
@@ -61,7 +61,7 @@ void OperatorCommands::carry_out(Operation operation, const NodeName& node) {
   }
 }
 
-// As the manual says, a node on which an instance may be active is switched off first.
+// As the manual instructs, a node on which an instance may be active is powered off first.
 void OperatorCommands::forget(const NodeName& node) {
   const bool may_act = std::ranges::any_of(world_.processes_on(node), [&](const auto& one) {
     return one.second.promoted || !spec_.group;
@@ -76,11 +76,11 @@ void OperatorCommands::forget(const NodeName& node) {
   if (world_.run_until(has_failed, 2s) || may_act) write(ForgetNode{node});
 }
 
-void OperatorCommands::begin_again(bool from_snapshot) {
+void OperatorCommands::refound_cluster(bool from_snapshot) {
   for (const char* master : {"n1", "n2", "n3"}) world_.power_off(master);
   retired_ = {"n2", "n3"};
   world_.run_for(rng_.below(4s));
-  world_.begin_again("n1", from_snapshot ? *snapshot_ : world_.state_on_disk("n1"));
+  world_.refound_cluster("n1", from_snapshot ? *snapshot_ : world_.state_on_disk("n1"));
 }
 
 void OperatorCommands::clean_up() {
@@ -104,7 +104,7 @@ void OperatorCommands::clean_up() {
   const auto record = state->workloads.find(spec_.name);
   if (record == state->workloads.end()) return write(PutWorkload{spec_});
   if (record->second.unmanaged) write(ManageWorkload{spec_.name, true});
-  if (record->second.roll.pause != Pause::No) write(SteerRollout{spec_.name, RollOrder::Resume});
+  if (record->second.roll.pause != Pause::No) write(SteerRollout{spec_.name, RolloutOrder::Resume});
 }
 
 }  // namespace muster::sim

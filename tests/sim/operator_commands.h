@@ -1,5 +1,5 @@
-// The operator of the mode `operations`: gives one command, and later undoes what would keep the
-// cluster from becoming whole again.
+// The operator in the mode `operations`. It runs one command, and later undoes whatever would keep
+// the cluster from converging.
 #pragma once
 
 #include <optional>
@@ -15,18 +15,18 @@ class OperatorCommands {
   OperatorCommands(World& world, WorkloadSpec spec, std::uint64_t seed)
       : world_(world), spec_(std::move(spec)), rng_(seed) {}
 
-  void write(CommandBody body);  // through the coordinator, or else through any agent
+  void write(CommandBody body);  // through the coordinator, or any agent if there is none
   void save_snapshot();          // Pre: there is a coordinator
-  // `node`: empty for Target::Cluster. Virtual time may pass.
+  // `node` is empty for Target::Cluster. Virtual time may pass during the call.
   void carry_out(Operation operation, const NodeName& node);
-  // Starts the agents that are not retired, and takes orders back. It can be repeated.
+  // Starts the agents that are not retired, and undoes earlier commands. Safe to call repeatedly.
   void clean_up();
   [[nodiscard]] bool has_all_masters() const { return retired_.empty(); }
 
  private:
   [[nodiscard]] NodeName entry();
   void forget(const NodeName& node);
-  void begin_again(bool from_snapshot);
+  void refound_cluster(bool from_snapshot);
 
   World& world_;
   WorkloadSpec spec_;

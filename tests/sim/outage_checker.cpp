@@ -20,7 +20,8 @@ bool is_near(WallTime one, WallTime other) {
   return std::chrono::abs(one - other) <= OutageChecker::kTolerance;
 }
 
-// Neither side can tell a moment of service from none, so such outages count as one.
+// Merges outages that are only a moment apart, because neither side can reliably detect such a
+// short period of service.
 std::vector<Outage> joined(const std::vector<Outage>& outages) {
   std::vector<Outage> all;
   for (const Outage& one : outages) {
@@ -45,7 +46,7 @@ bool OutageChecker::is_served(const WorkloadSpec& spec) const {
   });
 }
 
-void OutageChecker::look() {
+void OutageChecker::observe() {
   const NodeName leader = world_.coordinator();
   const ClusterState* state = leader.empty() ? nullptr : &world_.node(leader).master()->state();
   if (state != nullptr) {
@@ -64,15 +65,15 @@ void OutageChecker::look() {
   for (const NodeName& node : world_.names()) {
     if (world_.alive(node)) last_alive_[node] = world_.now();
   }
-  if (state != nullptr && state->index > index_) look_at_alerts(*state);
+  if (state != nullptr && state->index > index_) check_alerts(*state);
 }
 
-// An alert may fire a moment after the trouble has ended.
+// An alert may fire a moment after the problem has ended.
 bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firing) const {
   const std::string_view name = text_in(firing.alert.labels, "alertname");
   if (name == "NodeFailed") {
     const NodeName node(text_in(firing.alert.labels, "node"));
-    const bool is_replaced = state.brake && firing.alert.told.empty();  // by BrakeEngaged
+    const bool is_replaced = state.brake && firing.alert.notifications.empty();  // by BrakeEngaged
     return is_replaced || !state.nodes.contains(node) || last_alive_.at(node) >= firing.since;
   }
   if (name != "WorkloadDown" && name != "WorkloadFailing" && name != "NoActiveCopy") return true;
@@ -83,7 +84,7 @@ bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firin
   return served != kNever && served >= firing.since - kTolerance;
 }
 
-void OutageChecker::look_at_alerts(const ClusterState& state) {
+void OutageChecker::check_alerts(const ClusterState& state) {
   index_ = state.index;
   std::erase_if(firing_, [&](const auto& entry) {
     const auto record = state.alerts.find(entry.first);
@@ -101,7 +102,8 @@ void OutageChecker::look_at_alerts(const ClusterState& state) {
   });
   for (const auto& [id, record] : state.alerts) {
     if (record.over) continue;
-    firing_.try_emplace(id, Firing{record, world_.now()}).first->second.alert.told = record.told;
+    firing_.try_emplace(id, Firing{record, world_.now()}).first->second.alert.notifications =
+        record.notifications;
   }
 }
 

@@ -1,4 +1,4 @@
-// Outages of every kind, one after the other and two at once, under the rules of OutageChecker.
+// Causes outages of every kind, one at a time and two at once, and checks them with OutageChecker.
 #include <array>
 #include <cstdlib>
 #include <functional>
@@ -34,12 +34,12 @@ class OutageRun {
     EXPECT_TRUE(world_.run_until(
         [&] { return world_.state() && world_.state()->nodes.size() == kNodes; }, 15s));
     for (const char* name : kNames) world_.write(world_.coordinator(), PutWorkload{spec_of(name)});
-    look();
+    tick();
     world_.run_for(20s);
     EXPECT_EQ(world_.state()->workloads.size(), kNames.size());
   }
 
-  // What went wrong; empty: nothing.
+  // Describes the violation, or returns an empty string.
   std::string run() {
     for (int round = 0; round < 4 && world_.violation().empty(); ++round) {
       const std::function<void()> repair = break_something();
@@ -51,7 +51,7 @@ class OutageRun {
       world_.run_for(90s);
       if (world_.state()) checker_.compare_records();
     }
-    return world_.violation().empty() ? "" : world_.violation() + "; after" + story_;
+    return world_.violation().empty() ? "" : world_.violation() + "; after" + history_;
   }
   [[nodiscard]] const OutageChecker& checker() const { return checker_; }
 
@@ -83,9 +83,9 @@ class OutageRun {
     return spec;
   }
 
-  void look() {
-    world_.at(world_.now() + 50ms, [this] { look(); });
-    checker_.look();
+  void tick() {
+    world_.at(world_.now() + 50ms, [this] { tick(); });
+    checker_.observe();
   }
 
   void kill_all(const std::string& workload) {
@@ -98,7 +98,7 @@ class OutageRun {
 
   std::function<void()> lose(const NodeName& node) {
     if (!world_.alive(node)) return [] {};
-    story_ += " " + node + " is off,";
+    history_ += " " + node + " is off,";
     world_.power_off(node);
     return [this, node] {
       if (!world_.alive(node)) world_.start(node);
@@ -111,7 +111,7 @@ class OutageRun {
   }
   std::function<void()> lose_a_worker() { return lose(world_.names()[3 + rng_.below(kNodes - 3)]); }
 
-  // Returns its repair.
+  // Returns a function that repairs the fault.
   std::function<void()> break_something() {
     const std::string name = kNames.at(rng_.below(kNames.size()));
     const NodeName leader = world_.coordinator();
@@ -119,20 +119,20 @@ class OutageRun {
       case 0: return lose_a_worker();
       case 1: return lose(leader);
       case 2:
-        story_ += " no quorum,";
+        history_ += " no quorum,";
         for (const char* master : {"n1", "n2"}) world_.partition({master});
         return [this] { world_.heal(); };
       case 3:
-        story_ += " " + name + " is not ready,";
+        history_ += " " + name + " is not ready,";
         unready_.insert(name);
         return [this] { unready_.clear(); };
       case 4:
-        story_ += " " + name + " crashes,";
+        history_ += " " + name + " crashes,";
         crashing_.insert(name);
         kill_all(name);
         return [this] { crashing_.clear(); };
       case 5:
-        story_ += " " + name + " is killed,";
+        history_ += " " + name + " is killed,";
         kill_all(name);
         return [] {};
       case 6:
@@ -144,7 +144,7 @@ class OutageRun {
         lose_a_worker();
         return [this] { start_all(); };
       default:
-        story_ += " " + name + " is changed,";
+        history_ += " " + name + " is changed,";
         world_.write(leader, PutWorkload{spec_of(name)});
         return [] {};
     }
@@ -156,10 +156,10 @@ class OutageRun {
   std::set<std::string> unready_;
   std::set<std::string> crashing_;
   std::uint64_t revisions_ = 0;
-  std::string story_;
+  std::string history_;
 };
 
-TEST(Outages, AreOnRecordAndKeepTheirAlerts) {
+TEST(Outages, AreRecordedAndKeepTheirAlertsFiring) {
   const char* asked = std::getenv("MUSTER_OUTAGE_SEEDS");
   const std::uint64_t seeds = asked != nullptr ? std::stoull(asked) : 12;
   std::size_t outages = 0;
@@ -176,8 +176,8 @@ TEST(Outages, AreOnRecordAndKeepTheirAlerts) {
   EXPECT_GT(resolved, 2 * seeds);
 }
 
-// In each, a node dies while there is no quorum.
-TEST(Outages, AreDatedByWhatAgentsRemember) {
+// In each of these seeds, a node dies while there is no quorum.
+TEST(Outages, AreDatedFromTheObservationsOfAgents) {
   for (const std::uint64_t seed : {24U, 29U, 53U, 60U})
     EXPECT_EQ(OutageRun(seed).run(), "") << "seed " << seed;
 }

@@ -35,14 +35,15 @@ std::vector<HostId> voters(const Quorum& quorum, HostId leader) {
   return all;
 }
 
-bool change(Quorum& quorum, raft::ChangeKind kind, HostId whom) {
+bool change(Quorum& quorum, raft::ChangeKind kind, HostId host) {
   const std::optional<HostId> leader = quorum.leader();
   const std::size_t before = quorum.counts().changes;
-  if (leader) quorum.change(*leader, kind, whom);
+  if (leader) quorum.change(*leader, kind, host);
   return within(quorum, seconds(1), [&] { return quorum.counts().changes > before; });
 }
 
-// A master without a vote that has everything; nothing: there is none and nobody to add.
+// Returns a non-voting master that has the whole log. Returns nothing if there is none and none can
+// be added.
 std::optional<HostId> some_spare(Quorum& quorum) {
   const std::map<HostId, bool> masters = quorum.masters(*quorum.leader());
   std::optional<HostId> found;
@@ -55,7 +56,7 @@ std::optional<HostId> some_spare(Quorum& quorum) {
   return agreed ? found : std::nullopt;
 }
 
-// Nobody but this master had a vote by that disk.
+// True if this master was the only voter, according to its disk.
 bool led_alone(const raft::Stored& disk) {
   if (disk.has_no_log()) return false;
   std::vector<raft::Server> voters = failover::newest_configuration(disk);
@@ -91,7 +92,7 @@ std::string hand_over(Quorum& quorum, Rng& rng) {
   return {};
 }
 
-std::string promote_unheard(Quorum& quorum, Rng& rng) {
+std::string promote_unnotified(Quorum& quorum, Rng& rng) {
   if (!is_led(quorum)) return "nobody leads";
   const std::optional<HostId> spare = some_spare(quorum);
   if (!spare || !is_led(quorum)) return {};
@@ -99,14 +100,14 @@ std::string promote_unheard(Quorum& quorum, Rng& rng) {
   std::vector<HostId> others = voters(quorum, old);
   std::erase(others, old);
   if (others.empty()) return {};      // the two would need each other
-  quorum.run_for(milliseconds(200));  // that it has everything is known
+  quorum.run_for(milliseconds(200));  // lets the leader learn that the spare has the whole log
   quorum.network().cut(old, *spare);
   const bool promoted = quorum.leader() == old && change(quorum, raft::ChangeKind::Promote, *spare);
-  quorum.run_for(milliseconds(100));  // the others have it
+  quorum.run_for(milliseconds(100));  // lets the others receive the change
   if (promoted) {
     quorum.crash(old);
     if (rng.chance(50)) quorum.alarm(old);
-    // As many are left as can elect somebody, the new one among them.
+    // Leaves just enough voters for an election, including the new one.
     const std::size_t majority = (others.size() + 2) / 2 + 1;
     for (std::size_t left = others.size() + 1; left > majority; --left) {
       quorum.crash(others[left - 2]);
@@ -128,7 +129,7 @@ std::string succeed(Quorum& quorum) {
   quorum.start(old);
   if (!is_led(quorum)) return "nobody leads after " + name_of(old);
   quorum.run_for(seconds(1));
-  if (!is_led(quorum)) return "whoever led after " + name_of(old) + " was deposed";
+  if (!is_led(quorum)) return "the leader after " + name_of(old) + " was deposed";
   const HostId next = *quorum.leader();
   const raft::Term term = quorum.engine(next)->term();
   quorum.run_for(seconds(4));
@@ -136,21 +137,22 @@ std::string succeed(Quorum& quorum) {
   return "leader " + name_of(next) + " was deposed, though nothing was wrong with it";
 }
 
-std::string remove_unheard(Quorum& quorum, Rng& rng) {
+std::string remove_unnotified(Quorum& quorum, Rng& rng) {
   if (!is_led(quorum)) return "nobody leads";
   const HostId old = *quorum.leader();
   std::vector<HostId> others = voters(quorum, old);
   std::erase(others, old);
-  if (others.size() < 2) return {};  // nobody could be elected after the leader
+  if (others.size() < 2) return {};  // no master could be elected after the leader
   const HostId removed = others[static_cast<std::size_t>(rng.below(others.size()))];
   quorum.network().cut(old, removed);
-  (void)change(quorum, raft::ChangeKind::Remove, removed);  // else it is only cut off for a while
+  // If the change fails, the master is only cut off for a while.
+  (void)change(quorum, raft::ChangeKind::Remove, removed);
   quorum.network().heal(quorum.now());
-  return succeed(quorum);  // at once: it still takes that one for its leader
+  return succeed(quorum);  // immediately, while the removed master still follows the old leader
 }
 
 std::string set_back(Quorum& quorum, const OldDisk& old) {
-  quorum.run_for(seconds(1));  // for each to hear how far the others are
+  quorum.run_for(seconds(1));  // lets each master learn the progress of the others
   if (!is_led(quorum) || !quorum.alive(old.host)) return "nobody leads, or not all run";
   const raft::Stored& disk = quorum.disk(old.host);
   const std::vector<HostId> all = voters(quorum, *quorum.leader());
@@ -158,7 +160,8 @@ std::string set_back(Quorum& quorum, const OldDisk& old) {
   if (!votes || all.size() < 3 || old.disk.self != disk.self || end_of(old.disk) >= end_of(disk)) {
     return {};
   }
-  if (led_alone(old.disk)) return {};  // it asks nobody and leads: who could tell it in time?
+  // A sole voter leads without contacting any master, so it cannot find out in time.
+  if (led_alone(old.disk)) return {};
   quorum.set_back(old.host, old.disk);
   if (!within(quorum, seconds(2), [&] { return !quorum.alive(old.host); })) {
     return name_of(old.host) + " does not find out that its disk was set back";

@@ -144,10 +144,10 @@ class QuorumRun {
     ask(Fault::Transfer, "who is asked to lead does", [&] { return hand_over(*quorum_, rng_); });
     ask(Fault::Kill, "a leader is succeeded, and stays", [&] { return succeed(*quorum_); });
     ask(Fault::Change, "who was removed and does not know it deposes nobody",
-        [&] { return remove_unheard(*quorum_, rng_); });
+        [&] { return remove_unnotified(*quorum_, rng_); });
     // Last of the three: it takes back in who was removed.
     ask(Fault::Change, "who has just got a vote gives it",
-        [&] { return promote_unheard(*quorum_, rng_); });
+        [&] { return promote_unnotified(*quorum_, rng_); });
     if (!old_disk_) return;
     ask(Fault::SetBack, "a disk that was set back is not believed",
         [&] { return set_back(*quorum_, *old_disk_); });

@@ -92,7 +92,7 @@ TEST(Quorum, AMasterThatHasNotHeardOfItsVoteElectsTheNextLeader) {
     for (HostId id = 0; id < quorum.size(); ++id) quorum.start(id);
     elect(quorum);
     Rng rng(masters);
-    EXPECT_EQ(promote_unheard(quorum, rng), "") << masters;
+    EXPECT_EQ(promote_unnotified(quorum, rng), "") << masters;
     EXPECT_EQ(quorum.counts().changes, 2U);
     EXPECT_GE(quorum.counts().elections, 2U);
     EXPECT_GE(quorum.counts().crashes, 1U);
@@ -108,7 +108,7 @@ TEST(Quorum, AMasterThatHasNotHeardOfItsRemovalDeposesNobody) {
     for (HostId id = 0; id < quorum.size(); ++id) quorum.start(id);
     elect(quorum);
     Rng rng(masters);
-    EXPECT_EQ(remove_unheard(quorum, rng), "") << masters;
+    EXPECT_EQ(remove_unnotified(quorum, rng), "") << masters;
     EXPECT_EQ(quorum.counts().changes, 1U);
     EXPECT_GE(quorum.counts().elections, 2U);
     EXPECT_TRUE(quorum.violations().empty());

@@ -1,4 +1,5 @@
-// Instances that other nodes cannot reach, with default settings: production Nodes in virtual time.
+// Tests instances that other nodes cannot reach, with default settings. Runs production Nodes in
+// virtual time.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -22,7 +23,7 @@ struct Reach : testing::Test {
     return options;
   }
 
-  // It starts on n4; the workers are n4 to n8.
+  // The first instance starts on n4. The workers are n4 to n8.
   void place(std::uint32_t replicas, bool exclusive = false) {
     for (const NodeName& name : world.names()) {
       NodeInfo& info = world.configure(name).info;
@@ -93,7 +94,7 @@ TEST_F(Reach, ABlockedInstanceIsReplacedOnAnotherNode) {
   EXPECT_FALSE(fires());
 }
 
-TEST_F(Reach, AnExclusiveInstanceLeavesANodeThatLosesAQuarter) {
+TEST_F(Reach, AnExclusiveInstanceLeavesANodeThatLosesAQuarterOfItsProbes) {
   place(1, true);
   loss_percent["n4"] = 25;
   EXPECT_TRUE(world.run_until([&] { return !ready().empty() && !ready().contains("n4"); }, 90s));
@@ -117,7 +118,7 @@ TEST_F(Reach, ASingleInstanceThatWouldBeBlockedEverywhereStays) {
   EXPECT_TRUE(fires());
 }
 
-TEST_F(Reach, AChangeInPlaceKeepsWhatWasReached) {
+TEST_F(Reach, AnInPlaceUpdateRemembersThatAnInstanceWasReachable) {
   place(3);
   WorkloadSpec spec = world.state()->workloads.at("web").spec;
   spec.labels["team"] = "pay";
@@ -127,14 +128,14 @@ TEST_F(Reach, AChangeInPlaceKeepsWhatWasReached) {
   EXPECT_TRUE(world.run_until([&] { return !ready().contains("n4"); }, 20s));
 }
 
-TEST_F(Reach, WhatWasNeverReachedIsLeftAlone) {
+TEST_F(Reach, AnInstanceThatWasNeverReachableIsLeftAlone) {
   block_all();
   place(1);
   EXPECT_TRUE(stays_ready(5min));
   EXPECT_FALSE(fires());
 }
 
-TEST_F(Reach, NeitherOneBlindObserverNorALittleLossWritesAnything) {
+TEST_F(Reach, NeitherOneFaultyObserverNorSlightLossChangesTheState) {
   place(3);
   world.run_for(1min);
   const std::uint64_t index = world.state()->index;

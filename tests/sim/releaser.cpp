@@ -7,10 +7,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kReleaserLooks = 20ms;
+constexpr Duration kReleaserTick = 20ms;
 constexpr std::size_t kReleaserMasters = 3;
 
-WorkloadSpec drawn_spec(Rng& rng) {
+WorkloadSpec random_rollout_spec(Rng& rng) {
   const auto below = [&](std::uint64_t most) {
     return static_cast<std::uint32_t>(rng.below(most));
   };
@@ -19,7 +19,7 @@ WorkloadSpec drawn_spec(Rng& rng) {
   spec.on_every_node = rng.chance(20);
   spec.port = rng.chance(25) ? 80 : 0;
   spec.replicas = 1 + below(spec.port != 0 ? 3 : 8);
-  spec.restart.initial = rng.chance(70) ? 200ms : 5s;  // then the deadline comes first
+  spec.restart.initial = rng.chance(70) ? 200ms : 5s;  // with 5 s, the deadline comes first
   spec.restart.cap = 5s;
   UpdateSpec& update = spec.update.emplace();
   update.canary = rng.chance(70) ? 1 : below(4);
@@ -45,7 +45,7 @@ WorkloadSpec minutely_job() {
 Releaser::Releaser(World& world, std::uint64_t seed)
     : world_(world),
       rng_(seed),
-      spec_(drawn_spec(rng_)),
+      spec_(random_rollout_spec(rng_)),
       checker_(world),
       loses_nodes_(rng_.chance(30)),
       sets_clocks_(rng_.chance(30)),
@@ -61,7 +61,7 @@ Releaser::Releaser(World& world, std::uint64_t seed)
       return {{100ms + rng_.below(Duration(1s)), true}};
     return std::nullopt;
   };
-  look();
+  tick();
 }
 
 void Releaser::calm() {
@@ -74,7 +74,7 @@ void Releaser::calm() {
 }
 
 bool Releaser::once_in(std::uint64_t seconds) {
-  return rng_.below(seconds * (1s / kReleaserLooks)) == 0;
+  return rng_.below(seconds * (1s / kReleaserTick)) == 0;
 }
 
 const NodeName& Releaser::any_worker() {
@@ -87,10 +87,10 @@ void Releaser::write(CommandBody body) {
   if (world_.alive(node)) world_.write(node, std::move(body));
 }
 
-void Releaser::apply(const std::string& nature) {
+void Releaser::apply(const std::string& behaviour) {
   applied_at_ = world_.now();
-  spec_.command = {nature, std::to_string(++count_)};
-  spec_.resources.cpu_millis = nature == "fits nowhere" ? 1'000'000 : 0;
+  spec_.command = {behaviour, std::to_string(++count_)};
+  spec_.resources.cpu_millis = behaviour == "fits nowhere" ? 1'000'000 : 0;
   write(PutWorkload{spec_});
 }
 
@@ -105,7 +105,7 @@ void Releaser::kill_coordinator() {
   });
 }
 
-// That of the coordinator, or all; or back again.
+// Changes the coordinator's clock or all clocks, or changes them back.
 void Releaser::set_clocks() {
   const bool back = !clocks_set_.empty();
   if (!back) clocks_set_ = rng_.chance(50) ? world_.names() : std::vector{world_.coordinator()};
@@ -116,15 +116,16 @@ void Releaser::set_clocks() {
 }
 
 void Releaser::disturb(const WorkloadRecord& record) {
-  const Roll& roll = record.roll;
+  const WorkloadRollout& roll = record.roll;
   if (once_in(!roll.open() ? 2 : roll.pause != Pause::No ? 4 : 30)) {
-    const std::array<std::string, 8> natures{
+    const std::array<std::string, 8> behaviours{
         "fits nowhere", "good",    "good",    "good",
         "crashes",      "crashes", "refused", "refused on " + any_worker()};
-    apply(natures.at(rng_.below(natures.size())));
+    apply(behaviours.at(rng_.below(behaviours.size())));
   }
   if (roll.open() && once_in(roll.pause == Pause::Asked ? 2 : 40))
-    write(SteerRollout{"web", roll.pause == Pause::Asked ? RollOrder::Resume : RollOrder::Pause});
+    write(SteerRollout{"web",
+                       roll.pause == Pause::Asked ? RolloutOrder::Resume : RolloutOrder::Pause});
   if (poisoned_ ? once_in(20) : roll.stage == Stage::All && once_in(30)) poisoned_ = !poisoned_;
   if (sets_clocks_ && once_in(20)) set_clocks();
   if (const NodeName& node = any_worker(); loses_nodes_ && once_in(15) && world_.alive(node)) {
@@ -136,20 +137,20 @@ void Releaser::disturb(const WorkloadRecord& record) {
   }
 }
 
-void Releaser::look() {
-  world_.at(world_.now() + kReleaserLooks, [this] { look(); });
+void Releaser::tick() {
+  world_.at(world_.now() + kReleaserTick, [this] { tick(); });
   const NodeName leader = world_.coordinator();
   if (leader.empty()) return;
   const ClusterState state = world_.node(leader).master()->state();
-  checker_.look(state, leader);
+  checker_.observe(state, leader);
   if (state.nodes.size() < world_.names().size()) return;
   if (!state.jobs.contains("job") && once_in(1)) write(PutWorkload{minutely_job()});
   const auto found = state.workloads.find("web");
   const bool first = found == state.workloads.end();
   if (first || !on_) {
-    const bool well = !first && found->second.spec.command.front() == "good" &&
-                      found->second.roll.pause == Pause::No;
-    if (!well && world_.now() - applied_at_ > 1s) apply("good");
+    const bool is_good = !first && found->second.spec.command.front() == "good" &&
+                         found->second.roll.pause == Pause::No;
+    if (!is_good && world_.now() - applied_at_ > 1s) apply("good");
     return;
   }
   const WorkloadRecord& record = found->second;

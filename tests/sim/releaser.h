@@ -1,7 +1,8 @@
-// Who applies revisions, good and bad, and a job, while coordinators die and clocks are set?
+// The mode `rollouts`: applies good and bad revisions and a job, while coordinators die and clocks
+// are changed.
 //
-// A workload's command says what its processes do: "good", "crashes" before it is healthy,
-// "fits nowhere", "refused", or "refused on NODE"; and then something to tell it apart.
+// A workload's command selects how its processes behave: "good", "crashes" before it is healthy,
+// "fits nowhere", "refused", or "refused on NODE". A second word makes each revision unique.
 #pragma once
 
 #include <cstdint>
@@ -14,14 +15,14 @@ namespace muster::sim {
 
 class Releaser {
  public:
-  Releaser(World& world, std::uint64_t seed);  // before the agents start
-  void calm();                                 // nothing new from now on, but a good revision
+  Releaser(World& world, std::uint64_t seed);  // Pre: no agent runs yet
+  void calm();  // stops making changes, except to apply a good revision
 
  private:
-  void look();
+  void tick();
   void disturb(const WorkloadRecord& record);
   void write(CommandBody body);
-  void apply(const std::string& nature);
+  void apply(const std::string& behaviour);
   void kill_coordinator();
   void set_clocks();
   [[nodiscard]] const NodeName& any_worker();
@@ -34,9 +35,10 @@ class Releaser {
   bool on_ = true;
   bool loses_nodes_;
   bool sets_clocks_;
-  std::chrono::hours clocks_by_;  // one way only: 4 hours back would be a correction
+  // One direction per run: a jump of 4 hours back would count as a correction.
+  std::chrono::hours clocks_by_;
   std::vector<NodeName> clocks_set_;
-  bool poisoned_ = false;  // whatever starts, crashes
+  bool poisoned_ = false;  // every process that starts crashes
   std::uint64_t count_ = 0;
   std::tuple<std::uint64_t, Stage, InstanceId> seen_{};
   Instant applied_at_{};

@@ -18,18 +18,19 @@ std::uint32_t surge_of(const WorkloadSpec& spec) {
   return spec.on_every_node ? 0 : spec.update->max_surge.rounded_up(spec.replicas);
 }
 
-std::string of_wanted(std::size_t copies, std::size_t wanted, const WorkloadRecord& record,
+std::string of_wanted(std::size_t count, std::size_t wanted, const WorkloadRecord& record,
                       const ClusterState& state) {
   const WorkloadSpec& spec = record.spec;
-  std::string text = std::to_string(copies) + " of " + std::to_string(wanted) + " at revision " +
+  std::string text = std::to_string(count) + " of " + std::to_string(wanted) + " at revision " +
                      std::to_string(record.revision) + " (" + spec.command.front() +
                      (spec.on_every_node ? ", on every node" : "") +
                      (spec.port != 0 ? ", with a port" : "") + ", surge " +
                      std::to_string(surge_of(spec)) + ", unavailable " +
                      to_text(spec.update->max_unavailable.value_or(Portion{})) + ")";
   text += "\n  the stable revision is " + std::to_string(record.roll.stable);
-  for (const auto& [id, copy] : state.placements) {
-    text += "\n  " + failover::how_it_is(copy) + ", of revision " + std::to_string(copy.revision);
+  for (const auto& [id, placement] : state.placements) {
+    text += "\n  " + failover::instance_status_text(placement) + ", of revision " +
+            std::to_string(placement.revision);
   }
   for (const EventRecord& event : state.events) {
     if (event.sequence + 30 >= state.next_event)
@@ -50,8 +51,8 @@ void RolloutChecker::loses_power(const NodeName& node) {
   for (const auto& [pid, process] : world_.processes_on(node)) unproven_.insert(process.instance);
 }
 
-void RolloutChecker::look(const ClusterState& state, const NodeName& coordinator) {
-  if (state.index < index_) return;  // one that was deposed and does not know it
+void RolloutChecker::observe(const ClusterState& state, const NodeName& coordinator) {
+  if (state.index < index_) return;  // a deposed coordinator that does not know it yet
   index_ = state.index;
   if (const auto web = state.workloads.find("web"); web != state.workloads.end()) {
     if (std::exchange(revision_, web->second.revision) != web->second.revision)
@@ -63,33 +64,35 @@ void RolloutChecker::look(const ClusterState& state, const NodeName& coordinator
   if (state.jobs.contains("job")) check_runs(state, coordinator);
 }
 
-// By a revert. Times tell nothing after the clocks were set back.
-bool RolloutChecker::is_adopted(const WorkloadRecord& record, const Placement& copy) const {
-  return record.roll.like != 0 && copy.revision == record.revision &&
-         (copy.placed_at <= record.applied_at || copy.instance < first_of_revision_);
+// True if a rollback adopted the instance. The ID is compared too, because times are meaningless
+// after the clocks were set back.
+bool RolloutChecker::is_adopted(const WorkloadRecord& record, const Placement& placement) const {
+  return record.roll.rollback_to != 0 && placement.revision == record.revision &&
+         (placement.placed_at <= record.applied_at || placement.instance < first_of_revision_);
 }
 
-const Process* RolloutChecker::process_of(const Placement& copy) const {
-  for (const auto& [pid, process] : world_.processes_on(copy.node)) {
-    if (process.instance == copy.instance) return &process;
+const Process* RolloutChecker::process_of(const Placement& placement) const {
+  for (const auto& [pid, process] : world_.processes_on(placement.node)) {
+    if (process.instance == placement.instance) return &process;
   }
   return nullptr;
 }
 
-bool RolloutChecker::is_healthy(const WorkloadRecord& record, const Placement& copy) const {
-  if (copy.status.phase != Phase::Ready || copy.lost || copy.wanted == Wanted::Stop) return false;
-  const bool fresh = copy.revision == record.revision && !is_adopted(record, copy);
-  const bool half_done = copy.revision != record.revision && copy.revision > record.roll.stable &&
-                         record.roll.stable != 0;
-  if (half_done && copy.proof != Proof::Healthy) return false;
-  if (!fresh || healthy_.contains(copy.instance)) return true;
-  const Process* process = process_of(copy);
-  // The masters may not know yet that it was killed.
+bool RolloutChecker::is_healthy(const WorkloadRecord& record, const Placement& placement) const {
+  if (placement.status.phase != Phase::Ready || placement.lost || placement.wanted == Wanted::Stop)
+    return false;
+  const bool fresh = placement.revision == record.revision && !is_adopted(record, placement);
+  const bool half_done = placement.revision != record.revision &&
+                         placement.revision > record.roll.stable && record.roll.stable != 0;
+  if (half_done && placement.rollout_health != RolloutHealth::Healthy) return false;
+  if (!fresh || healthy_.contains(placement.instance)) return true;
+  const Process* process = process_of(placement);
+  // The masters may not know yet that the process was killed.
   return process == nullptr ||
          world_.now() - process->started >= record.spec.update->min_ready - 50ms;
 }
 
-// Of what the coordinator itself ends.
+// Checks the budget, but only for instances that the coordinator itself stops.
 void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   std::set<InstanceId> healthy;
@@ -106,59 +109,63 @@ void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadReco
   next_event_ = state.next_event;
   std::size_t broken_before = 0;
   std::set<InstanceId> unproven;
-  for (const auto& [id, copy] : state.placements) {
-    if (copy.workload != spec.name) continue;
-    if (is_healthy(record, copy)) healthy.insert(id);
-    if (copy.proof != Proof::None) ever_healthy_.insert(id);
-    if (copy.revision == record.revision && record.roll.open() && copy.proof != Proof::Healthy)
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.workload != spec.name) continue;
+    if (is_healthy(record, placement)) healthy.insert(id);
+    if (placement.rollout_health != RolloutHealth::None) ever_healthy_.insert(id);
+    if (placement.revision == record.revision && record.roll.open() &&
+        placement.rollout_health != RolloutHealth::Healthy)
       unproven.insert(id);
-    if (process_of(copy) == nullptr) unproven.insert(id);
-    const bool adopted = is_adopted(record, copy);
+    if (process_of(placement) == nullptr) unproven.insert(id);
+    const bool adopted = is_adopted(record, placement);
     const bool ends =
-        copy.wanted == Wanted::Stop && !copy.lost && !(adopted && !healthy_.contains(id));
+        placement.wanted == Wanted::Stop && !placement.lost && !(adopted && !healthy_.contains(id));
     if (healthy.contains(id) || ends) continue;
     killed += healthy_.contains(id);
-    broken_before +=
-        !healthy_.contains(id) && (copy.revision != record.revision || adopted || copy.lost ||
-                                   !world_.alive(copy.node) || copy.node == record.roll.refused_on);
+    broken_before += !healthy_.contains(id) &&
+                     (placement.revision != record.revision || adopted || placement.lost ||
+                      !world_.alive(placement.node) || placement.node == record.roll.refused_on);
   }
   const auto ended = std::count_if(healthy_.begin(), healthy_.end(), [&](InstanceId id) {
-    if (unproven_.contains(id)) return false;  // not counted on, or dead already
+    if (unproven_.contains(id)) return false;  // not counted as healthy, or already dead
     return !state.placements.contains(id) || state.placements.at(id).wanted == Wanted::Stop;
   });
   const std::size_t wanted = failover::wanted_copies(state, record);
   std::size_t spared = std::max(spec.update->max_unavailable.value_or(Portion{}).value,
                                 surge_of(spec) == 0 ? 1U : 0U);
-  // A node that refuses the stable revision too is broken, also while it has no copy.
+  // A node that also refuses the stable revision counts as broken, even while it has no instance.
   const std::optional<Revision> stable = failover::stable_of(state, record);
   if (stable && stable->spec.command.front().starts_with("refused on"))
     broken_before = std::max<std::size_t>(broken_before, 1);
-  // Where the old copy ends first, a node that is away or broken holds up no other.
+  // If the old instance must stop first, a node that is down or broken does not block the other
+  // nodes.
   if (spec.port != 0 || spec.on_every_node) spared += broken_before + (spec.on_every_node ? 0 : 1);
   if (ended != 0 && record.roll.open() && healthy.size() + killed + spared < wanted)
-    broken("enough copies are healthy", of_wanted(healthy.size(), wanted, record, state));
+    report_violation("enough instances are healthy",
+                     of_wanted(healthy.size(), wanted, record, state));
   healthy_ = std::move(healthy);
   unproven_ = std::move(unproven);
 }
 
-// Of what it places: a node may come back with more.
+// Checks the limits only when the coordinator places an instance, because a returning node may
+// bring more instances.
 void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecord& record) {
   const InstanceId first = std::exchange(next_instance_, state.next_instance);
-  const std::string& nature = record.spec.command.front();
+  const std::string& behaviour = record.spec.command.front();
   std::size_t all = 0;
   std::size_t bad = 0;
   bool placed = false;
   bool placed_bad = false;
-  for (const auto& [id, copy] : state.placements) {
-    if (copy.workload != record.spec.name || copy.lost) continue;
-    // A second instance stands for one that is not ready, and only one of them stays.
-    const auto replaced = state.placements.find(copy.replaces);
-    const bool ends_beside_it = copy.wanted == Wanted::Stop && replaced != state.placements.end() &&
-                                !replaced->second.lost &&
-                                replaced->second.revision == copy.revision;
-    if (copy.is_second || ends_beside_it) continue;
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.workload != record.spec.name || placement.lost) continue;
+    // A second instance stands in for an instance that is not ready, and only one of the two stays.
+    const auto replaced = state.placements.find(placement.replaces);
+    const bool ends_beside_it = placement.wanted == Wanted::Stop &&
+                                replaced != state.placements.end() && !replaced->second.lost &&
+                                replaced->second.revision == placement.revision;
+    if (placement.is_second || ends_beside_it) continue;
     const bool is_bad =
-        copy.revision == record.revision && (nature == "crashes" || nature == "refused");
+        placement.revision == record.revision && (behaviour == "crashes" || behaviour == "refused");
     ++all;
     bad += is_bad;
     placed = placed || id >= first;
@@ -167,36 +174,36 @@ void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecor
   const std::size_t wanted = failover::wanted_copies(state, record);
   const std::uint32_t canaries = record.spec.update->canary;
   if (state.next_instance > first + 50 && first != 0)
-    broken("copies are not placed in a loop", of_wanted(all, wanted, record, state));
+    report_violation("instances are not placed in a loop", of_wanted(all, wanted, record, state));
   if (placed && record.roll.open() && all > wanted + surge_of(record.spec))
-    broken("the surge is kept", of_wanted(all, wanted, record, state));
+    report_violation("the surge is kept", of_wanted(all, wanted, record, state));
   if (placed_bad && canaries != 0 && record.roll.stable != 0 && bad > canaries)
-    broken("a bad revision has no more copies than canaries",
-           of_wanted(bad, wanted, record, state));
+    report_violation("a bad revision has no more instances than canaries",
+                     of_wanted(bad, wanted, record, state));
 }
 
 void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& record) {
-  const Roll& roll = record.roll;
+  const WorkloadRollout& roll = record.roll;
   const std::tuple progress(state.term, record.revision, roll.stage, roll.pause,
                             ever_healthy_.size() + (roll.refused_on.empty() ? 0 : 1));
   if (std::exchange(progress_, progress) != progress) progress_at_ = world_.now();
-  // The deadline starts again when the coordinator's time is corrected, which takes two masters.
+  // The deadline restarts when the coordinator's time is corrected, which needs two masters.
   const auto is_down = [&](const auto& master) { return !world_.alive(master.first); };
   if (state.coordinator == wrong_clock_ && std::ranges::any_of(state.masters, is_down))
     progress_at_ = world_.now();
   const Duration still = world_.now() - std::max(progress_at_, clocks_set_at_ + kClocksReadWithin);
   const std::string which = "revision " + std::to_string(record.revision);
   if (roll.open() && roll.pause == Pause::No && still > record.spec.update->deadline + 2s)
-    broken("each roll-out ends", which + " stands still");
+    report_violation("each rollout finishes", which + " stands still");
   const bool fires = std::any_of(state.alerts.begin(), state.alerts.end(), [](const auto& one) {
     return !one.second.over && text_in(one.second.labels, "alertname") == "RolloutFailed";
   });
   if (roll.pause == Pause::Failed && still > 2s && !fires)
-    broken("a roll-out that is paused has its alert", which);
+    report_violation("a rollout that has failed has an alert", which);
   if (!state.revisions.contains("web")) return;
   const Revision last = state.revisions.at("web").past.back();
-  if (last.fate == Fate::Reverted && last.comment.starts_with("as revision"))
-    broken("a revert is never reverted", which);
+  if (last.outcome == RevisionOutcome::Reverted && last.comment.starts_with("as revision"))
+    report_violation("a rollback is never rolled back", which);
 }
 
 void RolloutChecker::check_runs(const ClusterState& state, const NodeName& coordinator) {
@@ -208,16 +215,16 @@ void RolloutChecker::check_runs(const ClusterState& state, const NodeName& coord
     runs_ = run.number;
     accounted_ += std::chrono::minutes(run.state == RunState::Missed ? run.missed : 1);
     if (accounted_ != run.scheduled) {
-      broken("every scheduled time begins one run or is missed",
-             "run " + std::to_string(run.number) + " is for " + utc_text(run.scheduled) + ", not " +
-                 utc_text(accounted_));
+      report_violation("every scheduled time begins one run or is missed",
+                       "run " + std::to_string(run.number) + " is for " + utc_text(run.scheduled) +
+                           ", not " + utc_text(accounted_));
     }
-    const NodeName& other = world_.names().back();  // a worker: its clock is the common one
+    const NodeName& other = world_.names().back();  // a worker, which has the majority's clock
     if (coordinator == wrong_clock_ && world_.now() - clocks_set_at_ > kClocksReadWithin &&
         std::chrono::abs(run.began - world_.wall_of(other)) > 2s)
-      broken("a coordinator whose clock is off goes by that of the others", coordinator);
+      report_violation("a coordinator whose clock is off goes by that of the others", coordinator);
   }
-  if (job.running() > 1) broken("runs do not overlap", "two are running");
+  if (job.running() > 1) report_violation("runs do not overlap", "two are running");
 }
 
 }  // namespace muster::sim

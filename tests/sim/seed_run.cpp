@@ -178,7 +178,7 @@ class SeedRun {
     operations.run();
     report_.pairs = operations.reached();
     finish(begun);
-    for (Violation& one : report_.violations) one.text += " (" + operations.doing() + ")";
+    for (Violation& one : report_.violations) one.text += " (" + operations.description() + ")";
     return std::move(report_);
   }
 
@@ -187,7 +187,7 @@ class SeedRun {
     Healing healing(*world_, options_.seed);
     healing.run();
     finish(begun);
-    for (Violation& one : report_.violations) one.text += " (" + healing.doing() + ")";
+    for (Violation& one : report_.violations) one.text += " (" + healing.description() + ")";
     return std::move(report_);
   }
 
@@ -206,8 +206,8 @@ class SeedRun {
     for (Instant content_since = world_->now();
          well && world_->now() - content_since < std::chrono::seconds(4);) {
       well = go_on(world_->now() + kSlice);
-      if (!everything.is_content()) content_since = world_->now();
-      if (world_->now() - calm < 5 * AvailabilityChecker::kToldWithin) continue;
+      if (!everything.is_satisfied()) content_since = world_->now();
+      if (world_->now() - calm < 5 * AvailabilityChecker::kAlertedWithin) continue;
       missed("what runs comes to rest", "it has not");
       well = false;
     }
@@ -256,7 +256,7 @@ class SeedRun {
     const ClusterState state = world_->node(leader).master()->state();
     for (const auto& [name, record] : state.workloads) {
       if (record.roll.pause == Pause::Failed)
-        world_->write(leader, SteerRollout{name, RollOrder::Resume});
+        world_->write(leader, SteerRollout{name, RolloutOrder::Resume});
     }
   }
 
@@ -301,9 +301,9 @@ class SeedRun {
       }
       return true;
     };
-    if (!comes("what fires is told", &Alarms::untold_begin)) return;
-    alarms.end_all();
-    comes("whoever was told of a begin is told of its end", &Alarms::untold_end);
+    if (!comes("what fires is told", &Alarms::missed_firing_notification)) return;
+    alarms.resolve_all();
+    comes("whoever was told of a begin is told of its end", &Alarms::missed_resolved_notification);
   }
 
   void missed(const std::string& rule, const std::string& what) {

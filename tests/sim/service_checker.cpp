@@ -7,15 +7,15 @@
 namespace muster::sim {
 namespace {
 
-constexpr Duration kJustHeard = std::chrono::milliseconds(200);  // less than any suspicion lasts
+constexpr Duration kJustHeard = std::chrono::milliseconds(200);  // shorter than any suspicion
 constexpr Duration kClocksDiffer = std::chrono::milliseconds(1);
 constexpr Duration kSteadyFor = std::chrono::seconds(5);
 
-std::size_t ready_on(const discovery::ServiceList& list, const NodeName& node, bool as_told) {
+std::size_t ready_on(const discovery::ServiceList& list, const NodeName& node, bool as_published) {
   std::size_t count = 0;
   for (const auto& [name, service] : list.services) {
     for (const auto& [id, one] : service.endpoints) {
-      const EndpointState state = as_told ? one.state : list.state_of(one);
+      const EndpointState state = as_published ? one.state : list.state_of(one);
       count +=
           one.node == node && one.return_within_ms == 0 && state == EndpointState::Ready ? 1U : 0U;
     }
@@ -48,18 +48,18 @@ void ServiceChecker::observe(HostId id, const agent::Node& node, Instant now) {
   if (!leads) agent.listed.clear();
 }
 
-void ServiceChecker::tells(HostId id, const ServiceUpdate& news, Instant now) {
+void ServiceChecker::on_update_sent(HostId id, const ServiceUpdate& update, Instant now) {
   std::map<InstanceId, Listed>& listed = agents_[id].listed;
   const auto unlist = [&](const std::string& service, InstanceId instance) {
     const auto found = listed.find(instance);
     if (found == listed.end() || found->second.service != service) return;
     found->second.until = std::min(found->second.until, now);
   };
-  for (const std::string& service : news.ended) {
+  for (const std::string& service : update.ended) {
     for (const auto& [instance, one] : listed) unlist(service, instance);
   }
-  for (const auto& [service, instance] : news.gone) unlist(service, instance);
-  for (const auto& [name, service] : news.changed) {
+  for (const auto& [service, instance] : update.gone) unlist(service, instance);
+  for (const auto& [name, service] : update.changed) {
     for (const auto& [instance, one] : service.endpoints) {
       if (one.state == EndpointState::Ready) listed[instance] = {name, kNever};
       if (one.state != EndpointState::Ready) unlist(name, instance);
@@ -67,8 +67,8 @@ void ServiceChecker::tells(HostId id, const ServiceUpdate& news, Instant now) {
   }
 }
 
-void ServiceChecker::believes(HostId id, const agent::Node& node, HostId member,
-                              const Belief& belief, Instant now) {
+void ServiceChecker::on_belief(HostId id, const agent::Node& node, HostId member,
+                               const Belief& belief, Instant now) {
   Agent& agent = agents_[id];
   if (belief.state == gossip::MemberState::Suspect) agent.suspected.try_emplace(member, now);
   if (belief.state == gossip::MemberState::Suspect) return;
@@ -76,7 +76,8 @@ void ServiceChecker::believes(HostId id, const agent::Node& node, HostId member,
   if (belief.state != gossip::MemberState::Failed) return;
   const health::MemberTable& table = node.swim().members();
   std::size_t live = 0;
-  std::size_t before = 0;  // the same datagram may have brought some back, behind the failure
+  // The same datagram may have revived some members after it reported the failure.
+  std::size_t before = 0;
   for (const health::Member& one : table) {
     live += is_live(one) ? 1U : 0U;
     before += is_live(one) && one.since < now ? 1U : 0U;
@@ -95,11 +96,12 @@ void ServiceChecker::believes(HostId id, const agent::Node& node, HostId member,
 
 void ServiceChecker::terminated(HostId id, const agent::SignalProcess& order, HostId coordinator,
                                 Instant steady, Instant now) {
-  const Agent& teller = agents_[coordinator];
-  const auto ready = teller.listed.find(order.instance);
-  if (!order.spec.service || ready == teller.listed.end()) return;
-  if (agents_[id].launched == now) return;  // it was never ready: what is listed is the one before
-  if (std::max(steady, teller.leads_since) > now - kSteadyFor) return;
+  const Agent& publisher = agents_[coordinator];
+  const auto ready = publisher.listed.find(order.instance);
+  if (!order.spec.service || ready == publisher.listed.end()) return;
+  // This process was never ready. The list refers to the previous process.
+  if (agents_[id].launched == now) return;
+  if (std::max(steady, publisher.leads_since) > now - kSteadyFor) return;
   if (ready->second.until <= now - order.spec.service->drain + kClocksDiffer) return;
   add(id, "no SIGTERM before the drain is over",
       "ends instance " + std::to_string(order.instance) + ", which " + names_[coordinator] +

@@ -1,6 +1,7 @@
-// Do the lists of services follow gossip, and only where they should? Does every copy drain?
+// Checks that service lists follow gossip exactly when they should, and that every instance drains
+// before it is stopped.
 //
-// Told by World of what happens; it knows nothing of how an agent decides.
+// World reports what happens to this checker, which does not depend on how an agent decides.
 #pragma once
 
 #include <cstdint>
@@ -21,27 +22,29 @@ class ServiceChecker {
       : names_(names), violations_(violations), agents_(names.size()) {}
 
   void started(HostId id) { agents_[id] = {}; }
-  void arrived(HostId id, const agent::Event& event, Instant now);  // before it is handled
-  void tells(HostId id, const ServiceUpdate& news, Instant now);
-  // After every event of an agent.
+  // call before the event is handled
+  void arrived(HostId id, const agent::Event& event, Instant now);
+  void on_update_sent(HostId id, const ServiceUpdate& update, Instant now);
+  // Call after every event of an agent.
   void observe(HostId id, const agent::Node& node, Instant now);
-  void believes(HostId id, const agent::Node& node, HostId member, const Belief& belief,
-                Instant now);
-  // Of one that the coordinator has stopped, which has been well since `steady`.
+  void on_belief(HostId id, const agent::Node& node, HostId member, const Belief& belief,
+                 Instant now);
+  // Call when an agent signals an instance to stop. The coordinator has been healthy since
+  // `steady`.
   void terminated(HostId id, const agent::SignalProcess& order, HostId coordinator, Instant steady,
                   Instant now);
 
  private:
   struct Listed {
     std::string service;
-    Instant until;  // as ready; kNever: it still is
+    Instant until;  // when it stopped being listed as ready; kNever if it still is
   };
   struct Agent {
-    Instant heard = Instant::min();   // any gossip
-    Instant pinged = Instant::min();  // a datagram
-    Instant launched = kNever;        // a process has started
+    Instant heard = Instant::min();   // when any gossip last arrived
+    Instant pinged = Instant::min();  // when a datagram last arrived
+    Instant launched = kNever;        // when a process last started
     std::map<HostId, Instant> suspected;
-    std::map<InstanceId, Listed> listed;  // by what it has told as the coordinator
+    std::map<InstanceId, Listed> listed;  // according to the updates that it sent as coordinator
     Instant leads_since = kNever;
   };
   void add(HostId id, const char* rule, const std::string& text, Instant now);
@@ -51,7 +54,8 @@ class ServiceChecker {
   std::vector<Agent> agents_;
 };
 
-// Of an agent in a calm cluster with this state: what is wrong with its list; empty: nothing.
+// Describes how an agent's service list differs from `state`, or returns an empty string. Pre: the
+// cluster has no faults.
 [[nodiscard]] std::string list_disagreement(const agent::Node& node, const ClusterState& state);
 
 }  // namespace muster::sim

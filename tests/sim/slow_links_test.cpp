@@ -1,4 +1,5 @@
-// Large inputs on links of 10 Mbit/s and 50 ms, beside an exclusive workload that cannot be paused.
+// Tests large writes on links of 10 Mbit/s and 50 ms, while an exclusive workload runs that cannot
+// be paused.
 #include <memory>
 #include <string>
 
@@ -55,7 +56,7 @@ struct SlowLinks : testing::Test {
   std::pair<raft::Term, std::int64_t> before;
 };
 
-TEST_F(SlowLinks, SmallWritesPassLargeOnes) {
+TEST_F(SlowLinks, SmallWritesOvertakeLargeOnes) {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     form(seed);
     std::uint64_t last = 0;
@@ -76,12 +77,12 @@ TEST_F(SlowLinks, AMasterThatWasAwayCatchesUpWithoutAnElection) {
   for (int i = 0; i < 14; ++i) last = put("large" + std::to_string(i), 500'000);
   ASSERT_TRUE(is_done(last, 20s));
   world->start(away);
-  // 7 MB take 5.8 s once.
+  // Sending 7 MB once takes 5.8 s.
   EXPECT_TRUE(world->run_until([&] { return keys_at(away) == 14; }, 9s));
   EXPECT_EQ(continuity(), before);
 }
 
-TEST_F(SlowLinks, ACommandThatLosesItsCoordinatorHalfWayIsDoneWholeOrNotAtAll) {
+TEST_F(SlowLinks, ACommandThatLosesItsCoordinatorHalfWayIsAppliedFullyOrNotAtAll) {
   for (std::uint64_t seed = 1; seed <= 6; ++seed) {
     form(seed);
     const NodeName first = world->coordinator();

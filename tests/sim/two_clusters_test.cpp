@@ -1,5 +1,5 @@
-// What becomes of two clusters of one name when their agents hear each other? Whole production
-// agents, in one network.
+// Tests two clusters with the same name whose agents reach each other. Runs complete production
+// agents in one network.
 #include <gtest/gtest.h>
 
 #include "world.h"
@@ -9,9 +9,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Production runs on the hosts n1 to n3, of which n1 is the master; staging on n4 to n8, where its
-// master is on n4. In both the agents are called n1, n2 and so on. The checkers of the world know
-// of one cluster only, so this looks for itself.
+// Production runs on the hosts n1 to n3, with its master on n1. Staging runs on n4 to n8, with its
+// master on n4. In both clusters the agents are named n1, n2 and so on. World's checkers support
+// only one cluster, so this fixture makes its own assertions.
 struct TwoClusters : testing::Test {
   static WorldOptions eight() {
     WorldOptions options;
@@ -34,8 +34,8 @@ struct TwoClusters : testing::Test {
   void start(int from, int to) {
     for (int host = from; host <= to; ++host) world.start(host_name(host));
   }
-  // The agents of these hosts see each other alive and nobody else, and are registered.
-  bool whole(int from, int to) {
+  // True if the agents on these hosts are registered, and see exactly each other as alive.
+  bool is_intact(int from, int to) {
     for (int host = from; host <= to; ++host) {
       if (!world.alive(host_name(host))) return false;
       std::set<Address> seen;
@@ -51,18 +51,19 @@ struct TwoClusters : testing::Test {
   World world{eight(), 5};
 };
 
-TEST_F(TwoClusters, AMisledNodeOfTheLargerOneLeavesBothAsTheyAre) {
-  world.configure("n8").join.push_back(gossip_of(1));  // staging's youngest names production
+TEST_F(TwoClusters, AMisconfiguredNodeOfTheLargerClusterAffectsNeither) {
+  // Staging's newest node has a production node in its join list.
+  world.configure("n8").join.push_back(gossip_of(1));
   start(1, 7);
-  ASSERT_TRUE(world.run_until([&] { return whole(1, 3) && whole(4, 7); }, 20s));
+  ASSERT_TRUE(world.run_until([&] { return is_intact(1, 3) && is_intact(4, 7); }, 20s));
   world.start("n8");
-  ASSERT_TRUE(world.run_until([&] { return whole(1, 3) && whole(4, 8); }, 20s));
+  ASSERT_TRUE(world.run_until([&] { return is_intact(1, 3) && is_intact(4, 8); }, 20s));
   for (int restart = 0; restart < 3; ++restart) {
     world.kill_agent("n8");
     world.run_for(300ms);
     world.start("n8");
     world.run_for(20s);
-    EXPECT_TRUE(whole(1, 3) && whole(4, 8)) << restart;
+    EXPECT_TRUE(is_intact(1, 3) && is_intact(4, 8)) << restart;
   }
   EXPECT_TRUE(world.halts().empty()) << world.halts().front();
   const auto& nodes = world.node("n1").master()->state().nodes;
@@ -70,13 +71,13 @@ TEST_F(TwoClusters, AMisledNodeOfTheLargerOneLeavesBothAsTheyAre) {
   for (const auto& [name, record] : nodes) EXPECT_EQ(record.state, NodeState::Alive) << name;
 }
 
-TEST_F(TwoClusters, BothBeginAtOnceWhileTheyHearEachOther) {
+TEST_F(TwoClusters, BothFormAtOnceWhileTheyReachEachOther) {
   for (const int host : {5, 7}) world.configure(host_name(host)).join.push_back(gossip_of(1));
   world.configure("n2").join.push_back(gossip_of(4));
   start(1, 8);
-  EXPECT_TRUE(world.run_until([&] { return whole(1, 3) && whole(4, 8); }, 60s));
+  EXPECT_TRUE(world.run_until([&] { return is_intact(1, 3) && is_intact(4, 8); }, 60s));
   world.run_for(60s);
-  EXPECT_TRUE(whole(1, 3) && whole(4, 8));
+  EXPECT_TRUE(is_intact(1, 3) && is_intact(4, 8));
   EXPECT_TRUE(world.halts().empty()) << world.halts().front();
 }
 

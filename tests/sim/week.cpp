@@ -17,9 +17,9 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t kWeekMasters = 5;
-constexpr std::size_t kMeasuredAgents = 8;  // the first ones: no act takes them away
+constexpr std::size_t kMeasuredAgents = 8;  // the first workers, which no act removes
 constexpr Duration kActMax = 180s;
-constexpr Duration kRestAfterReturns = 3 * health::kUnrestHalfLife;
+constexpr Duration kRestAfterReturns = 3 * health::kInstabilityHalfLife;
 
 double thread_seconds() {
   timespec time{};
@@ -35,8 +35,8 @@ class Week {
                plan.seed) {
     for (const NodeName& name : world_.names()) {
       Brakes& brakes = world_.configure(name).master.coordinator.brakes;
-      brakes.moves_per_minute = 0;  // it would be all that is measured
-      brakes.within = 20s;          // each loss counts by itself
+      brakes.moves_per_minute = 0;  // this limit would dominate the measurement
+      brakes.within = 20s;          // each loss is counted separately
     }
     world_.around_turn = [this](HostId id, const std::function<void()>& handle) {
       if (id >= used_.size()) return handle();
@@ -62,7 +62,7 @@ class Week {
     act("partition", [&] { cut_off(last(plan_.nodes / 10)); });
     world_.run_for(kRestAfterReturns);
     lose("30 % lost", last(plan_.nodes * 30 / 100));
-    // Those 30 % have come back empty, and nodes without work do not engage the brake.
+    // Those 30 % have come back empty, and nodes without instances do not engage the brake.
     std::vector<NodeName> busy = last(plan_.nodes * 75 / 100);
     busy.resize(plan_.nodes * 45 / 100);
     brake(busy);
@@ -103,8 +103,8 @@ class Week {
     }
   }
 
-  // The masters know who runs, and as many copies as are wanted are ready there.
-  [[nodiscard]] bool as_wanted() const {
+  // True if the masters know which nodes are alive, and the wanted number of instances is ready.
+  [[nodiscard]] bool is_converged() const {
     const ClusterState* const known = state();
     if (known == nullptr || known->nodes.size() != plan_.nodes) return false;
     for (const auto& [name, node] : known->nodes) {
@@ -116,9 +116,11 @@ class Week {
       wanted += workload.spec.replicas;
     }
     std::size_t ready = 0;
-    for (const auto& [id, copy] : known->placements)
-      ready +=
-          copy.wanted == Wanted::Run && !copy.lost && copy.status.phase == Phase::Ready ? 1U : 0U;
+    for (const auto& [id, placement] : known->placements)
+      ready += placement.wanted == Wanted::Run && !placement.lost &&
+                       placement.status.phase == Phase::Ready
+                   ? 1U
+                   : 0U;
     return ready == wanted;
   }
 
@@ -128,7 +130,7 @@ class Week {
     const Instant begun = world_.now();
     what();
     await_writes();
-    expect(name, [&] { return as_wanted(); });
+    expect(name, [&] { return is_converged(); });
     ActFigures figures{name, seconds(world_.now() - begun)};
     for (std::size_t id = 0; id < used_.size(); ++id) {
       if (id >= kWeekMasters) {
@@ -143,9 +145,10 @@ class Week {
     figures_.acts.push_back(figures);
   }
 
-  // Each `every`th workload. They have two copies; one of 20 is a service, one of 100 exclusive.
+  // Applies every `every`th workload. Most have two instances. One in 20 is a service, and one in
+  // 100 is exclusive.
   void deploy(std::size_t every, const std::string& command) {
-    for (std::size_t i = 0; i < plan_.nodes * plan_.copies_a_node / 2; i += every) {
+    for (std::size_t i = 0; i < plan_.nodes * plan_.instances_per_node / 2; i += every) {
       WorkloadSpec spec;
       spec.name = "w" + std::to_string(i);
       spec.command = {command};
@@ -176,7 +179,7 @@ class Week {
       if (!figures_.failure.empty()) return;
       world_.start(node);
       world_.run_for(1s);
-      if (pids() != before) figures_.failure = "the restart of " + node + " cost a copy";
+      if (pids() != before) figures_.failure = "the restart of " + node + " cost an instance";
     }
   }
   void cut_off(const std::vector<NodeName>& nodes) {
@@ -226,7 +229,8 @@ class Week {
 
   WeekPlan plan_;
   World world_;
-  std::vector<Used> used_ = std::vector<Used>(kWeekMasters + kMeasuredAgents);  // in this act
+  // in the current act
+  std::vector<Used> used_ = std::vector<Used>(kWeekMasters + kMeasuredAgents);
   std::vector<std::uint64_t> asked_;
   NodeName gone_;
   WeekFigures figures_;
@@ -265,7 +269,7 @@ std::string to_json(const WeekFigures& figures, const WeekPlan& plan) {
                     {"agent_events", act.agent_events}});
   }
   return nlohmann::json{{"nodes", plan.nodes},
-                        {"copies_a_node", plan.copies_a_node},
+                        {"copies_a_node", plan.instances_per_node},
                         {"seed", plan.seed},
                         {"acts", acts},
                         {"coordinator_heap_bytes", figures.coordinator_heap_bytes},

@@ -1,8 +1,8 @@
-// What does an operator's week cost whole agents, at N nodes?
+// Measures what a typical week of operations costs complete agents in a cluster of N nodes.
 //
-// The measurement behind `muster-sim --mode week`: one act after another, each until all is as
-// wanted, under the checkers of the World. Deterministic but for processor time and memory, which
-// are those of the cores in this process: no sockets, TLS, encoding of frames or views.
+// This is `muster-sim --mode week`. It plays a series of acts under World's checkers, each until
+// the cluster has converged. The results are deterministic, except for CPU time and memory. Those
+// cover only the cores in this process: no sockets, TLS, frame encoding or views.
 #pragma once
 
 #include <cstddef>
@@ -14,26 +14,27 @@ namespace muster::sim {
 
 struct WeekPlan {
   std::size_t nodes = 100;  // at least 30; five are masters
-  std::size_t copies_a_node = 10;
+  std::size_t instances_per_node = 10;
   std::uint64_t seed = 1;
 };
 
 struct ActFigures {
   std::string name;
-  double seconds = 0;  // virtual, until all was as wanted
-  // Of the busiest master, and the mean of some agents that are none.
+  double seconds = 0;  // virtual time until the cluster had converged
+  // The master figures are those of the busiest master. The agent figures are the mean over some
+  // workers.
   double master_cpu_seconds = 0;
   double master_events = 0;
-  double longest_turn_seconds = 0;  // of any master
+  double longest_turn_seconds = 0;  // the maximum over all masters
   double agent_cpu_seconds = 0;
   double agent_events = 0;
 };
 
 struct WeekFigures {
   std::vector<ActFigures> acts;
-  double coordinator_heap_bytes = 0;  // what its end frees
+  double coordinator_heap_bytes = 0;  // the memory that is freed when the agent is killed
   double agent_heap_bytes = 0;
-  std::string failure;  // the first broken rule, or what did not come about; empty: none
+  std::string failure;  // the first violation or timeout; empty if there was none
 };
 
 [[nodiscard]] WeekFigures run_week(const WeekPlan& plan);

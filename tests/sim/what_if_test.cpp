@@ -1,4 +1,4 @@
-// Is what `muster plan` foresees what whole agents then do? On clusters that seeds draw.
+// Tests that complete agents do what `muster plan` predicts, on random clusters.
 #include "failover/what_if.h"
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-WorkloadSpec drawn_workload(const std::string& name, Rng& rng) {
+WorkloadSpec random_what_if_workload(const std::string& name, Rng& rng) {
   WorkloadSpec spec;
   spec.name = name;
   spec.command = {"service", std::to_string(rng.below(std::uint64_t{2}))};
@@ -33,8 +33,8 @@ WorkloadSpec drawn_workload(const std::string& name, Rng& rng) {
   return spec;
 }
 
-// A workload that fitted nowhere takes the room of whichever copy ends first, which nobody
-// foresees.
+// Returns the workloads whose node cannot be predicted. A workload that fitted nowhere takes the
+// room of whichever instance exits first.
 std::set<std::string> racing(const ClusterState& before, const failover::Forecast& forecast) {
   const auto stops =
       std::count_if(forecast.steps.begin(), forecast.steps.end(),
@@ -46,21 +46,22 @@ std::set<std::string> racing(const ClusterState& before, const failover::Forecas
   return names;
 }
 
-// What runs where, and what finds no place. Of those that are `anywhere` only what runs.
+// Lists which workloads run on which nodes, and which cannot be placed. For the workloads in
+// `anywhere`, the node is omitted.
 std::multiset<std::string> outcome_of(const ClusterState& state,
                                       const std::set<std::string>& anywhere = {}) {
   std::multiset<std::string> all;
-  for (const auto& [id, copy] : state.placements) {
-    if (copy.lost || copy.wanted == Wanted::Stop) continue;
-    const std::string where = anywhere.contains(copy.workload) ? "" : " on " + copy.node;
-    all.insert(copy.workload + where + (copy.active ? ", active" : ""));
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.lost || placement.wanted == Wanted::Stop) continue;
+    const std::string where = anywhere.contains(placement.workload) ? "" : " on " + placement.node;
+    all.insert(placement.workload + where + (placement.active ? ", active" : ""));
   }
   for (const auto& [name, reasons] : state.unplaceable) all.insert(name + " does not fit");
   return all;
 }
 
-// For who reads a failure.
-std::string story_of(const ClusterState& state, std::uint64_t first) {
+// Lists the events from `first` on, for the message of a failed test.
+std::string events_since_text(const ClusterState& state, std::uint64_t first) {
   std::string text;
   for (const EventRecord& event : state.events) {
     if (event.sequence >= first) text += "  " + event.text() + "\n";
@@ -68,18 +69,18 @@ std::string story_of(const ClusterState& state, std::uint64_t first) {
   return text;
 }
 
-failover::Supposition drawn_event(const World& world, Rng& rng) {
+failover::WhatIfScenario random_what_if_scenario(const World& world, Rng& rng) {
   const NodeName node = world.names()[static_cast<std::size_t>(rng.below(world.names().size()))];
   switch (rng.below(std::uint64_t{3})) {
     case 0: return {.fail = {node}};
     case 1: return {.drain = node, .deadline = 4s};
-    default: return {.apply = {drawn_workload(rng.chance(50) ? "w0" : "new", rng)}};
+    default: return {.apply = {random_what_if_workload(rng.chance(50) ? "w0" : "new", rng)}};
   }
 }
 
-class Foreseen : public testing::TestWithParam<std::uint64_t> {};
+class PlanForecast : public testing::TestWithParam<std::uint64_t> {};
 
-TEST_P(Foreseen, IsWhatHappens) {
+TEST_P(PlanForecast, MatchesWhatTheClusterDoes) {
   int raced = 0;
   for (std::uint64_t seed = GetParam(); seed < GetParam() + 100; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
@@ -90,34 +91,35 @@ TEST_P(Foreseen, IsWhatHappens) {
     world.start_all();
     ASSERT_TRUE(world.run_until([&] { return world.disagreement().empty(); }, 15s));
     for (std::uint64_t i = 0, count = 1 + rng.below(std::uint64_t{6}); i < count; ++i) {
-      world.write("n1", PutWorkload{drawn_workload("w" + std::to_string(i), rng)});
+      world.write("n1", PutWorkload{random_what_if_workload("w" + std::to_string(i), rng)});
     }
     world.run_for(3s);
 
-    const failover::Supposition event = drawn_event(world, rng);
+    const failover::WhatIfScenario event = random_what_if_scenario(world, rng);
     const std::uint64_t first = world.state()->next_event;
     const auto forecast = failover::what_if(*world.state(), world.view("n1")->now, event);
     ASSERT_TRUE(forecast) << forecast.error().text;
     const std::set<std::string> anywhere = racing(*world.state(), *forecast);
-    Duration foreseen{0};
-    for (const failover::ForeseenStep& step : forecast->steps)
-      foreseen = std::max(foreseen, step.ready.value_or(step.at));
+    Duration predicted{0};
+    for (const failover::ForecastStep& step : forecast->steps)
+      predicted = std::max(predicted, step.ready.value_or(step.at));
     for (const NodeName& node : event.fail) world.kill_node(node);
     if (!event.drain.empty())
       world.write("n1", MaintainNode{event.drain, Maintenance::Draining, event.deadline});
     for (const WorkloadSpec& spec : event.apply) world.write("n1", PutWorkload{spec});
 
-    world.run_for(foreseen + (event.apply.empty() ? 0s : 10s) + 1500ms);  // and minReady
+    world.run_for(predicted + (event.apply.empty() ? 0s : 10s) + 1500ms);  // plus minReady
     ASSERT_TRUE(world.state());
     raced += outcome_of(*world.state()) == outcome_of(forecast->state) ? 0 : 1;
     EXPECT_EQ(outcome_of(*world.state(), anywhere), outcome_of(forecast->state, anywhere))
         << "happened:\n"
-        << story_of(*world.state(), first) << "foreseen:\n"
-        << story_of(forecast->state, first);
-    for (const auto& [id, copy] : world.state()->placements) {
-      if (copy.lost || copy.wanted == Wanted::Stop) continue;
-      EXPECT_EQ(copy.status.phase, Phase::Ready) << copy.workload;
-      EXPECT_EQ(copy.status.standing == Standing::Active, copy.active) << copy.workload;
+        << events_since_text(*world.state(), first) << "foreseen:\n"
+        << events_since_text(forecast->state, first);
+    for (const auto& [id, placement] : world.state()->placements) {
+      if (placement.lost || placement.wanted == Wanted::Stop) continue;
+      EXPECT_EQ(placement.status.phase, Phase::Ready) << placement.workload;
+      EXPECT_EQ(placement.status.standing == Standing::Active, placement.active)
+          << placement.workload;
     }
     EXPECT_EQ(world.violation(), "");
   }
@@ -125,7 +127,7 @@ TEST_P(Foreseen, IsWhatHappens) {
   EXPECT_LE(raced, 2);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, Foreseen, testing::Values(1, 101, 201, 301, 401));
+INSTANTIATE_TEST_SUITE_P(Seeds, PlanForecast, testing::Values(1, 101, 201, 301, 401));
 
 }  // namespace
 }  // namespace muster::sim

@@ -87,7 +87,7 @@ class World {
   // --- after the loss of all masters: world_restore.cpp ---
   [[nodiscard]] ClusterState state_on_disk(const NodeName& name) const;
   // Starts `name` as the only master. Pre: no master runs, and the others never do again.
-  void begin_again(const NodeName& name, ClusterState state);
+  void refound_cluster(const NodeName& name, ClusterState state);
 
   // --- clocks ---
   void set_clock_rate(const NodeName& name, int ppm);  // Pre: its agent does not run
@@ -268,13 +268,13 @@ class World {
   void end_process(HostId id, std::int64_t pid, Duration after, const std::string& how);
 
   // world_leases.cpp
-  void check_only(HostId id, Process& process, std::uint64_t token);
+  void check_sole_holder(HostId id, Process& process, std::uint64_t token);
   void pause(HostId id, Process& process);
   void run_fencer(HostId id, InstanceId instance, std::uint64_t round);
   static void forge_confirmations(const Host& host, rpc::HeartbeatAck& ack);
   void check_end(HostId id, Process& process);  // muster is about to end it
   void add_address(HostId id, std::uint64_t life, InstanceId instance);
-  void lose_everything(Host& host);  // that ran there
+  void clear_volatile_state(Host& host);  // that ran there
 
   // world_checks.cpp
   [[nodiscard]] MembershipChecker::Truth truth() const;
@@ -315,15 +315,15 @@ class World {
   void act(HostId id, Host& host, agent::RunPreflight& effect);
   void act(HostId id, Host& host, health::RunCheck& effect);
   void act(HostId id, Host& host, health::RunAction& effect);
-  void act(HostId id, Host& host, health::KeepChecks& effect);
+  void act(HostId id, Host& host, health::SaveChecks& effect);
   void act(HostId /*id*/, Host& /*host*/, agent::SetDownloads& /*effect*/) {}    // no cache here
   void act(HostId /*id*/, Host& /*host*/, agent::EndConnections& /*effect*/) {}  // nor clients
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::InspectDrains& effect);
   void act(HostId /*id*/, Host& /*host*/, agent::SetCertificates& /*effect*/) {}
-  void act(HostId id, Host& host, agent::NudgeProcess& effect);
-  void act(HostId id, Host& host, agent::KeepSupplies& effect);
-  void act(HostId id, Host& host, configuration::KeepTrial& effect);
+  void act(HostId id, Host& host, agent::SignalMainProcess& effect);
+  void act(HostId id, Host& host, agent::StoreConfigItems& effect);
+  void act(HostId id, Host& host, configuration::SaveProbation& effect);
   void act(HostId id, Host& host, configuration::UseAgentsConfig& effect);
   void act(HostId id, Host& host, agent::WriteDone& effect);
   void act(HostId id, Host& host, agent::ReadDone& effect);

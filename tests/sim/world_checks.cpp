@@ -18,8 +18,10 @@ std::string copies_text(const ClusterState& state, const std::string& workload) 
   std::string text;
   for (const auto& [instance, copy] : state.placements) {
     if (copy.workload != workload) continue;
-    text += "; " + failover::how_it_is(copy) + ", of revision " + std::to_string(copy.revision) +
-            (copy.proof == Proof::Healthy ? ", healthy" : "") + (copy.active ? ", active" : "");
+    text += "; " + failover::instance_status_text(copy) + ", of revision " +
+            std::to_string(copy.revision) +
+            (copy.rollout_health == RolloutHealth::Healthy ? ", healthy" : "") +
+            (copy.active ? ", active" : "");
   }
   return text;
 }
@@ -61,7 +63,7 @@ void World::compare_views(HostId id) {
     if (before == now_believed) return true;
     membership_.changed(id, known->second, before, now_believed, now());
     if (hosts_.size() * hosts_.size() <= kSquareAnEvent) {  // it is seen as it happens
-      services_.believes(id, *host.node, known->second, now_believed, now());
+      services_.on_belief(id, *host.node, known->second, now_believed, now());
     }
     before = now_believed;
     return true;

@@ -1,4 +1,4 @@
-// The load balancers and service IPs of the world, as far as they confirm drains.
+// Simulates how load balancers and service IPs confirm that an instance has drained.
 #include "world.h"
 
 namespace muster::sim {

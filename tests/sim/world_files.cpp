@@ -1,15 +1,16 @@
-// The configuration of the world: files of copies, and versions that agents use, refuse or die of.
+// Simulates configuration: the files of instances, and the versions that agents use, refuse or
+// crash on.
 #include "world.h"
 
 namespace muster::sim {
 
 void World::act(HostId id, Host& host, agent::WriteFiles& effect) {
   auto& files = host.files[effect.instance];
-  configuration::Written written{.complete = true};
+  configuration::WriteResult written{.complete = true};
   for (const auto& one :
-       configuration::compose(effect.spec.files, effect.pins, effect.stock, {}, plain_render)) {
+       configuration::compose(effect.spec.files, effect.pins, effect.cache, {}, plain_render)) {
     if (!one.bytes) {
-      written.whole = tl::unexpected(one.bytes.error());
+      written.status = tl::unexpected(one.bytes.error());
       written.complete = written.complete && files.contains(one.name);
     } else if (std::exchange(files[one.name], **one.bytes) != **one.bytes) {
       written.changed.push_back(one.name);
@@ -19,7 +20,7 @@ void World::act(HostId id, Host& host, agent::WriteFiles& effect) {
   post(id, host.life, options_.exec, agent::FilesWritten{effect.instance, std::move(written)});
 }
 
-void World::act(HostId id, Host& host, agent::NudgeProcess& effect) {
+void World::act(HostId id, Host& host, agent::SignalMainProcess& effect) {
   const auto process = host.processes.find(effect.pid);
   if (process == host.processes.end()) return;
   const std::string files = files_text(host.files[effect.instance]);
@@ -27,13 +28,13 @@ void World::act(HostId id, Host& host, agent::NudgeProcess& effect) {
   process->second.files = files;
 }
 
-void World::act(HostId /*id*/, Host& host, agent::KeepSupplies& effect) {
-  for (const auto& [name, supply] : effect.news.changed) host.supplies.put(name, supply);
-  for (const std::string& name : effect.news.gone) host.supplies.erase(name);
+void World::act(HostId /*id*/, Host& host, agent::StoreConfigItems& effect) {
+  for (const auto& [name, item] : effect.update.changed) host.config_items.put(name, item);
+  for (const std::string& name : effect.update.gone) host.config_items.erase(name);
 }
 
-void World::act(HostId /*id*/, Host& host, configuration::KeepTrial& effect) {
-  host.trial = effect;
+void World::act(HostId /*id*/, Host& host, configuration::SaveProbation& effect) {
+  host.probation = effect;
 }
 
 void World::act(HostId id, Host& host, configuration::UseAgentsConfig& effect) {
@@ -45,7 +46,7 @@ void World::act(HostId id, Host& host, configuration::UseAgentsConfig& effect) {
                                refused ? fail(Code::InvalidArgument, "no such key") : Status()});
   if (refused) return;
   const std::uint64_t number = ++host.configs_used;
-  if (nature_of(config) != "crashes") return;
+  if (behaviour_of(config) != "crashes") return;
   at(now() + rng_.below(std::chrono::seconds(25)), [this, id, number, life = host.life] {
     if (hosts_[id].life != life || hosts_[id].configs_used != number) return;
     kill_agent(names_[id]);

@@ -5,7 +5,7 @@
 
 #include "agent/runtime/history_families.h"
 #include "collector/history/history_series.h"
-#include "workloads/spec/failover_check.h"
+#include "workloads/spec/failover_validation.h"
 #include "world.h"
 
 namespace muster::sim {
@@ -69,8 +69,8 @@ agent::Recovered World::recover(const Host& host) const {
   recovered.cluster_id = host.cluster_id;
   recovered.masters = host.masters;
   recovered.services = host.services;
-  recovered.supplies = host.supplies;
-  recovered.trial = host.trial;
+  recovered.config_items = host.config_items;
+  recovered.probation = host.probation;
   recovered.checks = host.checks;
   recovered.leaderless = agent::leaderless_before(host.leaderless, wall(host));
   recovered.last_ran = host.last_ran;
@@ -187,14 +187,14 @@ void World::kill_agent(const NodeName& name) {
 
 void World::kill_node(const NodeName& name) {
   kill_agent(name);
-  lose_everything(host(name));
+  clear_volatile_state(host(name));
 }
 
 void World::power_off(const NodeName& name) {
   trace_.add(now(), name, "** power off");
   host(name).off = true;
   end_agent(id_of(name));
-  lose_everything(host(name));
+  clear_volatile_state(host(name));
 }
 
 void World::leave(const NodeName& name) {
@@ -219,7 +219,7 @@ void World::act(HostId id, Host& host, agent::Halt& effect) {
   if (!(host.leaving && effect.exit_code == 0)) {
     halts_.push_back(names_[id] + ": " + effect.why);
   }
-  if (host.trial.report.verdict == Verdict::Trying) host.trial.report = {};
+  if (host.probation.report.verdict == Verdict::Trying) host.probation.report = {};
   end_agent(id);
 }
 

@@ -1,6 +1,8 @@
-// What holds leased copies apart in the world beside their agents, and who sees whether they are.
+// Simulates the second fencer and floating IPs, and checks that two leased instances are never
+// active at once.
 //
-// A host checks for a duplicate only where its lease is no proof. Otherwise the lease has to do.
+// A host probes for a duplicate address only where its lease is no proof. Otherwise the lease alone
+// must prevent duplicates.
 #include <utility>
 
 #include "world.h"
@@ -12,8 +14,8 @@ constexpr Duration kAddressTakes = std::chrono::milliseconds(150);
 
 }  // namespace
 
-// It begins to run, is promoted or is thawed.
-void World::check_only(HostId id, Process& process, std::uint64_t token) {
+// Called when the process starts, is promoted or is thawed.
+void World::check_sole_holder(HostId id, Process& process, std::uint64_t token) {
   process.acts_with = token;
   const std::string which = "instance " + std::to_string(process.instance) + " of " +
                             process.workload + " on " + names_[id];
@@ -23,7 +25,7 @@ void World::check_only(HostId id, Process& process, std::uint64_t token) {
       if (other.workload != process.workload || pid == process.pid) continue;
       if ((!other.exclusive && !other.promoted) || other.paused_since != kNever) continue;
       violations_.add({now(),
-                       "never two exclusive or active copies",
+                       "never two exclusive or active instances",
                        which + " begins beside instance " + std::to_string(other.instance) +
                            " on " + names_[there],
                        {names_[id], names_[there]}});
@@ -37,12 +39,12 @@ void World::check_only(HostId id, Process& process, std::uint64_t token) {
                    {names_[id]}});
 }
 
-void World::lose_everything(Host& host) {
+void World::clear_volatile_state(Host& host) {
   host.processes.clear();
   host.guards.clear();
   host.files.clear();
   host.files_seen.clear();
-  host.supplies.clear();
+  host.config_items.clear();
   host.addresses.clear();
 }
 
@@ -57,7 +59,7 @@ void World::act(HostId id, Host& host, agent::Guard& effect) {
     if (!holds || effect.stays_frozen || process.killed ||
         std::exchange(process.paused_since, kNever) == kNever)
       continue;
-    check_only(id, process, process.acts_with);
+    check_sole_holder(id, process, process.acts_with);
   }
   const auto before = host.guards.find(instance);
   const bool sooner = before == host.guards.end() || effect.until < before->second.until ||
@@ -84,7 +86,7 @@ void World::run_fencer(HostId id, InstanceId instance, std::uint64_t round) {
   const auto again = [&](Instant when) {
     at(global(host, when), [this, id, instance, round] { run_fencer(id, instance, round); });
   };
-  const failover::LeaseTimes times{instance == 0 ? kLeaseUsual : lease_of(guard.spec)};
+  const failover::LeaseTimes times{instance == 0 ? kDefaultLeaseDuration : lease_of(guard.spec)};
   const Instant due =
       guard.until + (options_.without_margin ? times.lease - times.guard() : Duration{0});
   if (local(host, now()) < due) return again(due);
@@ -106,7 +108,7 @@ void World::run_fencer(HostId id, InstanceId instance, std::uint64_t round) {
   host.guards.erase(found);
 }
 
-// The mutant of WorldOptions::thaws_unconfirmed.
+// Breaks the protocol on purpose, for WorldOptions::thaws_unconfirmed.
 void World::forge_confirmations(const Host& host, rpc::HeartbeatAck& ack) {
   for (const auto& [instance, guard] : host.guards) {
     if (guard.paused) ack.leases.push_back({instance, "", false, guard.token});

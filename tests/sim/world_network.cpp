@@ -177,7 +177,8 @@ void World::connect(HostId from, StreamId stream, HostId to, Duration wait) {
 }
 
 void World::act(HostId id, Host& host, agent::SendFrame& effect) {
-  if (const auto* news = get_if<ServiceUpdate>(&effect.frame)) services_.tells(id, *news, now());
+  if (const auto* news = get_if<ServiceUpdate>(&effect.frame))
+    services_.on_update_sent(id, *news, now());
   const auto found = ends_.find({id, effect.stream});
   if (found == ends_.end() || found->second.peer_stream == 0) return;
   if (auto* ack = get_if<rpc::HeartbeatAck>(&effect.frame)) {

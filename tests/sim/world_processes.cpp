@@ -53,7 +53,7 @@ void World::spawn(HostId id, std::uint64_t life, agent::StartProcess order, std:
        process.never_ready = is_never_ready && is_never_ready(order.spec);
        if (listens_after) process.listens_at = now() + listens_after(order.spec);
        process.stubborn = order.spec.command == std::vector<std::string>{"stubborn"};
-       if (process.exclusive) check_only(id, process, token);
+       if (process.exclusive) check_sole_holder(id, process, token);
        if (is_configured(order.spec)) {
          process.files = files;
          configs_.started(id, order.instance, process.files, now());
@@ -154,7 +154,7 @@ void World::act(HostId id, Host& host, agent::RunHook& effect) {
     process.hook_ran = now();
     if (effect.hook == agent::Hook::Demote && passes) process.promoted = false;
     if (effect.hook != agent::Hook::Promote) continue;
-    check_only(id, process, std::stoull(effect.env.at("MUSTER_FENCING_TOKEN")));
+    check_sole_holder(id, process, std::stoull(effect.env.at("MUSTER_FENCING_TOKEN")));
     process.promoted = true;  // also when it fails: nobody knows how far it came
   }
   post(id, host.life, options_.exec,

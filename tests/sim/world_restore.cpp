@@ -1,4 +1,4 @@
-// `muster snapshot restore` and `muster recover` in the world.
+// Simulates `muster snapshot restore` and `muster recover`.
 #include <utility>
 
 #include "failover/consensus/found_anew.h"
@@ -12,7 +12,7 @@ ClusterState World::state_on_disk(const NodeName& name) const {
   return std::move(*state);
 }
 
-void World::begin_again(const NodeName& name, ClusterState state) {
+void World::refound_cluster(const NodeName& name, ClusterState state) {
   Host& founder = host(name);
   CHECK(!founder.node);
   trace_.add(now(), name, "** the cluster begins again");

@@ -1,4 +1,5 @@
-// The streams of the world on links with a bandwidth or a packet size: they carry real bytes.
+// Simulates streams on links that have a bandwidth or a maximum packet size. Such streams carry
+// real bytes.
 #include <utility>
 #include <vector>
 
@@ -13,7 +14,7 @@ void World::shape_stream(HostId id, StreamEnd& end) {
     context = std::make_shared<agent::StreamContext>(
         agent::StreamContext{[](const rpc::Frame& frame) { return encode(frame); }, decode_frame});
   }
-  // However the end goes, its unfinished frames are kept.
+  // The stream is closed however this end is destroyed, so that its unfinished frames are kept.
   end.frames.reset(new agent::FramedStream(context), [opened = now()](agent::FramedStream* frames) {
     frames->close(opened);
     delete frames;

@@ -1,10 +1,10 @@
-// Nodes of the world that are alive and cannot do all their work.
+// Simulates nodes that are alive but cannot do all their work.
 #include "world.h"
 
 namespace muster::sim {
 namespace {
 
-constexpr const char* kInterface = "eth0";  // of all floating IPs
+constexpr const char* kInterface = "eth0";  // the interface of all floating IPs
 constexpr Duration kLinkNoticed = std::chrono::milliseconds(250);
 
 agent::LinkChanged link_event(const Host& host) {
@@ -56,7 +56,7 @@ void World::act(HostId id, Host& host, agent::WatchLinks& effect) {
     post(id, host.life, options_.exec, link_event(host));
 }
 
-// Whether it could fork, no check tells.
+// A preflight cannot detect that the node is unable to fork.
 void World::act(HostId id, Host& host, agent::RunPreflight& effect) {
   const WorkloadSpec& spec = effect.check.spec;
   const char* failure = host.disk_full                           ? "its disk is full"
@@ -71,7 +71,7 @@ void World::act(HostId id, Host& host, agent::ReadOutput& effect) {
   post(id, host.life, options_.exec, agent::OutputRead{effect.instance, ""});
 }
 
-// The targets of checks are outside the world, and well.
+// The targets of checks are not simulated, and count as healthy.
 void World::act(HostId id, Host& host, health::RunCheck& effect) {
   const CheckSpec& spec = effect.order->spec;
   health::ProbeResult result{host.link_up ? CheckState::Passing : CheckState::Failing};
@@ -84,7 +84,7 @@ void World::act(HostId id, Host& host, health::RunAction& effect) {
   post(id, host.life, options_.exec, health::ActionEnded{effect.order->spec.name, effect.run, ""});
 }
 
-void World::act(HostId /*id*/, Host& host, health::KeepChecks& effect) {
+void World::act(HostId /*id*/, Host& host, health::SaveChecks& effect) {
   host.checks.clear();
   for (const auto& [name, kept] : effect.checks)
     host.checks.push_back({*kept.order, kept.attempts});

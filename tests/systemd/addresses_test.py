@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does the sandbox of muster.service let floating addresses be held, and does a restart keep them?"""
+"""Tests that floating IPs work inside the sandbox of muster.service, and that they survive a restart of the agent."""
 import json
 
 import bed
@@ -14,19 +14,19 @@ class Addresses(bed.Bed):
 
     def pids(self):
         workloads = json.loads(self.muster("workloads", "-o", "json"))["workloads"]
-        return [copy["pid"] for workload in workloads for copy in workload["instances"]
-                if workload["name"] in ADDRESSES and copy["phase"] == "ready"]
+        return [one["pid"] for workload in workloads for one in workload["instances"]
+                if workload["name"] in ADDRESSES and one["phase"] == "ready"]
 
-    def test_they_outlast_a_restart_and_go_with_their_workloads(self):
+    def test_floating_ips_survive_a_restart_and_are_removed_with_their_workloads(self):
         for name, ip in ADDRESSES.items():
             self.muster("apply", "-f", "-", input=json.dumps({
                 "name": name, "command": ["/usr/bin/sleep", "infinity"], "constraints": ["node == n2"],
                 "exclusive": True, "lease": "20s", "floatingAddress": {"ip": ip, "interface": "eth0"}}))
-        before = self.wait_for("the copies", lambda: len(found := self.pids()) == len(ADDRESSES) and found)
+        before = self.wait_for("the instances", lambda: len(found := self.pids()) == len(ADDRESSES) and found)
         self.assertEqual(self.floating(), set(ADDRESSES.values()))
         self.bed("sh", "n2", "systemctl", "restart", "muster")
         self.assertEqual(self.floating(), set(ADDRESSES.values()))
-        self.wait_for("the same copies", lambda: self.pids() == before)
+        self.wait_for("the same instances", lambda: self.pids() == before)
         for name in ADDRESSES:
             self.muster("stop", name)
         self.wait_for("the addresses to go", lambda: not self.floating(), 10)

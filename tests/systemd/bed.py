@@ -1,4 +1,4 @@
-"""Nodes with a real systemd (bed.sh), for the tests of this directory. As root."""
+"""The test bed for this directory: nodes with a real systemd, booted by bed.sh. Requires root."""
 import json
 import os
 import pathlib
@@ -32,13 +32,13 @@ def run(*command, **options):
 
 
 class Nodes(unittest.TestCase):
-    """Begins without any node, and leaves none behind."""
-    # Keeps the small system for the next time. Tests in two such directories can run at once.
+    """Base class for tests that boot nodes. It removes all nodes before and after the tests of a class."""
+    # Caches the minimal root file system between runs. Tests with different directories can run concurrently.
     directory = pathlib.Path(os.environ.get("MUSTER_BED", ROOT / "build/bed"))
 
     @classmethod
     def setUpClass(cls):
-        cls.bed("wipe")  # after a run that was killed
+        cls.bed("wipe")  # in case an earlier run was killed
         cls.addClassCleanup(cls.bed, "wipe")
         run(HERE / "rootfs.sh", cls.directory)
 
@@ -48,9 +48,9 @@ class Nodes(unittest.TestCase):
 
     @classmethod
     def missing_libraries(cls, *binaries):
-        """Paths of those that they need and the small system lacks."""
+        """Returns the paths of the libraries that the binaries need and the minimal root file system lacks."""
         needed = map(pathlib.Path, re.findall(r"=> (/\S+)", run("ldd", *binaries)))
-        paths = {str(library.parent.resolve() / library.name) for library in needed}  # /lib is a link
+        paths = {str(library.parent.resolve() / library.name) for library in needed}  # /lib is a symbolic link
         return sorted(path for path in paths if not (cls.directory / "rootfs" / path[1:]).exists())
 
     @classmethod
@@ -66,14 +66,14 @@ class Nodes(unittest.TestCase):
     def wait_for(self, what, condition, seconds=20):
         end = time.monotonic() + seconds
         while not (found := condition()):
-            if time.monotonic() > end:  # no agent need answer before
+            if time.monotonic() > end:  # no agent is queried before the timeout, because none may be running yet
                 self.fail(f"waited for {what}\n{self.muster('workloads')}")
             time.sleep(0.02)
         return found
 
 
 class Bed(Nodes):
-    """The shipped unit runs muster on three: n1 is the only master, n2 and n3 take turns with one workload."""
+    """Three nodes that run muster with the shipped unit. n1 is the only master. One workload runs on n2 or n3."""
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -86,18 +86,21 @@ class Bed(Nodes):
         cls.muster("apply", "-f", "-", input=WORK)
 
     def setUp(self):
-        """An earlier test may have taken the coordinator away from an agent, which then says goodbye to nobody."""
+        """Waits until all agents are registered.
+
+        An earlier test may have left an agent without a coordinator. That agent could not announce its shutdown.
+        """
         def registered(i):
             asked = f"muster --address 10.77.0.{i}:7948 status --output json || echo {{}}"
             return json.loads(self.bed("sh", "n1", "sh", "-c", asked)).get("registered")
         for i in (1, 2, 3):
             self.wait_for(f"n{i} to be registered", lambda i=i: registered(i))
-        # A node that had failed or left takes work only once the coordinator has also seen it in gossip.
+        # A node that failed or left gets work only after the coordinator has also seen it in gossip.
         self.wait_for("all nodes to be alive", lambda: set(self.states().values()) == {"alive"})
 
     @classmethod
     def install(cls, disk, i):
-        """What `./run install` puts there, its configuration, and the libraries that the small system lacks."""
+        """Installs the files of `./run install`, the node's configuration and the missing libraries on the disk."""
         run(ROOT / "run", "install", disk)
         cls.copy_libraries(BINARY, disk)
         (disk / "etc/muster").mkdir(parents=True)
@@ -107,16 +110,19 @@ class Bed(Nodes):
     def muster(cls, *words, **options):
         return cls.bed("sh", "n1", "muster", "--address", "10.77.0.1:7948", *words, **options)
 
-    def copies(self):
-        """Node and process id of each copy that is ready."""
+    def instances(self):
+        """Returns the node and the process id of each ready instance."""
         workload = json.loads(self.muster("workloads", "work", "-o", "json"))
-        return [(copy["node"], copy["pid"]) for copy in workload["instances"] if copy["phase"] == "ready"]
+        return [(one["node"], one["pid"]) for one in workload["instances"] if one["phase"] == "ready"]
 
-    def lone_copy(self):
-        """The masters list a process that an earlier test has ended until its agent reports again."""
+    def only_instance(self):
+        """Waits for exactly one ready instance whose process exists, and returns its node and process id.
+
+        The masters still list a process that an earlier test has killed, until its agent reports again.
+        """
         def running():
-            copies = self.copies()
-            return len(copies) == 1 and self.runs(*copies[0]) and copies[0]
+            instances = self.instances()
+            return len(instances) == 1 and self.runs(*instances[0]) and instances[0]
         return self.wait_for("one instance", running)
 
     def states(self):
@@ -124,16 +130,16 @@ class Bed(Nodes):
 
 
 def first_process(node):
-    """Its directory in this machine's /proc."""
+    """Returns the directory of the node's PID 1 in this machine's /proc."""
     nspawn = (Nodes.directory / node / "nspawn.pid").read_text().strip()
     return pathlib.Path("/proc", run("pgrep", "-P", nspawn, "-x", "systemd").strip())
 
 
 def main():
-    """Runs the tests of the file that calls it and sums them up."""
+    """Runs the tests of the calling file and prints a summary."""
     result = unittest.main(verbosity=2, exit=False).result
     failed = len(result.failures) + len(result.errors)
-    skipped = sum(isinstance(test, unittest.TestCase) for test, _ in result.skipped)  # not whole classes
+    skipped = sum(isinstance(test, unittest.TestCase) for test, _ in result.skipped)  # skipped classes do not count
     for test, reason in result.skipped:
         print(f"skipped: {test.id()}: {reason}")
     print(f"{max(0, result.testsRun - failed - skipped)} passed, {failed} failed")

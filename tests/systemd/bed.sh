@@ -1,24 +1,24 @@
 #!/usr/bin/env bash
 # bed.sh WORKDIR COMMAND ...  -- a cluster of real systemd nodes on one machine.
-#   up N              make the switch, boot n1..nN and wait until they run
+#   up N              create the switch, boot n1..nN and wait until they run
 #   start|stop NODE   boot / orderly shutdown
 #   start NODE NETNS [OPTION...]   boot in that network namespace (a path), with more options for nspawn
-#   kill NODE         power cut: the link goes first (no FIN, no RST leaves), then every process
+#   kill NODE         power cut: take the link down first (so no FIN or RST is sent), then kill every process
 #   sh NODE CMD...    run CMD in the node
-#   wipe              kill everything and remove it, but for WORKDIR/rootfs (rootfs.sh)
-# Nodes are 10.77.0.1..N on a bridge in a network namespace of its own: nothing leaves the bed. A
-# node's disk is WORKDIR/NODE/upper, an overlay on WORKDIR/rootfs; it outlives stop and kill. The
-# machine itself needs no systemd that runs, but root, systemd-container, iproute2 and procps.
+#   wipe              kill and remove everything except WORKDIR/rootfs (rootfs.sh)
+# The nodes are 10.77.0.1..N on a bridge in a separate network namespace, so no packet leaves the test bed.
+# A node's disk is WORKDIR/NODE/upper, an overlay on WORKDIR/rootfs. It survives stop and kill.
+# The machine needs root, systemd-container, iproute2 and procps, but no running systemd.
 # shellcheck disable=SC2016 # what is in single quotes is for other shells
 set -euo pipefail
 [ $# -ge 2 ] || { sed -n '2,12s/^# \{0,1\}//p' "$0"; exit 2; }
 W=$(readlink -f "$1"); cmd=$2; shift 2
-ID=b$(cksum <<<"$W" | cut -c1-5)                  # names of two beds never clash
+ID=b$(cksum <<<"$W" | cut -c1-5)  # unique for each WORKDIR, so that the names of two beds never clash
 SW=$ID-sw
 
-# PID 1. nspawn mounts cgroup v1 controllers read-only: systemd would accept MemoryMax=, CPUQuota=,
-# TasksMax= and apply none. Each node has a cgroup namespace of its own, so make them writable
-# before systemd looks. The same for its own network sysctls (arp_notify, ip_nonlocal_bind...).
+# The script of PID 1. nspawn mounts cgroup v1 controllers read-only, so systemd would accept MemoryMax=, CPUQuota= and
+# TasksMax= but apply none of them. Each node has its own cgroup namespace, so the script makes the controllers writable
+# before systemd starts. It does the same for the node's network sysctls (arp_notify, ip_nonlocal_bind...).
 INIT='for c in /sys/fs/cgroup/*/; do mount -o remount,bind,rw "$c" 2>/dev/null; done
 mount --bind /proc/sys/net /proc/sys/net && mount -o remount,bind,rw /proc/sys/net
 exec /lib/systemd/systemd'
@@ -37,7 +37,7 @@ inn()  { local p; p=$(pid "$1") || { echo "$1 is not running" >&2; return 1; }
          shift; nsenter -t "$p" -m -u -i -n -p -C -- "$@"; }
 v2()   { cat "$W/$1/cg2" 2>/dev/null || echo /nonexistent; }
 
-cable() {                                         # a fresh network namespace and cable for NODE
+cable() {  # creates a new network namespace and veth pair for NODE
   local n=$1 i=${1#n} ns=$ID-$1
   unplug "$n"
   ip netns add "$ns"
@@ -55,10 +55,10 @@ start() {
   [ -s "$d/upper/etc/machine-id" ] || tr -d - </proc/sys/kernel/random/uuid > "$d/upper/etc/machine-id"
   echo "$n" > "$d/upper/etc/hostname"
   [ $# -gt 1 ] || cable "$n"
-  # A cgroup of its own in every hierarchy; the cgroup namespace that nspawn makes starts there.
+  # The node gets its own cgroup in every hierarchy. That cgroup is the root of the namespace that nspawn creates.
   for c in $(cgroups); do
     mkdir -p "$c/$n"
-    if [ -e "$c/$n/cpuset.cpus" ]; then           # v1 cpuset: empty until told
+    if [ -e "$c/$n/cpuset.cpus" ]; then  # a new v1 cpuset has no CPUs and no memory nodes
       for f in cpuset.cpus cpuset.mems; do
         cat "${c%/*}/$f" > "$c/$f"; cat "$c/$f" > "$c/$n/$f"; done; fi
     [ ! -e "$c/$n/cgroup.freeze" ] || echo "$c/$n" > "$d/cg2"
@@ -74,7 +74,7 @@ start() {
       "${@:3}" /bin/sh -c "$INIT" \
       </dev/null >>"$d/console.log" 2>&1 ) &
 }
-wait_up() {                                       # until its PID 1 says running or degraded
+wait_up() {  # waits until systemd reports running or degraded
   local n=$1 t=$((SECONDS+60)) s
   while [ $SECONDS -lt $t ]; do
     s=$(inn "$n" systemctl is-system-running 2>/dev/null) || true
@@ -88,8 +88,8 @@ unplug() { ip -n "$SW" link del "$1" 2>/dev/null || true; ip netns del "$ID-$1" 
 halt() {
   local n=$1
   alive "$n" || return 0
-  ip -n "$SW" link set "$n" down 2>/dev/null || true       # first: nothing leaves any more
-  echo 1 > "$(v2 "$n")/cgroup.kill"                        # then: all at once, nspawn included
+  ip -n "$SW" link set "$n" down 2>/dev/null || true  # first, so that no more packets leave
+  echo 1 > "$(v2 "$n")/cgroup.kill"  # then kill all processes at once, including nspawn
   gone "$n"; unplug "$n"
 }
 

@@ -1,6 +1,7 @@
-"""Do the packages work on Debian 12 and 13, in one cluster? `./run test-packages`, as root.
+"""Tests the packages on Debian 12 and 13 in one cluster. Run `./run test-packages` as root.
 
-n1 is a Debian 12 and n2 a Debian 13 with the same .deb. n3 is a Debian 13 with the tarball, and n4 one with the .rpm.
+n1 (Debian 12) and n2 (Debian 13) install the same .deb. n3 (Debian 13) installs the tarball, and n4 (Debian 13)
+the .rpm.
 """
 import hashlib
 import io
@@ -36,10 +37,10 @@ readiness: {{httpGet: {{path: /}}, periodSeconds: 0.2}}
 GET = "exec 3<>/dev/tcp/10.77.0.$1/8080; printf 'GET / HTTP/1.0\\r\\n\\r\\n' >&3; tail -n 1 <&3"
 
 
-class Distributions(package_test.Supplied):
+class Distributions(package_test.WithPackage):
     @classmethod
     def setUpClass(cls):
-        super(package_test.Supplied, cls).setUpClass()
+        super(package_test.WithPackage, cls).setUpClass()
         for node, suite in SUITES.items():
             system = ROOT / "build" / f"bed-{suite}"
             if (cls.directory / "rootfs.key").read_text().startswith(suite):
@@ -48,12 +49,12 @@ class Distributions(package_test.Supplied):
             (cls.directory / node / "upper").mkdir(parents=True)
             (cls.directory / node / "rootfs").symlink_to(system / "rootfs")
             if node in ("n1", "n2"):
-                cls.supply(node, system, built("muster_*_{deb}.deb"))
+                cls.stage_package(node, system, built("muster_*_{deb}.deb"))
         shutil.copy(built("muster-*-linux-{deb}.tar.gz"), cls.directory / "n3/upper/muster.tar.gz")
         cls.bed("up", len(SUITES))
 
     def publish(self):
-        """The checksum of an archive with a web server, which n1 serves."""
+        """Serves an archive with a web server program from n1, and returns the archive's checksum."""
         archive = self.directory / "n1/upper/web.tar.gz"
         with tarfile.open(archive, "w:gz") as packed:
             entry = tarfile.TarInfo("server.pl")
@@ -63,7 +64,7 @@ class Distributions(package_test.Supplied):
         return hashlib.sha256(archive.read_bytes()).hexdigest()
 
     def serving(self, asking, among):
-        """The nodes that answer on the workload's port."""
+        """Returns the nodes of `among` that answer the node `asking` on the workload's port."""
         return [node for node in among if node == self.bed(
             "sh", asking, "sh", "-c", 'timeout 1 bash -c "$@" || true', "sh", GET, "bash", node[1:]).strip()]
 
@@ -106,7 +107,7 @@ class Distributions(package_test.Supplied):
         package, disk = built("muster-*.{rpm}.rpm"), self.directory / "n4"
         self.assertRegex(run("rpm", "--query", "--requires", "--package", package), r"glibc >= 2\.34")
         self.bed("stop", "n4")
-        # --nodeps: rpm's database does not know the glibc of a Debian.
+        # --nodeps, because rpm's database does not list Debian's glibc.
         run("unshare", "--mount", "sh", "-ec", """cd "$1"
             mount -t overlay overlay -o "lowerdir=$(readlink -f rootfs),upperdir=upper,workdir=work" root
             rpm --root "$1/root" --install --nodeps "$2" """, "sh", disk, package)

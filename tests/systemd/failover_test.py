@@ -1,7 +1,7 @@
 #!/usr/bin/python3
-"""Do work and addresses move under the shipped units, and never exist twice? A trial of each of the bench's kinds.
+"""Tests that instances and floating IPs fail over under the shipped units, and never exist twice.
 
-No time is judged but the limit of a trial, 20 s.
+Each test runs one mode of the failover benchmark once. The only time limit is the benchmark's own, 20 s.
 """
 import contextlib
 import functools
@@ -17,41 +17,42 @@ from figures import Figures  # noqa: E402
 
 
 class Failover(unittest.TestCase):
-    """Three masters and three workers for all."""
+    """All tests share three masters and three workers."""
     @classmethod
     def setUpClass(cls):
         cls.cluster = failover.systemd_bed()
         cls.addClassCleanup(cls.cluster.close)
 
-    def trial(self, mode, **keys):
-        """The largest value of each figure."""
+    def measure(self, mode, **keys):
+        """Runs one mode of the benchmark once, and returns the largest value of each figure."""
         figures = Figures()
         failover.ON_SYSTEMD[mode](figures, 1, print, bed=lambda: contextlib.nullcontext(self.cluster.restore()), **keys)
         return {name: row["max"] for name, row in figures.summaries().items()}
 
     def test_a_worker_loses_its_power(self):
-        self.assertIn("worker_without_power_to_ready", self.trial("power"))
+        self.assertIn("worker_without_power_to_ready", self.measure("power"))
 
     def test_a_worker_is_cut_off(self):
-        self.assertIn("worker_cut_to_ready", self.trial("cut"))
+        self.assertIn("worker_cut_to_ready", self.measure("cut"))
 
     def test_an_agent_is_frozen(self):
-        self.assertIn("worker_frozen_to_ready", self.trial("frozen"))
+        self.assertIn("worker_frozen_to_ready", self.measure("frozen"))
 
-    def test_the_coordinator_dies_with_a_copy(self):
-        self.assertIn("coordinator_with_copy_killed_to_ready", self.trial("one-machine"))
+    def test_the_coordinator_dies_with_an_instance(self):
+        self.assertIn("coordinator_with_copy_killed_to_ready", self.measure("one-machine"))
 
-    def test_exclusive_copies_never_overlap(self):
-        self.assertEqual(self.trial("exclusive")["exclusive_overlaps"], 0)
+    def test_exclusive_instances_never_overlap(self):
+        self.assertEqual(self.measure("exclusive")["exclusive_overlaps"], 0)
         holder = self.cluster.wait_for(lambda: self.cluster.instances("only")[0]["node"], "an instance")
         self.assertEqual(self.cluster.node_records()[holder]["fencers"], ["systemd"])
 
-    def test_an_address_is_never_answered_by_two(self):
-        self.assertEqual(self.trial("address")["address_answered_by_two"], 0)
+    def test_an_address_is_never_answered_by_two_nodes(self):
+        self.assertEqual(self.measure("address")["address_answered_by_two"], 0)
 
     def test_postgresql_loses_no_write(self):
-        patient = functools.partial(machines.Database, lease="4s")  # a busy machine shall not depose the next primary
-        self.assertEqual(self.trial("postgresql", example=patient)["postgresql_writes_lost"], 0)
+        # so that load does not expire the next primary's lease
+        long_lease = functools.partial(machines.Database, lease="4s")
+        self.assertEqual(self.measure("postgresql", example=long_lease)["postgresql_writes_lost"], 0)
         self.assertIn("pg_rewind: Done!", self.cluster.muster("logs", "db").stdout)
 
 

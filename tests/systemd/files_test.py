@@ -1,4 +1,4 @@
-"""Do files of workloads get through the sandbox of the shipped unit, and outlive its restart? As root."""
+"""Tests that workloads get their files through the shipped unit's sandbox, also after a restart. Requires root."""
 import json
 
 import bed
@@ -11,7 +11,9 @@ VALUE = "a \"b\" $c \\d\n"
 class Files(bed.Bed):
     @classmethod
     def install(cls, disk, i):
-        """One node that takes secrets: it is on loopback, and its keyring is a credential."""
+        """Installs a single node that accepts secrets. It listens on loopback, and its keyring is a systemd
+        credential.
+        """
         super().install(disk, i)
         (disk / "etc/muster/muster.yaml").write_text(
             "node: {name: n2, labels: {role: worker}}\nmasters: [{name: n2, rpc: '127.0.0.1:7947'}]\n"
@@ -28,10 +30,10 @@ class Files(bed.Bed):
     def setUp(self):
         self.assertIn("encrypted with key", self.muster("status"))
 
-    def said(self, name, text):
-        self.wait_for(f"{name} to say {text}", lambda: text in self.muster("logs", name))
+    def wait_logged(self, name, text):
+        self.wait_for(f"{name} to log {text}", lambda: text in self.muster("logs", name))
 
-    def test_processes_and_services_read_them_as_their_user(self):
+    def test_processes_and_services_read_their_files_as_their_user(self):
         self.muster("secret", "put", "db", input=VALUE)
         self.muster("config", "put", "app", "conf=-", input="limit {{key limit}}\n")
         self.muster("kv", "put", "limit", "1")
@@ -42,13 +44,13 @@ class Files(bed.Bed):
                 "name": name, "command": ["/bin/sh", "-c", SCRIPT], "env": {"DSN": {"secret": "db"}},
                 "files": {"conf": {"template": "app/conf"}, "key": {"secret": "db"}},
                 "onFileChange": {"signal": "SIGHUP"}, **keys}))
-            self.said(name, "limit 1\nothers: 1\n")
+            self.wait_logged(name, "limit 1\nothers: 1\n")
             self.assertEqual(self.muster("logs", name).count(VALUE), 2)
         self.assertEqual(self.bed("sh", "n1", "sh", "-c", "grep -rlF '$c' /var/lib/muster --exclude-dir=logs; :"), "")
         self.bed("sh", "n1", "systemctl", "restart", "muster")
         self.muster("kv", "put", "limit", "2")
         for name in kinds:
-            self.said(name, "limit 2\n")
+            self.wait_logged(name, "limit 2\n")
             self.assertEqual(self.muster("logs", name).count("limit"), 2)
         self.bed("sh", "n1", "systemctl", "stop", "muster")
         self.assertEqual(self.bed("sh", "n1", "find", "/run/muster", "-type", "f"), "")

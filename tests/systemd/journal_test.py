@@ -1,4 +1,4 @@
-"""What do systemd and its journal say of an agent? `./run test-systemd`, as root."""
+"""Tests what systemd and its journal report about an agent. Run `./run test-systemd` as root."""
 import json
 import subprocess
 
@@ -13,7 +13,7 @@ class Journal(bed.Bed):
         return self.inside(node, "systemctl", "show", "--value", "--property", name, "muster").strip()
 
     def journal(self, node, *filters):
-        """Entries of the agent's last run."""
+        """Returns the journal entries of the agent's latest run."""
         run = self.property(node, "InvocationID")
         lines = self.inside(node, "journalctl", "--output=json", f"_SYSTEMD_INVOCATION_ID={run}", *filters)
         return [json.loads(line) for line in lines.splitlines()]
@@ -22,7 +22,7 @@ class Journal(bed.Bed):
         return [entry["MESSAGE"] for entry in self.journal(node, *filters)]
 
     def configure(self, node, change, *options):
-        """Changes its configuration by sed's `change` until the test ends, and starts it again."""
+        """Edits the node's configuration with the sed script `change` until the test ends, and restarts the agent."""
         self.addCleanup(self.inside, node, "systemctl", "restart", "muster")
         self.addCleanup(self.inside, node, "mv", "/root/muster.yaml", "/etc/muster/muster.yaml")
         self.inside(node, "cp", "/etc/muster/muster.yaml", "/root/muster.yaml")
@@ -30,25 +30,25 @@ class Journal(bed.Bed):
         return subprocess.run([bed.HERE / "bed.sh", self.directory, "sh", node, "systemctl", "restart", *options,
                                "muster"], capture_output=True, check=False).returncode
 
-    def test_lines_are_found_by_priority_and_by_what_they_are_about(self):
-        node, pid = self.lone_copy()
+    def test_lines_are_found_by_priority_and_by_subject(self):
+        node, pid = self.only_instance()
         entry = self.journal(node, "MUSTER_WORKLOAD=work")[-1]
         self.assertIn(f"instance {entry['MUSTER_INSTANCE']} of work is ready, pid {pid}", entry["MESSAGE"])
-        self.assertNotRegex(entry["MESSAGE"], r"\d\d:\d\d:\d\d")  # the journal has the time
+        self.assertNotRegex(entry["MESSAGE"], r"\d\d:\d\d:\d\d")  # the journal records the time itself
         self.assertEqual((entry["PRIORITY"], entry["SYSLOG_IDENTIFIER"]), ("6", "muster"))
         self.assertIn("registered with coordinator n1", self.texts(node, "MUSTER_NODE=n1"))
         warnings = "\n".join(self.texts(node, "--priority=warning"))
         self.assertIn("INSECURE: no client", warnings)
         self.assertNotIn("registered", warnings)
 
-    def test_systemctl_status_has_the_agents_part(self):
-        node, _ = self.lone_copy()
+    def test_systemctl_status_shows_the_role_of_the_agent(self):
+        node, _ = self.only_instance()
         for where, status in (("n1", "coordinator; no instances"),
                               (node, "agent, coordinator n1; 1 of 1 instance ready")):
             self.wait_for(status, lambda: self.property(where, "StatusText") == status)
 
-    def test_an_agent_without_a_master_starts_and_says_what_it_lacks(self):
-        node, _ = self.lone_copy()
+    def test_an_agent_without_a_master_starts_and_reports_no_coordinator(self):
+        node, _ = self.only_instance()
         self.addCleanup(self.inside, "n1", "systemctl", "start", "muster")
         self.inside("n1", "systemctl", "stop", "muster")
         self.inside(node, "systemctl", "restart", "muster")
@@ -71,7 +71,7 @@ class Journal(bed.Bed):
         with self.subTest("the agent, by the master"):
             self.refused("n3", other, "n1 refuses this agent")
 
-    def test_a_network_that_comes_late_costs_one_line(self):
+    def test_a_network_that_comes_up_late_is_logged_once(self):
         address = "10.77.0.3/24"
         self.inside("n3", "ip", "address", "delete", address, "dev", "eth0")
         self.inside("n3", "systemctl", "restart", "--no-block", "muster")
@@ -83,12 +83,12 @@ class Journal(bed.Bed):
         self.assertEqual(self.property("n3", "NRestarts"), "0")
         self.assertEqual([text for text in self.texts("n3") if "this machine has no address" in text], [waiting])
 
-    def test_a_machine_with_many_addresses_is_heard_to_wait(self):
+    def test_a_machine_with_many_addresses_reports_that_it_waits(self):
         self.inside("n3", "sh", "-c", "for i in $(seq 200); do for j in 0 1; do "
                                       "ip address add 10.78.$j.$i/32 dev lo; done; done")
         self.addCleanup(self.inside, "n3", "ip", "address", "flush", "dev", "lo", "to", "10.78.0.0/16")
         self.assertEqual(self.configure("n3", "s/10.77.0.3/10.77.0.33/", "--no-block"), 0)
-        self.wait_for("its word", lambda: "and 392 more: waiting for it" in self.property("n3", "StatusText"))
+        self.wait_for("its status text", lambda: "and 392 more: waiting for it" in self.property("n3", "StatusText"))
 
     def test_lines_go_to_stderr_where_the_journal_takes_no_fields(self):
         socket = "/run/systemd/journal/socket"
@@ -98,7 +98,7 @@ class Journal(bed.Bed):
         self.wait_for("the line", lambda: any(
             ": nothing has changed" in text for text in self.texts("n3", "_TRANSPORT=stdout")))
 
-    def test_lines_go_on_after_a_restart_of_the_journal(self):
+    def test_lines_are_still_logged_after_a_restart_of_the_journal(self):
         def reloads():
             return sum(": nothing has changed" in text for text in self.texts("n2", "_TRANSPORT=journal"))
         agent, before = self.property("n2", "MainPID"), reloads()
@@ -106,7 +106,7 @@ class Journal(bed.Bed):
         self.wait_for("the line", lambda: reloads() > before)
         self.assertEqual(self.property("n2", "MainPID"), agent)
 
-    def test_json_stays_json(self):
+    def test_json_lines_reach_the_journal_as_json(self):
         self.assertEqual(self.configure("n3", "$a log: {format: json}"), 0)
         self.assertIn("registered with coordinator n1", [
             json.loads(text)["text"] for text in self.texts("n3", "_TRANSPORT=stdout")])

@@ -1,4 +1,4 @@
-"""Do exclusive copies die in time when their agent cannot end them, nor the lease keeper? As root."""
+"""Tests that exclusive instances are fenced in time, even if the agent and the lease keeper fail. Requires root."""
 import collections
 import json
 import os
@@ -7,7 +7,7 @@ import time
 import bed
 
 LEASE = float(os.environ.get("MUSTER_LEASE_SECONDS", "4"))
-# It ignores SIGTERM, and so does its child, which has another session and no variables.
+# Writes time stamps. It ignores SIGTERM. So does its child, which has another session and an empty environment.
 STAMP = """#!/bin/sh
 trap '' TERM
 [ $# = 2 ] || setsid env -i "$0" "$1" $$ &
@@ -26,7 +26,7 @@ def now():
 
 
 class Exclusive(bed.Bed):
-    """n2 runs a process, a transient service and a unit of its own, each exclusive."""
+    """n2 runs three exclusive workloads: a process, a transient service and an installed unit."""
     lease = LEASE
     max_pause = 0
 
@@ -51,15 +51,15 @@ class Exclusive(bed.Bed):
         self.pids = self.wait_for("all to run", self.running, 40)
 
     def running(self):
-        """The process id of each, when all are ready and stamp."""
+        """Returns the process id of each workload, once all are ready and write time stamps."""
         workloads = json.loads(self.muster("workloads", "-o", "json"))["workloads"]
-        pids = {one["name"]: copy["pid"] for one in workloads for copy in one["instances"]
-                if one["name"] in KINDS and copy["phase"] == "ready"}
+        pids = {one["name"]: instance["pid"] for one in workloads for instance in one["instances"]
+                if one["name"] in KINDS and instance["phase"] == "ready"}
         fresh = [name for name, pid in pids.items() if self.stamps(name)[pid] > now() - 1]
         return len(fresh) == len(KINDS) and pids
 
     def stamps(self, name):
-        """The last one of each life."""
+        """Returns the last time stamp of each run of the workload, by process id."""
         last = collections.defaultdict(float)
         for line in self.shell(f"tail -n 200 /run/stamps-{name} || true").splitlines():
             pid, at = line.split()
@@ -91,9 +91,9 @@ class Exclusive(bed.Bed):
 
 
 class Restart(Exclusive):
-    lease = 3 * LEASE  # one of 4 s leaves an agent little more than a second, too little on a busy machine
+    lease = 3 * LEASE  # a lease of 4 s leaves just over a second for the restart, too little on a busy machine
 
-    def test_copies_outlive_a_restart_of_their_agent(self):
+    def test_instances_outlive_a_restart_of_their_agent(self):
         self.assert_all_outlive("systemctl restart muster")
 
 
@@ -109,35 +109,38 @@ class Pauses(Exclusive):
         return since
 
     def cut_master_off(self):
-        """A frozen one would be restarted by systemd's watchdog."""
+        """Takes the master's link down. A frozen master would be restarted by systemd's watchdog."""
         self.addCleanup(self.bed, "sh", "n1", "ip", "link", "set", "eth0", "up")
         self.bed("sh", "n1", "ip", "link", "set", "eth0", "down")
 
-    def test_the_agent_pauses_them_while_the_master_is_cut_off(self):
+    def test_the_agent_pauses_instances_while_the_master_is_cut_off(self):
         self.cut_master_off()
         self.pause_by("true")
         self.doCleanups()
         self.assertEqual(self.wait_for("all to run", self.running), self.pids)
 
-    def test_the_keeper_pauses_them_and_the_agent_thaws_them(self):
+    def test_the_keeper_pauses_instances_and_the_agent_thaws_them(self):
         self.addCleanup(self.shell, f"kill -CONT {AGENT}")
         self.pause_by(f"kill -STOP {AGENT}")
         self.doCleanups()
         self.assertEqual(self.wait_for("all to run", self.running), self.pids)
 
     def assert_ended_in_pause(self, since):
-        """Restart= has begun no process either. Without an agent one stays a zombie."""
+        """Asserts that all instances are killed while paused, and that Restart= starts no new process.
+
+        Without an agent, a killed process stays a zombie.
+        """
         def all_ended():
             states = self.shell(" ".join(["cat", *(f"/proc/{pid}/stat" for pid in self.pids.values()), "|| true"]))
             return all(line.split()[2] == "Z" for line in states.splitlines())
         self.wait_for("all to be killed", all_ended)
         self.assertLess(max(max(self.stamps(name).values()) for name in KINDS), since + LEASE)
 
-    def test_the_agent_kills_them_after_max_pause(self):
+    def test_the_agent_kills_instances_after_max_pause(self):
         self.cut_master_off()
         self.assert_ended_in_pause(self.pause_by("true"))
 
-    def test_the_keeper_kills_them_after_max_pause(self):
+    def test_the_keeper_kills_instances_after_max_pause(self):
         drop_in = "/run/systemd/system/muster.service.d"
         self.shell(f"mkdir -p {drop_in}; printf '[Service]\\nRestart=no\\n' >{drop_in}/no.conf; "
                    "systemctl daemon-reload")
@@ -149,7 +152,7 @@ class Pauses(Exclusive):
 
 
 class Mounts(bed.Bed):
-    def test_what_promote_mounts_is_mounted_on_the_node_and_seen_by_the_member(self):
+    def test_a_mount_by_the_promote_hook_is_visible_on_the_node_and_to_the_member(self):
         for driver in ("process", "systemd"):
             self.muster("apply", "-f", "-", input=json.dumps({
                 "name": driver, "driver": driver, "constraints": ["role == worker"],
@@ -164,7 +167,7 @@ class Mounts(bed.Bed):
 
 class Leases(Exclusive):
     def test_the_whole_service_is_frozen(self):
-        # What `systemctl freeze` does, which wants all controllers in version 2.
+        # Does the same as `systemctl freeze`, which needs all controllers in cgroup v2.
         file = "$(findmnt -nt cgroup2 -o TARGET)/system.slice/muster.service/cgroup.freeze"
         self.addCleanup(self.shell, f"echo 0 >{file}")
         self.assert_all_die_after(f"echo 1 >{file}")
@@ -173,7 +176,7 @@ class Leases(Exclusive):
         self.addCleanup(self.shell, f"kill -CONT {AGENT}")
         self.assert_all_die_after(f"kill -STOP {AGENT} {KEEPER}")
 
-    def test_the_keeper_is_frozen_shortly_before_its_time(self):
+    def test_the_keeper_is_frozen_shortly_before_its_deadline(self):
         self.addCleanup(self.shell, f"kill -CONT {AGENT}")
         self.assert_all_die_after(f"keeper={KEEPER}; kill -STOP {AGENT}; "
                                   f"(sleep {0.8 * LEASE - 0.1:g}; kill -STOP $keeper) >/dev/null 2>&1 & true")
@@ -190,7 +193,7 @@ class Leases(Exclusive):
         self.addCleanup(self.shell, f"kill -CONT {AGENT}")
         self.assert_all_die_after(f"kill -STOP {AGENT}; systemctl stop --no-block muster-lease.service")
 
-    def test_copies_outlive_a_keeper_that_is_frozen_or_stopped(self):
+    def test_instances_outlive_a_keeper_that_is_frozen_or_stopped(self):
         self.assert_all_outlive(f"kill -STOP {KEEPER}")
         self.assert_all_outlive("systemctl stop muster-lease.service || true")
 

@@ -1,7 +1,7 @@
-"""How do the trials of a Lan run under a real systemd? Its hosts boot (bed.sh), and the shipped units run muster.
+"""Runs a Lan under a real systemd. Its hosts boot with bed.sh, and the shipped units run muster.
 
-All nodes see the cluster's directory. One that is killed has lost its power: nothing leaves it any more, and it
-boots again with a new network stack. But what it wrote without fsync survives.
+All nodes see the cluster's directory. Killing a node simulates a power loss: the node sends no more packets, and
+it boots again with a new network stack. But data that it wrote without fsync survives.
 """
 import concurrent.futures
 import contextlib
@@ -23,8 +23,11 @@ HELLO, MEMBER = "/usr/local/bin/muster-hello", "/usr/local/bin/postgresql-member
 FIRST_BOOT = "systemd-sysusers; systemd-tmpfiles --create muster.conf; systemctl enable --quiet --now muster"
 
 
-def lent():
-    """What workers see of this machine, to run Python and PostgreSQL. The query of pg_rewind is compiled with LLVM."""
+def worker_mounts():
+    """Returns the paths of this machine that the workers mount to run Python and PostgreSQL.
+
+    LLVM is included, because PostgreSQL compiles the query of pg_rewind with it.
+    """
     if not (postgresql.PROGRAMS / "postgres").exists():
         raise harness.Broken("PostgreSQL is not there: ./run deps installs it")
     programs = [sys.executable, postgresql.PROGRAMS / "postgres", postgresql.PROGRAMS / "psql",
@@ -34,7 +37,7 @@ def lent():
 
 
 class Agent:
-    """The main process of a node's muster.service, with what a Cluster asks of a Popen."""
+    """The main process of a node's muster.service. It has the part of Popen's interface that a Cluster uses."""
     returncode = None
 
     def __init__(self, process):
@@ -52,17 +55,17 @@ class Agent:
 
 
 class Machines(lan.Lan):
-    """One at a time in a MUSTER_BED."""
-    busy_percent = 80  # as shipped
+    """A Lan whose hosts boot systemd. Only one can exist at a time in each MUSTER_BED directory."""
+    busy_percent = 80  # the shipped default
     parent = "/run"  # a node empties its /tmp when it boots
 
     def __init__(self, cuts_power=True, **keys):
         self.cuts_power = cuts_power
         if os.geteuid() != 0:
             raise harness.Broken("only root can boot nodes with systemd")
-        bed.Nodes.bed("wipe")  # after a run that was killed
+        bed.Nodes.bed("wipe")  # in case an earlier run was killed
         bed.run(bed.HERE / "rootfs.sh", bed.Nodes.directory)
-        self.lent, self.booted = lent(), set()
+        self.worker_mounts, self.booted = worker_mounts(), set()
         super().__init__(**keys)
         for node in self.nodes.values():
             self.install(node, self.disk(node.name))
@@ -91,7 +94,7 @@ class Machines(lan.Lan):
         return bed.Nodes.bed("sh", name, "sh", "-ec", script)
 
     def boot(self, name):
-        mounts = [] if self.nodes[name].master else [f"--bind-ro={path}" for path in self.lent]
+        mounts = [] if self.nodes[name].master else [f"--bind-ro={path}" for path in self.worker_mounts]
         bed.Nodes.bed("start", name, self.hosts[name].path, f"--bind={self.directory}", *mounts)
         script = "" if name in self.booted else f"{FIRST_BOOT}\n"
         self.booted.add(name)
@@ -102,23 +105,26 @@ class Machines(lan.Lan):
         self.nodes[name].wanted = True
 
     def start(self, *names):
-        """Boots those named, or all, that are off. Returns when their agents run."""
+        """Boots the named nodes, or all nodes, if they are off. Returns when their agents run."""
         off = [name for name in names or self.nodes if not self.nodes[name].agent]
         for name in self.booted.intersection(off):
-            bed.Nodes.bed("kill", name)  # waits for its last process
+            bed.Nodes.bed("kill", name)  # waits until the node's last process has exited
             self.replace_host(name)
         with concurrent.futures.ThreadPoolExecutor(len(self.nodes)) as threads:
             list(threads.map(self.boot, off))
         return self
 
     def plug(self, name):
-        """One that is off gets its cable when it boots."""
+        """Reconnects a running node. A node that is off is connected when it boots."""
         if self.nodes[name].agent:
             super().plug(name)
 
     def kill_node(self, *names):
-        """What `bed.sh kill` does, without a program in between, whose start would be measured. Unless `cuts_power`
-        their kernels answer on, as those of lan.Lan do."""
+        """Does the same as `bed.sh kill`, but directly, because the start of a program would be included in the
+        measurement.
+
+        Unless `cuts_power` is set, the nodes' kernels keep answering, as in lan.Lan.
+        """
         running = [self.nodes[name] for name in names if self.nodes[name].agent]
         groups = [(bed.Nodes.directory / node.name / "cg2").read_text().strip() for node in running]
         at = time.monotonic(), time.time()
@@ -131,7 +137,7 @@ class Machines(lan.Lan):
         return at
 
     def fetch_logs(self):
-        """From the journals, also of nodes that are off."""
+        """Exports the logs from the journals, also of nodes that are off."""
         for node in self.nodes.values():
             with open(node.log, "wb") as log:
                 subprocess.run(["journalctl", "--directory", self.disk(node.name) / "var/log/journal", "--merge",
@@ -152,7 +158,7 @@ class Machines(lan.Lan):
 
 
 class Database(postgresql.Database):
-    """Set up as recipes/postgresql.md says: each member has its data on its node's own disk."""
+    """Set up as in recipes/postgresql.md: each member stores its data on its node's own disk."""
 
     def prepare(self):
         for node in self.cluster.nodes.values():
@@ -162,4 +168,4 @@ class Database(postgresql.Database):
         return MEMBER
 
     def close(self):
-        """The data goes with the nodes."""
+        """Does nothing, because the data is removed with the nodes."""

@@ -1,6 +1,7 @@
-"""Does the Debian package do what docs/INSTALLING.md says? `./run test-systemd`, as root.
+"""Tests that the Debian package behaves as docs/INSTALLING.md describes. Run `./run test-systemd` as root.
 
-Three disks begin as a small Debian: n1 is installed, upgraded and removed, n2 only monitors, n3 is never booted.
+Three disks start with a minimal Debian. On n1 the package is installed, upgraded and removed. n2 only monitors.
+n3 is never booted.
 """
 import json
 import os
@@ -15,7 +16,7 @@ import bed
 from bed import ROOT, run
 
 WORK = "{name: work, command: [/usr/bin/sleep, infinity]}"
-BEGIN = """apt-get install -y /muster.deb; muster init --name n1 --cluster bed --advertise 10.77.0.1
+INSTALL = """apt-get install -y /muster.deb; muster init --name n1 --cluster bed --advertise 10.77.0.1
     systemctl enable --now muster; until muster masters; do sleep 0.1; done"""
 ONE_OF_THREE = """cluster: plain
 node: {name: a}
@@ -30,14 +31,14 @@ RENAMED = ("REFERENCE.md", "METRICS.md", "NODE_EXPORTER.md", "PAGE.md", "POSTGRE
 
 
 def built(pattern):
-    """The one package for this machine whose name fits."""
+    """Returns the only package for this machine's architecture that matches the pattern."""
     directory = pathlib.Path(os.environ.get("MUSTER_PACKAGES", ROOT / "build"))
     package, = directory.glob(pattern.format(deb=run("dpkg", "--print-architecture").strip(), rpm=os.uname().machine))
     return package
 
 
 class Manual(unittest.TestCase):
-    def test_its_links_lead_somewhere_on_a_node(self):
+    def test_links_in_the_installed_manual_resolve(self):
         package = built("muster_*_{deb}.deb")
         with tempfile.TemporaryDirectory() as root:
             run("dpkg-deb", "--extract", package, root)
@@ -64,7 +65,7 @@ class Files(unittest.TestCase):
             "share/muster/prometheus/muster_alerts.yml", "share/muster/grafana/provisioning/datasources/muster.yml",
             "share/muster/monitoring-only.conf") if not (prefix / name).stat().st_size], [])
 
-    def test_the_package_has_all_but_a_configuration(self):
+    def test_the_package_has_all_files_except_a_configuration(self):
         package = built("muster_*_{deb}.deb")
         with tempfile.TemporaryDirectory() as root:
             run("dpkg-deb", "--extract", package, root)
@@ -73,7 +74,7 @@ class Files(unittest.TestCase):
         self.assertNotIn("raft", run("dpkg-deb", "--field", package, "Depends"))
         self.assertIn("raft (= ", run("dpkg-deb", "--field", package, "Built-Using"))
 
-    def test_the_tarball_has_the_same_and_takes_only_glibc_from_the_machine(self):
+    def test_the_tarball_has_the_same_files_and_needs_only_glibc_from_the_machine(self):
         run("sha256sum", "--check", "SHA256SUMS", cwd=built("SHA256SUMS").parent)
         with tempfile.TemporaryDirectory() as root:
             run("tar", "xf", built("muster-*-linux-{deb}.tar.gz"), "-C", root)
@@ -85,8 +86,8 @@ class Files(unittest.TestCase):
             self.assertRegex((prefix / "share/doc/muster/bundled/README").read_text(),
                              r"\nlibssl3\w*: openssl .*Apache")
 
-    def test_another_prefix_has_the_same(self):
-        self.addCleanup((bed.BINARY.parent / "install_manifest.txt").unlink, missing_ok=True)  # it is root's
+    def test_another_prefix_has_the_same_files(self):
+        self.addCleanup((bed.BINARY.parent / "install_manifest.txt").unlink, missing_ok=True)  # it would belong to root
         with tempfile.TemporaryDirectory() as root:
             prefix = pathlib.Path(root)
             run("cmake", "--install", bed.BINARY.parent, "--prefix", prefix)
@@ -94,7 +95,7 @@ class Files(unittest.TestCase):
             unit = (prefix / "lib/systemd/system/muster.service").read_text()
             self.assertIn(f"ExecStart={prefix}/bin/muster agent", unit)
             self.assertNotIn("/usr/bin/muster", unit)
-            self.assertIn("\nReadWritePaths=-/usr/local\n", unit)  # the machine's, not a place of muster's
+            self.assertIn("\nReadWritePaths=-/usr/local\n", unit)  # a system path, so the prefix does not change it
             self.assertIn(f" {prefix}/share/muster/", (prefix / "share/muster/monitoring-only.conf").read_text())
             page = (prefix / "share/man/man1/muster.1").read_text().replace("\\-", "-")
             options = re.findall(r"--[a-z-]+", run(prefix / "bin/muster", "join", "--help"))
@@ -104,19 +105,22 @@ class Files(unittest.TestCase):
             self.assertIn("\n.B rollback\nrollout revert\n", page)
 
 
-class Supplied(bed.Nodes):
-    """Three disks with /muster.deb on them, and with what it depends on in apt's cache."""
+class WithPackage(bed.Nodes):
+    """Three disks that have /muster.deb, and its dependencies in apt's cache."""
     fetched = set()
 
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
         for node in ("n1", "n2", "n3"):
-            cls.supply(node, cls.directory, built("muster_*_{deb}.deb"))
+            cls.stage_package(node, cls.directory, built("muster_*_{deb}.deb"))
 
     @classmethod
-    def supply(cls, node, system, package, name="muster.deb"):
-        """Nodes reach no mirror. `system` is the directory of the node's rootfs."""
+    def stage_package(cls, node, system, package, name="muster.deb"):
+        """Puts a package and its dependencies on the node's disk, because nodes cannot reach a mirror.
+
+        `system` is the directory that contains the node's rootfs.
+        """
         root, cache, disk = system / "rootfs", system / "archives", cls.directory / node / "upper"
         (cache / "partial").mkdir(parents=True, exist_ok=True)
         apt = ["apt-get", "-qq", "-y", "-o", f"Dir={root}", "-o", "Dir::Bin::methods=/usr/lib/apt/methods",
@@ -138,7 +142,7 @@ class Supplied(bed.Nodes):
         return cls.bed("sh", "n1", "muster", *words)
 
 
-class Package(Supplied):
+class Package(WithPackage):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
@@ -146,18 +150,18 @@ class Package(Supplied):
             shutil.copy(ROOT / "build/newer/muster.deb", cls.directory / node / "upper/newer.deb")
         cls.bed("up", 2)
         begun = time.monotonic()
-        cls.shell("n1", BEGIN)
+        cls.shell("n1", INSTALL)
         print(f"a healthy node of one {time.monotonic() - begun:.1f} s after `apt install` began")
 
-    def wait_said(self, node, pattern):
+    def wait_logged(self, node, pattern):
         self.wait_for(pattern, lambda: re.search(pattern, self.shell(node, "journalctl --output=cat")))
 
     def agent(self, node="n1"):
-        """Its process id, once it answers."""
+        """Waits until the agent's unit is active, and returns the agent's process id."""
         self.wait_for("the agent", lambda: "active" in self.shell(node, "systemctl is-active muster || true").split())
         return int(self.shell(node, "systemctl show --property MainPID --value muster"))
 
-    def copy(self):
+    def instance_pid(self):
         workload, = json.loads(self.shell("n1", "until muster workloads -o json; do sleep 0.1; done"))["workloads"]
         return workload["instances"][0]["pid"]
 
@@ -168,29 +172,29 @@ class Package(Supplied):
         run("lintian", "--fail-on", "error", built("muster_*_{deb}.deb"))
 
     def others(self):
-        """Process ids of what is no business of an upgrade."""
+        """Returns the process ids of services that an upgrade must not restart."""
         return self.shell("n1", "systemctl show --property MainPID dbus systemd-journald")
 
-    def test_an_upgrade_over_a_bad_configuration_says_so_and_costs_no_work(self):
+    def test_an_upgrade_over_a_bad_configuration_reports_it_and_keeps_the_instances(self):
         self.shell("n1", "muster apply --wait -f -", input=WORK)
-        work, file = self.copy(), "/etc/muster/muster.yaml"
+        work, file = self.instance_pid(), "/etc/muster/muster.yaml"
         self.shell("n1", f"cp -p {file} /root/good; echo 'lisen: {{}}' >>{file}")
         self.assertIn("Job for muster.service failed", self.shell("n1", "dpkg --install /muster.deb 2>&1"))
-        self.wait_said("n1", "lisen: unknown key")
+        self.wait_logged("n1", "lisen: unknown key")
         with self.assertRaisesRegex(RuntimeError, "Job for muster.service failed"):
             self.shell("n1", f"rm {file}; mkdir {file}; systemctl restart muster")
-        self.wait_said("n1", f"{file}.* directory")
+        self.wait_logged("n1", f"{file}.* directory")
         self.shell("n1", f"rmdir {file}; mv /root/good {file}; systemctl start muster")
-        self.assertEqual(self.copy(), work)
+        self.assertEqual(self.instance_pid(), work)
         self.assertTrue(self.runs("n1", work))
         with self.assertRaisesRegex(RuntimeError, f": 78\n.*{file}.*Permission denied"):
             self.shell("n1", f"setpriv --reuid nobody --regid nogroup --clear-groups muster agent --config {file}")
 
-    def test_a_removal_ends_work_that_has_no_agent(self):
+    def test_a_removal_stops_instances_that_have_no_agent(self):
         self.shell("n1", "muster apply --wait -f -", input=WORK)
-        work = self.copy()
+        work = self.instance_pid()
         self.shell("n1", "mv /etc/muster/muster.yaml /root/good; ! systemctl restart muster")
-        self.addCleanup(self.shell, "n1", "rm /root/good; dpkg --purge muster; " + BEGIN)
+        self.addCleanup(self.shell, "n1", "rm /root/good; dpkg --purge muster; " + INSTALL)
         self.assertTrue(self.runs("n1", work))
         self.shell("n1", "dpkg --remove muster")
         self.wait_for("its end", lambda: not self.runs("n1", work))
@@ -198,39 +202,40 @@ class Package(Supplied):
 
     def test_a_node_is_upgraded_and_removed(self):
         self.shell("n1", "muster apply --wait -f -", input=WORK)
-        first, work, before, others = self.agent(), self.copy(), self.installed(), self.others()
+        first, work, before, others = self.agent(), self.instance_pid(), self.installed(), self.others()
 
         with self.assertRaisesRegex(RuntimeError, "No space left on device"):
             self.shell("n1", "mount -t tmpfs -o size=64k full /usr/share/doc/muster; apt-get install -y /newer.deb")
-        self.assertEqual((self.installed(), self.copy()), (before, work))
+        self.assertEqual((self.installed(), self.instance_pid()), (before, work))
         self.shell("n1", "umount /usr/share/doc/muster")
 
-        self.shell("n1", "dpkg --unpack /newer.deb")  # and there it was interrupted
-        self.assertEqual(self.copy(), work)
+        self.shell("n1", "dpkg --unpack /newer.deb")  # simulates an upgrade that is interrupted here
+        self.assertEqual(self.instance_pid(), work)
         self.assertNotIn("version of before", self.shell("n1", "dpkg --configure --pending 2>&1"))
         self.assertNotEqual(self.installed(), before)
         second = self.agent()
         self.assertNotEqual(second, first)
-        self.assertEqual(self.copy(), work)
+        self.assertEqual(self.instance_pid(), work)
 
         self.shell("n1", "apt-get install -y --allow-downgrades /muster.deb")
         self.assertEqual(self.installed(), before)
         self.assertNotEqual(self.agent(), second)
-        self.assertEqual(self.copy(), work)
+        self.assertEqual(self.instance_pid(), work)
         self.assertTrue(self.runs("n1", work))
         self.assertEqual(self.others(), others)
 
         self.shell("n1", "systemctl stop muster; apt-get install -y /newer.deb")
-        self.assertIn("inactive", self.shell("n1", "systemctl is-active muster || true"))  # as its admin wants it
+        # an upgrade does not start a stopped agent
+        self.assertIn("inactive", self.shell("n1", "systemctl is-active muster || true"))
         self.shell("n1", "systemctl start muster")
-        work = self.copy()
+        work = self.instance_pid()
 
         self.assertNotIn("runs on", self.shell("n1", "apt-get remove -y muster 2>&1"))
         self.assertFalse(self.runs("n1", work))
         self.assertIn("node.key", self.shell("n1", "ls /var/lib/muster/identity"))
         self.shell("n1", "apt-get purge -y muster")
         self.assertEqual(self.shell("n1", "find / -xdev -name '*muster*' -not -name muster.deb"), "")
-        self.shell("n1", BEGIN)  # as if it had never been there
+        self.shell("n1", INSTALL)  # a fresh installation works after the purge
 
     def test_a_node_that_only_monitors_needs_no_root(self):
         token = re.search(r"MUSTER-1-\S+", self.shell("n1", "muster token create --role agent"))[0]
@@ -248,7 +253,7 @@ class Package(Supplied):
             one for one in json.loads(self.shell("n1", "muster nodes -o json"))["nodes"] if one["name"] == "n2"])[0]
         self.assertEqual((node["state"], node["takes_workloads"]), ("alive", False))
         self.shell("n2", "echo 'log: {level: warn}' >>/etc/muster/muster.yaml; systemctl reload muster")
-        self.wait_said("n2", "in force now: log.level")
+        self.wait_logged("n2", "in force now: log.level")
         metrics = self.shell("n2", """exec bash -c 'exec 3<>/dev/tcp/127.0.0.1/9100
             printf "GET /metrics HTTP/1.0\\r\\n\\r\\n" >&3; cat <&3'""")
         missing = [name for name in ("timex_sync_status", "cpu_seconds_total", 'filesystem_size_bytes{.*"/run"',
@@ -256,14 +261,14 @@ class Package(Supplied):
                    if not re.search(f"^node_{name}", metrics, re.M)]
         self.assertEqual(missing, [])
         self.shell("n2", "touch /tmp/flag /dev/plugged")
-        for path in ("/tmp/flag", "/dev/plugged"):  # which its sandbox hides
+        for path in ("/tmp/flag", "/dev/plugged"):  # paths that the agent's sandbox hides
             check = {"kind": "Check", "name": "seen", "file": {"path": path}, "constraints": ["node == n2"]}
             self.shell("n1", f"echo '{json.dumps(check)}' | muster apply --wait -f -; muster check delete seen")
         exposure = re.search(r"exposure level .*: ([\d.]+)", self.shell("n2", "systemd-analyze security muster"))[1]
         print(f"systemd-analyze security of a node that only monitors: {exposure}")
         self.assertLessEqual(float(exposure), 2.0)
 
-        # As a master of a plain cluster, too, with a keyring of its own and without the other masters.
+        # The node also runs without root as a master of a plain cluster, with its own keyring and no other masters.
         self.shell("n2", """systemctl stop muster; cat >/etc/muster/muster.yaml
             muster keyring generate -f /etc/muster/keyring; chown muster /etc/muster/keyring
             systemctl start muster""", input=ONE_OF_THREE)
@@ -271,7 +276,7 @@ class Package(Supplied):
             "n2", "systemctl show --property StatusText muster"))
 
     def contained(self, script):
-        """What it prints as process 1 on n3's disk, with the package installed."""
+        """Installs the package on n3's disk, runs the script there as PID 1, and returns its output."""
         return run("unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "sh", "-ec", """
             mkdir -p "$1/n3/work" "$1/n3/root"; cd "$1/n3"; ip link set lo up
             mount -t overlay overlay -o "lowerdir=$1/rootfs,upperdir=upper,workdir=work" root
@@ -280,8 +285,8 @@ class Package(Supplied):
             exec chroot root sh -ec "{ dpkg --install /muster.deb || apt-get install -fy; } >&2; exec 2>&1; $2"
             """, "sh", self.directory, script, timeout=300)
 
-    def test_a_container_needs_no_systemd_that_runs(self):
-        said = self.contained(f"""
+    def test_a_container_needs_no_running_systemd(self):
+        output = self.contained(f"""
             muster init --name n3 --cluster alone --advertise 127.0.0.1
             muster agent --config /etc/muster/muster.yaml &
             until muster masters; do kill -0 $!; sleep 0.1; done
@@ -291,18 +296,18 @@ class Package(Supplied):
             dpkg --remove muster
             kill -INT $!; wait $!
             apt-get purge -y muster; test ! -e /var/lib/muster""")
-        self.assertRegex(said, r'(?s)process \d+, still runs the version of before.*"phase": ?"ready"'
-                               r".*process \d+, runs on with its workloads")
+        self.assertRegex(output, r'(?s)process \d+, still runs the version of before.*"phase": ?"ready"'
+                                 r".*process \d+, runs on with its workloads")
 
-    def test_a_purge_empties_a_disk_for_the_data_and_spares_what_is_mounted_below(self):
-        said = self.contained("""
+    def test_a_purge_empties_a_data_disk_and_keeps_mounts_below_it(self):
+        output = self.contained("""
             mount -t tmpfs data /var/lib/muster; cd /var/lib/muster; mkdir identity snapshots
             mount -t tmpfs backups snapshots; touch identity/node.key snapshots/last
             dpkg --purge muster; echo left: $(find . -type f)""")
-        self.assertIn("left: ./snapshots/last\n", said)
-        self.assertIn("/var/lib/muster is kept", said)
+        self.assertIn("left: ./snapshots/last\n", output)
+        self.assertIn("/var/lib/muster is kept", output)
 
-    def test_a_purge_takes_the_keys_behind_a_link(self):
+    def test_a_purge_removes_the_keys_behind_a_symlink(self):
         self.assertIn("left: /srv/data\n", self.contained("""
             mv /var/lib/muster /srv/data; ln -s /srv/data /var/lib/muster
             muster init --name n3 --cluster alone --advertise 127.0.0.1

@@ -1,4 +1,4 @@
-"""Does the shipped unit keep its promises under a real systemd? `./run test-systemd`, as root."""
+"""Tests the guarantees of the shipped unit under a real systemd. Run `./run test-systemd` as root."""
 import contextlib
 import json
 import threading
@@ -9,12 +9,12 @@ import bed
 class Service(bed.Bed):
     @contextlib.contextmanager
     def always_ready(self):
-        """Some copy is ready whenever the masters are asked."""
+        """Asserts that the masters list a ready instance at every poll during the block."""
         done, seen = threading.Event(), []
 
         def watch():
-            while not done.is_set() or len(seen) < 4:  # a stop may be over before
-                seen.append(len(self.copies()))
+            while not done.is_set() or len(seen) < 4:  # at least four polls, even if the stop is quicker
+                seen.append(len(self.instances()))
         watcher = threading.Thread(target=watch)
         watcher.start()
         try:
@@ -32,46 +32,49 @@ class Service(bed.Bed):
         return self.bed("sh", node, "timeout", "60", "sh", "-ec", script)
 
     def add_to_unit(self, node, lines):
-        """To [Service], until the test ends."""
+        """Adds lines to the unit's [Service] section until the test ends."""
         place = "/run/systemd/system/muster.service.d"
         self.addCleanup(self.shell, node, f"rm -r {place}; systemctl daemon-reload; systemctl start muster")
         self.shell(node, f"mkdir {place}; echo '[Service]\n{lines}' >{place}/test.conf; systemctl daemon-reload")
 
     def place(self, name, script="true", **keys):
-        """One more workload, on n3 until the test ends. Its process id, which is in /run/NAME once `script` has run."""
+        """Runs another workload on n3 until the test ends.
+
+        Returns its process id, which the workload writes to /run/NAME after `script` has run.
+        """
         self.addCleanup(self.muster, "stop", name)
         command = ["/bin/sh", "-ec", f"{script}; echo $$ >/run/{name}; exec sleep 1d"]
         self.muster("apply", "--wait", "-f", "-", input=json.dumps(
             {"name": name, "command": command, "constraints": ["node == n3"], **keys}))
         return int(self.wait_for("its script", lambda: self.shell("n3", f"cat /run/{name} || true")))
 
-    def test_who_restarts_the_service_keeps_its_work(self):
-        before = node, _ = self.lone_copy()
+    def test_systemctl_restart_keeps_the_instances(self):
+        before = node, _ = self.only_instance()
         self.bed("sh", node, "systemctl", "restart", "muster")
         self.assertTrue(self.runs(*before))
         self.assertIn(node, "".join(self.events("node-restarting")))
-        pinned = self.place("pinned")  # what can move may do so before a crashed agent is back
+        pinned = self.place("pinned")  # a movable instance may move before the crashed agent is back
         self.bed("sh", "n3", "systemctl", "kill", "--kill-whom=main", "--signal=KILL", "muster")
         self.wait_for("the agent", lambda: "active" in self.bed(
             "sh", "n3", "sh", "-c", "systemctl is-active muster || true").split())
         self.assertTrue(self.runs("n3", pinned))
 
-    def test_who_stops_the_service_has_its_work_done_elsewhere(self):
-        node, pid = self.lone_copy()
+    def test_systemctl_stop_replaces_the_instances_on_other_nodes(self):
+        node, pid = self.only_instance()
         self.addCleanup(self.bed, "sh", node, "systemctl", "start", "muster")
         with self.always_ready():
             self.bed("sh", node, "systemctl", "stop", "muster")
         self.assertFalse(self.runs(node, pid))
         self.assertEqual(self.states()[node], "left")
-        self.assertNotEqual(self.lone_copy()[0], node)
+        self.assertNotEqual(self.only_instance()[0], node)
         self.bed("sh", node, "systemctl", "start", "muster")
         self.wait_for("the node", lambda: self.states()[node] == "alive")
 
-    def test_who_stops_a_service_that_still_starts_ends_its_work(self):
-        node, pid = self.lone_copy()
+    def test_systemctl_stop_during_a_slow_start_stops_the_instances(self):
+        node, pid = self.only_instance()
         self.addCleanup(self.bed, "sh", "n1", "systemctl", "start", "muster")
         self.addCleanup(self.bed, "sh", node, "systemctl", "start", "muster")
-        self.bed("sh", "n1", "systemctl", "stop", "muster")  # without a master a start takes 3 seconds
+        self.bed("sh", "n1", "systemctl", "stop", "muster")  # without a master, a start takes 3 seconds
 
         def restart():
             self.bed("sh", node, "timeout", "20", "sh", "-ec", """
@@ -86,11 +89,11 @@ class Service(bed.Bed):
         self.bed("sh", node, "systemctl", "stop", "muster")
         self.assertFalse(self.runs(node, pid))
         self.doCleanups()
-        self.wait_for("another instance", lambda: self.copies() not in ([], [(node, pid)]))
+        self.wait_for("another instance", lambda: self.instances() not in ([], [(node, pid)]))
 
-    def test_who_stops_a_service_that_has_only_just_begun_ends_its_work(self):
+    def test_systemctl_stop_at_the_beginning_of_a_start_stops_the_instances(self):
         for _ in range(5):
-            node, pid = self.lone_copy()
+            node, pid = self.only_instance()
             self.bed("sh", node, "timeout", "20", "sh", "-ec", """
                 before=$(systemctl show --value --property MainPID muster)
                 systemctl restart --no-block muster
@@ -101,8 +104,8 @@ class Service(bed.Bed):
             self.bed("sh", node, "systemctl", "start", "muster")
             self.wait_for("the node", lambda node=node: self.states()[node] == "alive")
 
-    def test_who_stops_a_service_without_its_network_ends_its_work(self):
-        node, pid = self.lone_copy()
+    def test_systemctl_stop_on_a_node_without_network_stops_the_instances(self):
+        node, pid = self.only_instance()
         address = (f"10.77.0.{node[1:]}/24", "dev", "eth0")
         self.bed("sh", node, "ip", "address", "delete", *address)
         self.addCleanup(self.bed, "sh", node, "systemctl", "start", "muster")
@@ -113,9 +116,9 @@ class Service(bed.Bed):
             systemctl stop muster""")
         self.assertFalse(self.runs(node, pid))
 
-    def test_a_stop_that_overtakes_a_restart_ends_the_work(self):
-        node, pid = self.lone_copy()
-        self.add_to_unit(node, "RestartKillSignal=SIGCONT")  # the restart's signal comes when the stop is there
+    def test_a_stop_that_overtakes_a_restart_stops_the_instances(self):
+        node, pid = self.only_instance()
+        self.add_to_unit(node, "RestartKillSignal=SIGCONT")  # the real restart signal is sent below, after the stop
         self.shell(node, """
             systemctl restart --no-block muster
             until systemctl show --value --property SubState muster | grep -qx stop-sigterm; do sleep 0.05; done
@@ -124,7 +127,7 @@ class Service(bed.Bed):
             systemctl stop muster""")
         self.assertFalse(self.runs(node, pid))
 
-    def test_an_agent_that_dies_while_it_is_stopped_leaves_no_work(self):
+    def test_an_agent_that_dies_during_a_stop_leaves_no_instances(self):
         self.addCleanup(self.shell, "n3", "systemctl start muster")
         pid = self.place("tough", "trap '' TERM", stopGracePeriod="1h", preStop=["sh", "-c", """
             if [ -e /run/asked ]; then kill -KILL $(cat /run/tough); fi; touch /run/asked"""])
@@ -135,15 +138,15 @@ class Service(bed.Bed):
             systemctl stop muster""")
         self.assertFalse(self.runs("n3", pid))
 
-    def test_a_stop_waits_for_a_grace_that_is_longer_than_the_units_time(self):
+    def test_a_stop_waits_for_a_grace_period_longer_than_the_timeout_of_the_unit(self):
         self.add_to_unit("n3", "TimeoutStopSec=3")
         pid = self.place("slow", "trap '' TERM", stopGracePeriod="7s")
         agent = self.shell("n3", "systemctl show --value --property MainPID muster").strip()
         self.shell("n3", "systemctl stop muster")
         self.assertFalse(self.runs("n3", pid))
         self.assertEqual(self.shell("n3", "systemctl show --value --property Result muster"), "success\n")
-        said = self.shell("n3", "journalctl --sync; journalctl --output=short --identifier=muster --lines=1")
-        self.assertIn(f"muster[{agent}]: left the cluster", said)  # no other agent was needed
+        last_line = self.shell("n3", "journalctl --sync; journalctl --output=short --identifier=muster --lines=1")
+        self.assertIn(f"muster[{agent}]: left the cluster", last_line)  # this agent left the cluster itself
 
     def test_workloads_start_after_many_starts_that_failed(self):
         self.shell("n3", """
@@ -152,7 +155,7 @@ class Service(bed.Bed):
             mv /root/away /etc/muster/muster.yaml; systemctl start muster""")
         socket = self.shell("n3", "systemctl show muster-launcher.socket").splitlines()
         self.assertIn("ActiveState=active", socket)
-        self.assertIn("TriggerLimitIntervalUSec=0", socket)  # nor do launchers that fail close it
+        self.assertIn("TriggerLimitIntervalUSec=0", socket)  # failing launchers do not close the socket either
         self.assertTrue(self.runs("n3", self.place("later")))
 
     def test_hooks_run_when_the_machine_goes_to_another_target(self):
@@ -164,11 +167,11 @@ class Service(bed.Bed):
             while systemctl list-jobs | grep -q muster; do sleep 0.05; done
             test -e /run/hooked""")
 
-    def test_the_network_outlasts_the_agent_where_nobody_waits_for_it_to_be_online(self):
+    def test_the_agent_stops_before_the_network_even_without_network_online_target(self):
         self.assertIn("network.target", self.shell("n3", "systemctl show --value --property After muster").split())
 
-    def test_a_start_that_takes_too_long_costs_no_work(self):
-        node, pid = self.lone_copy()
+    def test_a_start_that_times_out_keeps_the_instances(self):
+        node, pid = self.only_instance()
         self.addCleanup(self.bed, "sh", "n1", "systemctl", "start", "muster")
         self.bed("sh", "n1", "systemctl", "stop", "muster")
         self.bed("sh", node, "sh", "-ec", """
@@ -178,12 +181,12 @@ class Service(bed.Bed):
             rm -r muster.service.d; systemctl daemon-reload; systemctl restart muster""")
         self.assertTrue(self.runs(node, pid))
 
-    def test_a_machine_that_is_shut_down_leaves(self):
-        node, _ = self.lone_copy()
+    def test_a_machine_that_is_shut_down_leaves_the_cluster(self):
+        node, _ = self.only_instance()
         with self.always_ready():
             self.bed("stop", node)
         self.assertEqual(self.states()[node], "left")
-        self.assertNotEqual(self.lone_copy()[0], node)
+        self.assertNotEqual(self.only_instance()[0], node)
         self.bed("start", node)
         self.wait_for("the node", lambda: self.states()[node] == "alive")
         journal = self.bed("sh", node, "journalctl", "--boot=-1", "--output=cat")
@@ -198,7 +201,7 @@ class Service(bed.Bed):
         self.shell("n3", "systemctl disable muster")
         self.wait_for("the problem", named)
 
-    def test_a_reload_takes_what_changed_or_fails_with_the_reason(self):
+    def test_a_reload_applies_changes_or_fails_with_the_reason(self):
         file = "/etc/muster/muster.yaml"
         self.bed("sh", "n3", "cp", file, "/root/before")
         self.addCleanup(self.bed, "sh", "n3", "cp", "/root/before", file)

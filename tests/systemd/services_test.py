@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""Does the sandbox of muster.service let HAProxy, nft and systemd-resolved be told, and does a restart keep all?"""
+"""Tests that the agent can configure HAProxy, nft and systemd-resolved from the sandbox of muster.service.
+
+Also tests that a restart of the agent keeps all of that working.
+"""
 import json
 import shutil
 
@@ -13,7 +16,7 @@ HELLO = "usr/local/bin/muster-hello"
 
 
 class Services(bed.Bed):
-    """n2 has all parts; the service runs on n3."""
+    """n2 has DNS, service IPs and the HTTP load balancer. The service runs on n3."""
 
     @classmethod
     def install(cls, disk, i):
@@ -42,7 +45,7 @@ class Services(bed.Bed):
     def routers(self):
         return self.shell("cat /proc/[0-9]*/stat | grep '(haproxy) [^Z]' | cut -d ' ' -f 1 | sort -n").split()
 
-    def test_resolved_asks_muster_for_its_names_alone_also_after_a_restart_or_revert(self):
+    def test_resolved_asks_muster_only_for_its_names_also_after_a_restart_or_revert(self):
         self.shell("systemctl unmask systemd-resolved")
         restart = "systemctl restart systemd-resolved"
         for command in (restart, restart, "resolvectl revert muster0; resolvectl flush-caches"):
@@ -55,7 +58,8 @@ class Services(bed.Bed):
     def test_a_script_among_the_files_runs_although_run_is_mounted_noexec(self):
         self.shell("mount -o remount,noexec /run")
         self.addCleanup(self.shell, "mount -o remount,exec /run")
-        # As if it had been so since boot: the flags of a mount do not reach the sandbox of a running service.
+        # The restart makes it as if /run had been noexec since boot. Changed mount flags do not reach the sandbox of a
+        # running service.
         self.shell("systemctl restart muster")
         self.assertIn("noexec", self.shell("findmnt -no OPTIONS -N $(systemctl show -P MainPID muster) -T /run/muster"))
         self.muster("config", "put", "script", "start=-", input='#!/bin/sh\n[ "$1" = check ] || exec sleep 600\n')
@@ -67,7 +71,7 @@ class Services(bed.Bed):
                 "files": {"start": {"config": "script/start", "mode": "0700"}}})
             self.assertIn("1 of 1 ready", self.muster("apply", "--wait", "--timeout", "20s", "-f", "-", input=spec))
 
-    def test_traffic_outlasts_a_restart_and_all_goes_with_a_stop(self):
+    def test_traffic_survives_a_restart_and_a_stop_removes_everything(self):
         self.wait_for("both ways", lambda: self.greets("127.0.0.1", 80) and self.greets("10.96.0.1", 8080))
         master, worker = self.routers()[0], self.routers()[-1]
         self.assertNotIn("muster.service", self.shell(f"cat /proc/{master}/cgroup"))

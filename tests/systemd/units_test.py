@@ -1,4 +1,4 @@
-"""Do workloads run as units of a real systemd, and does muster say of them what systemd does? As root."""
+"""Tests that workloads run as units of a real systemd, and that muster reports their true state. Requires root."""
 import json
 
 import bed
@@ -6,7 +6,7 @@ import bed
 EXAMPLES = bed.ROOT / "systemd/examples"
 UNITS = {
     "worker@.service": "[Service]\nExecStart=/usr/bin/sleep infinity\nRestart=on-failure\nRestartSec=100ms\n",
-    # As Debian's PostgreSQL: it forks, and says so in a file.
+    # Like Debian's PostgreSQL unit, it forks and writes a PID file.
     "postgresql@15-main.service": "[Service]\nType=forking\nPIDFile=/run/pg.pid\n"
                                   "ExecStart=/bin/sh -c 'sleep infinity & echo $! >/run/pg.pid; echo %i is up'\n"
                                   "[Install]\nWantedBy=multi-user.target\n",
@@ -51,12 +51,12 @@ class Units(bed.Bed):
         for name, workload in self.workloads().items():
             if name != "work" and workload["wanted"]:
                 self.muster("stop", name)
-        self.wait_for("the copies to end", lambda: set(self.workloads()) <= {"work"})
+        self.wait_for("the instances to stop", lambda: set(self.workloads()) <= {"work"})
 
     def workloads(self):
         return {one["name"]: one for one in json.loads(self.muster("workloads", "-o", "json"))["workloads"]}
 
-    def copies_of(self, name, phase="ready"):
+    def instances_of(self, name, phase="ready"):
         return [one for one in self.workloads().get(name, {"instances": []})["instances"] if one["phase"] == phase]
 
     def apply(self, text, *options):
@@ -64,7 +64,7 @@ class Units(bed.Bed):
 
     def ready(self, name, count=1):
         return self.wait_for(f"{count} of {name}",
-                             lambda: len(self.copies_of(name)) == count and self.copies_of(name))
+                             lambda: len(self.instances_of(name)) == count and self.instances_of(name))
 
     def show(self, node, unit, *properties):
         shown = self.bed("sh", node, "systemctl", "show", unit, *(f"--property={one}" for one in properties))
@@ -81,13 +81,13 @@ class Units(bed.Bed):
         return self.bed("sh", "n2", "sh", "-ec", script)
 
     def reaches(self, name, phase):
-        return self.wait_for(f"{name} to be {phase}", lambda: self.copies_of(name, phase))[0]
+        return self.wait_for(f"{name} to be {phase}", lambda: self.instances_of(name, phase))[0]
 
     def kill(self, node, pid):
         self.bed("sh", node, "sh", "-c", f"kill -9 {pid}")
 
     def phases(self, name):
-        """Of its copies, all that the masters have seen."""
+        """Returns the texts of all events about the workload's instances."""
         events = json.loads(self.muster("events", "-o", "json"))["events"]
         return [event["text"] for event in events if f" of {name} on " in event["text"]]
 
@@ -111,49 +111,49 @@ class Units(bed.Bed):
         self.n2("systemctl reset-failed")
         self.wait_for("its end", lambda: not firing(), 40)
 
-    def test_postgresql_runs_as_the_unit_that_a_node_has(self):
+    def test_postgresql_runs_as_a_unit_installed_on_the_node(self):
         text = (EXAMPLES / "postgresql.yaml").read_text().replace("role == database", "role == worker")
         self.apply(text, "--wait", "--timeout", "20s")
-        copy, = self.copies_of("postgresql")
-        shown = self.show(copy["node"], "postgresql@15-main", "MainPID", "ActiveState")
-        self.assertEqual(shown, {"MainPID": str(copy["pid"]), "ActiveState": "active"})
+        instance, = self.instances_of("postgresql")
+        shown = self.show(instance["node"], "postgresql@15-main", "MainPID", "ActiveState")
+        self.assertEqual(shown, {"MainPID": str(instance["pid"]), "ActiveState": "active"})
         self.assertIn("15-main is up", self.muster("logs", "postgresql"))
         self.muster("stop", "postgresql")
-        self.wait_for("the end", lambda: self.show(copy["node"], "postgresql@15-main", "ActiveState")
+        self.wait_for("the end", lambda: self.show(instance["node"], "postgresql@15-main", "ActiveState")
                       == {"ActiveState": "inactive"})
 
-    def test_a_template_has_an_instance_for_every_copy(self):
+    def test_a_template_unit_is_instantiated_for_every_instance(self):
         self.apply((EXAMPLES / "template.yaml").read_text(), "--wait", "--timeout", "20s")
-        copies = self.copies_of("workers")
-        self.assertEqual(len(copies), 3)
-        for copy in copies:
-            shown = self.show(copy["node"], f"worker@{copy['instance']}", "MainPID")
-            self.assertEqual(shown, {"MainPID": str(copy["pid"])})
+        instances = self.instances_of("workers")
+        self.assertEqual(len(instances), 3)
+        for instance in instances:
+            shown = self.show(instance["node"], f"worker@{instance['instance']}", "MainPID")
+            self.assertEqual(shown, {"MainPID": str(instance["pid"])})
 
     def test_a_command_runs_as_a_service_with_its_limits(self):
-        # A crash soon after the start would otherwise be healed on another node.
+        # Without the constraint, a crash soon after the start would move the instance to another node.
         spec = (EXAMPLES / "service.yaml").read_text() + "constraints: [node == n2]\n"
         self.apply(spec, "--wait", "--timeout", "20s")
-        copy, = self.copies_of("beacon")
-        unit = f"muster-bed-beacon-{copy['instance']}"
-        wanted = {"MainPID": str(copy["pid"]), "MemoryMax": str(64 << 20), "TasksMax": "16",
+        instance, = self.instances_of("beacon")
+        unit = f"muster-bed-beacon-{instance['instance']}"
+        wanted = {"MainPID": str(instance["pid"]), "MemoryMax": str(64 << 20), "TasksMax": "16",
                   "CPUQuotaPerSecUSec": "500ms", "DynamicUser": "yes"}
-        self.assertEqual(self.show(copy["node"], unit, *wanted), wanted)
-        node, pid = copy["node"], copy["pid"]
+        self.assertEqual(self.show(instance["node"], unit, *wanted), wanted)
+        node, pid = instance["node"], instance["pid"]
         environment = self.bed("sh", node, "cat", f"/proc/{pid}/environ").split("\0")
-        self.assertIn(f"MUSTER_INSTANCE_ID={copy['instance']}", environment)
+        self.assertIn(f"MUSTER_INSTANCE_ID={instance['instance']}", environment)
         self.assertEqual(self.bed("sh", node, "ls", "-A", f"/proc/{pid}/root/var/lib/muster"), "")
         self.kill(node, pid)
         again = self.wait_for("another process", lambda: [
-            one for one in self.copies_of("beacon") if one["pid"] != pid])[0]
-        self.assertEqual((again["restarts"], again["instance"]), (1, copy["instance"]))
+            one for one in self.instances_of("beacon") if one["pid"] != pid])[0]
+        self.assertEqual((again["restarts"], again["instance"]), (1, instance["instance"]))
 
-    def test_a_unit_with_a_setting_that_is_no_utf8_runs_and_is_watched(self):
+    def test_a_unit_with_a_setting_that_is_not_utf8_runs_and_is_watched(self):
         self.unit("garbled", "garbled.service", constraints=ON_N2, restart={"initialDelay": "1h", "maxDelay": "1h"})
         self.kill("n2", self.ready("garbled")[0]["pid"])
         self.assertEqual(self.reaches("garbled", "backoff")["why"], "signal 9")
 
-    def test_a_command_finds_what_a_process_finds(self):
+    def test_a_command_gets_the_same_directory_and_signals_as_a_process(self):
         self.command("alike", workingDir="/usr/../tmp")
         pid = self.ready("alike")[0]["pid"]
         self.assertRegex(self.n2(f"readlink /proc/{pid}/cwd; grep SigIgn /proc/{pid}/status"), r"^/tmp\nSigIgn:\t0+$")
@@ -170,26 +170,26 @@ class Units(bed.Bed):
                      readiness={"exec": {"command": unprivileged}, "periodSeconds": 0.5})
         self.assertEqual(self.ready("modest")[0]["restarts"], 0)
 
-    # --- what systemd does, and what is said of it ---
+    # --- what systemd does, and how muster reports it ---
 
-    def test_systemd_restarts_what_it_is_told_to_restart(self):
+    def test_systemd_restarts_a_unit_that_has_a_restart_setting(self):
         self.unit("web", "worker@.service")
-        copy, = self.ready("web")
-        self.kill(copy["node"], copy["pid"])
+        instance, = self.ready("web")
+        self.kill(instance["node"], instance["pid"])
         again = self.wait_for("systemd", lambda: [
-            one for one in self.copies_of("web") if one["pid"] != copy["pid"]])[0]
-        self.assertEqual((again["restarts"], again["instance"]), (1, copy["instance"]))
-        self.assertEqual(self.show(copy["node"], f"worker@{copy['instance']}", "NRestarts"), {"NRestarts": "1"})
+            one for one in self.instances_of("web") if one["pid"] != instance["pid"]])[0]
+        self.assertEqual((again["restarts"], again["instance"]), (1, instance["instance"]))
+        self.assertEqual(self.show(instance["node"], f"worker@{instance['instance']}", "NRestarts"), {"NRestarts": "1"})
 
     def test_stop_with_keep_leaves_a_unit_running_and_a_check_restarts_it(self):
         def main_pid():
             return int(self.show("n2", "plain", "MainPID")["MainPID"])
         self.unit("kept", "plain.service", constraints=ON_N2)
-        copy, = self.ready("kept")
+        instance, = self.ready("kept")
         self.addCleanup(self.n2, "systemctl stop plain")
         self.muster("stop", "--keep", "kept")
         self.wait_for("the workload to be deleted", lambda: "kept" not in self.workloads())
-        self.assertEqual(main_pid(), copy["pid"])
+        self.assertEqual(main_pid(), instance["pid"])
         checks = {"unit": {"unit": {"name": "plain"}, "onFailure": {"restartUnit": "plain"}},
                   "process": {"process": {"pattern": "^/usr/bin/sleep infinity$"}},
                   "ping": {"icmp": {"host": "127.0.0.1"}},
@@ -198,23 +198,23 @@ class Units(bed.Bed):
             self.addCleanup(self.muster, "check", "delete", name)
             self.apply(json.dumps({"kind": "Check", "name": name, "constraints": ON_N2, "periodSeconds": 0.5,
                                    "timeoutSeconds": 5, **keys}), "--wait")
-        self.kill("n2", copy["pid"])
-        self.wait_for("the restart", lambda: main_pid() not in (0, copy["pid"]))
+        self.kill("n2", instance["pid"])
+        self.wait_for("the restart", lambda: main_pid() not in (0, instance["pid"]))
 
-    def test_readiness_is_what_the_unit_says(self):
+    def test_readiness_follows_the_notification_of_the_unit(self):
         self.unit("slow", "slow.service", constraints=["node == n2"])
-        copy = self.wait_for("it to start", lambda: [
-            one for one in self.copies_of("slow", "starting") if one["pid"]])[0]
-        self.bed("sh", copy["node"], "touch", "/run/go")
-        self.assertEqual(self.ready("slow")[0]["pid"], copy["pid"])
+        instance = self.wait_for("it to start", lambda: [
+            one for one in self.instances_of("slow", "starting") if one["pid"]])[0]
+        self.bed("sh", instance["node"], "touch", "/run/go")
+        self.assertEqual(self.ready("slow")[0]["pid"], instance["pid"])
 
-    def test_neither_an_agent_nor_systemd_nor_the_bus_that_begins_anew_changes_a_copy(self):
+    def test_no_instance_changes_when_the_agent_systemd_or_the_bus_restarts(self):
         self.unit("web", "worker@.service", replicas=4)
         self.unit("plain", "plain.service", constraints=["node == n2"])
         self.apply(json.dumps({"name": "command", "driver": "systemd", "command": ["sleep", "infinity"]}))
         names = ("web", "plain", "command")
         before = [self.ready("web", 4), self.ready("plain"), self.ready("command")]
-        told = [self.phases(name) for name in names]
+        earlier_events = [self.phases(name) for name in names]
         for node in ("n2", "n3"):
             for again in (["systemctl", "daemon-reload"], ["systemctl", "daemon-reexec"],
                           ["systemctl", "kill", "--signal=KILL", "dbus"],
@@ -222,26 +222,26 @@ class Units(bed.Bed):
                 self.bed("sh", node, *again)
         self.wait_for("the agents", lambda: set(self.states().values()) == {"alive"})
         self.setUp()
-        self.assertEqual([[one["pid"] for one in self.ready(name, len(copies))]
-                          for name, copies in zip(names, before)],
-                         [[one["pid"] for one in copies] for copies in before])
-        for name, events in zip(names, told):
+        self.assertEqual([[one["pid"] for one in self.ready(name, len(instances))]
+                          for name, instances in zip(names, before)],
+                         [[one["pid"] for one in instances] for instances in before])
+        for name, events in zip(names, earlier_events):
             self.assertFalse([text for text in self.phases(name)[len(events):] if "ready" not in text], name)
         plain, = before[1]
         self.kill("n2", plain["pid"])
-        self.wait_for("its restart", lambda: [one for one in self.copies_of("plain") if one["restarts"] == 1])
+        self.wait_for("its restart", lambda: [one for one in self.instances_of("plain") if one["restarts"] == 1])
 
-    def test_a_unit_that_ends_for_good_is_done(self):
+    def test_a_unit_that_exits_without_a_restart_is_done(self):
         self.unit("once", "once.service")
-        self.wait_for("it to be done", lambda: self.copies_of("once", "done"))
+        self.wait_for("it to be done", lambda: self.instances_of("once", "done"))
 
-    def test_a_job_that_a_signal_ends_has_failed(self):
+    def test_a_job_that_a_signal_kills_has_failed(self):
         for name, end in (("killed", "kill {pid}"), ("stopped", "systemctl stop muster-bed-stopped-{instance}")):
             self.command(name, restart={"policy": "on-failure", "initialDelay": "300s"})
             self.n2(end.format(**self.ready(name)[0]))
             self.assertEqual(self.reaches(name, "backoff")["why"], "signal 15")
 
-    def test_a_job_that_ends_well_is_done_also_when_no_agent_saw_it(self):
+    def test_a_job_that_succeeds_is_done_even_if_no_agent_saw_the_exit(self):
         job = {"policy": "on-failure", "initialDelay": "100ms"}
         self.command("brief", ["sh", "-c", "sleep 600 & true"], restart=job)
         self.assertEqual(self.reaches("brief", "done")["why"], "exit 0")
@@ -254,14 +254,14 @@ class Units(bed.Bed):
         self.assertEqual(self.n2("cat /run/unseen"), "ran\n")
         self.assertEqual(self.n2("systemctl list-units --no-legend 'muster-bed-brief-*' 'muster-bed-unseen-*'"), "")
 
-    def test_post_start_follows_a_restart_by_hand(self):
+    def test_post_start_runs_after_a_manual_restart(self):
         self.unit("plain", "plain.service", constraints=ON_N2, postStart=["sh", "-c", "echo ran >>/run/post"])
         self.ready("plain")
         self.n2("systemctl restart plain")
         self.wait_for("the second hook", lambda: self.n2("cat /run/post") == "ran\nran\n")
         self.assertEqual(self.ready("plain")[0]["restarts"], 0)
 
-    def test_each_end_has_its_reason(self):
+    def test_each_kind_of_exit_reports_its_reason(self):
         ends = {"brief_job": "exit 0", "needy": "a unit that it requires has failed", "choosy": "a condition",
                 "asserting": "an assertion", "silent": "watchdog, signal 9", "late": "timeout, signal 15",
                 "limited": "exit 3"}
@@ -269,41 +269,41 @@ class Units(bed.Bed):
             with self.subTest(unit):
                 name = unit.replace("_", "-")
                 self.unit(name, f"{unit}.service", restart={"policy": "never"})
-                copy = self.reaches(name, "done")
-                self.assertIn(why, copy["why"])
-                self.assertEqual(copy["failed"], why != "exit 0")
+                instance = self.reaches(name, "done")
+                self.assertIn(why, instance["why"])
+                self.assertEqual(instance["failed"], why != "exit 0")
 
-    def test_a_unit_at_its_start_limit_is_moved_and_at_last_given_up(self):
+    def test_a_unit_at_its_start_limit_is_moved_and_finally_given_up(self):
         self.unit("limited", "limited.service")
-        copy, = self.wait_for("two moves", lambda: [
-            one for one in self.copies_of("limited", "done") if len(one["given_up_on"]) == 2])
-        self.assertEqual({copy["node"], *copy["given_up_on"]}, {"n1", "n2", "n3"})
-        self.assertIn("exit 3; systemd does not start it again", copy["why"])
+        instance, = self.wait_for("two moves", lambda: [
+            one for one in self.instances_of("limited", "done") if len(one["given_up_on"]) == 2])
+        self.assertEqual({instance["node"], *instance["given_up_on"]}, {"n1", "n2", "n3"})
+        self.assertIn("exit 3; systemd does not start it again", instance["why"])
         self.wait_for("the alert", lambda: "WorkloadGivenUp" in self.muster("alerts"))
 
     def test_a_unit_is_ready_while_it_reloads_and_not_while_it_stops(self):
         self.addCleanup(self.n2, "touch /run/stopped")
         self.unit("leisurely", "leisurely.service", constraints=ON_N2, restart={"initialDelay": "100ms"})
-        copy, = self.ready("leisurely")
-        told = len(self.phases("leisurely"))
+        instance, = self.ready("leisurely")
+        earlier_events = len(self.phases("leisurely"))
         self.n2("systemctl reload leisurely; systemctl stop --no-block leisurely")
         self.reaches("leisurely", "running")
-        said, = self.phases("leisurely")[told:]
-        self.assertIn("systemd: stop", said)
+        event_text, = self.phases("leisurely")[earlier_events:]
+        self.assertIn("systemd: stop", event_text)
         self.n2("touch /run/stopped")
-        self.assertNotEqual(self.ready("leisurely")[0]["pid"], copy["pid"])
+        self.assertNotEqual(self.ready("leisurely")[0]["pid"], instance["pid"])
 
     def test_a_unit_is_stopped_between_two_starts_and_without_its_file(self):
         self.unit("looping", "looping.service", constraints=ON_N2)
         self.unit("removed", "removed.service", constraints=ON_N2)
         self.reaches("looping", "backoff")
-        copy, = self.ready("removed")
+        instance, = self.ready("removed")
         self.n2("rm /etc/systemd/system/removed.service; systemctl daemon-reload")
         self.tearDown()
-        self.assertFalse(self.runs("n2", copy["pid"]))
+        self.assertFalse(self.runs("n2", instance["pid"]))
         self.assertIn(self.show("n2", "looping", "ActiveState")["ActiveState"], ("inactive", "failed"))
 
-    def test_starts_amid_a_systemd_that_begins_anew_come_about_and_leak_no_match(self):
+    def test_starts_during_a_daemon_reexec_succeed_and_leak_no_match_rule(self):
         def matches():
             stats = json.loads(self.n2("busctl --json=short call org.freedesktop.DBus /org/freedesktop/DBus "
                                        "org.freedesktop.DBus.Debug.Stats GetAllMatchRules"))
@@ -314,18 +314,18 @@ class Units(bed.Bed):
         self.assertGreater(before, 0)
         self.command("many", replicas=20, env={"A": "b"}, restart={"initialDelay": "100ms"})
         self.n2("for i in 1 2 3; do systemctl daemon-reexec; done")
-        pids = {str(one["pid"]) for one in self.ready("many", 20)}  # a start that was cut short may be repeated
+        pids = {str(one["pid"]) for one in self.ready("many", 20)}  # an interrupted start may be repeated
         self.assertEqual(pids, set(self.n2("systemctl show --value --property=MainPID 'muster-bed-many-*'").split()))
         self.assertEqual(self.ready("first"), [first])
         self.wait_for("no more matches than before", lambda: 0 < matches() <= before)
 
-    # --- what a command gets, and what others see of it ---
+    # --- what a command gets, and what other users can see ---
 
     def test_variables_reach_the_command_and_nobody_else(self):
         env = {"WORD": "sesame", "ODD": " a\\\n\"b\" 'c' $HOME `d` %n #\t\u00e4\\", "EMPTY": ""}
         self.command("secret", env=env, dynamicUser=True)
-        copy, = self.ready("secret")
-        unit = f"muster-bed-secret-{copy['instance']}.service"
+        instance, = self.ready("secret")
+        unit = f"muster-bed-secret-{instance['instance']}.service"
         self.assertNotIn("sesame", self.n2(f"systemctl show {unit}; systemctl cat {unit}"))
         self.assertEqual(self.n2(f"stat -c '%U %a' /var/lib/muster/units/{unit}"), "root 600\n")
         self.n2(f"touch /var/lib/muster/units/left.service; systemctl restart muster; systemctl restart {unit}")
@@ -346,8 +346,8 @@ class Units(bed.Bed):
                             ("delicate", ["$HOME", "${HOME}", "$$", ";"])):
             command = ["sh", "-c", "sleep infinity & wait", *words]
             self.command(name, command)
-            copy, = self.ready(name)
-            unit = f"muster-bed-{name}-{copy['instance']}"
+            instance, = self.ready(name)
+            unit = f"muster-bed-{name}-{instance['instance']}"
             self.n2("systemctl daemon-reload")
             self.n2(f"systemctl restart {unit}" + " || true" * (name == "delicate"))
             found = self.n2(f"cat /proc/{self.show('n2', unit, 'MainPID')['MainPID']}/cmdline")
@@ -359,7 +359,7 @@ class Units(bed.Bed):
         self.ready("hers")
         self.wait_for("her line", lambda: "I am anna" in self.muster("logs", "hers"))
 
-    def test_a_node_that_forbids_root_runs_made_up_users_only_and_hides_its_files(self):
+    def test_a_node_that_forbids_root_runs_only_dynamic_users_and_hides_its_files(self):
         self.addCleanup(self.n2, "cp /run/muster.yaml /etc/muster; systemctl restart muster")
         self.n2("cp /etc/muster/muster.yaml /run; mkdir /srv/kept; touch /srv/kept/key; "
                 "printf 'allow_root_workloads: false\\nsnapshots: {dir: /srv/kept}\\n' >>/etc/muster/muster.yaml; "
@@ -375,16 +375,16 @@ class Units(bed.Bed):
             reasons = self.wait_for("the reasons", lambda name=name: self.workloads()[name]["unplaceable"])
             self.assertIn("n2: it takes no units that may run as root, only commands with dynamicUser", reasons)
 
-    # --- what cannot run ---
+    # --- workloads that cannot run ---
 
-    def test_each_command_that_cannot_run_says_why(self):
+    def test_each_command_that_cannot_run_reports_why(self):
         for name, keys, why in (("program", {"command": ["/nowhere"]}, "there is no command /nowhere"),
                                 ("user", {"user": "nemo"}, "there is no user nemo"),
                                 ("directory", {"workingDir": "/nowhere"}, "cannot enter its working directory")):
             self.command(name, **keys)
             self.assertIn(why, self.reaches(name, "refused")["why"])
 
-    def test_each_unit_that_cannot_run_says_why_and_stays_where_it_is(self):
+    def test_each_unit_that_cannot_run_reports_why_and_stays_where_it_is(self):
         for name, unit, why in (("missing", "nowhere.service", "there is no unit nowhere.service"),
                                 ("masked", "hidden.service", "hidden.service is masked"),
                                 ("wrong", "wrong.service", "wrong.service cannot be loaded"),
@@ -392,8 +392,8 @@ class Units(bed.Bed):
                                 ("long", "w" * 246 + "@.service", "systemd cannot report on www"),
                                 ("stubborn", "stubborn.service", "RefuseManualStop=yes")):
             self.unit(name, unit)
-            copy = self.wait_for(name, lambda name=name: self.copies_of(name, "refused"))[0]
-            self.assertIn(why, copy["why"])
+            instance = self.wait_for(name, lambda name=name: self.instances_of(name, "refused"))[0]
+            self.assertIn(why, instance["why"])
             self.assertEqual(len(self.workloads()[name]["instances"]), 1)
 
     def test_a_unit_runs_once_on_a_node_and_belongs_to_one_workload(self):
@@ -404,7 +404,7 @@ class Units(bed.Bed):
         self.unit("other", "plain.service")
         self.wait_for("a refusal", lambda: self.workloads()["other"]["unplaceable"])
 
-    def test_a_unit_that_starts_at_boot_is_remarked_on(self):
+    def test_a_unit_that_starts_at_boot_causes_a_warning(self):
         self.bed("sh", "n2", "systemctl", "enable", "--quiet", "postgresql@15-main")
         self.addCleanup(self.bed, "sh", "n2", "systemctl", "disable", "--quiet", "postgresql@15-main")
         spec = {"name": "db", "driver": "systemd", "unit": "postgresql@15-main.service", "constraints": ON_N2}
@@ -412,7 +412,7 @@ class Units(bed.Bed):
         def warnings():
             return self.bed("sh", "n1", "sh", "-c", "muster --address 10.77.0.1:7948 apply -f - 2>&1 >/dev/null",
                             input=json.dumps(spec))
-        self.assertIn("enabled", warnings())  # that it may be, where the node is slow
+        self.assertIn("enabled", warnings())  # on a slow node, the warning only says that the unit may be enabled
         self.ready("db")
         self.assertIn("on n2: postgresql@15-main.service is enabled", warnings())
         self.assertIn("is enabled", self.muster("workloads", "db"))

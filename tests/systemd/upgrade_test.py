@@ -1,9 +1,10 @@
-"""Does work run on while an earlier release is upgraded to this package? `./run test-upgrade`.
+"""Tests that instances keep running while an earlier release is upgraded to this package. `./run test-upgrade`.
 
-MUSTER_RELEASED names the first release's binary, with its muster.service beside it. MUSTER_PREVIOUS_PACKAGE names the
-.deb of 0.9. released.sh builds both. n1 is the master of a secured cluster, n2 an agent. Each has ten workloads that
-are bound to it: the first release's agent cannot say that it will be back, so whether others would replace them
-meanwhile depends on how busy this machine is.
+MUSTER_RELEASED names the first release's binary, with its muster.service beside it. MUSTER_PREVIOUS_PACKAGE names
+the .deb of 0.9. released.sh builds both. n1 is the master of a secured cluster, and n2 is a worker.
+
+Each node has ten workloads that are pinned to it. The first release's agent cannot announce a restart, so
+unpinned instances might be replaced during the upgrade, depending on this machine's load.
 """
 import json
 import os
@@ -23,7 +24,7 @@ constraints: [node == {node}]
 """
 
 
-class Upgrade(package_test.Supplied):
+class Upgrade(package_test.WithPackage):
     version = "0.1.0"
 
     @classmethod
@@ -52,72 +53,72 @@ class Upgrade(package_test.Supplied):
         return cls.shell("n1", f"timeout 30 sh -c 'until muster {command}; do sleep 0.1; done'")
 
     def ready(self):
-        """Instance and process id, by workload, of those whose only copy is ready."""
+        """Returns {workload: (instance, process id)} for the workloads whose only instance is ready."""
         workloads = json.loads(self.answer("workloads --output json"))["workloads"]
-        return {one["name"]: (copy["instance"], copy["pid"]) for one in workloads for copy in one["instances"]
-                if len(one["instances"]) == 1 and copy["phase"] == "ready"}
+        return {one["name"]: (entry["instance"], entry["pid"]) for one in workloads for entry in one["instances"]
+                if len(one["instances"]) == 1 and entry["phase"] == "ready"}
 
     def whole(self):
-        return self.wait_for("all copies", lambda: len(found := self.ready()) == len(PLACES) and found, 60)
+        return self.wait_for("all instances", lambda: len(found := self.ready()) == len(PLACES) and found, 60)
 
     def versions(self):
         return {one["name"]: one["version"] for one in json.loads(self.answer("members --output json"))["members"]}
 
     def lines(self, name):
-        """How many it has printed; none is missing."""
+        """Returns how many lines the workload has printed, and asserts that none is missing."""
         numbers = [int(one) for one in re.findall(r"line (\d+)\n", self.answer(f"logs --tail 10000 {name}"))]
         self.assertEqual(numbers, list(range(1, len(numbers) + 1)), name)
         return len(numbers)
 
-    def assert_undisturbed(self, copies):
-        self.assertEqual(self.whole(), copies)
-        self.assertEqual([name for name, (_, pid) in copies.items() if not self.runs(PLACES[name], pid)], [])
+    def assert_undisturbed(self, instances):
+        self.assertEqual(self.whole(), instances)
+        self.assertEqual([name for name, (_, pid) in instances.items() if not self.runs(PLACES[name], pid)], [])
         self.assertEqual(self.answer("kv get kept").strip(), "since the release")
 
     def assert_logs_go_on(self):
         for name, count in {name: self.lines(name) for name in PLACES}.items():
             self.wait_for(f"more lines of {name}", lambda name=name, count=count: self.lines(name) > count)
 
-    def wait_ended(self, name, copies):
-        self.wait_for(f"the end of {name}", lambda: not self.runs(PLACES[name], copies[name][1]))
+    def wait_ended(self, name, instances):
+        self.wait_for(f"the end of {name}", lambda: not self.runs(PLACES[name], instances[name][1]))
 
-    def wait_replaced(self, name, copies):
-        self.wait_ended(name, copies)
-        self.wait_for(f"another {name}", lambda: self.ready().get(name, copies[name]) != copies[name])
+    def wait_replaced(self, name, instances):
+        self.wait_ended(name, instances)
+        self.wait_for(f"another {name}", lambda: self.ready().get(name, instances[name]) != instances[name])
 
-    def test_twenty_workloads_run_on_and_obey_the_new_agent(self):
+    def test_twenty_workloads_keep_running_and_are_controlled_by_the_new_agent(self):
         for i, (name, node) in enumerate(PLACES.items()):
             spec = COUNTER.format(name=name, node=node, user="root" if i % 3 else "nobody")
             self.shell("n1", "muster apply -f -", input=spec)
         self.muster("kv", "put", "kept", "since the release")
-        copies = self.whole()
+        instances = self.whole()
         self.assertEqual(self.versions(), dict.fromkeys(NODES, self.version))
 
         for node in NODES:
             self.shell(node, "apt-get install -y /muster.deb")
             self.wait_for(f"the new agent of {node}",
                           lambda node=node: self.versions().get(node, self.version) != self.version)
-            self.assert_undisturbed(copies)
+            self.assert_undisturbed(instances)
         self.assert_logs_go_on()
-        for node in NODES:  # now from what the new agent wrote of them
+        for node in NODES:  # this time the agent adopts the instances from records that the new version wrote
             self.shell(node, "systemctl restart muster")
         self.assert_logs_go_on()
-        self.assert_undisturbed(copies)
+        self.assert_undisturbed(instances)
 
         for name in ("w0", "w1"):
             self.muster("stop", name)
-            self.wait_ended(name, copies)
-        # All at once, as each takes 10 s: the release knew no `update` to shorten minReady.
+            self.wait_ended(name, instances)
+        # All at once, because each takes 10 s: the first release has no `update` key to shorten minReady.
         for name in ("w2", "w3"):
             self.muster("restart", name)
         for name in ("w4", "w5"):
-            self.shell(PLACES[name], f"kill -KILL {copies[name][1]}")
+            self.shell(PLACES[name], f"kill -KILL {instances[name][1]}")
         for name in ("w2", "w3", "w4", "w5"):
-            self.wait_replaced(name, copies)
+            self.wait_replaced(name, instances)
         for name in ("w2", "w3"):
             self.wait_for(f"a line of {name}", lambda name=name: "line 1\n" in self.answer(f"logs {name}"))
         last = self.ready()
-        self.assertEqual({name for name in copies if last.get(name) != copies[name]}, {f"w{i}" for i in range(6)})
+        self.assertEqual({name for name in instances if last.get(name) != instances[name]}, {f"w{i}" for i in range(6)})
         for node in reversed(NODES):
             self.shell(node, "systemctl stop muster")
         for name in last:
@@ -130,13 +131,14 @@ class FromPackage(Upgrade):
     @classmethod
     def boot_released(cls):
         for node in NODES:
-            cls.supply(node, cls.directory, pathlib.Path(os.environ["MUSTER_PREVIOUS_PACKAGE"]).resolve(), "old.deb")
+            cls.stage_package(node, cls.directory, pathlib.Path(os.environ["MUSTER_PREVIOUS_PACKAGE"]).resolve(),
+                              "old.deb")
         cls.bed("up", len(NODES))
         for node in NODES:
             cls.shell(node, "apt-get install -y /old.deb")
 
-    def assert_undisturbed(self, copies):
-        super().assert_undisturbed(copies)
+    def assert_undisturbed(self, instances):
+        super().assert_undisturbed(instances)
         self.assertEqual("different versions" in self.shell("n1", "muster doctor || true"),
                          len(set(self.versions().values())) > 1)
 

@@ -1,4 +1,4 @@
-"""The PostgreSQL example on a Lan, clients that write to it, and the checks of what they were told."""
+"""The PostgreSQL example on a Lan, clients that write to it, and the verification of their acknowledged commits."""
 import collections
 import contextlib
 import itertools
@@ -16,9 +16,9 @@ from postgresql import ADDRESS, SCRIPT
 
 RELEASED_SCRIPT = harness.ROOT / "tests/fixtures/postgresql/member-af877dba.sh"
 WRITE_EVERY = 0.05  # seconds, for each client
-RECOVER = 120.0  # seconds within which the group must take writes, or be whole, once it can
+RECOVER = 120.0  # seconds within which the group must accept writes, or be complete, once that is possible
 NO_BRAKES = "failover: {flaps: 0, brake_percent: 100}\n"
-# pg_rewind copies the whole log, and every promotion adds a segment.
+# Keeps the WAL small, because pg_rewind has to copy all of it, and every promotion adds a segment.
 SMALL_SERVER = "wal_keep_size = 64MB\nmin_wal_size = 32MB\nmax_wal_size = 64MB\nshared_buffers = 16MB\njit = off\n"
 INSERT = "insert into written values ({}) returning left(pg_walfile_name(pg_current_wal_lsn()), 8)"
 
@@ -26,7 +26,7 @@ Commit = collections.namedtuple("Commit", "number began host timeline")
 
 
 class Violation(Exception):
-    """The group has broken a promise."""
+    """The group has violated a guarantee."""
 
 
 class SqlError(OSError):
@@ -34,7 +34,7 @@ class SqlError(OSError):
 
 
 def obstacle():
-    """Why the example cannot run here; empty: it can."""
+    """Returns why the example cannot run on this machine, or an empty string if it can."""
     if not (postgresql.PROGRAMS / "postgres").exists():
         return "PostgreSQL is not installed"
     if pathlib.Path("/proc/self/uid_map").read_text().split()[2] == "1" or not lan.possible():
@@ -43,7 +43,7 @@ def obstacle():
 
 
 class Connection:
-    """Simple queries of PostgreSQL's protocol 3.0. A psql process for each would cost more than the servers."""
+    """Sends simple queries in PostgreSQL's protocol 3.0. A psql process per query would cost more than the servers."""
 
     def __init__(self, host, timeout):
         self.socket = socket.create_connection((host, 5432), timeout)
@@ -84,7 +84,7 @@ class Connection:
                 return values
 
     def query(self, sql):
-        """The values of a result with one column."""
+        """Returns the values of a result with one column."""
         return self.exchange(b"Q", sql.encode() + b"\0")
 
 
@@ -94,7 +94,11 @@ def query(host, sql, timeout=5.0):
 
 
 class Group(postgresql.Database):
-    """Clients write at the floating IP and at each member's own address, so any server that acknowledges is caught."""
+    """The group and its clients.
+
+    Clients write to the floating IP and to each member's own address, so every server that acknowledges a commit
+    is noticed.
+    """
 
     @classmethod
     @contextlib.contextmanager
@@ -167,17 +171,17 @@ class Group(postgresql.Database):
         return len({commit.timeline for commit in list(self.commits)}) - 1
 
     def wait_writes(self, count=3):
-        """Until that many more commits were acknowledged at the floating IP."""
+        """Waits until `count` more commits have been acknowledged at the floating IP."""
         since, known = time.monotonic(), len(self.commits)
         self.wait(lambda: sum(one.began > since and one.host == ADDRESS for one in self.commits[known:]) >= count,
                   "commits to be acknowledged", 0.05)
 
-    # --- checks ----------------------------------------------------------------------------------------------
+    # --- verification ----------------------------------------------------------------------------------------
     def rows(self, host):
         return self.wait(lambda: [query(host, "select number from written order by 1")], f"the rows at {host}")[0]
 
     def check_commits(self):
-        """The primary has every commit that was acknowledged so far."""
+        """Verifies that the primary has every commit that was acknowledged so far."""
         commits = list(self.commits)
         kept = set(map(int, self.rows(ADDRESS)))
         if lost := [commit for commit in commits if commit.number not in kept]:
@@ -195,7 +199,7 @@ class Group(postgresql.Database):
         return primary
 
     def check_end(self):
-        """Stops the clients. All members then have the same rows, and these include every acknowledged commit."""
+        """Stops the clients. Verifies that all members have the same rows, including every acknowledged commit."""
         self.check_whole()
         self.stop_clients()
         self.check_commits()

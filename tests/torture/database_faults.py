@@ -1,4 +1,4 @@
-"""Faults for the PostgreSQL example. Each begins with a whole group and is healed before the next."""
+"""Faults for the PostgreSQL example. Each starts with a healthy group, and is healed before the next fault."""
 import collections
 import contextlib
 import itertools
@@ -27,8 +27,8 @@ UNREPLICATED = "set synchronous_commit = local; create table {} as select repeat
 class Faults:
     """Each method in NAMES takes the node of the primary."""
 
-    def __init__(self, group, dice):
-        self.group, self.cluster, self.dice = group, group.cluster, dice
+    def __init__(self, group, rng):
+        self.group, self.cluster, self.rng = group, group.cluster, rng
         self.cuts, self.drained, self.refusing = set(), set(), set()
         self.tables = 0
 
@@ -49,7 +49,7 @@ class Faults:
         self.cuts.add(name)
 
     def kill_or_cut(self, name):
-        self.dice.choice((self.kill, self.cut))(name)
+        self.rng.choice((self.kill, self.cut))(name)
 
     def start_drain(self, name):
         self.command("node", "drain", name, "--deadline", "2s")
@@ -59,7 +59,7 @@ class Faults:
         bed.run([*self.cluster.hosts[name].inside, "nft", "-f", "-"], rules)
 
     def refuse(self, name, *clients):
-        """These members can no longer reach the server of `name`. muster's own traffic is not affected."""
+        """Blocks the members `clients` from the server of `name`. muster's own traffic is not affected."""
         self.nft(name, REFUSE.format(", ".join(map(self.group.address, clients))))
         self.refusing.add(name)
 
@@ -76,7 +76,7 @@ class Faults:
                 faulty.discard(name)
 
     def standby(self, primary):
-        return self.dice.choice(self.group.others(primary))
+        return self.rng.choice(self.group.others(primary))
 
     def successor(self, primary):
         """Waits until another member is active and acknowledges commits."""
@@ -88,9 +88,9 @@ class Faults:
         self.command("group", "switch", "db", name)
 
     def in_promote(self, primary):
-        """Starts a failover. Returns the next member at a random moment of its promotion."""
-        delay = self.dice.uniform(0, 0.4)
-        if self.dice.random() < 0.5:
+        """Starts a failover. Returns the successor, at a random moment of its promotion."""
+        delay = self.rng.uniform(0, 0.4)
+        if self.rng.random() < 0.5:
             self.kill(primary)
         else:
             self.switch_to(self.standby(primary))
@@ -111,7 +111,7 @@ class Faults:
     def diverge(self, primary):
         """Kills the primary when it is ahead of both standbys. Returns its successor."""
         self.refuse(primary, *self.group.others(primary))
-        self.write_unreplicated(primary, self.dice.choice((1, 2000)))
+        self.write_unreplicated(primary, self.rng.choice((1, 2000)))
         self.kill(primary)
         return self.successor(primary)
 
@@ -130,13 +130,13 @@ class Faults:
     def wipe(self, name):
         self.kill(name)
         shutil.rmtree(self.data(name))
-        if self.dice.random() < 0.5:
+        if self.rng.random() < 0.5:
             self.data(name).mkdir(0o700)
             shutil.chown(self.data(name), "postgres")
 
     def interrupt_repair(self, name, source):
         """Starts a member, and kills it or its source while it rewinds or clones."""
-        victims, delay = self.dice.choice(([name], [source], [name, source])), self.dice.uniform(0, 0.3)
+        victims, delay = self.rng.choice(([name], [source], [name, source])), self.rng.uniform(0, 0.3)
         self.heal(name)
         self.group.wait(lambda: self.data(name, ".rewinding").exists() or self.data(name, ".new").exists(),
                         f"the repair of {name} to begin", 0.01)
@@ -154,7 +154,7 @@ class Faults:
         self.successor(primary)
 
     def freeze_primary(self, primary):
-        """Only the agent stops. The server runs until the lease keeper kills it."""
+        """Freezes only the agent. The server runs until the lease keeper kills it."""
         agent = self.cluster.nodes[primary].agent
         agent.send_signal(signal.SIGSTOP)
         try:
@@ -206,7 +206,7 @@ class Faults:
 
     def lagging_standby(self, primary):
         """Only one standby has the newest commits, and it restarts as the primary dies."""
-        behind, ahead = self.dice.sample(self.group.others(primary), 2)
+        behind, ahead = self.rng.sample(self.group.others(primary), 2)
         self.refuse(primary, behind)
         self.group.wait_writes(10)
         self.kill(primary, ahead)
@@ -214,7 +214,9 @@ class Faults:
         self.successor(primary)
 
     def reuse_timeline(self, primary):
-        """Two promotions take the same timeline number. The first has the longer log, the second the commits."""
+        """Two promotions take the same timeline number. The first has the longer WAL, and the second has the
+        commits.
+        """
         name = self.standby(primary)
         table = self.promote_alone(name)
         self.successor(name)
@@ -237,16 +239,16 @@ class Faults:
         self.successor(second)
 
     def kill_all(self, primary):
-        """All members die, one of them behind. Any two must be enough."""
+        """Kills all members while one of them lags. Any two members must be enough to resume."""
         self.refuse(primary, self.standby(primary))
         self.group.wait_writes()
         self.kill(*self.group.members)
-        self.heal(*self.dice.sample(self.group.members, 2))
+        self.heal(*self.rng.sample(self.group.members, 2))
         self.group.wait_writes()
 
     def empty_directory(self, primary):
         """The standby with the newest commits loses its data, and the primary restarts."""
-        behind, emptied = self.dice.sample(self.group.others(primary), 2)
+        behind, emptied = self.rng.sample(self.group.others(primary), 2)
         self.refuse(primary, behind)
         self.group.wait_writes()
         self.kill(primary)
@@ -267,7 +269,7 @@ class Faults:
         self.interrupt_repair(name, primary)
 
     def missing_log(self, primary):
-        """The primary removes log that a standby has not received."""
+        """The primary removes WAL that a standby has not received."""
         name = self.standby(primary)
         self.kill(name)
         for _ in range(6):
@@ -275,8 +277,8 @@ class Faults:
         query(ADDRESS, "checkpoint", 30)
 
     def stale_standby(self, primary):
-        """The survivors are a new clone, and a standby that needs log from before that clone."""
-        stale, cloned = self.dice.sample(self.group.others(primary), 2)
+        """The survivors are a new clone, and a standby that needs WAL from before the clone was created."""
+        stale, cloned = self.rng.sample(self.group.others(primary), 2)
         self.kill(stale)
         for _ in range(2):
             self.next_segment()
@@ -288,7 +290,7 @@ class Faults:
         self.successor(primary)
 
     def corrupt_standby(self, primary):
-        """A standby cannot start: its log is gone."""
+        """A standby cannot start, because its WAL is deleted."""
         name = self.standby(primary)
         self.kill(name)
         for segment in self.data(name).glob("pg_wal/" + "?" * 24):
@@ -299,7 +301,7 @@ class Faults:
         self.group.wait(lambda: query(ADDRESS, "select pg_switch_wal()"), "a new log segment")
 
     def clean_up(self):
-        """Keeps the data and the log small."""
+        """Keeps the data and the WAL small."""
         for table in self.group.wait(lambda: [query(ADDRESS, "select tablename from pg_tables where tablename ~ "
                                                              "'^alone'")], "the list of tables")[0]:
             self.group.wait(lambda: [query(ADDRESS, f"drop table if exists {table}")], f"{table} to be dropped")
@@ -307,7 +309,7 @@ class Faults:
 
 
 def run(group, options, say):
-    """(figures, problems). A round has the chosen faults in random order."""
+    """Injects faults and returns (figures, problems). Each round has the chosen faults in random order."""
     order = random.Random(f"faults {options.seed}")
     faults = Faults(group, random.Random(f"details {options.seed}"))
     done, recoveries, problems, bag = collections.Counter(), [], [], []

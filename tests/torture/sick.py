@@ -1,4 +1,7 @@
-"""The part `sick`: runs the cells side by side, each as sick_cell.py in its own namespaces, and prints their table."""
+"""The torture part `sick`, which tests a node that is alive but faulty. A cell is one fault with one driver.
+
+Runs the cells in parallel, each as sick_cell.py in its own namespaces, and prints a table of the results.
+"""
 import argparse
 import contextlib
 import fnmatch
@@ -18,7 +21,7 @@ from sick_bed import KINDS, SICK, WORKLOADS, run
 from sick_faults import CELLS, Cell
 
 CELL_PROGRAM = pathlib.Path(__file__).resolve().with_name("sick_cell.py")
-CELL_TIMEOUT = 480.0  # seconds; a cell's own deadlines come first
+CELL_TIMEOUT = 480.0  # seconds; longer than a cell's own deadlines
 LEGEND = """Seconds without service. `runs` was on the sick node, `arrives` was on a node that died.
 ! not served again within 60 s   p stays with its data, and paged   * served by the sick node at the end"""
 
@@ -40,7 +43,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
 
 
 def obstacle() -> str | None:
-    """Why this machine cannot run the part. Root in a user namespace is not enough for loop devices."""
+    """Returns why this machine cannot run the part, or None. Root in a user namespace cannot use loop devices."""
     return None if os.access("/dev/loop-control", os.W_OK) else "needs root and loop devices"
 
 
@@ -79,7 +82,10 @@ class Running(contextlib.ExitStack):
 
 
 def fit_together(cells: list[Cell], jobs: int) -> bool:
-    """A bed with systemd is one control group. Beside agents without one, it would get too little CPU time."""
+    """Returns whether the cells may run at the same time.
+
+    A bed with systemd is one control group. It would get too little CPU time beside agents that are not in one.
+    """
     with_systemd = sum(cell.driver != "process" for cell in cells)
     return len(cells) == 1 or (with_systemd in (0, len(cells)) and len(cells) + with_systemd <= jobs)
 
@@ -117,7 +123,7 @@ def table(results: dict[str, Result]) -> str:
 
 
 def torture(options: argparse.Namespace, kept: pathlib.Path, say: Callable[[str], None]) -> tuple[Result, list[str]]:
-    """(figures, problems). The logs of every cell are kept."""
+    """Runs the cells and returns (figures, problems). The logs of every cell are kept."""
     cells = [cell for name, cell in CELLS.items() if any(fnmatch.fnmatch(name, one) for one in options.cells)]
     skipped = {cell.name: {"verdict": f"skipped: {why}", "problems": []} for cell in cells if (why := cell.obstacle())}
     possible = [cell for cell in cells if cell.name not in skipped]

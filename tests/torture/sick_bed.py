@@ -1,7 +1,8 @@
 """The cluster of one cell of the part `sick`, its workloads, and the servers that they depend on.
 
-n1 to n3 are healthy masters that also take work, and n1 has the HTTP load balancer. n4 gets the fault. n5 dies when
-the fault begins. Each kind of workload exists twice: one runs on n4, and one runs on n5 and prefers n4 next.
+n1 to n3 are healthy masters that also run workloads, and n1 has the HTTP load balancer. n4, the sick node, gets
+the fault. n5 dies when the fault begins. Each kind of workload exists twice: one runs on n4, and the other runs
+on n5 and has n4 as its second choice.
 """
 import contextlib
 import dataclasses
@@ -28,7 +29,7 @@ HOST_NAME = "files.sick.test"
 ALERT_PORT, ARTIFACT_PORT = 9093, 8000
 SLOW = 2.0  # seconds that a slow operation takes; probes and clients wait for 1 s
 CHECK = 'exec 3<>/dev/tcp/127.0.0.1/{port}; printf "GET / HTTP/1.0\\n\\n" >&3; read -r line <&3; [[ $line = *200* ]]'
-SETTINGS = ("alerts:\n  builtin_rules: false\n"  # they are about the machine that all nodes share
+SETTINGS = ("alerts:\n  builtin_rules: false\n"  # the built-in rules would report on the machine that all nodes share
             f"  receivers: [{{name: hook, url: 'http://{lan.OWN}:{ALERT_PORT}/alerts'}}]\n")
 
 
@@ -68,7 +69,7 @@ def run(*command: object, text: str | None = None) -> str:
 
 
 def own_group(controller: str) -> pathlib.Path | None:
-    """This process's control group for a cgroup v1 controller, or for "" in cgroup v2 beside it."""
+    """Returns this process's control group for a cgroup v1 controller. The controller "" selects cgroup v2."""
     for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
         group = pathlib.Path("/sys/fs/cgroup", controllers or "unified", path[1:])
@@ -82,7 +83,7 @@ def group_members(group: pathlib.Path) -> list[int]:
 
 
 def remove_group(group: pathlib.Path) -> None:
-    """Kills the processes in the control group and below it first."""
+    """Kills the processes in the control group and below it, and removes the group."""
     def removed() -> bool:
         for pid in group_members(group):
             harness.send(pid, signal.SIGKILL)
@@ -93,8 +94,10 @@ def remove_group(group: pathlib.Path) -> None:
 
 
 class Servers(contextlib.ExitStack):
-    """The webhook receiver, the artifact server and the DNS server. `modes` has the fault that a client address gets
-    from "artifact" or "dns"."""
+    """The webhook receiver, the artifact server and the DNS server.
+
+    `modes` maps ("artifact" or "dns", client address) to the fault that this client gets.
+    """
 
     def start(self) -> None:
         self.modes: dict[tuple[str, str], str] = {}
@@ -133,7 +136,7 @@ class Servers(contextlib.ExitStack):
             handler.answer(200, content)
 
     def resolve(self, request: tuple[bytes, socket.socket], client: tuple[str, int]) -> None:
-        """Every name has the bridge's IPv4 address."""
+        """Resolves every name to the bridge's IPv4 address."""
         query, server = request
         mode = self.modes.get(("dns", client[0]))
         if mode == "hangs" or (mode == "slow" and self.ended.wait(SLOW)):
@@ -157,10 +160,12 @@ class Nodes(lan.Lan):
 
 
 class Bed(contextlib.ExitStack):
-    """Runs processes. `part` is the part of the sick node that will get a fault. Pre: this process has its own mount
-    namespace, and `work` is an empty directory."""
-    keeps_data = False  # all its workloads do, whatever the fault
-    has_network_probes = False  # its groups too; else they have a check
+    """A bed whose workloads are processes. `part` is the part of the sick node that will get a fault.
+
+    This process must have its own mount namespace, and `work` must be an empty directory.
+    """
+    keeps_data = False  # True: all workloads count as keeping data, whatever the fault
+    has_network_probes = False  # True: groups have an HTTP readiness probe instead of a `check` hook
 
     def __init__(self, work: pathlib.Path, part: str) -> None:
         super().__init__()
@@ -195,7 +200,7 @@ class Bed(contextlib.ExitStack):
                 self.groups[controller].mkdir()
                 self.callback(remove_group, self.groups[controller])
         if "" in self.groups:
-            self.enter_context(self.inside(self.groups[""]))  # the agents make their instances' groups below it
+            self.enter_context(self.inside(self.groups[""]))  # the agents create their instances' groups below it
         Nodes.parent = self.work
         Nodes.groups = tuple(self.groups[name] for name in ("pids", "blkio") if name in self.groups)
         return Nodes(settings=SETTINGS, label="sick")
@@ -223,7 +228,10 @@ class Bed(contextlib.ExitStack):
         node.config.write_text(text + ("router: {http: '0.0.0.0:80'}\n" if node.name == BALANCER else ""))
 
     def mount_disk(self, place: pathlib.Path) -> None:
-        """Without a journal, each write is issued by the process that syncs, so its control group can throttle it."""
+        """Mounts an ext4 image that has no journal.
+
+        Each write is then issued by the process that syncs, so the control group of that process can throttle it.
+        """
         self.disk = place
         place.mkdir(exist_ok=True)
         run("mkfs.ext4", "-q", "-m", "0", "-O", "^has_journal", self.work / "disk.img", "256M")
@@ -237,10 +245,10 @@ class Bed(contextlib.ExitStack):
         return "$(MUSTER_ARTIFACTS)/service"
 
     def driver_keys(self, workload: Workload) -> dict[str, Any]:
-        content = SERVICE.read_bytes() + f"# {workload.name}\n".encode()  # no workload finds another's download
+        content = SERVICE.read_bytes() + f"# {workload.name}\n".encode()  # so that no two workloads share a download
         return {"command": [self.program(), *self.arguments("serve", workload)],
                 "artifacts": [self.servers.publish(workload.name, content)],
-                "env": {"PADDING": "x" * 2000}}  # an assignment takes more than one packet
+                "env": {"PADDING": "x" * 2000}}  # so that an assignment needs more than one packet
 
     def spec(self, workload: Workload, replicas: int) -> str:
         keys: dict[str, Any] = {"name": workload.name, "port": workload.port, **self.driver_keys(workload)}
@@ -282,9 +290,12 @@ class Bed(contextlib.ExitStack):
                                          f"an active instance of {workload.name}", 90, 0.25))
 
     def place_workloads(self) -> None:
-        """Leaves the sick node cordoned, so that the workloads which will arrive there download nothing in advance.
-        The arriving floating IP and group have their standby there. With a link fault the group does not: a group
-        that loses all its members at once waits for an operator, by design."""
+        """Places the workloads, and leaves the sick node cordoned, so that arriving workloads download nothing in
+        advance.
+
+        The arriving floating IP and group have their standby on the sick node. With a link fault the group does
+        not, because a group that loses all its members at once waits for an operator, by design.
+        """
         with_standby = ("floating",) if self.part == "link" else ("floating", "group")
         later = [one for one in WORKLOADS if one.arrives and one.kind not in with_standby]
         counts = {one: 1 if one.kind == "exclusive" else 2 for one in WORKLOADS}
@@ -305,10 +316,10 @@ class Bed(contextlib.ExitStack):
                 self.muster("group", "switch", workload.name, workload.first_node)
 
     def programs(self) -> list[int]:
-        """The process ids of the workloads' programs on the sick node."""
+        """Returns the process ids of the workloads' programs on the sick node."""
         found = []
         for pid in self.sick.pids():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended meanwhile
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the process has exited meanwhile
                 if f"\0serve\0{self.shared}\0".encode() in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
                     found.append(pid)
         return found
@@ -323,7 +334,7 @@ class Bed(contextlib.ExitStack):
                 shutil.copy(node.log, directory / f"{node}.log")
 
     def describe(self) -> str:
-        """What an operator would look at."""
+        """Returns the output of the commands that an operator would run for a diagnosis."""
         commands = [("nodes",), ("workloads",), *(("workloads", one.name) for one in WORKLOADS), ("alerts",),
                     ("events",)]
         results = [(words, self.cluster.muster(*words)) for words in commands]

@@ -22,20 +22,20 @@ BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
 SERVED_WITHIN = 60.0  # seconds after a workload's first failed request
 PAGED_WITHIN = 120.0  # a default probe takes 30 s to fail, and WorkloadFailing 60 s more
 RESTART_AFTER = 5.0  # see NEED_A_RESTART
-# Service must last this long to count. The sick node has to show more, and to outlast a flap.
+# Seconds that service must last to count. The sick node must serve for longer, and for longer than a flap.
 STEADY, STEADY_ON_SICK_NODE = 5.0, 15.0
 
 
 @dataclasses.dataclass
 class Outcome:
-    state: str | None  # "served", "stays" (on the sick node, and paged) or "down". None: not decided yet
+    state: str | None  # "served", "stays" (on the sick node, with an alert), "down", or None if not decided yet
     without_service_s: float
     served_again_after_s: float | None
-    nodes: list[str]  # that served it last
+    nodes: list[str]  # the nodes that served the last request
     alerts: list[str]
 
 
-class Trial:
+class CellRun:
     def __init__(self, cell: Cell, bed: Bed) -> None:
         self.cell, self.bed = cell, bed
         nodes = bed.cluster.nodes
@@ -53,8 +53,11 @@ class Trial:
                          0.1, lambda: "\n".join(f"{one.workload.name}: {one.samples[-1:]}" for one in self.clients))
 
     def may_stay(self, client: Client) -> bool:
-        """An instance that has been ready on its node and keeps data there is not replaced. A floating IP and a group
-        have a second instance that can serve, and a replicated service must keep its other replica."""
+        """Returns whether the workload is allowed to stay on the sick node.
+
+        An instance that has been ready on its node and keeps data there is not replaced. But a floating IP and a
+        group have a second instance that can serve, and a replicated service must keep its other replica.
+        """
         if (self.cell.name, client.workload.name) in UNPROBED:
             return True
         if not (self.bed.keeps_data or self.cell.part == "volume"):
@@ -88,7 +91,7 @@ class Trial:
         return Outcome(state, without, None, sorted(samples[-1].nodes) if samples else [], alerts)
 
     def run(self, fault: contextlib.ExitStack) -> dict[str, Outcome]:
-        """Until every workload is decided at the same moment. A workload that was down for too long stays so."""
+        """Injects the fault, and runs until all workloads have an outcome at the same time. "down" is final."""
         bed, cell = self.bed, self.cell
         if cell.forks:
             (bed.shared / "forks").touch()
@@ -130,10 +133,10 @@ def run_cell(cell: Cell, work: pathlib.Path, logs: pathlib.Path) -> dict[str, ob
         bed.has_network_probes = cell.name in SEEN_FROM_OUTSIDE
         bed.build(logs)
         bed.place_workloads()
-        trial = Trial(cell, bed)
+        cell_run = CellRun(cell, bed)
         with contextlib.ExitStack() as fault:
-            outcomes = trial.run(fault)
-            problems, seconds = trial.problems(outcomes), time.monotonic() - trial.began
+            outcomes = cell_run.run(fault)
+            problems, seconds = cell_run.problems(outcomes), time.monotonic() - cell_run.began
             (logs / "cluster.txt").write_text(bed.describe())
     return {"workloads": {name: dataclasses.asdict(one) for name, one in outcomes.items()},
             "decided_after_s": round(seconds, 1), "problems": problems + bed.cluster.findings}

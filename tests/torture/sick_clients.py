@@ -1,4 +1,4 @@
-"""The clients of the part `sick`. They run outside the nodes, and never ask an agent."""
+"""The clients of the part `sick`. They run outside the nodes, and never query an agent."""
 import dataclasses
 import itertools
 import socket
@@ -7,7 +7,7 @@ import time
 import cluster as harness
 from sick_bed import Workload
 
-PERIOD, TIMEOUT = 0.5, 1.0  # of a client's requests
+PERIOD, TIMEOUT = 0.5, 1.0  # seconds, for a client's requests
 TRIES = 4  # requests in which the load balancer must reach both replicas
 
 
@@ -22,11 +22,14 @@ class Answer:
 class Sample:
     sent: float
     served: bool
-    nodes: frozenset[str]  # that answered
+    nodes: frozenset[str]  # the nodes that answered
 
 
 def ask(workload: Workload, address: str, port: int) -> Answer | None:
-    """None: the request was not served. A group's standby does not serve. A plain socket saves CPU time."""
+    """Sends one request, and returns None if it was not served. An answer from a group's standby does not count.
+
+    A plain socket saves CPU time.
+    """
     response = b""
     try:
         with socket.socket() as connection:
@@ -46,8 +49,11 @@ def ask(workload: Workload, address: str, port: int) -> Answer | None:
 
 
 class Client(harness.Background):
-    """Uses a workload at its floating IP. A replicated service is used through the load balancer, and counts as
-    served only if no request fails and two nodes answer: else one surviving replica would hide every fault."""
+    """Sends requests to a workload's floating IP, or through the load balancer for a replicated service.
+
+    A replicated service counts as served only if no request fails and two nodes answer. Otherwise one surviving
+    replica would hide every fault.
+    """
 
     def __init__(self, workload: Workload, balancer: str) -> None:
         super().__init__(self.run)
@@ -72,7 +78,7 @@ class Client(harness.Background):
 
 
 class Watcher(harness.Background):
-    """Asks one node directly, whichever node has the floating IP."""
+    """Sends requests directly to one node, regardless of which node has the floating IP."""
 
     def __init__(self, workload: Workload, address: str) -> None:
         super().__init__(self.run)
@@ -89,7 +95,7 @@ class Watcher(harness.Background):
 
 
 def overlaps(watchers: list[Watcher]) -> list[tuple[str, str]]:
-    """Pairs of nodes of which each served a request that was sent after the other had answered."""
+    """Returns the pairs of nodes in which each served a request that was sent after the other had answered."""
     spans = [item for watcher in watchers for item in watcher.spans.copy().items()]
     return sorted({(one.node, other.node)
                    for (one, (first, last)), (other, (other_first, other_last)) in itertools.combinations(spans, 2)

@@ -17,12 +17,13 @@ PARTS = ("volume", "data_dir", "program", "artifact", "port", "link", "dns", "pi
 MODES = ("fails", "hangs", "slow", "flaps")
 # These faults do not touch a running program, so the programs on the sick node are also killed once.
 NEED_A_RESTART = ("data_dir", "artifact", "link")
-# The node's own probes pass, so only other nodes can see these faults. They repeat no probe that runs a command.
+# The node's own probes pass, so only other nodes can detect these faults. Other nodes do not repeat probes that run a
+# command.
 SEEN_FROM_OUTSIDE = ("port-hangs",)
-# The node cannot run the workload's only check, so only a client can see the fault. It must page.
+# The node cannot run the group's `check` hook, its only probe, so only a client sees the fault. An alert must fire.
 UNPROBED = {("pids-hangs", "group-runs")}
 FLAP = (20.0, 5.0)  # seconds with the fault, and without it
-STARVE = (5.0, 0.25)  # the same for pids and memory that are slow to get
+STARVE = (5.0, 0.25)  # the same, for the mode "slow" of pids and memory
 PORTS = f"{WORKLOADS[0].port}-{WORKLOADS[-1].port}"
 
 Fault = Callable[[Bed], contextlib.AbstractContextManager[None]]
@@ -40,22 +41,25 @@ class Cell:
 
     @property
     def cycle(self) -> tuple[float, float] | None:
-        """Seconds with the fault and without it. None: the fault stays."""
+        """Returns the seconds with the fault and without it, or None if the fault is permanent."""
         if self.mode == "flaps":
             return FLAP
         return STARVE if self.mode == "slow" and self.part in ("pids", "memory") else None
 
     @property
     def forks(self) -> bool:
-        """Whether the program forks for each request. Else it would need no pids or memory, and a slow program would
-        soon be a hung one. The other cells save that CPU time."""
+        """Whether the program forks for each request.
+
+        Without forking it would need no pids or memory, and a slow program would soon look hung. The other cells
+        do not fork, to save CPU time.
+        """
         return self.part in ("pids", "memory") or self.mode == "slow"
 
     def fault(self) -> Fault:
         return FAULTS[self.part]["fails" if self.mode == "flaps" else self.mode]
 
     def obstacle(self) -> str | None:
-        """Why this machine cannot run the cell."""
+        """Returns why this machine cannot run the cell, or None."""
         slow_disk = self.part in ("volume", "data_dir") and self.mode == "slow"
         controller = "blkio" if slow_disk else self.part
         if controller in ("blkio", "pids", "memory") and not own_group(controller):
@@ -102,7 +106,7 @@ def read_only_disk(bed: Bed) -> Iterator[None]:
 def full_disk(bed: Bed) -> Iterator[None]:
     filler = bed.disk / "filler"
     with marked(filler):
-        subprocess.run(["fallocate", "-l", "1G", filler], check=False, capture_output=True)  # takes what there is
+        subprocess.run(["fallocate", "-l", "1G", filler], check=False, capture_output=True)  # takes all free space
         if shutil.disk_usage(filler).free:
             raise harness.Broken("the disk is not full")
         yield
@@ -118,7 +122,7 @@ def frozen_disk(bed: Bed) -> Iterator[None]:
 
 
 def slow_disk(bed: Bed) -> contextlib.AbstractContextManager[None]:
-    """One write a second."""
+    """Limits the disk to one write a second."""
     number = bed.disk.stat().st_dev
     device = f"{os.major(number)}:{os.minor(number)}"
     return setting(bed.groups["blkio"] / "blkio.throttle.write_iops_device", f"{device} 1", f"{device} 0")
@@ -171,7 +175,7 @@ def firewall(*rules: str, sets: tuple[str, ...] = ()) -> Fault:
 
 
 def slow_ports() -> Fault:
-    """A connection loses its first two SYN packets, as with a full listen queue. That includes the node's probes."""
+    """Drops the first two SYN packets of each connection, as a full listen queue would. This also hits local probes."""
     sets, client = ("first", "second"), "ip saddr . tcp sport"
     return firewall(*(f"tcp dport {PORTS} tcp flags syn {client} != @{name} add @{name} {{ {client} }} drop"
                       for name in sets), sets=sets)
@@ -197,13 +201,15 @@ def slow_link(bed: Bed) -> Iterator[None]:
 
 
 def no_pids(bed: Bed) -> contextlib.AbstractContextManager[None]:
-    """For the agent and all that it has started."""
+    """Prevents the agent, and every process that it has started, from forking."""
     return setting(bed.groups["pids"] / "pids.max", "1", "max")
 
 
 def no_memory(kills: bool) -> Fault:
-    """For the programs. The agent is spared, as by its OOMScoreAdjust. A limit cannot be set below what a group uses,
-    so the programs move to a new group."""
+    """Denies memory to the programs. The agent is exempt, as it would be through its OOMScoreAdjust.
+
+    A limit cannot be set below what a group already uses, so the programs move to a new group.
+    """
     @contextlib.contextmanager
     def fault(bed: Bed) -> Iterator[None]:
         group, link = pathlib.Path(tempfile.mkdtemp(dir=bed.groups["memory"])), bed.shared / SICK / "memory"
@@ -212,15 +218,17 @@ def no_memory(kills: bool) -> Fault:
             link.symlink_to(group / "cgroup.procs")
             stack.callback(link.unlink)
             for pid in set(bed.programs()) - set(group_members(group)):
-                with contextlib.suppress(ProcessLookupError):  # it has ended meanwhile
+                with contextlib.suppress(ProcessLookupError):  # the process has exited meanwhile
                     link.write_text(str(pid))
             yield
     return fault
 
 
 def waiting(fault: Fault, slow: bool = False) -> Fault:
-    """The programs wait for the resource instead of exiting. `slow`: they also answer slowly while they have it, so
-    that no probe passes by luck."""
+    """Makes the programs wait for the resource instead of exiting.
+
+    With `slow`, they also answer slowly while they have the resource, so that no probe passes by luck.
+    """
     def waited_for(bed: Bed) -> contextlib.AbstractContextManager[None]:
         (bed.shared / "waits").touch()
         if slow:

@@ -16,11 +16,11 @@ PROGRAM, IMAGE = "/usr/local/bin/sick-service", "localhost/sick:1"
 
 
 class Machines(machines.Machines):
-    """Has the agent of MUSTER_BINARY and this tree's units, so it needs no complete release build."""
+    """Installs the agent of MUSTER_BINARY and this tree's units, so that no complete release build is needed."""
     parent: Any = None
 
     def install(self, node: harness.Node, disk: pathlib.Path) -> None:
-        node.log.node = None  # the log comes from the journal, so no thread of the agent is waited for
+        node.log.node = None  # the log comes from the journal, so reading it waits for no thread of the agent
         source, agent = harness.ROOT / "systemd", self.directory / "muster"
         if not agent.exists():
             shutil.copy(self.binary, agent)
@@ -79,8 +79,11 @@ class UnitBed(SystemdBed):
 
 
 class PodmanBed(SystemdBed):
-    """Containers use their node's network. The agent then takes the listen queue of a hung program for a broken port
-    mapping and restarts the container, so the sample has no hang."""
+    """Runs the workloads as containers on their node's network.
+
+    The agent then mistakes the listen queue of a hung program for a broken port mapping, and restarts the
+    container. SAMPLE therefore has no podman cell that hangs.
+    """
 
     def install(self, name: str, disk: pathlib.Path) -> None:
         systemd_nodes.install_podman(disk)

@@ -1,6 +1,7 @@
-"""Is an alert that fires during a rolling upgrade notified only once? `./run test-upgrade`.
+"""Tests that an alert that fires during a rolling upgrade is notified only once. `./run test-upgrade`.
 
-MUSTER_PREVIOUS names the previous release's binary, MUSTER_BINARIES the directory with the new ones (build/release).
+MUSTER_PREVIOUS names the previous release's binary. MUSTER_BINARIES names the directory with the new binaries
+(build/release).
 """
 import os
 import pathlib
@@ -33,25 +34,26 @@ class Upgrade(AlertingCase):
             self.upgraded.add(name)
             self.restart(name)
 
-    def test_what_fires_is_not_notified_again(self) -> None:
+    def test_no_firing_alert_is_notified_again(self) -> None:
         self.apply({"group_by": ["alertname", "instance"]}, rules=RULES, inhibit_rules=INHIBIT)
         self.muster("silence", "add", "Low", "node=n3")
         for name in ("n1", "n3"):
             show(self.cluster.nodes[name], "left_ratio 0.01")
-        first = self.told("Low", node="n1", severity="critical")
+        first = self.wait_alert("Low", node="n1", severity="critical")
         self.wait(lambda: len(self.listed("Low")) == 4, "the alerts of both nodes")
-        self.wait(lambda: "told at" in self.muster("alerts", "show", first["fingerprint"]), "that to be written down")
+        self.wait(lambda: "notified at" in self.muster("alerts", "show", first["fingerprint"]),
+                  "the notification to be recorded")
         notified = len(self.receiver.alerts("Low"))
         self.upgrade("n1", "n2", "n3", "n4")
         self.drain()
         self.assertEqual(len(self.receiver.alerts("Low")), notified)
         show(self.cluster.nodes["n1"], "left_ratio 0.9")
-        self.assertEqual(self.told("Low", "resolved", severity="critical")["fingerprint"], first["fingerprint"])
+        self.assertEqual(self.wait_alert("Low", "resolved", severity="critical")["fingerprint"], first["fingerprint"])
         self.assertEqual({body["groupKey"] for _, _, body in self.receiver.notifications
                           if body["groupLabels"]["alertname"] == "Low"}, {'{}:{alertname="Low"}'})
         self.assertEqual(self.receiver.alerts("Low", node="n3"), [])
 
-    def test_go_templates_wait_for_the_last_node(self) -> None:
+    def test_go_templates_are_refused_until_the_last_node_is_upgraded(self) -> None:
         receivers = [self.hook("hook", payload={"text": "{{ .Status }}"})]
         self.upgrade("n1", "n2", "n4")
         if self.cluster.coordinator() == "n3":

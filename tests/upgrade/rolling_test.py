@@ -1,8 +1,10 @@
-"""Is a rolling upgrade from the previous release safe for leased work? On a Lan, as root: `./run test-upgrade`.
+"""Tests that a rolling upgrade from an earlier release is safe for leased workloads.
 
-MUSTER_PREVIOUS names the binary of 0.9, MUSTER_LAST that of 0.10, and MUSTER_BINARIES the directory with the new ones
-(build/release).
-n1 to n3 are the masters. The workers n4 and n5 run an exclusive workload, a group and a workload with a shared address.
+Run `./run test-upgrade` as root. MUSTER_PREVIOUS names the binary of 0.9, MUSTER_LAST the binary of 0.10, and
+MUSTER_BINARIES the directory with the new binaries (build/release).
+
+The nodes are hosts of a Lan. n1 to n3 are the masters. The workers n4 and n5 run an exclusive workload, a group
+and a workload with a floating IP.
 """
 import contextlib
 import copy
@@ -29,7 +31,8 @@ NEW_KEYS = {
     "onAcquire": {"onAcquire": ["true"]},
     "floatingAddress": {"floatingAddress": [{"ip": f"{ip}/24", "interface": "eth0"} for ip in SPARE]},
 }
-# Writes time stamps while it is active. A member is active while the file that `promote` makes for its process exists.
+# Writes time stamps while it is active. A group member is active while the file that `promote` creates for its process
+# exists.
 STAMPING = [sys.executable, "-ISc", """
 import os, pathlib, signal, time
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
@@ -62,7 +65,7 @@ class MixedLan(lan.Lan):
 
 
 class Addresses(harness.Background):
-    """Notes which workers have the floating addresses. It asks their kernels, so it also sees one that is cut off."""
+    """Records which workers have the floating IPs. It reads their kernel tables, so it also sees a cut-off worker."""
 
     def __init__(self, cluster):
         super().__init__(self.watch)
@@ -72,7 +75,7 @@ class Addresses(harness.Background):
         def has(node):
             lan.enter(self.cluster.hosts[node].namespace)
             return f"-- {ip}\n" in pathlib.Path("/proc/thread-self/net/fib_trie").read_text()
-        return tuple(filter(has, list(filter(has, WORKERS))))  # twice: it may move between two looks
+        return tuple(filter(has, list(filter(has, WORKERS))))  # reads twice, because the IP may move between two reads
 
     def watch(self):
         while not self.ended.wait(0.02):
@@ -81,7 +84,7 @@ class Addresses(harness.Background):
                     history.append(holders)
 
 
-@unittest.skipUnless(lan.possible() and HAS_FREEZER, "takes root, and control groups of version 2")
+@unittest.skipUnless(lan.possible() and HAS_FREEZER, "needs root and cgroup v2")
 class Mixed(unittest.TestCase):
     variable = "MUSTER_PREVIOUS"
 
@@ -110,7 +113,7 @@ class Mixed(unittest.TestCase):
         self.wait(lambda: now() > end, "the time to pass")
 
     def stamps(self, name):
-        """(time, node, pid), oldest first."""
+        """Returns the workload's stamps as (time, node, pid), oldest first."""
         lines = (self.cluster.directory / f"{name}.stamps").read_text().split("\n")[:-1]
         return sorted((float(at), node, pid) for at, node, pid in map(str.split, lines))
 
@@ -128,19 +131,22 @@ class Mixed(unittest.TestCase):
         self.assertTrue(self.addresses.thread.is_alive())
         for name in STAMPERS:
             turns = [(who, list(stamps)) for who, stamps in itertools.groupby(self.stamps(name), lambda one: one[1:])]
-            # Two that are active together take turns at every stamp. A second turn takes a failover back.
+            # Two instances that are active at once alternate at every stamp. A valid second turn needs a failover back,
+            # which takes longer.
             for (first, before), (_, between), (third, after) in zip(turns, turns[1:], turns[2:]):
                 self.assertFalse(first == third and after[0][0] - before[-1][0] < 1, f"two of {name}: {between[0]}")
         for name, history in self.addresses.history.items():
             self.assertLessEqual(max(map(len, history)), 1, f"two have the address of {name}: {history}")
 
     def work(self):
-        """What a replaced process or a failover changes."""
+        """Returns the state that a replaced process or a failover would change."""
         pids = [one.pid for one in self.cluster.processes() if one.command.startswith(("sleep", sys.executable))]
         return pids, (self.cluster.directory / "hooks").read_text(), self.holders()
 
     def undisturbed(self, act, *arguments):
-        """Acts, then waits until a lease that was not renewed would have run out."""
+        """Calls `act`, waits until a lease that was not renewed would have expired, and asserts that nothing
+        changed.
+        """
         before = self.work(), copy.deepcopy(self.addresses.history)
         act(*arguments)
         self.let_pass(LEASE)
@@ -166,7 +172,7 @@ class Mixed(unittest.TestCase):
         self.wait(leads, f"{name} to lead")
 
     def cut(self, name, meanwhile=lambda: None):
-        """For 5 s, and until the other worker has taken everything over."""
+        """Cuts the worker off for at least 5 s, until the other worker has taken everything over."""
         self.cluster.cut(name)
         end = now() + 5
         meanwhile()
@@ -188,7 +194,7 @@ class Mixed(unittest.TestCase):
             agent.send_signal(signal.SIGCONT)
 
     def play(self, holder, coordinator=None, faults=None):
-        """Each fault begins with everything active on `holder`."""
+        """Injects the faults in turn. Before each fault, `holder` is made the active node of all workloads."""
         for fault in faults or (self.silence, self.freeze_masters, self.cut):
             for other in self.holders() - {holder}:
                 self.cut(other)
@@ -201,7 +207,7 @@ class Mixed(unittest.TestCase):
 
 class RollingUpgrade(Mixed):
     def assert_new_keys_refused(self, *nodes):
-        """A new agent names the old master, and an old agent the key."""
+        """Asserts that the new keys are refused. A new agent names the old master, and an old agent names the key."""
         file = self.cluster.directory / "new.yaml"
         for node, (key, keys) in itertools.product(nodes, NEW_KEYS.items()):
             file.write_text(self.spec("new", **keys))
@@ -260,7 +266,7 @@ class FromLastRelease(Mixed):
         def watch():
             while not watcher.ended.wait(0.1):
                 for name in set(self.cluster.upgraded):
-                    with contextlib.suppress(OSError):  # its agent is starting
+                    with contextlib.suppress(OSError):  # the agent is starting
                         answer = harness.request(self.cluster.nodes[name].address, "GET", "/v1/problems")
                         if answer.status == 200:
                             answers.append(name)
@@ -305,7 +311,7 @@ class InFailsafeMode(Mixed):
         self.assertEqual(self.work(), before, self.cluster.tail(*WORKERS, lines=25))
         self.upgrade(*WORKERS)
 
-    def test_the_workers_are_upgraded_and_never_two_are_active(self):
+    def test_the_workers_are_upgraded_and_two_instances_are_never_active(self):
         for masters, worker in (((), "n4"), (MASTERS, "n5")):
             self.upgrade(*masters)
             self.let_pass(LEASE)

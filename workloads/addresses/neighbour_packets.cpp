@@ -17,7 +17,7 @@ constexpr std::size_t kArpBytes = 28;
 constexpr std::size_t kIpv6HeadBytes = 40;
 constexpr std::size_t kDiscoveryBytes = 24;  // without options
 constexpr std::uint8_t kIcmpv6 = 58;
-constexpr std::uint8_t kNotRouted = 255;  // as a hop limit
+constexpr std::uint8_t kNotRouted = 255;  // hop limit of a packet that no router forwarded
 constexpr std::uint8_t kSolicitation = 135;
 constexpr std::uint8_t kAdvertisement = 136;
 
@@ -42,7 +42,7 @@ NeighbourPacket arp_packet(std::uint8_t operation, const Mac& own, const IpAddre
                                      octets_of(target)})};
 }
 
-// RFC 4443, 2.3, of a whole packet of IPv6. 0: the one that it has is right.
+// The checksum (RFC 4443, 2.3) of a whole IPv6 packet. 0 means that the packet's checksum is valid.
 std::uint16_t icmpv6_checksum(Octets packet) {
   std::size_t sum = kIcmpv6 + packet.size() - kIpv6HeadBytes;
   for (std::size_t i = 8; i < packet.size(); ++i) {
@@ -63,26 +63,28 @@ NeighbourPacket discovery_packet(const IpAddress& from, const IpAddress& group, 
   return out;
 }
 
-Interest interest_by_arp(const IpAddress& ip, Octets packet) {
-  if (packet.size() < kArpBytes || !has_at(packet, 0, kArpHead)) return Interest::None;
+AddressClaim claim_by_arp(const IpAddress& ip, Octets packet) {
+  if (packet.size() < kArpBytes || !has_at(packet, 0, kArpHead)) return AddressClaim::None;
   const std::uint8_t operation = packet[7];
-  if (operation != kArpRequest && operation != kArpReply) return Interest::None;
-  if (has_at(packet, 14, octets_of(ip))) return Interest::Has;
+  if (operation != kArpRequest && operation != kArpReply) return AddressClaim::None;
+  if (has_at(packet, 14, octets_of(ip))) return AddressClaim::Has;
   const bool probe = operation == kArpRequest && has_at(packet, 14, octets_of(IpAddress{}));
-  return probe && has_at(packet, 24, octets_of(ip)) ? Interest::Wants : Interest::None;
+  return probe && has_at(packet, 24, octets_of(ip)) ? AddressClaim::Wants : AddressClaim::None;
 }
 
-Interest interest_by_discovery(const IpAddress& ip, Octets packet) {
-  if (packet.size() < kIpv6HeadBytes) return Interest::None;
+AddressClaim claim_by_discovery(const IpAddress& ip, Octets packet) {
+  if (packet.size() < kIpv6HeadBytes) return AddressClaim::None;
   const std::size_t length = std::size_t{packet[4]} << 8 | packet[5];
-  if (length < kDiscoveryBytes || length > packet.size() - kIpv6HeadBytes) return Interest::None;
+  if (length < kDiscoveryBytes || length > packet.size() - kIpv6HeadBytes)
+    return AddressClaim::None;
   const Octets message = packet.subspan(kIpv6HeadBytes, length);
-  const bool sound = packet[0] >> 4 == 6 && packet[6] == kIcmpv6 && packet[7] == kNotRouted &&
-                     message[1] == 0 && icmpv6_checksum(packet.first(kIpv6HeadBytes + length)) == 0;
-  if (!sound || !has_at(message, 8, ip.bytes)) return Interest::None;
-  if (message[0] == kAdvertisement) return Interest::Has;
+  const bool is_valid = packet[0] >> 4 == 6 && packet[6] == kIcmpv6 && packet[7] == kNotRouted &&
+                        message[1] == 0 &&
+                        icmpv6_checksum(packet.first(kIpv6HeadBytes + length)) == 0;
+  if (!is_valid || !has_at(message, 8, ip.bytes)) return AddressClaim::None;
+  if (message[0] == kAdvertisement) return AddressClaim::Has;
   const bool probe = message[0] == kSolicitation && has_at(packet, 8, IpAddress{}.bytes);
-  return probe ? Interest::Wants : Interest::None;
+  return probe ? AddressClaim::Wants : AddressClaim::None;
 }
 
 }  // namespace
@@ -107,7 +109,7 @@ NeighbourPacket probe_for(const IpAddress& ip, const Mac& own) {
 }
 
 std::vector<NeighbourPacket> announcements_of(const IpAddress& ip, const Mac& own, bool router) {
-  // Some devices learn from requests alone, others from replies.
+  // Some devices learn only from requests, others only from replies.
   if (!ip.six) return {arp_packet(kArpRequest, own, ip, ip), arp_packet(kArpReply, own, ip, ip)};
   const IpAddress all_nodes{true, {0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
   const std::uint8_t flags = router ? 0xa0 : 0x20;  // Router, Override
@@ -116,8 +118,8 @@ std::vector<NeighbourPacket> announcements_of(const IpAddress& ip, const Mac& ow
   return {discovery_packet(ip, all_nodes, octets_joined({head, ip.bytes, option, own}))};
 }
 
-Interest interest_in(const IpAddress& ip, std::span<const std::uint8_t> packet) {
-  return ip.six ? interest_by_discovery(ip, packet) : interest_by_arp(ip, packet);
+AddressClaim address_claim_in(const IpAddress& ip, std::span<const std::uint8_t> packet) {
+  return ip.six ? claim_by_discovery(ip, packet) : claim_by_arp(ip, packet);
 }
 
 }  // namespace muster::workloads

@@ -1,7 +1,7 @@
-// What does a host say to its neighbours about an address, and what do their packets say of it?
+// Builds and parses the packets with which hosts on a link probe for and announce an IP address.
 //
-// Pure. ARP for IPv4 (RFC 5227), neighbour discovery for IPv6 (RFC 4861, RFC 4862). A packet is
-// what follows the header of Ethernet. Those that are read may be anything.
+// Pure. ARP for IPv4 (RFC 5227), neighbour discovery for IPv6 (RFC 4861, RFC 4862). A packet is the
+// payload after the Ethernet header. Received packets are untrusted.
 #pragma once
 
 #include <array>
@@ -22,17 +22,19 @@ struct NeighbourPacket {
   std::vector<std::uint8_t> bytes;
 };
 
-// "Who has it?", from no address: nobody learns anything of it.
+// Asks which host has `ip`. The probe has no source address, so no neighbour cache is updated.
 [[nodiscard]] NeighbourPacket probe_for(const IpAddress& ip, const Mac& own);
-// "It is here now." `router`: IPv6 hosts drop a gateway that does not say that it is one.
+// Announces that this host has `ip`. `router` sets the Router flag, without which IPv6 hosts stop
+// using a gateway.
 [[nodiscard]] std::vector<NeighbourPacket> announcements_of(const IpAddress& ip, const Mac& own,
                                                             bool router);
 
-enum class Interest {
-  None,   // also of a packet that is malformed
-  Has,    // its sender uses the address
-  Wants,  // its sender probes for it
+enum class AddressClaim {
+  None,   // also for a malformed packet
+  Has,    // the sender uses the address
+  Wants,  // the sender probes for the address
 };
-[[nodiscard]] Interest interest_in(const IpAddress& ip, std::span<const std::uint8_t> packet);
+[[nodiscard]] AddressClaim address_claim_in(const IpAddress& ip,
+                                            std::span<const std::uint8_t> packet);
 
 }  // namespace muster::workloads

@@ -18,10 +18,10 @@
 namespace muster::workloads {
 namespace {
 
-// Of the route to a floating address's network: any other route there goes first. The address
-// carries it, and is known by it.
+// The metric of the route to a floating IP's network, so that any other route wins. The address
+// carries this metric too, which marks it as a floating IP.
 constexpr std::uint32_t kFloatingMetric = 65535;
-constexpr std::chrono::seconds kEndsSoon{30};  // DHCP renews earlier
+constexpr std::chrono::seconds kExpiresSoon{30};  // DHCP renews earlier
 constexpr int kLoopbackIndex = 1;
 constexpr unsigned kHasCarrier = 1U << 16;  // IFF_LOWER_UP, which <net/if.h> lacks
 
@@ -37,8 +37,8 @@ std::string address_message(int interface, const IpPrefix& address) {
          netlink_attribute(IFA_ADDRESS, netlink_bytes(address.ip));
 }
 
-// Without it the first IPv4 address of a network takes all later ones along when it goes. Not
-// through /proc/sys, which the service cannot write.
+// Without this setting, removing the first IPv4 address of a network also removes all later ones.
+// Uses netlink because the service cannot write to /proc/sys.
 int promote_secondaries(int interface) {
   ifinfomsg head{};
   head.ifi_index = interface;
@@ -49,18 +49,19 @@ int promote_secondaries(int interface) {
                        std::string(netlink_bytes(head)) + netlink_attribute(IFLA_AF_SPEC, inet));
 }
 
-int take_address_off(const PresentAddress& address, const std::vector<PresentAddress>& present) {
-  const bool leads = !address.prefix.ip.six && !address.secondary &&
-                     std::any_of(present.begin(), present.end(), [&](const PresentAddress& other) {
-                       return other.secondary && same_network(other.prefix, address.prefix);
-                     });
-  if (leads) promote_secondaries(address.interface);  // it has to go in any case
+int delete_address(const PresentAddress& address, const std::vector<PresentAddress>& present) {
+  const bool is_primary =
+      !address.prefix.ip.six && !address.secondary &&
+      std::any_of(present.begin(), present.end(), [&](const PresentAddress& other) {
+        return other.secondary && same_network(other.prefix, address.prefix);
+      });
+  if (is_primary) promote_secondaries(address.interface);  // remove it even if this fails
   const int error =
       ask_rtnetlink(RTM_DELADDR, 0, address_message(address.interface, address.prefix));
   return error == EADDRNOTAVAIL || error == ENODEV || error == ENXIO ? 0 : error;
 }
 
-// Without that route the kernel delivers no packet for the address.
+// Without the local route, the kernel delivers no packets to the address.
 int remove_local_route(const PresentAddress& address) {
   const IpAddress& ip = address.prefix.ip;
   rtmsg head{};
@@ -76,7 +77,7 @@ int remove_local_route(const PresentAddress& address) {
 }
 
 // The kernel keeps one route for all IPv6 addresses of a network, and would give it the lifetime of
-// the floating one. So that has a route of its own, which ends by itself.
+// the floating IP. The floating IP therefore gets its own route, which expires automatically.
 int put_floating_route(int interface, const IpPrefix& address, std::chrono::seconds lifetime) {
   rtmsg head{};
   head.rtm_family = AF_INET6;
@@ -94,17 +95,18 @@ int put_floating_route(int interface, const IpPrefix& address, std::chrono::seco
           netlink_attribute(RTA_EXPIRES, netlink_bytes(expires)));
 }
 
-// What else an interface has in the network of a floating address.
-struct AddressCompany {
+// Describes the other addresses that an interface has in the network of a floating IP.
+struct SiblingAddresses {
   const PresentAddress* itself = nullptr;
-  bool covered = false;            // an address that stays has a route to it
-  bool joined = false;             // one of the very same network, which also stays
-  bool first = true;               // there is no other of that network
-  std::chrono::seconds longest{};  // of those of that network that float
+  bool covered = false;            // the network of a permanent address contains the IP
+  bool joined = false;             // a permanent address has exactly the same network
+  bool first = true;               // no other address has that network
+  std::chrono::seconds longest{};  // longest lifetime of that network's other floating IPs
 };
 
-AddressCompany company_of(const IpPrefix& address, const std::vector<PresentAddress>& present) {
-  AddressCompany out;
+SiblingAddresses sibling_addresses_of(const IpPrefix& address,
+                                      const std::vector<PresentAddress>& present) {
+  SiblingAddresses out;
   for (const PresentAddress& other : present) {
     if (other.prefix.ip == address.ip) {
       out.itself = &other;
@@ -145,12 +147,12 @@ Result<Interface> find_interface(const std::string& name) {
 
 Result<std::vector<PresentAddress>> read_addresses(bool six, int interface) {
   std::vector<PresentAddress> out;
-  const ifaddrmsg ask{static_cast<std::uint8_t>(six ? AF_INET6 : AF_INET), 0, 0, 0,
-                      static_cast<std::uint32_t>(interface)};
+  const ifaddrmsg request{static_cast<std::uint8_t>(six ? AF_INET6 : AF_INET), 0, 0, 0,
+                          static_cast<std::uint32_t>(interface)};
   const auto each = [&](std::string_view message) {
     const auto head = netlink_value<ifaddrmsg>(message);
-    if (head.ifa_family != ask.ifa_family) return;
-    if (interface != 0 && head.ifa_index != ask.ifa_index) return;
+    if (head.ifa_family != request.ifa_family) return;
+    if (interface != 0 && head.ifa_index != request.ifa_index) return;
     std::string_view ip = attribute_in<ifaddrmsg>(message, IFA_LOCAL);
     if (ip.empty()) ip = attribute_in<ifaddrmsg>(message, IFA_ADDRESS);
     const std::chrono::seconds left(
@@ -159,11 +161,12 @@ Result<std::vector<PresentAddress>> read_addresses(bool six, int interface) {
                             attribute_in<ifaddrmsg>(message, IFA_RT_PRIORITY)) == kFloatingMetric;
     out.push_back({static_cast<int>(head.ifa_index),
                    {{six, netlink_value<decltype(IpAddress::bytes)>(ip)}, head.ifa_prefixlen},
-                   (head.ifa_flags & IFA_F_PERMANENT) == 0 && (marked || left <= kEndsSoon),
+                   (head.ifa_flags & IFA_F_PERMANENT) == 0 && (marked || left <= kExpiresSoon),
                    !six && (head.ifa_flags & IFA_F_SECONDARY) != 0,
                    left});
   };
-  const int error = ask_rtnetlink(RTM_GETADDR, NLM_F_DUMP, std::string(netlink_bytes(ask)), each);
+  const int error =
+      ask_rtnetlink(RTM_GETADDR, NLM_F_DUMP, std::string(netlink_bytes(request)), each);
   if (error != 0 && error != ENODEV) return netlink_failure("cannot list addresses", error);
   return out;
 }
@@ -172,27 +175,28 @@ Status put_address(const Interface& interface, const IpPrefix& address,
                    std::chrono::seconds lifetime, const std::vector<PresentAddress>& present) {
   const std::string what = "cannot add " + address.ip.text() + " to " + interface.name;
   const bool six = address.ip.six;
-  const AddressCompany company = company_of(address, present);
-  const PresentAddress* const there = company.itself;
-  if (there != nullptr && !there->floats)
+  const SiblingAddresses siblings = sibling_addresses_of(address, present);
+  const PresentAddress* const existing = siblings.itself;
+  if (existing != nullptr && !existing->floats)
     return fail(Code::Conflict, what + ": it has it for good");
   int error = 0;
-  // The first of an IPv4 network is the source. The node's own may have come back after it.
-  const bool leads = there != nullptr && !six && !there->secondary && company.joined;
-  if (leads || (there != nullptr && there->prefix.length != address.length)) {
-    error = take_address_off(*there, present);
+  // The first address of an IPv4 network is the source address. The node's own address may have
+  // been added again after the floating IP.
+  const bool is_primary = existing != nullptr && !six && !existing->secondary && siblings.joined;
+  if (is_primary || (existing != nullptr && existing->prefix.length != address.length)) {
+    error = delete_address(*existing, present);
   }
-  if (error == 0 && !six && there == nullptr && company.first) {
+  if (error == 0 && !six && existing == nullptr && siblings.first) {
     error = promote_secondaries(interface.index);
   }
   if (error != 0) return netlink_failure(what, error);
 
   const auto valid = static_cast<std::uint32_t>(lifetime.count());
-  // IPv6 takes a deprecated address for a source last of all (RFC 6724, 5).
+  // Mark an IPv6 address as deprecated, so that it is the last choice as a source (RFC 6724, 5).
   const ifa_cacheinfo times{six ? 0 : valid, valid, 0, 0};
-  // A route over loopback would make the whole network this node's, and for IPv6 for good.
+  // A route over loopback would make the whole network local, and for IPv6 permanently.
   const bool alone = interface.index == kLoopbackIndex || address.length == 8 * address.ip.size();
-  const bool routeless = six || alone || (company.covered && !company.joined);
+  const bool routeless = six || alone || (siblings.covered && !siblings.joined);
   const std::uint32_t flags = (six ? IFA_F_NODAD : 0U) | (routeless ? IFA_F_NOPREFIXROUTE : 0U);
   error = ask_rtnetlink(RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE,
                         address_message(interface.index, address) +
@@ -202,8 +206,8 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   if (six && (error == EACCES || error == EOPNOTSUPP)) {
     return fail(Code::Conflict, what + ": IPv6 is switched off there");
   }
-  if (error == 0 && six && !company.covered && !alone && interface.up) {
-    error = put_floating_route(interface.index, address, std::max(lifetime, company.longest));
+  if (error == 0 && six && !siblings.covered && !alone && interface.up) {
+    error = put_floating_route(interface.index, address, std::max(lifetime, siblings.longest));
   }
   if (error != 0) return netlink_failure(what, error);
   return {};
@@ -220,11 +224,11 @@ Status remove_address(const FloatingAddress& address, const std::function<void()
   for (const PresentAddress& one : *present) {
     if (one.prefix.ip != prefix->ip || !one.floats) continue;
     if (before_removal) {
-      // Where this fails, a client that connects again at once may reach this host once more.
+      // If this fails, a client that reconnects at once may reach this host once more.
       std::ignore = remove_local_route(one);
       before_removal();
     }
-    if (const int error = take_address_off(one, *present); error != 0) {
+    if (const int error = delete_address(one, *present); error != 0) {
       return netlink_failure("cannot remove " + address.ip + " from " + address.interface, error);
     }
   }

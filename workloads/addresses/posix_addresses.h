@@ -1,7 +1,8 @@
-// Which addresses has an interface, and how does a floating one get there and away?
+// Lists the addresses of a network interface, and adds and removes floating IPs.
 //
-// Driver (rtnetlink), without state, for any thread. A call waits for the kernel alone. It never
-// changes an address that does not float. PermissionDenied: CAP_NET_ADMIN is missing.
+// Driver (rtnetlink), without state, for any thread. A call waits only for the kernel, and never
+// changes an address that is not a floating IP. PermissionDenied means that CAP_NET_ADMIN is
+// missing.
 #pragma once
 
 #include <array>
@@ -21,31 +22,33 @@ struct Interface {
   std::string name;
   int index = 0;
   std::array<std::uint8_t, 6> mac{};
-  bool up = false;          // and it has a carrier
-  bool neighbours = false;  // Ethernet with ARP: not a tunnel, say
+  bool up = false;          // up and with a carrier
+  bool neighbours = false;  // Ethernet with ARP; false for a tunnel, for example
 };
 [[nodiscard]] Result<Interface> find_interface(const std::string& name);  // or NotFound
 
 struct PresentAddress {
   int interface = 0;
   IpPrefix prefix;
-  // From put_address(), or about to end anyway: not one of an operator, of DHCP or of a router.
+  // True if put_address() added the address, or if it is about to expire anyway. False for an
+  // address from an operator, DHCP or a router advertisement.
   bool floats = false;
-  bool secondary = false;  // IPv4: another of the same network was there before it
+  bool secondary = false;  // IPv4: another address of the same network was added earlier
   std::chrono::seconds left{};
 };
-// `interface` 0: of all.
+// `interface` 0 lists the addresses of all interfaces.
 [[nodiscard]] Result<std::vector<PresentAddress>> read_addresses(bool six, int interface);
 
-// Adds it, or gives it this lifetime again; then the kernel removes it. It is the source of the
-// node's connections only where the node has no other address, and no route of others depends on
-// it. `present`: what the interface has.
+// Adds the address or renews its lifetime, after which the kernel removes it. The address becomes
+// the source of the node's connections only if the node has no other. No route of another address
+// depends on it. `present`: the interface's current addresses.
 [[nodiscard]] Status put_address(const Interface& interface, const IpPrefix& address,
                                  std::chrono::seconds lifetime,
                                  const std::vector<PresentAddress>& present);
 
-// Success also where the address or its interface is not there, or it does not float and so stays.
-// `before_removal` is called if the address is there, once it can send but no longer receive.
+// Also succeeds if the address or its interface does not exist, or if the address is not a floating
+// IP and therefore stays. If the address exists, `before_removal` is called when it can still send
+// but no longer receive.
 [[nodiscard]] Status remove_address(const FloatingAddress& address,
                                     const std::function<void()>& before_removal = {});
 

@@ -24,9 +24,9 @@ constexpr std::uint32_t kOpenStates = 1U << TCP_SYN_SENT | 1U << TCP_ESTABLISHED
                                       1U << TCP_FIN_WAIT1 | 1U << TCP_FIN_WAIT2 |
                                       1U << TCP_CLOSE_WAIT;
 
-constexpr std::size_t kEndedAtOnce = 256;
+constexpr std::size_t kDestroyBatchSize = 256;
 
-// A socket of IPv6 may speak IPv4, as those of Java do.
+// An IPv6 socket may carry IPv4 through a mapped address, as Java's sockets do.
 IpAddress socket_ip(std::uint8_t family, const __be32 (&address)[4]) {
   const bool mapped =
       family == AF_INET6 && address[0] == 0 && address[1] == 0 && address[2] == htonl(0xffff);
@@ -53,24 +53,24 @@ Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnec
   const auto began = std::chrono::steady_clock::now();
   std::size_t ended = 0;
   for (const std::uint8_t family : {std::uint8_t{AF_INET}, std::uint8_t{AF_INET6}}) {
-    inet_diag_req_v2 ask{family, IPPROTO_TCP, 1U << (INET_DIAG_INFO - 1), 0, kOpenStates, {}};
+    inet_diag_req_v2 query{family, IPPROTO_TCP, 1U << (INET_DIAG_INFO - 1), 0, kOpenStates, {}};
     std::vector<std::string> requests;
     const auto each = [&](std::string_view message) {
       if (!should_end(connection_in(message))) return;
-      inet_diag_req_v2 one = ask;
-      one.id = netlink_value<inet_diag_msg>(message).id;  // its cookie tells it from a later one
+      inet_diag_req_v2 one = query;
+      one.id = netlink_value<inet_diag_msg>(message).id;  // its cookie excludes a later socket
       requests.emplace_back(netlink_bytes(one));
     };
     int error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,
-                            std::string(netlink_bytes(ask)), each);
+                            std::string(netlink_bytes(query)), each);
     if (error != 0) return netlink_failure("cannot list connections", error);
     for (std::span<const std::string> rest = requests; !rest.empty();) {
-      // The answer to the first shows whether the kernel allows it at all.
-      const auto batch = rest.first(std::min(rest.size(), kEndedAtOnce));
+      // The reply to the first request shows whether the kernel allows SOCK_DESTROY at all.
+      const auto batch = rest.first(std::min(rest.size(), kDestroyBatchSize));
       error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, 0, batch.front());
       if (error == ENOENT || error == ESTALE) error = 0;
       if (error == 0 && batch.size() > 1)
-        error = tell_netlink(NETLINK_SOCK_DIAG, SOCK_DESTROY, batch.subspan(1));
+        error = send_netlink_batch(NETLINK_SOCK_DIAG, SOCK_DESTROY, batch.subspan(1));
       if (error != 0) return netlink_failure("cannot end connections", error);
       ended += batch.size();
       rest = rest.subspan(batch.size());
@@ -82,7 +82,7 @@ Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnec
   return ended;
 }
 
-Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port) {
+Result<Descriptor> start_connecting(const IpAddress& ip, std::uint16_t port) {
   Descriptor connection(
       ::socket(ip.six ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!connection.good()) return netlink_failure("cannot open a socket", errno);
@@ -93,7 +93,7 @@ Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port) {
   return connection;
 }
 
-bool take_answer(Descriptor& connection) {
+bool take_connect_result(Descriptor& connection) {
   pollfd one{connection.get(), POLLOUT, 0};
   if (!connection.good() || ::poll(&one, 1, 0) != 1) return false;
   int error = 0;

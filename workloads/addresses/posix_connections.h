@@ -1,6 +1,7 @@
-// Ends TCP connections, and finds out whether a host has an address.
+// Aborts TCP connections, and tests with a connection attempt whether any host has an address.
 //
-// A driver (sock_diag(7), SOCK_DESTROY), without state; any thread. Of this network namespace.
+// A driver (sock_diag(7), SOCK_DESTROY), without state; any thread. Acts only in this network
+// namespace.
 #pragma once
 
 #include <cstddef>
@@ -23,14 +24,16 @@ struct TcpConnection {
   Duration silent_for{};       // since its peer last sent anything
 };
 
-// The programs get ECONNABORTED, and the peers a reset. Returns how many were ended. Fails without
-// CAP_NET_ADMIN, in a kernel without CONFIG_INET_DIAG_DESTROY, and with Timeout after `timeout`.
+// Local programs get ECONNABORTED, and their peers a reset. Returns the number of aborted
+// connections. Fails without CAP_NET_ADMIN, on a kernel without CONFIG_INET_DIAG_DESTROY, and with
+// Timeout after `timeout`.
 [[nodiscard]] Result<std::size_t> end_tcp_connections(
     const std::function<bool(const TcpConnection&)>& should_end, Duration timeout);
 
-// Begins a connection, and does not wait for it.
-[[nodiscard]] Result<Descriptor> begin_connecting(const IpAddress& ip, std::uint16_t port);
-// A host has accepted or refused it. It is closed once it has any outcome.
-[[nodiscard]] bool take_answer(Descriptor& connection);
+// Starts a non-blocking connect.
+[[nodiscard]] Result<Descriptor> start_connecting(const IpAddress& ip, std::uint16_t port);
+// True if a host has accepted or refused the connection. Closes `connection` once the attempt has
+// any outcome.
+[[nodiscard]] bool take_connect_result(Descriptor& connection);
 
 }  // namespace muster::workloads

@@ -1,7 +1,7 @@
-// Does another host answer for an address? Probes for it, round after round.
+// Duplicate address detection: probes repeatedly to find out whether another host uses an address.
 //
-// A driver (through posix_neighbours and posix_connections), for one thread. Nothing blocks but its
-// destruction, which closes a packet socket.
+// A driver (through posix_neighbours and posix_connections), for one thread. Only the destructor
+// blocks, because it closes a packet socket.
 #pragma once
 
 #include <string>
@@ -13,22 +13,24 @@ namespace muster::workloads {
 
 class DuplicateDetection {
  public:
-  // An address is free when so many probes in a row had no answer.
+  // An address is free after this many consecutive probes without an answer.
   static constexpr int kProbes = 3;
 
   [[nodiscard]] static Result<DuplicateDetection> begin(const Interface& interface,
-                                                    const IpAddress& ip);
+                                                        const IpAddress& ip);
 
   // Reads the answers to the last probe, and sends the next.
-  void step(NeighbourVoice& voice, Instant now);
-  // Pre: there is a rival(). Networks answer probes in a host's place, but no connection. So
-  // from now on contested_since() counts only the time in which this port is silent.
+  void step(NeighbourSender& sender, Instant now);
+  // Tries to connect to `port` at the address. Some networks answer probes on a host's behalf, but
+  // do not answer connections. From this call on, contested_since() therefore counts only the time
+  // in which the port is silent. Pre: rival() is not empty.
   void try_port(std::uint16_t port, Instant now);
 
   [[nodiscard]] bool is_free() const { return free_; }
   [[nodiscard]] bool is_answered() const { return unanswered_ <= 1 && !rival_.empty(); }
-  [[nodiscard]] const std::string& rival() const { return rival_; }  // for people; empty: none yet
-  [[nodiscard]] Instant contested_since() const { return contested_since_; }  // kNever: likewise
+  [[nodiscard]] const std::string& rival() const { return rival_; }  // a message; empty if none
+  // kNever without a rival
+  [[nodiscard]] Instant contested_since() const { return contested_since_; }
 
  private:
   DuplicateDetection(Interface interface, const IpAddress& ip, Descriptor listener)
@@ -41,7 +43,7 @@ class DuplicateDetection {
   bool free_ = false;
   std::string rival_;
   Instant contested_since_ = kNever;
-  Descriptor connection_;  // of try_port()
+  Descriptor connection_;  // used by try_port()
   Instant connect_at_{};
 };
 

@@ -41,7 +41,7 @@ static bool is_bound(const std::string& text, std::uint16_t port) {
   }
   std::snprintf(digits.data(), digits.size(), ":%04X ", static_cast<unsigned>(port));
   wanted += digits.data();
-  // A connection has a peer; one that a listener on every address has accepted does not count.
+  // Match only sockets without a peer: a connection accepted by a wildcard listener must not count.
   wanted += std::string(is_six ? 32 : 8, '0') + ":0000";
   for (const char* protocol : {"tcp", "udp"}) {
     std::ifstream table(std::string("/proc/net/") + protocol + (is_six ? "6" : ""));
@@ -52,7 +52,7 @@ static bool is_bound(const std::string& text, std::uint16_t port) {
   return false;
 }
 
-// An IPv6 socket may have an IPv4 address.
+// An IPv6 socket may be bound to an IPv4-mapped address.
 bool is_bound(const IpAddress& ip, std::uint16_t port) {
   return is_bound(ip.text(), port) || is_bound("::ffff:" + ip.text(), port);
 }

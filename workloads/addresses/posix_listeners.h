@@ -1,4 +1,4 @@
-// Is a program still bound to an address that this node has lost?
+// Detects whether a program is still bound to an address that this node has lost.
 //
 // A driver (/proc/net, getifaddrs). Free functions without state; any thread.
 #pragma once
@@ -9,9 +9,9 @@
 
 namespace muster::workloads {
 
-// True also if that cannot be found out.
+// Also true if the node's addresses cannot be listed.
 [[nodiscard]] bool is_own_address(const IpAddress& ip);
-// A TCP or UDP socket has exactly this local address.
+// True if a TCP or UDP socket is bound to exactly this local address and port.
 [[nodiscard]] bool is_bound(const IpAddress& ip, std::uint16_t port);
 
 }  // namespace muster::workloads

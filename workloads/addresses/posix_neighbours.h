@@ -1,7 +1,8 @@
-// Does another host on the link have an address, and how do all learn that it is here now?
+// Sends and receives ARP and neighbour discovery packets, to detect another host that uses an
+// address and to announce that this node has it.
 //
-// Driver (packet sockets), for one thread. Nothing blocks but closing a socket, for which the
-// kernel takes some ten milliseconds. PermissionDenied: CAP_NET_RAW is missing.
+// Driver (packet sockets), for one thread. Only closing a socket blocks, for some ten milliseconds.
+// PermissionDenied means that CAP_NET_RAW is missing.
 #pragma once
 
 #include <optional>
@@ -13,27 +14,29 @@
 
 namespace muster::workloads {
 
-// From now on it keeps what others say of this address, for rival_heard().
+// Opens a socket that queues other hosts' packets about `ip`, for read_rival().
 [[nodiscard]] Result<Descriptor> listen_to_neighbours(const Interface& interface,
                                                       const IpAddress& ip);
 
 struct Rival {
   Mac mac{};
-  Interest interest = Interest::Has;
+  AddressClaim claim = AddressClaim::Has;
 };
-// Since the last call. Of two hosts that want it at once, the one with the lower MAC has no rival.
-[[nodiscard]] std::optional<Rival> rival_heard(const Descriptor& listener,
-                                               const Interface& interface, const IpAddress& ip);
+// Returns a host that has claimed `ip` since the last call. If two hosts probe at the same time,
+// the host with the lower MAC wins and sees no rival.
+[[nodiscard]] std::optional<Rival> read_rival(const Descriptor& listener,
+                                              const Interface& interface, const IpAddress& ip);
 
-class NeighbourVoice {
+class NeighbourSender {
  public:
   [[nodiscard]] Status probe(const Interface& interface, const IpAddress& ip);
   [[nodiscard]] Status announce(const Interface& interface, const IpAddress& ip);
 
  private:
-  [[nodiscard]] Status say(const Interface& interface, bool six, const NeighbourPacket& packet);
+  [[nodiscard]] Status send_packet(const Interface& interface, bool six,
+                                   const NeighbourPacket& packet);
 
-  Descriptor socket_;  // opened when it is first needed; it receives nothing
+  Descriptor socket_;  // send-only; opened on first use
 };
 
 }  // namespace muster::workloads

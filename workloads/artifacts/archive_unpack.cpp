@@ -17,12 +17,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// An archive may unpack to the larger of these two.
+// The unpacked size may reach a fixed limit or a multiple of the archive's size, whichever is
+// larger.
 constexpr std::uint64_t kUnpackedBytesAlways = std::uint64_t{256} << 20;
 constexpr std::uint64_t kUnpackedRatioMax = 100;
 constexpr std::size_t kReadBytes = std::size_t{64} << 10;
 
-// In the locale "C", libarchive gives no name that is not ASCII.
+// Switches this thread to UTF-8. In the "C" locale, libarchive returns only ASCII names.
 class Utf8Locale {
  public:
   Utf8Locale() : own_(::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr)), before_(::uselocale(own_)) {}

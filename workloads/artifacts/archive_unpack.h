@@ -1,4 +1,4 @@
-// Unpacks a tar or zip archive that is not trusted.
+// Unpacks an untrusted tar or zip archive.
 //
 // A driver (libarchive). Blocks; any thread. libarchive only reads, and TreeWriter writes.
 #pragma once
@@ -10,9 +10,9 @@
 
 namespace muster::workloads {
 
-// Into `directory`, which exists.
-// InvalidArgument: it is no archive, is damaged, is an archive bomb, or has an entry that leaves
-// the directory or is no file, directory or link. Exhausted: it cannot be written.
+// Unpacks `file` into `directory`, which must exist. InvalidArgument: the file is not an archive,
+// is damaged, is an archive bomb, or has an entry that escapes the directory or is not a file,
+// directory or link. Exhausted: writing failed.
 [[nodiscard]] Status unpack_archive(const std::string& file, const std::string& directory,
                                     const ReserveBytes& reserve);
 

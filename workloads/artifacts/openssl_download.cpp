@@ -10,7 +10,7 @@
 
 #include "base/io/curl_proxy.h"
 #include "base/io/posix_file.h"
-#include "workloads/spec/artifact_check.h"
+#include "workloads/spec/artifact_validation.h"
 
 namespace muster::workloads {
 namespace {
@@ -48,7 +48,7 @@ Result<HttpRequest> request_for(const Artifact& artifact, const DownloadSecrets&
   for (const auto& [header, name] : artifact.secret_headers) {
     const auto secret = secrets.find(name);
     if (secret == secrets.end()) return fail(Code::Exhausted, "it waits for secret " + name);
-    const std::string& value = secret->second;  // a file ends with a line break
+    const std::string& value = secret->second;  // a secret read from a file ends with a newline
     request.headers.emplace_back(header, value.substr(0, value.find_last_not_of("\r\n") + 1));
   }
   return request;
@@ -83,16 +83,16 @@ Status download(const Artifact& artifact, const DownloadSecrets& secrets, int fi
   if (!request) return tl::unexpected(request.error());
   Sha256 digest;
   Status status;
-  auto heard_at = std::chrono::steady_clock::now();
+  auto received_at = std::chrono::steady_clock::now();
   request->on_body = [&](std::string_view bytes) {
     digest.add(bytes);
     status = reserve(bytes.size());
     if (status && !write_all(file, bytes)) status = write_failure();
-    heard_at = std::chrono::steady_clock::now();
+    received_at = std::chrono::steady_clock::now();
     return status.has_value();
   };
   request->goes_on = [&] {
-    if (std::chrono::steady_clock::now() - heard_at > kSilenceMax)
+    if (std::chrono::steady_clock::now() - received_at > kSilenceMax)
       status = fail(Code::Exhausted, "the server has sent nothing for 30 s");
     return status && !cancelled;
   };
@@ -102,8 +102,9 @@ Status download(const Artifact& artifact, const DownloadSecrets& secrets, int fi
   if (outcome.status == 407)  // a fault of this node, and not of the artifact
     return fail(Code::Exhausted, "the proxy requires a valid user and password (status 407)");
   if (outcome.status >= 300) {
-    const bool passes = outcome.status >= 500 || outcome.status == 429 || outcome.status == 408;
-    return fail(passes ? Code::Exhausted : Code::NotFound,
+    const bool is_transient =
+        outcome.status >= 500 || outcome.status == 429 || outcome.status == 408;
+    return fail(is_transient ? Code::Exhausted : Code::NotFound,
                 "the server answers with status " + std::to_string(outcome.status));
   }
   if (const std::string found = digest.finish(); found != artifact.sha256)

@@ -13,17 +13,17 @@
 
 namespace muster::workloads {
 
-// The same for all lists that give the same files, from wherever they are downloaded.
+// Lists of artifacts that produce the same files have the same key, regardless of their URLs.
 [[nodiscard]] std::string cache_key_of(const Artifacts& artifacts);
 
-// Stands for its URL and checksum together, without showing the URL.
+// A hash of the artifact's URL and checksum, which does not reveal the URL.
 [[nodiscard]] std::string source_key_of(const Artifact& artifact);
 
-// Its URL without the query, which may hold a signature.
+// The URL without its query string, which may hold a signature.
 [[nodiscard]] std::string shown_url(const Artifact& artifact);
 
-// Into this open file. Exhausted: another try may work, as when the server is down. NotFound:
-// the server refuses. InvalidArgument: the checksum differs.
+// Downloads into the open descriptor `file`. Exhausted: a retry may work, as when the server is
+// down. NotFound: the server refuses the request. InvalidArgument: the checksum differs.
 [[nodiscard]] Status download(const Artifact& artifact, const DownloadSecrets& secrets, int file,
                               const ReserveBytes& reserve, const std::atomic<bool>& cancelled);
 

@@ -11,20 +11,20 @@
 #include "base/io/posix_file.h"
 #include "base/quantity.h"
 #include "workloads/artifacts/openssl_download.h"
-#include "workloads/spec/artifact_check.h"
+#include "workloads/spec/artifact_validation.h"
 
 namespace muster::workloads {
 namespace {
 
 namespace fs = std::filesystem;
 
-// The agent's own state is on the same disk.
+// Free space reserved for the agent's own state, which is on the same disk.
 constexpr std::uint64_t kFreeBytesKept = std::uint64_t{128} << 20;
-constexpr std::uint64_t kDiskPercentMax = 80;  // beyond it only artifacts in use are kept
+constexpr std::uint64_t kDiskPercentMax = 80;  // above this, unused artifacts are evicted
 constexpr auto kUnusedKeptFor = std::chrono::hours(7 * 24);
 
-// As df counts it.
-bool would_crowd_disk(const std::string& directory, std::uint64_t bytes) {
+// Computes disk usage as df does.
+bool would_exceed_disk_limit(const std::string& directory, std::uint64_t bytes) {
   std::error_code error;
   const fs::space_info disk = fs::space(directory, error);
   const std::uint64_t used = disk.capacity - disk.free;
@@ -73,7 +73,7 @@ void ArtifactCache::load() {
   for (fs::directory_iterator at(directory_, error), end; !error && at != end;
        at.increment(error)) {
     std::error_code ignored;
-    if (at->path().has_extension()) {  // an agent has ended in the middle of it
+    if (at->path().has_extension()) {  // left by an agent that exited mid-operation
       fs::remove_all(at->path(), ignored);
       continue;
     }
@@ -83,10 +83,11 @@ void ArtifactCache::load() {
   }
 }
 
-// Takes no lock, so that a failover waits for no other download. What is needed now is in in_use_.
+// Takes no lock, so that a failover never waits for another download. A key that is needed now is
+// protected by in_use_.
 bool ArtifactCache::is_cached(const std::string& key) {
   const std::string path = directory_ + "/" + key;
-  // The time says when it was last used. A disk that is read-only still has the files.
+  // The modification time records the last use. On a read-only disk, only test for existence.
   return ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0 || ::access(path.c_str(), F_OK) == 0;
 }
 
@@ -104,9 +105,9 @@ bool ArtifactCache::remove_oldest(Need need, fs::file_time_type unused_since) {
   }
   if (oldest == entries_.end() || oldest->second.used_at > unused_since) return false;
   const std::string path = directory_ + "/" + oldest->first;
-  fs::rename(path, path + ".old", error);  // never is a part of it under its name
+  fs::rename(path, path + ".old", error);  // a partly removed entry must not look complete
   if (error && error != std::errc::no_such_file_or_directory) return false;
-  keeping.lock();  // not around the disk, because the control thread takes it
+  keeping.lock();  // never held during disk IO, because the control thread takes it
   const bool is_needed_now = in_use_.contains(oldest->first);
   keeping.unlock();
   if (is_needed_now) {
@@ -120,8 +121,8 @@ bool ArtifactCache::remove_oldest(Need need, fs::file_time_type unused_since) {
   return true;
 }
 
-void ArtifactCache::relieve_disk(std::uint64_t coming_bytes) {
-  while (would_crowd_disk(directory_, coming_bytes) && remove_oldest(Need::Ahead)) {
+void ArtifactCache::free_disk_space(std::uint64_t coming_bytes) {
+  while (would_exceed_disk_limit(directory_, coming_bytes) && remove_oldest(Need::Ahead)) {
   }
 }
 
@@ -131,10 +132,10 @@ void ArtifactCache::trim() {
   std::unique_lock keeping(keep_mutex_);
   const std::set<std::string> in_use = in_use_;
   keeping.unlock();
-  for (const std::string& key : in_use) std::ignore = is_cached(key);  // notes the time
+  for (const std::string& key : in_use) std::ignore = is_cached(key);  // updates the time of use
   while (remove_oldest(Need::Ahead, fs::file_time_type::clock::now() - kUnusedKeptFor)) {
   }
-  relieve_disk(0);
+  free_disk_space(0);
 }
 
 Status ArtifactCache::reserve(const std::string& key, std::uint64_t bytes, Need need) {
@@ -147,7 +148,7 @@ Status ArtifactCache::reserve(const std::string& key, std::uint64_t bytes, Need 
     if (!remove_oldest(need))
       return fail(Code::Exhausted, "it does not fit beside the artifacts in use into " + limit);
   }
-  relieve_disk(bytes);
+  free_disk_space(bytes);
   for (std::error_code error; fs::space(directory_, error).available < kFreeBytesKept + bytes;) {
     if (!remove_oldest(need)) return fail(Code::Exhausted, directory_ + " is nearly full");
   }
@@ -164,7 +165,7 @@ Status ArtifactCache::fill(const std::string& key, const std::string& draft_key,
   for (const std::string* path : {&directory_, &draft, &files}) {
     if (!make_public_directory(*path)) return cache_failure(*path);
   }
-  const ReserveBytes take = [&](std::uint64_t bytes) {
+  const ReserveBytes reserve_draft = [&](std::uint64_t bytes) {
     return ::access((directory_ + "/" + key).c_str(), F_OK) == 0
                ? fail(Code::Conflict, "another download was faster")
                : reserve(draft_key, bytes, need);
@@ -172,11 +173,12 @@ Status ArtifactCache::fill(const std::string& key, const std::string& draft_key,
   for (const Artifact& one : artifacts) {
     const Descriptor opened(::open(file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
     if (!opened.good() || ::fchmod(opened.get(), 0755) != 0) return cache_failure(file);
-    const Status done = download(one, secrets, opened.get(), take, cancelled_).and_then([&] {
-      const std::string named = files + "/" + stored_name_of(one);
-      if (one.unpack) return unpack_archive(file, files, take);
-      return ::rename(file.c_str(), named.c_str()) == 0 ? Status() : cache_failure(named);
-    });
+    const Status done =
+        download(one, secrets, opened.get(), reserve_draft, cancelled_).and_then([&] {
+          const std::string named = files + "/" + stored_name_of(one);
+          if (one.unpack) return unpack_archive(file, files, reserve_draft);
+          return ::rename(file.c_str(), named.c_str()) == 0 ? Status() : cache_failure(named);
+        });
     if (!done) return artifact_failure(one, done.error());
     std::error_code is_renamed;
     const std::uint64_t archive_bytes = fs::file_size(file, is_renamed);
@@ -228,7 +230,7 @@ Status ArtifactCache::fetch(const Artifacts& artifacts, const DownloadSecrets& s
   before_download();
   std::unique_lock lock(mutex_);
   load();
-  const bool is_back = is_cached(key);  // its removal was undone
+  const bool is_back = is_cached(key);  // an eviction was undone
   lock.unlock();
   if (is_back) return verify_urls(key, artifacts, secrets, [] {});
   const std::string draft_key = key + "." + std::to_string(++drafts_);

@@ -1,9 +1,9 @@
-// Keeps the artifacts of workloads on a node's disk, within a size.
+// Caches the artifacts of workloads on a node's disk, within a size limit.
 //
-// A driver (files). fetch() blocks, and may run on several threads. Below its directory:
+// A driver (files). fetch() blocks, and may run on several threads. The directory contains:
 //
-//     KEY/        the files of one list of artifacts; complete and durable, or absent
-//     KEY.N/      while they are downloaded; the same files may come from two URLs at once
+//     KEY/        the files of one list of artifacts; either complete and durable, or absent
+//     KEY.N/      a download in progress; the same files may come from two URLs at once
 #pragma once
 
 #include <atomic>
@@ -28,24 +28,26 @@ class ArtifactCache {
       : directory_(std::move(directory)), bytes_max_(bytes_max) {}
 
   enum class Need { Now, Ahead };
-  // Returns when directory_of() has the files. Errors are those of download() and
-  // unpack_archive(), and name the artifact. A URL is downloaded and verified once, even if
-  // the files are cached from another one. `before_download` is called if anything is downloaded.
+  // Returns when the files are in directory_of(). Errors are those of download() and
+  // unpack_archive(), and name the artifact. Each URL is downloaded and verified once, even if the
+  // files are already cached from another URL. `before_download` is called if anything must be
+  // downloaded.
   [[nodiscard]] Status fetch(const Artifacts& artifacts, const DownloadSecrets& secrets, Need need,
                              const std::function<void()>& before_download);
 
-  // A running instance has these files, so their URLs count as verified if no others are recorded.
+  // Records that a running instance uses these files. Their URLs count as verified, unless others
+  // are recorded.
   void note_in_use(const Artifacts& artifacts);
 
-  // Removes what has not been used for a week, and unused artifacts while the disk is more than
-  // 80 % full.
+  // Removes artifacts that have not been used for a week, and any unused artifacts while the disk
+  // is more than 80 % full.
   void trim();
 
-  // The next three do not wait for the disk.
+  // The next three functions do not wait for the disk.
   [[nodiscard]] std::string directory_of(const Artifacts& artifacts) const;
-  // Keys that are never removed, and those that are not removed for Need::Ahead.
+  // Keys in `in_use` are never evicted. Keys in `ahead` are not evicted for Need::Ahead.
   void keep(std::set<std::string> in_use, std::set<std::string> ahead);
-  void cancel() { cancelled_ = true; }  // all fetches, for ever
+  void cancel() { cancelled_ = true; }  // cancels all current and future fetches
 
  private:
   struct Entry {
@@ -62,21 +64,22 @@ class ArtifactCache {
   [[nodiscard]] Status fill(const std::string& key, const std::string& draft_key,
                             const Artifacts& artifacts, const DownloadSecrets& secrets, Need need);
   [[nodiscard]] Status reserve(const std::string& key, std::uint64_t bytes, Need need);
-  // These two with mutex_ held. False: all are needed, or were used since.
+  // These two need mutex_ held. remove_oldest() returns false if every entry is needed, or was used
+  // after `unused_since`.
   [[nodiscard]] bool remove_oldest(Need need, std::filesystem::file_time_type unused_since =
                                                   std::filesystem::file_time_type::max());
-  void relieve_disk(std::uint64_t coming_bytes);
+  void free_disk_space(std::uint64_t coming_bytes);
 
   const std::string directory_;
   const std::uint64_t bytes_max_;
   VerifiedUrls verified_{directory_ + "-urls"};
   std::atomic<bool> cancelled_ = false;
   std::atomic<std::uint64_t> drafts_ = 0;
-  std::mutex mutex_;  // of the next three; held while the disk is used
+  std::mutex mutex_;  // guards the next three; held during disk IO
   bool loaded_ = false;
   std::map<std::string, Entry> entries_;
-  std::uint64_t bytes_ = 0;  // of all entries
-  std::mutex keep_mutex_;    // of the next two
+  std::uint64_t bytes_ = 0;  // total of all entries
+  std::mutex keep_mutex_;    // guards the next two
   std::set<std::string> in_use_;
   std::set<std::string> ahead_;
 };

@@ -1,8 +1,8 @@
-// Writes the entries of an archive that is not trusted into a directory.
+// Writes the entries of an untrusted archive into a directory.
 //
-// A driver (files). Blocks; one thread. Each file is created by a path that follows no link, so
-// nothing is written outside the directory. Everybody may read what is made, and only its owner
-// write. Errors: InvalidArgument when the archive is at fault, Exhausted when the disk is.
+// A driver (files). Blocks; one thread. No link is followed when a file is created, so nothing is
+// written outside the directory. The files are readable by all, and writable only by their owner.
+// Errors: InvalidArgument if the archive is at fault, Exhausted if the disk is.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +17,16 @@
 
 namespace muster::workloads {
 
-// Asked before so many more bytes are written; an error ends the work.
+// Called before the given number of bytes is written. An error aborts the operation.
 using ReserveBytes = std::function<Status(std::uint64_t)>;
 
-inline constexpr std::uint64_t kEntryBytes = 4096;  // what a file takes besides its contents
+inline constexpr std::uint64_t kEntryBytes = 4096;  // disk overhead counted for each entry
 
 [[nodiscard]] tl::unexpected<Error> bad_entry(const std::string& path, const std::string& what);
 
 class TreeWriter {
  public:
-  // `directory` exists. More than `bytes_max` are an archive bomb.
+  // `directory` must exist. An archive that exceeds `bytes_max` is rejected as an archive bomb.
   TreeWriter(std::string directory, std::uint64_t bytes_max, ReserveBytes reserve)
       : directory_(std::move(directory)), bytes_max_(bytes_max), reserve_(std::move(reserve)) {}
 
@@ -36,12 +36,12 @@ class TreeWriter {
     std::time_t modified = 0;
   };
   using ReadPiece = std::function<Result<std::string_view>()>;  // empty at the end
-  // A file or link replaces an earlier one.
+  // A file or link replaces an earlier entry with the same path.
   [[nodiscard]] Status add_file(const std::string& path, const File& file, const ReadPiece& read);
   [[nodiscard]] Status add_link(const std::string& path, const std::string& target);
   [[nodiscard]] Status add_hard_link(const std::string& path, const std::string& other);
   [[nodiscard]] Status add_directory(const std::string& path);
-  // At the end, because a link may lead out by way of a later one.
+  // Call this last, because a link may escape the directory through a link that is added later.
   [[nodiscard]] Status check_links() const;
 
  private:
@@ -49,7 +49,7 @@ class TreeWriter {
     Descriptor parent;
     std::string name;
   };
-  [[nodiscard]] Result<Place> place_of(const std::string& path);  // makes the directories above it
+  [[nodiscard]] Result<Place> place_of(const std::string& path);  // creates missing parents
   [[nodiscard]] Result<Place> new_place(const std::string& path);
   [[nodiscard]] Status fits(std::uint64_t bytes) const;
   [[nodiscard]] Status count(std::uint64_t bytes);

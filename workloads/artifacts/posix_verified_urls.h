@@ -1,7 +1,7 @@
-// Remembers from which URLs the files in the artifact cache were verified.
+// Records the URLs from which the files in the artifact cache were verified.
 //
-// A driver (files); any thread. Its directory has one file for each key of the cache, with one line
-// for each URL. What cannot be written is remembered until the agent ends.
+// A driver (files); any thread. The directory has one file per cache key, with one line per URL. A
+// record that cannot be written stays in memory until the agent exits.
 #pragma once
 
 #include <map>
@@ -17,8 +17,8 @@ class VerifiedUrls {
  public:
   explicit VerifiedUrls(std::string directory) : directory_(std::move(directory)) {}
 
-  // Those that were not verified yet. An earlier release recorded no URLs, so if there is no record
-  // of this key at all, these become its record. Pre: the cache has the key.
+  // Returns the artifacts whose URLs are not verified yet. Caches written by older releases have no
+  // records, so if `key` has none, `artifacts` become its record. Pre: the cache has the key.
   [[nodiscard]] Artifacts unverified(const std::string& key, const Artifacts& artifacts);
   void add(const std::string& key, const Artifacts& artifacts);
   void forget(const std::string& key);
@@ -27,7 +27,7 @@ class VerifiedUrls {
   [[nodiscard]] std::string lines_of(const std::string& key);
 
   const std::string directory_;
-  std::mutex mutex_;  // never held while the disk is used
+  std::mutex mutex_;  // never held during disk IO
   std::map<std::string, std::string> lines_;
 };
 

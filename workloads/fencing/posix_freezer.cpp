@@ -16,7 +16,7 @@
 namespace muster::workloads {
 namespace {
 
-constexpr const char* kSealedGroup = "/muster-paused";
+constexpr const char* kPermanentlyFrozenGroup = "/muster-paused";
 
 Status write_to(const std::string& path, const std::string& text) {
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
@@ -24,12 +24,13 @@ Status write_to(const std::string& path, const std::string& text) {
   return fail(Code::Internal, path + ": " + std::generic_category().message(errno));
 }
 
-bool is_group_of(const GuardedCopy& copy, const std::string& name) {
-  if (copy.driver != "podman") return name == copy.group;
+bool is_group_of(const GuardedInstance& guard, const std::string& name) {
+  if (guard.driver != "podman") return name == guard.group;
   return name.starts_with("libpod-") && !name.starts_with("libpod-conmon-");
 }
 
-// What a started program passes on to its descendants, and to no other process; empty: nothing.
+// Returns the environment values that only a started program and its descendants have. Empty if the
+// process lacks them.
 std::string mark_of(std::int64_t pid) {
   std::string leader;
   std::string instance;
@@ -40,7 +41,7 @@ std::string mark_of(std::int64_t pid) {
   return leader.empty() || instance.empty() ? "" : leader + "/" + instance;
 }
 
-// Descendants whose parent has ended, as a daemon's has. The kernel has given them a new one.
+// Finds descendants that the kernel has reparented because their parent exited, such as daemons.
 std::vector<std::int64_t> orphans_of(const std::set<std::int64_t>& members) {
   std::optional<ProcStat> first;
   for (const std::int64_t pid : members) {
@@ -51,7 +52,7 @@ std::vector<std::int64_t> orphans_of(const std::set<std::int64_t>& members) {
   if (mark.empty()) return {};
   std::vector<std::int64_t> orphans = children_of({1, first->parent});
   std::erase_if(orphans, [&](std::int64_t pid) {
-    // The environment of a process that waits for a disk may not be readable before that answers.
+    // Reading the environment of a process in state D may block until its disk responds.
     const std::optional<ProcStat> stat = read_stat(pid);
     return members.contains(pid) || !stat || stat->start_time < first->start_time ||
            stat->state == 'D' || mark_of(pid) != mark;
@@ -59,7 +60,7 @@ std::vector<std::int64_t> orphans_of(const std::set<std::int64_t>& members) {
   return orphans;
 }
 
-// For people; empty: a pause reaches all of its work.
+// Returns a message on what would keep running during a pause. Empty if the pause stops everything.
 std::string what_escapes(const std::string& group) {
   const std::vector<std::int64_t> listed = control_group_members(group);
   const std::set<std::int64_t> members(listed.begin(), listed.end());
@@ -70,7 +71,7 @@ std::string what_escapes(const std::string& group) {
   }
   std::vector<std::int64_t> outside = children_of(members);
   for (const std::int64_t pid : orphans_of(members)) outside.push_back(pid);
-  // One that was started as the group froze is in it.
+  // Read the members again: a process that started while the group was freezing is in the group.
   for (const std::int64_t pid : control_group_members(group)) std::erase(outside, pid);
   for (const std::int64_t pid : outside) {
     if (const auto stat = read_stat(pid); stat && stat->runs())
@@ -81,10 +82,10 @@ std::string what_escapes(const std::string& group) {
 
 }  // namespace
 
-Result<std::string> freezer_of(const GuardedCopy& copy) {
+Result<std::string> freezer_of(const GuardedInstance& guard) {
   const std::string cgroup =
-      read_proc("/proc/" + std::to_string(copy.leader.pid) + "/cgroup").value_or("");
-  if (copy.leader.pid == 0 || has_ended(copy.leader.pid, copy.leader.start_time))
+      read_proc("/proc/" + std::to_string(guard.leader.pid) + "/cgroup").value_or("");
+  if (guard.leader.pid == 0 || has_ended(guard.leader.pid, guard.leader.start_time))
     return fail(Code::NotFound, "its main process is gone");
   const ControlGroupPaths directories = control_group_directories(
       control_group_paths(cgroup), read_proc("/proc/self/mountinfo").value_or(""));
@@ -92,7 +93,7 @@ Result<std::string> freezer_of(const GuardedCopy& copy) {
   if (unified != directories.end()) {
     for (std::filesystem::path path = unified->second; path.has_relative_path();
          path = path.parent_path()) {
-      if (is_group_of(copy, path.filename())) return path.string();
+      if (is_group_of(guard, path.filename())) return path.string();
     }
   }
   return fail(Code::NotFound, "it has no control group of version 2");
@@ -117,27 +118,29 @@ bool is_frozen(const std::string& group) {
 
 void kill_frozen(const std::string& group) {
   if (!kill_control_group(group)) {
-    // Frozen processes neither fork nor end, so the list holds.
+    // Frozen processes neither fork nor exit, so the list stays valid.
     for (const std::int64_t pid : control_group_members(group)) {
       if (::kill(static_cast<pid_t>(pid), SIGKILL) != 0 && errno != ESRCH) return;
     }
   }
-  (void)set_frozen(group, false);  // it fails where the group is gone already
+  (void)set_frozen(group, false);  // fails if the group is already gone
 }
 
-Status seal_frozen(const std::string& group) {
-  const std::string sealed = group + kSealedGroup;
+Status freeze_permanently(const std::string& group) {
+  const std::string subgroup = group + kPermanentlyFrozenGroup;
   std::error_code error;
-  std::filesystem::create_directory(sealed, error);
-  if (error) return fail(Code::Internal, sealed + ": " + error.message());
-  if (Status frozen = set_frozen(sealed, true); !frozen) return frozen;
+  std::filesystem::create_directory(subgroup, error);
+  if (error) return fail(Code::Internal, subgroup + ": " + error.message());
+  if (Status frozen = set_frozen(subgroup, true); !frozen) return frozen;
   for (const std::int64_t pid : control_group_members(group)) {
-    if (Status moved = write_to(sealed + "/cgroup.procs", std::to_string(pid)); !moved)
+    if (Status moved = write_to(subgroup + "/cgroup.procs", std::to_string(pid)); !moved)
       return moved;
   }
-  return set_frozen(group, false);  // for its ExecStop=
+  return set_frozen(group, false);  // lets the unit's ExecStop= run
 }
 
-bool is_sealed(const std::string& group) { return is_frozen(group + kSealedGroup); }
+bool is_frozen_permanently(const std::string& group) {
+  return is_frozen(group + kPermanentlyFrozenGroup);
+}
 
 }  // namespace muster::workloads

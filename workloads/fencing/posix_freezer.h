@@ -1,7 +1,7 @@
 // Freezes and thaws the processes of a leased instance.
 //
-// A driver (Linux 5.2: cgroup.freeze of control groups version 2). Free functions without state;
-// any thread. A frozen process runs no instruction of its own, and SIGKILL still ends it.
+// A driver (cgroup.freeze of control groups version 2, Linux 5.2). Free functions without state;
+// any thread. A frozen process runs none of its own code, but SIGKILL still kills it.
 #pragma once
 
 #include <string>
@@ -11,22 +11,22 @@
 
 namespace muster::workloads {
 
-// The directory of the control group that has all its processes. Fails when its first process has
-// ended, or is in no such group.
-[[nodiscard]] Result<std::string> freezer_of(const GuardedCopy& copy);
+// Returns the directory of the control group that holds all processes of the instance. Fails if the
+// main process has exited, or is not in such a group.
+[[nodiscard]] Result<std::string> freezer_of(const GuardedInstance& guard);
 
-// Fails, and leaves it thawed, if some of its work would go on: it runs a program that
-// escapes_pause(), or one of its processes has a child in another group. If it is frozen already,
-// it stays so.
+// Freezes the group. Fails and leaves it thawed if some of its work would continue: it runs a
+// program for which escapes_pause() is true, or one of its processes has a child in another group.
+// A group that is already frozen stays frozen.
 [[nodiscard]] Status freeze_whole(const std::string& group);
 Status set_frozen(const std::string& group, bool frozen);
 [[nodiscard]] bool is_frozen(const std::string& group);
-// SIGKILL for all in it. Then it is thawed, for whatever is started there next.
+// Sends SIGKILL to all processes in the group, then thaws the group for its next use.
 void kill_frozen(const std::string& group);
 
-// For a unit, whose Restart= would answer a kill, and which systemd thaws when it is told to stop
-// it: moves its processes into a group below that stays frozen. It is never thawed again.
-[[nodiscard]] Status seal_frozen(const std::string& group);
-[[nodiscard]] bool is_sealed(const std::string& group);
+// Moves the processes of a systemd unit into a child group that is never thawed. A unit needs this
+// because Restart= would undo a kill, and systemd thaws a unit before stopping it.
+[[nodiscard]] Status freeze_permanently(const std::string& group);
+[[nodiscard]] bool is_frozen_permanently(const std::string& group);
 
 }  // namespace muster::workloads

@@ -14,27 +14,31 @@ namespace {
 
 constexpr std::size_t kSlotBytes = 1024;
 constexpr std::size_t kSumBytes = sizeof(std::uint64_t);
-constexpr std::size_t kAgentsBytes = kSlotBytes - kSumBytes;  // the rest is the keeper's
+constexpr std::size_t kAgentsBytes = kSlotBytes - kSumBytes;  // the keeper writes the rest
 
 off_t offset_of_slot(GuardTable::Slot slot) { return static_cast<off_t>(slot * kSlotBytes); }
 
-std::string lines_of_guard(const GuardedCopy& copy) {
+std::string lines_of_guard(const GuardedInstance& guard) {
   std::string text;
   for (const std::string& line :
-       {std::to_string(copy.instance), std::to_string(copy.until.time_since_epoch().count()),
-        copy.driver, std::to_string(copy.leader.pid), std::to_string(copy.leader.start_time),
-        copy.group, copy.agent, copy.cluster, copy.node, copy.address.ip, copy.address.interface}) {
+       {std::to_string(guard.instance), std::to_string(guard.until.time_since_epoch().count()),
+        guard.driver, std::to_string(guard.leader.pid), std::to_string(guard.leader.start_time),
+        guard.group, guard.agent, guard.cluster, guard.node, guard.address.ip,
+        guard.address.interface}) {
     text.append(line).append("\n");
   }
-  text.append(copy.promoting ? "1\n" : "0\n").append(copy.hook_group).append("\n");
-  text.append(std::to_string(copy.pause.count())).append(copy.paused ? "\n1\n" : "\n0\n");
-  text.append(std::to_string(copy.token)).append("\n").append(copy.address_hook_group).append("\n");
-  for (const FloatingAddress& address : copy.more_addresses)
+  text.append(guard.promoting ? "1\n" : "0\n").append(guard.hook_group).append("\n");
+  text.append(std::to_string(guard.pause.count())).append(guard.paused ? "\n1\n" : "\n0\n");
+  text.append(std::to_string(guard.token))
+      .append("\n")
+      .append(guard.address_hook_group)
+      .append("\n");
+  for (const FloatingAddress& address : guard.more_addresses)
     text.append(address.ip).append("\n").append(address.interface).append("\n");
   return text;
 }
 
-GuardedCopy guard_of_lines(std::string_view text) {
+GuardedInstance guard_of_lines(std::string_view text) {
   const auto line = [&text] {
     const std::string_view first = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(first.size() + 1, text.size()));
@@ -45,26 +49,26 @@ GuardedCopy guard_of_lines(std::string_view text) {
     std::from_chars(digits.data(), digits.data() + digits.size(), value);
     return value;
   };
-  GuardedCopy copy;
-  copy.instance = number(InstanceId{0});
-  copy.until = Instant(Duration(number(Duration::rep{0})));
-  copy.driver = line();
-  copy.leader.pid = number(std::int64_t{0});
-  copy.leader.start_time = number(std::uint64_t{0});
-  for (std::string* const next : {&copy.group, &copy.agent, &copy.cluster, &copy.node,
-                                  &copy.address.ip, &copy.address.interface}) {
+  GuardedInstance guard;
+  guard.instance = number(InstanceId{0});
+  guard.until = Instant(Duration(number(Duration::rep{0})));
+  guard.driver = line();
+  guard.leader.pid = number(std::int64_t{0});
+  guard.leader.start_time = number(std::uint64_t{0});
+  for (std::string* const next : {&guard.group, &guard.agent, &guard.cluster, &guard.node,
+                                  &guard.address.ip, &guard.address.interface}) {
     *next = line();
   }
-  copy.promoting = number(0) != 0;
-  copy.hook_group = line();
-  copy.pause = Duration(number(Duration::rep{0}));
-  copy.paused = number(0) != 0;
-  copy.token = number(std::uint64_t{0});
-  copy.address_hook_group = line();
-  // An empty line ends them, should a later version add more.
+  guard.promoting = number(0) != 0;
+  guard.hook_group = line();
+  guard.pause = Duration(number(Duration::rep{0}));
+  guard.paused = number(0) != 0;
+  guard.token = number(std::uint64_t{0});
+  guard.address_hook_group = line();
+  // An empty line ends the addresses, so that a later version can append more fields.
   for (std::string ip = line(); !ip.empty(); ip = line())
-    copy.more_addresses.push_back({ip, line()});
-  return copy;
+    guard.more_addresses.push_back({ip, line()});
+  return guard;
 }
 
 }  // namespace
@@ -109,8 +113,8 @@ bool GuardTable::write_text(Slot slot, const std::string& text) const {
          static_cast<ssize_t>(bytes.size());
 }
 
-bool GuardTable::write(Slot slot, const GuardedCopy& copy) const {
-  return write_text(slot, lines_of_guard(copy));
+bool GuardTable::write(Slot slot, const GuardedInstance& guard) const {
+  return write_text(slot, lines_of_guard(guard));
 }
 
 bool GuardTable::write_watchdog(const std::string& path) const { return write_text(0, path); }
@@ -119,13 +123,13 @@ void GuardTable::clear(Slot slot) const { (void)write_text(slot, ""); }
 
 void GuardTable::note_ended(Slot slot, std::uint64_t sum) const {
   const off_t at = offset_of_slot(slot) + static_cast<off_t>(kAgentsBytes);
-  if (::pwrite(file_.get(), &sum, kSumBytes, at) < 0) return;  // it is seen to once more
+  if (::pwrite(file_.get(), &sum, kSumBytes, at) < 0) return;  // the guard is enforced again
 }
 
-std::string guarded_text(const GuardedCopy& copy) {
-  if (copy.instance == 0) return "the coordinator's address";
-  return (copy.driver.empty() ? "the address of instance " : "instance ") +
-         std::to_string(copy.instance);
+std::string guarded_text(const GuardedInstance& guard) {
+  if (guard.instance == 0) return "the coordinator's address";
+  return (guard.driver.empty() ? "the address of instance " : "instance ") +
+         std::to_string(guard.instance);
 }
 
 }  // namespace muster::workloads

@@ -1,12 +1,13 @@
-// What must be paused or ended when, unless its agent says otherwise before?
+// The table of guards that an agent shares with lease keepers (posix_lease_keeper.h). A guard says
+// when a leased instance must be paused or killed, unless the agent renews or withdraws it first.
 //
-// A driver (a file in memory: memfd_create(2), or below /run), so that nothing here waits for a
-// disk or for another process. One agent writes it, lease keepers read it and note what they have
-// done (posix_lease_keeper.h). Whoever of them is killed or frozen, what was written holds.
+// A driver. The table is an in-memory file (memfd_create(2), or below /run), so nothing here waits
+// for a disk or another process. One agent writes it. Lease keepers read it and record what they
+// have done. The contents stay valid if any of these processes is killed or frozen.
 //
-// A keeper outlives the agent's upgrade, so the layout is for ever. Slots of 1024 bytes, each of
-// which one write(2) changes: a checksum, lines of text, zeros, and the keeper's 8 bytes. Further
-// lines may be added. The first slot has the path of the watchdog device.
+// A keeper outlives an upgrade of the agent, so the layout must never change. A slot has 1024 bytes
+// and is updated by one write(2). It holds a checksum, lines of text, zero padding, and 8 bytes for
+// the keeper. Further lines may be appended. Slot 0 holds the path of the watchdog device.
 #pragma once
 
 #include <cstddef>
@@ -24,59 +25,59 @@
 
 namespace muster::workloads {
 
-struct GuardedCopy {
+struct GuardedInstance {
   InstanceId instance = 0;
   Instant until{};
-  std::string driver{};  // WorkloadSpec::driver; empty: only the address goes
-  Process leader{};      // pid 0: it is not known
-  std::string group{};   // the name of its control group: of a unit, the unit's
-  // Its variables, as in Lineage.
+  std::string driver{};  // WorkloadSpec::driver; empty: only remove the address
+  Process leader{};      // pid 0 if unknown
+  std::string group{};   // name of the control group; for a unit, the unit's name
+  // The values of the environment variables that identify the instance, as in Lineage.
   std::string agent{};
   std::string cluster{};
   std::string node{};
-  FloatingAddress address{};  // without ip: none
-  bool promoting = false;     // a program that has kPromotingVariable runs beside it
-  std::string hook_group{};   // the name of the control group of a hook that may run; empty: none
-  Duration pause{};           // it is frozen at `until`, and killed so much later
-  // Its agent has frozen it, and `until` includes the pause: a keeper that is older than pauses
-  // does not kill it early.
+  FloatingAddress address{};  // none if `ip` is empty
+  bool promoting = false;     // a promote hook, marked by kPromotingVariable, is running
+  std::string hook_group{};   // control group name of a hook that may be running, or empty
+  Duration pause{};           // the instance is frozen at `until`, and killed this much later
+  // True if the agent has frozen the instance. `until` then includes the pause, so that an older
+  // keeper that does not know pauses does not kill the instance early.
   bool paused = false;
   std::uint64_t token = 0;           // Guard::token
-  std::string address_hook_group{};  // as hook_group, of onAcquire or onRelease
+  std::string address_hook_group{};  // like hook_group, for onAcquire or onRelease
   std::vector<FloatingAddress> more_addresses{};
 
   [[nodiscard]] Instant kill_at() const { return paused ? until : until + pause; }
   [[nodiscard]] Instant lease_ends() const { return kill_at() - pause; }
 };
 
-// Of a promote hook: the number of its instance.
+// Set in the environment of a promote hook. Its value is the instance id.
 inline constexpr const char* kPromotingVariable = "MUSTER_PROMOTING";
 
 class GuardTable {
  public:
-  using Slot = std::size_t;  // from 1 on
+  using Slot = std::size_t;  // starts at 1
   struct Entry {
-    GuardedCopy copy;
-    std::uint64_t sum = 0;  // another one whenever the instance is
-    bool ended = false;     // a keeper has seen to it
+    GuardedInstance guard;
+    std::uint64_t sum = 0;  // checksum; changes whenever the guard changes
+    bool ended = false;     // a keeper has fenced the instance
   };
   struct Contents {
     std::map<Slot, Entry> entries;
-    std::string watchdog;  // empty: none is used
-    bool armed = false;    // by a keeper, which may be gone
-    bool whole = true;     // false: something is being written, or damaged, and missing here
+    std::string watchdog;  // device path; empty if none is used
+    bool armed = false;    // a keeper, which may have exited since, armed the watchdog
+    bool whole = true;     // false if a slot was skipped: half-written or damaged
   };
 
   explicit GuardTable(Descriptor file = Descriptor()) : file_(std::move(file)) {}
   [[nodiscard]] int descriptor() const { return file_.get(); }
   [[nodiscard]] Contents read() const;
 
-  // The agent's. False: it is not written, and errno says why.
-  [[nodiscard]] bool write(Slot slot, const GuardedCopy& copy) const;
+  // Called by the agent. False if the write failed; errno has the reason.
+  [[nodiscard]] bool write(Slot slot, const GuardedInstance& guard) const;
   [[nodiscard]] bool write_watchdog(const std::string& path) const;
   void clear(Slot slot) const;
 
-  // The keeper's.
+  // Called by the keeper.
   void note_ended(Slot slot, std::uint64_t sum) const;
   void note_armed(bool armed) const { note_ended(0, armed ? 1 : 0); }
 
@@ -86,7 +87,7 @@ class GuardTable {
   Descriptor file_;
 };
 
-// "instance 7", or what instance 0 stands for.
-[[nodiscard]] std::string guarded_text(const GuardedCopy& copy);
+// A name for messages, such as "instance 7". Instance 0 stands for the coordinator's address.
+[[nodiscard]] std::string guarded_text(const GuardedInstance& guard);
 
 }  // namespace muster::workloads

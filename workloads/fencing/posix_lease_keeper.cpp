@@ -28,21 +28,23 @@
 namespace muster::workloads {
 namespace {
 
-// Between two looks at the table, and feedings; without a watchdog of any kind, the second.
+// How often the table is read and the watchdog is fed. The idle tick applies without any watchdog.
 constexpr Duration kKeeperTick = std::chrono::milliseconds(250);
 constexpr Duration kKeeperIdleTick = std::chrono::seconds(5);
-// Between two looks at what was killed, until it is overdue for so long that it hangs.
-constexpr Duration kChaseTick = std::chrono::milliseconds(10);
-constexpr Duration kChaseFor = std::chrono::seconds(1);
-// To systemd. The longest bounds how late a guard is seen to of which this keeper never heard.
-constexpr Duration kPromiseMin = std::chrono::milliseconds(100);
-constexpr Duration kPromiseMax = std::chrono::seconds(1);
-constexpr Duration kRestartTakes = std::chrono::milliseconds(600);  // RestartSec=, and its slack
+// How often killed processes are polled. After kKillPollFor they count as hung, and the normal tick
+// applies.
+constexpr Duration kKillPollTick = std::chrono::milliseconds(10);
+constexpr Duration kKillPollFor = std::chrono::seconds(1);
+// Bounds of systemd's watchdog timeout. The maximum limits how late a guard is enforced that this
+// keeper has never read.
+constexpr Duration kUnitWatchdogMin = std::chrono::milliseconds(100);
+constexpr Duration kUnitWatchdogMax = std::chrono::seconds(1);
+constexpr Duration kUnitRestartTime = std::chrono::milliseconds(600);  // RestartSec= plus slack
 constexpr int kKeeperNice = -10;
 
 enum class KeeperRole { Own, Unit, After };
 
-Instant keepers_now() {
+Instant lease_clock_now() {
   timespec now{};
   ::clock_gettime(CLOCK_BOOTTIME, &now);
   return Instant(std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec));
@@ -54,25 +56,26 @@ class LeaseKeeper {
       : role_(role), table_(std::move(table)), listener_(std::move(listener)) {}
 
   void greet(Descriptor agent) {
-    (void)send_with(agent.get(), std::as_bytes(std::span(&watchdog_news_, 1)), table_.descriptor());
+    (void)send_with(agent.get(), std::as_bytes(std::span(&watchdog_message_, 1)),
+                    table_.descriptor());
     agents_.push_back(std::move(agent));
   }
 
   int run() {
     if (!timer_.good()) return 1;
     for (;;) {
-      hear();  // first: an agent writes before it calls or goes
+      poll_agents();  // first: an agent writes the table before it signals or disconnects
       GuardTable::Contents all = table_.read();
-      const Instant next = see_to(all);
-      if (all.whole && over(all)) break;
+      const Instant next = enforce(all);
+      if (all.whole && is_done(all)) break;
       sleep_until(next);
     }
-    if (device_.armed()) disarm();  // the next keeper may be one that cannot open it
+    if (device_.armed()) disarm();  // the next keeper may be unable to open it
     return 0;
   }
 
  private:
-  void hear() {
+  void poll_agents() {
     for (;;) {
       Descriptor caller(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
       if (!caller.good() && (errno == EINVAL || errno == ENOTSOCK)) listener_.reset();
@@ -90,71 +93,74 @@ class LeaseKeeper {
     });
   }
 
-  // Leaves in `all` what is still to be seen to. Returns when.
-  Instant see_to(GuardTable::Contents& all) {
+  // Enforces the guards that are due, and removes finished ones from `all`. Returns the time of the
+  // next run.
+  Instant enforce(GuardTable::Contents& all) {
     std::erase_if(all.entries, [](const auto& one) { return one.second.ended; });
-    const Instant now = keepers_now();
+    const Instant now = lease_clock_now();
     const bool fed = role_ == KeeperRole::Unit || !all.watchdog.empty();
-    Instant next = now + (!all.whole ? kChaseTick : fed ? kKeeperTick : kKeeperIdleTick);
-    Duration promise = kPromiseMax;
-    OverdueCopies::Due due;
+    Instant next = now + (!all.whole ? kKillPollTick : fed ? kKeeperTick : kKeeperIdleTick);
+    Duration unit_timeout = kUnitWatchdogMax;
+    OverdueInstances::Due due;
     for (const auto& [slot, entry] : all.entries) {
-      Instant until = entry.copy.until;
-      if (is_in_pause(entry.copy, now)) {
-        until = keep_paused(entry) ? entry.copy.kill_at() : now;
-        next = std::min(next, now + (entry.copy.driver == "systemd" ? kChaseTick : kKeeperTick));
+      Instant until = entry.guard.until;
+      if (is_in_pause(entry.guard, now)) {
+        until = keep_paused(entry) ? entry.guard.kill_at() : now;
+        next =
+            std::min(next, now + (entry.guard.driver == "systemd" ? kKillPollTick : kKeeperTick));
       }
       if (until > now) {
         next = std::min(next, until);
-        promise = std::min(promise, until - now - kSystemdTimerSlack);
+        unit_timeout = std::min(unit_timeout, until - now - kSystemdTimerSlack);
         continue;
       }
       due.emplace(slot, entry);
-      next = std::min(next, now + (until > now - kChaseFor ? kChaseTick : kKeeperTick));
+      next = std::min(next, now + (until > now - kKillPollFor ? kKillPollTick : kKeeperTick));
     }
     paused_.sweep();
     if (role_ == KeeperRole::Unit) {
-      promise = std::max(promise, kPromiseMin);
-      promise_systemd(promise);
-      next = std::min(next, now + promise / 4);
+      unit_timeout = std::max(unit_timeout, kUnitWatchdogMin);
+      set_systemd_watchdog(unit_timeout);
+      next = std::min(next, now + unit_timeout / 4);
     }
-    const OverdueCopies::Outcome outcome = overdue_.end(due, now);
+    const OverdueInstances::Outcome outcome = overdue_.fence(due, now);
     for (const GuardTable::Slot slot : outcome.ended) {
       table_.note_ended(slot, due.at(slot).sum);
       all.entries.erase(slot);
-      tell(news_of(KeeperNews::Kind::Ended, "the lease keeper has ended " +
-                                                guarded_text(due.at(slot).copy) +
-                                                ": its lease was not renewed"));
+      broadcast(make_message(KeeperMessage::Kind::Ended, "the lease keeper has ended " +
+                                                             guarded_text(due.at(slot).guard) +
+                                                             ": its lease was not renewed"));
     }
-    if (all.whole) see_to_watchdog(all, outcome.survivors);
+    if (all.whole) update_watchdog(all, outcome.survivors);
     return next;
   }
 
-  static bool is_in_pause(const GuardedCopy& copy, Instant now) {
-    return !copy.driver.empty() && (copy.paused || copy.until <= now) && now < copy.kill_at();
+  static bool is_in_pause(const GuardedInstance& guard, Instant now) {
+    return !guard.driver.empty() && (guard.paused || guard.until <= now) && now < guard.kill_at();
   }
 
-  // False: it has to be ended.
+  // Returns false if the instance cannot stay paused and must be killed.
   bool keep_paused(const GuardTable::Entry& entry) {
     const PausedInstances::Outcome outcome = paused_.hold(entry);
     if (outcome == PausedInstances::Outcome::Frozen) {
-      tell(news_of(KeeperNews::Kind::Paused, "the lease keeper has paused " +
-                                                 guarded_text(entry.copy) +
-                                                 ": its lease was not renewed"));
+      broadcast(make_message(KeeperMessage::Kind::Paused, "the lease keeper has paused " +
+                                                              guarded_text(entry.guard) +
+                                                              ": its lease was not renewed"));
     }
     return outcome != PausedInstances::Outcome::Failed;
   }
 
-  void see_to_watchdog(const GuardTable::Contents& all, bool survivors) {
+  void update_watchdog(const GuardTable::Contents& all, bool survivors) {
     const bool wanted = !all.entries.empty() && !all.watchdog.empty();
-    // A keeper that was killed has left it armed: only who has it open can disarm it.
+    // A killed keeper may have left the device armed. Disarming it requires opening it first.
     if (!device_.armed() && !all.watchdog.empty() && (wanted || all.armed)) {
       table_.note_armed(true);
       const Status armed = device_.arm(all.watchdog);
       if (!armed) table_.note_armed(all.armed);
-      const KeeperNews news = news_of(KeeperNews::Kind::Watchdog, armed ? "" : armed.error().text);
-      const bool same = std::exchange(watchdog_news_, news).text == news.text;
-      if (!std::exchange(watchdog_tried_, true) || !same) tell(news);
+      const KeeperMessage message =
+          make_message(KeeperMessage::Kind::Watchdog, armed ? "" : armed.error().text);
+      const bool same = std::exchange(watchdog_message_, message).text == message.text;
+      if (!std::exchange(watchdog_tried_, true) || !same) broadcast(message);
     }
     if (!device_.armed() || survivors) return;
     if (wanted && device_.path() == all.watchdog) return device_.feed();
@@ -166,44 +172,45 @@ class LeaseKeeper {
     table_.note_armed(false);
   }
 
-  [[nodiscard]] bool over(const GuardTable::Contents& all) {
+  [[nodiscard]] bool is_done(const GuardTable::Contents& all) {
     if (role_ != KeeperRole::After) return all.entries.empty() && agents_.empty();
     bool renewed = true;
     for (const auto& [slot, entry] : all.entries) {
-      const Instant first = first_until_.try_emplace(slot, entry.copy.until).first->second;
-      renewed = renewed && entry.copy.until > std::max(first, keepers_now() + kRestartTakes);
+      const Instant first = first_until_.try_emplace(slot, entry.guard.until).first->second;
+      renewed =
+          renewed && entry.guard.until > std::max(first, lease_clock_now() + kUnitRestartTime);
     }
     return renewed;
   }
 
-  static KeeperNews news_of(KeeperNews::Kind kind, const std::string& text) {
-    KeeperNews news{kind, {}};
-    text.copy(news.text.data(), news.text.size() - 1);
-    return news;
+  static KeeperMessage make_message(KeeperMessage::Kind kind, const std::string& text) {
+    KeeperMessage message{kind, {}};
+    text.copy(message.text.data(), message.text.size() - 1);
+    return message;
   }
 
-  // To whoever takes it at once.
-  void tell(const KeeperNews& news) const {
+  // Never blocks: an agent or journal that is not ready misses the message.
+  void broadcast(const KeeperMessage& message) const {
     for (const Descriptor& agent : agents_) {
-      (void)send_with(agent.get(), std::as_bytes(std::span(&news, 1)), -1);
+      (void)send_with(agent.get(), std::as_bytes(std::span(&message, 1)), -1);
     }
     pollfd journal{STDERR_FILENO, POLLOUT, 0};
-    if (news.text.front() == '\0' || ::poll(&journal, 1, 0) != 1) return;
-    std::fprintf(stderr, "%s\n", news.text.data());
+    if (message.text.front() == '\0' || ::poll(&journal, 1, 0) != 1) return;
+    std::fprintf(stderr, "%s\n", message.text.data());
   }
 
-  // On the clock of leases, which goes on while the machine is suspended.
+  // Uses the lease clock, CLOCK_BOOTTIME, which keeps running while the machine is suspended.
   void sleep_until(Instant next) const {
-    if (role_ == KeeperRole::After) next = std::min(next, keepers_now() + kPromiseMin / 4);
+    if (role_ == KeeperRole::After) next = std::min(next, lease_clock_now() + kUnitWatchdogMin / 4);
     const auto whole = std::chrono::floor<std::chrono::seconds>(next.time_since_epoch());
     itimerspec when{};
     when.it_value = {whole.count(), (next.time_since_epoch() - whole).count()};
     ::timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
-    const auto [bus, events] = overdue_.awaited();
-    std::vector<pollfd> awaited{
+    const auto [bus, events] = overdue_.poll_target();
+    std::vector<pollfd> watched{
         {timer_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}, {bus, events, 0}};
-    for (const Descriptor& agent : agents_) awaited.push_back({agent.get(), POLLIN, 0});
-    ::poll(awaited.data(), awaited.size(), -1);
+    for (const Descriptor& agent : agents_) watched.push_back({agent.get(), POLLIN, 0});
+    ::poll(watched.data(), watched.size(), -1);
   }
 
   const KeeperRole role_;
@@ -212,15 +219,16 @@ class LeaseKeeper {
   const Descriptor timer_{::timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC)};
   std::vector<Descriptor> agents_;
   PausedInstances paused_;
-  OverdueCopies overdue_;
+  OverdueInstances overdue_;
   WatchdogDevice device_;
-  KeeperNews watchdog_news_;
+  KeeperMessage watchdog_message_;
   bool watchdog_tried_ = false;
-  std::map<GuardTable::Slot, Instant> first_until_;  // as KeeperRole::After found them
+  std::map<GuardTable::Slot, Instant> first_until_;  // first deadlines seen, for KeeperRole::After
 };
 
-// It is needed when the machine has too little of everything. Only root is given all of this.
-void take_keepers_precedence() {
+// The keeper must work when the machine is short of memory and CPU. Some of these calls succeed
+// only for root.
+void raise_keeper_priority() {
   ::prctl(PR_SET_NAME, "muster-lease", 0, 0, 0);
   const Descriptor score(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC));
   if (score.good()) (void)write_all(score.get(), "-1000");
@@ -237,10 +245,10 @@ int keep_for_agent() {
   for (const int number : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (::dup2(nowhere.get(), number) < 0) return 1;
   }
-  // It ends after those that it guards, whoever else is told to end.
+  // The keeper must outlive the instances that it guards, even if all processes are asked to exit.
   for (const int number : {SIGTERM, SIGINT}) ::signal(number, SIG_IGN);
   if (::chdir("/") != 0) return 1;
-  take_keepers_precedence();
+  raise_keeper_priority();
   keeper.greet(std::move(agent));
   return keeper.run();
 }
@@ -254,7 +262,7 @@ int keep_for_systemd(KeeperRole role, const std::string& directory) {
     std::perror(path.c_str());
     return 1;
   }
-  take_keepers_precedence();
+  raise_keeper_priority();
   return LeaseKeeper(role, GuardTable(std::move(file)), std::move(listener)).run();
 }
 
@@ -268,7 +276,7 @@ int lease_keeper_main(int argc, char** argv) {
   const std::string_view role = argc == 2 ? argv[0] : "";
   if (role == "unit") return keep_for_systemd(KeeperRole::Unit, argv[1]);
   if (role == "after") return keep_for_systemd(KeeperRole::After, argv[1]);
-  std::fputs("muster: keep-leases is what an agent or systemd begins for leased workloads\n",
+  std::fputs("muster: keep-leases is internal; an agent or systemd runs it for leased workloads\n",
              stderr);
   return 2;
 }

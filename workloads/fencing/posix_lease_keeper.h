@@ -1,13 +1,14 @@
-// Who pauses and ends leased instances when their agent is frozen, killed or starved?
+// The lease keeper: a small process that pauses and kills leased instances when their agent is
+// frozen, killed or starved of CPU.
 //
-// A driver (unix(7), timerfd): the whole of a small process, the lease keeper. All that it knows is
-// in a GuardTable, so any keeper goes on where another was killed. It ends when nothing is guarded
-// and no agent is connected. An agent sends it a byte when the table has more news than a renewal.
+// A driver (unix(7), timerfd). All its state is in a GuardTable, so a new keeper continues where a
+// killed one stopped. It exits when there are no guards and no agent is connected. An agent sends
+// it a byte after any change to the table other than a renewal.
 //
-// `muster keep-leases` is begun by an agent. `muster keep-leases unit DIRECTORY` is
-// muster-lease.service: it promises systemd to be heard of before the earliest guard is up. When it
-// has ended, for that or any reason, systemd runs `muster keep-leases after DIRECTORY`, which stays
-// until each guard that it finds is renewed, withdrawn or carried out.
+// An agent starts `muster keep-leases`. muster-lease.service runs `muster keep-leases unit
+// DIRECTORY`, which sets systemd's watchdog to fire before the earliest guard expires. When that
+// process exits for any reason, systemd runs `muster keep-leases after DIRECTORY`, which stays
+// until every guard that it finds is renewed, withdrawn or enforced.
 #pragma once
 
 #include <array>
@@ -24,34 +25,39 @@
 namespace muster::workloads {
 
 inline constexpr const char* kLeaseKeeperCommand = "keep-leases";
-// In the directory of muster-lease.socket; and the socket of any other keeper, in the agent's.
+// File names. The first two are in the directory of muster-lease.socket. The third is the socket of
+// a keeper that an agent started, in the agent's directory.
 inline constexpr const char* kLeaseUnitSocket = "socket";
 inline constexpr const char* kLeaseUnitTable = "guards";
 inline constexpr const char* kLeaseKeeperSocket = "lease-keeper.socket";
 
-// One packet from a keeper to its agents; the layout is for ever. The first comes with the table.
-struct KeeperNews {
+// A packet from a keeper to its agents. The layout must never change. The first packet carries the
+// table's descriptor.
+struct KeeperMessage {
   enum class Kind : std::uint8_t { Watchdog, Ended, Paused };
   Kind kind = Kind::Watchdog;
-  std::array<char, 255> text{};  // for people, before a zero. Watchdog: empty when it is in order
+  std::array<char, 255> text{};  // zero-terminated log text; Watchdog: empty if all is well
 };
 
-// With the words after the command.
+// `argv` holds the arguments after the subcommand.
 int lease_keeper_main(int argc, char** argv);
 
-// The rest is for the agent; any thread.
+// The agent calls the remaining functions, from any thread.
 
-// Does not block, nor waits for more than the directory. None: nobody listens, and errno says why.
-[[nodiscard]] Descriptor call_lease_keeper(const std::string& directory, const char* socket);
-// Of the keeper that was just called. Blocks; nothing: it has ended, or is frozen.
+// Connects without blocking, except to open the directory. Returns an invalid descriptor and sets
+// errno if no keeper is listening.
+[[nodiscard]] Descriptor connect_to_lease_keeper(const std::string& directory, const char* socket);
+// Receives the table over a new connection. Blocks. Returns nothing if the keeper has exited or is
+// frozen.
 [[nodiscard]] std::optional<GuardTable> receive_guard_table(const Descriptor& keeper);
 
-struct BegunKeeper {
+struct StartedKeeper {
   pid_t pid = 0;  // a child of the caller, in a session of its own
   Descriptor connection;
 };
-// Blocks until the kernel has loaded it. The next agent finds it in `directory`.
-[[nodiscard]] Result<BegunKeeper> begin_lease_keeper(const GuardTable& table,
-                                                     const std::string& directory);
+// Blocks until the kernel has loaded the program. The next agent finds the keeper's socket in
+// `directory`.
+[[nodiscard]] Result<StartedKeeper> start_lease_keeper(const GuardTable& table,
+                                                       const std::string& directory);
 
 }  // namespace muster::workloads

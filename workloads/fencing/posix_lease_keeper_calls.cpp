@@ -19,10 +19,11 @@
 namespace muster::workloads {
 namespace {
 
-constexpr int kGreetingPatienceMs = 1000;
+constexpr int kGreetingTimeoutMs = 1000;
 constexpr int kKeeperSocketType = SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK;
 
-// bind(2) or connect(2). The address of a socket has 107 bytes, and a data directory may have more.
+// Calls bind(2) or connect(2) through /proc/self/fd, because a socket path is limited to 107 bytes
+// and the path of a data directory may be longer.
 template <class Call>
 bool at_socket_in(const std::string& directory, const char* name, int socket, Call call) {
   const Descriptor place(::open(directory.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
@@ -34,8 +35,8 @@ bool at_socket_in(const std::string& directory, const char* name, int socket, Ca
   return call(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
 }
 
-// On a full disk it listens to nobody: the next agent then ends the instances that it finds.
-Descriptor keepers_listener(const std::string& directory) {
+// On a full disk the socket cannot be bound. The next agent then kills the instances that it finds.
+Descriptor open_keeper_listener(const std::string& directory) {
   Descriptor listener(::socket(AF_UNIX, kKeeperSocketType, 0));
   ::unlink((directory + "/" + kLeaseKeeperSocket).c_str());
   if (listener.good() && ::fchmod(listener.get(), 0600) == 0 &&
@@ -45,7 +46,7 @@ Descriptor keepers_listener(const std::string& directory) {
   return listener;
 }
 
-// With `standard` as its first three descriptors and no others. 0, or the errno of what failed.
+// The keeper gets `standard` as descriptors 0 to 2, and no others. Returns 0 or an errno.
 int spawn_lease_keeper(pid_t& pid, const std::array<int, 3>& standard) {
   std::array<std::string, 3> words{"muster", kLeaseKeeperCommand, ""};
   const std::array<char*, 3> arguments{words[0].data(), words[1].data(), nullptr};
@@ -74,7 +75,7 @@ int spawn_lease_keeper(pid_t& pid, const std::array<int, 3>& standard) {
 
 }  // namespace
 
-Descriptor call_lease_keeper(const std::string& directory, const char* socket) {
+Descriptor connect_to_lease_keeper(const std::string& directory, const char* socket) {
   Descriptor keeper(::socket(AF_UNIX, kKeeperSocketType, 0));
   if (keeper.good() && at_socket_in(directory, socket, keeper.get(), ::connect)) return keeper;
   return Descriptor();
@@ -82,27 +83,27 @@ Descriptor call_lease_keeper(const std::string& directory, const char* socket) {
 
 std::optional<GuardTable> receive_guard_table(const Descriptor& keeper) {
   pollfd greeting{keeper.get(), POLLIN, 0};
-  if (!keeper.good() || ::poll(&greeting, 1, kGreetingPatienceMs) != 1) return std::nullopt;
-  KeeperNews news;
-  auto file = receive_with(keeper.get(), std::as_writable_bytes(std::span(&news, 1)));
+  if (!keeper.good() || ::poll(&greeting, 1, kGreetingTimeoutMs) != 1) return std::nullopt;
+  KeeperMessage message;
+  auto file = receive_with(keeper.get(), std::as_writable_bytes(std::span(&message, 1)));
   if (!file || !file->good()) return std::nullopt;
   return GuardTable(std::move(*file));
 }
 
-Result<BegunKeeper> begin_lease_keeper(const GuardTable& table, const std::string& directory) {
+Result<StartedKeeper> start_lease_keeper(const GuardTable& table, const std::string& directory) {
   const auto refuse = [](int error) {
     return fail(Code::Exhausted,
                 "cannot begin the lease keeper: " + std::generic_category().message(error));
   };
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, kKeeperSocketType, 0, ends.data()) != 0) return refuse(errno);
-  BegunKeeper begun{0, Descriptor(ends[0])};
+  StartedKeeper started{0, Descriptor(ends[0])};
   const Descriptor theirs(ends[1]);
-  const Descriptor listener = keepers_listener(directory);
+  const Descriptor listener = open_keeper_listener(directory);
   const int error =
-      spawn_lease_keeper(begun.pid, {theirs.get(), listener.get(), table.descriptor()});
+      spawn_lease_keeper(started.pid, {theirs.get(), listener.get(), table.descriptor()});
   if (error != 0) return refuse(error);
-  return begun;
+  return started;
 }
 
 }  // namespace muster::workloads

@@ -14,12 +14,13 @@
 namespace muster::workloads {
 namespace {
 
-constexpr Duration kSystemdPatience = std::chrono::seconds(2);
+constexpr Duration kSystemdStopTimeout = std::chrono::seconds(2);
 
 using MembersByGroup = std::map<std::string, std::vector<ProcStat>, std::less<>>;
 
-// The entry of the group that `path` is or lies in. Containers and users have units with the same
-// names as the node's: those alone lie in nothing but slices.
+// Returns the entry of the group that is `path` or an ancestor of it. Containers and users may have
+// units with the same names as the node's, so a service matches only if all its ancestors are
+// slices.
 MembersByGroup::iterator group_around(std::string_view path, MembersByGroup& wanted) {
   for (bool in_slices = true; !path.empty();) {
     path.remove_prefix(1);
@@ -32,11 +33,12 @@ MembersByGroup::iterator group_around(std::string_view path, MembersByGroup& wan
   return wanted.end();
 }
 
-// Where their directories are, only who started them knows.
-MembersByGroup members_by_group(const OverdueCopies::Due& due, std::string GuardedCopy::*group_of) {
+// Searches /proc, because only the process that created the groups knows their directories.
+MembersByGroup members_by_group(const OverdueInstances::Due& due,
+                                std::string GuardedInstance::*group_of) {
   MembersByGroup wanted;
   for (const auto& [slot, entry] : due) {
-    if (!(entry.copy.*group_of).empty()) wanted.try_emplace(entry.copy.*group_of);
+    if (!(entry.guard.*group_of).empty()) wanted.try_emplace(entry.guard.*group_of);
   }
   if (wanted.empty()) return wanted;
   for (const std::int64_t pid : process_ids()) {
@@ -52,115 +54,118 @@ MembersByGroup members_by_group(const OverdueCopies::Due& due, std::string Guard
   return wanted;
 }
 
-// `members`: of its control group. Returns those that were found.
-std::vector<ProcStat> kill_hook(const GuardedCopy& copy, std::vector<ProcStat> members) {
+// Kills a hook. `members`: the processes in its control group. Returns the processes found.
+std::vector<ProcStat> kill_hook(const GuardedInstance& guard, std::vector<ProcStat> members) {
   Lineage hook;
   for (const ProcStat& one : members) {
-    const std::vector<std::string> groups = control_groups_of(one.pid, copy.hook_group);
-    if (groups.empty()) continue;  // it has ended since
+    const std::vector<std::string> groups = control_groups_of(one.pid, guard.hook_group);
+    if (groups.empty()) continue;  // the process has exited since
     hook.control_group = groups.front();
     kill_all(hook);
     break;
   }
   signal_each(members, SIGKILL);
-  if (!members.empty() || !copy.promoting) return members;
-  // Where there are no control groups, its variables are all that a hook is known by.
-  hook.marks = {{"MUSTER_AGENT_ID", copy.agent},
-                {kPromotingVariable, std::to_string(copy.instance)}};
+  if (!members.empty() || !guard.promoting) return members;
+  // Without control groups, a hook can be identified only by its environment variables.
+  hook.marks = {{"MUSTER_AGENT_ID", guard.agent},
+                {kPromotingVariable, std::to_string(guard.instance)}};
   std::vector<ProcStat> found = members_of(hook);
-  signal_each(found, SIGSTOP);  // what they start meanwhile is known by its parent alone
+  signal_each(found, SIGSTOP);  // a child forked meanwhile is found only through its parent
   if (!found.empty()) kill_all(hook);
   return found;
 }
 
 }  // namespace
 
-bool OverdueCopies::kill(const GuardedCopy& copy, std::vector<ProcStat> members,
-                         Chase& chase) const {
-  // What systemd runs of it now is its ExecStop= or ExecStopPost=, and may clean up.
-  if (units_.done(copy.group)) members.clear();
+bool OverdueInstances::kill(const GuardedInstance& guard, std::vector<ProcStat> members,
+                            KillProgress& progress) const {
+  // Any process that the stopped unit still has is its ExecStop= or ExecStopPost=. Let it clean up.
+  if (units_.done(guard.group)) members.clear();
   Lineage lineage;
   if (!members.empty()) {
-    chase.grouped = true;
-    for (const std::string& group : control_groups_of(members.front().pid, copy.group)) {
+    progress.seen_in_group = true;
+    for (const std::string& group : control_groups_of(members.front().pid, guard.group)) {
       if (kill_control_group(group)) break;
     }
-  } else if (copy.driver == "process" && !chase.grouped) {
-    lineage.leader = copy.leader;
-    lineage.marks = {{"MUSTER_CLUSTER", copy.cluster},
-                     {"MUSTER_NODE", copy.node},
-                     {"MUSTER_INSTANCE_ID", std::to_string(copy.instance)}};
-    lineage.owner = {{"MUSTER_AGENT_ID", copy.agent}};
+  } else if (guard.driver == "process" && !progress.seen_in_group) {
+    lineage.leader = guard.leader;
+    lineage.marks = {{"MUSTER_CLUSTER", guard.cluster},
+                     {"MUSTER_NODE", guard.node},
+                     {"MUSTER_INSTANCE_ID", std::to_string(guard.instance)}};
+    lineage.owner = {{"MUSTER_AGENT_ID", guard.agent}};
     members = members_of(lineage);
-    signal_each(members, SIGSTOP);  // what they start meanwhile is known by its parent alone
+    signal_each(members, SIGSTOP);  // a child forked meanwhile is found only through its parent
     if (!members.empty()) kill_all(lineage);
   }
-  const auto leader = read_stat(copy.leader.pid);
-  if (leader && leader->start_time == copy.leader.start_time && leader->runs()) {
+  const auto leader = read_stat(guard.leader.pid);
+  if (leader && leader->start_time == guard.leader.start_time && leader->runs()) {
     members.push_back(*leader);
   }
   signal_each(members, SIGKILL);
-  (void)signal_group(copy.leader.pid, copy.leader.start_time, SIGKILL);
-  for (const ProcStat& one : members) chase.killed.insert({one.pid, one.start_time});
+  (void)signal_group(guard.leader.pid, guard.leader.start_time, SIGKILL);
+  for (const ProcStat& one : members) progress.killed.insert({one.pid, one.start_time});
   return !members.empty();
 }
 
-// Its successor may run already, so nothing of it may: not even a process that Restart= begins.
-void OverdueCopies::end_pause(const GuardedCopy& copy, Chase& chase, Instant now) {
-  const Result<std::string> group = freezer_of(copy);
-  if (!group || chase.spared_until != Instant{}) return;
+// The successor may already be running, so no process of this instance may run again, not even one
+// that Restart= starts.
+void OverdueInstances::end_pause(const GuardedInstance& guard, KillProgress& progress,
+                                 Instant now) {
+  const Result<std::string> group = freezer_of(guard);
+  if (!group || progress.spared_until != Instant{}) return;
   const bool frozen = is_frozen(*group);
-  if (copy.driver == "systemd" && (frozen ? seal_frozen(*group).has_value() : is_sealed(*group))) {
-    chase.spared_until = now + kSystemdPatience;
+  if (guard.driver == "systemd" &&
+      (frozen ? freeze_permanently(*group).has_value() : is_frozen_permanently(*group))) {
+    progress.spared_until = now + kSystemdStopTimeout;
   } else if (frozen) {
     kill_frozen(*group);
   }
 }
 
-OverdueCopies::Outcome OverdueCopies::end(const Due& due, Instant now) {
+OverdueInstances::Outcome OverdueInstances::fence(const Due& due, Instant now) {
   std::set<std::string> units;
-  std::map<std::uint64_t, Chase> chases;
+  std::map<std::uint64_t, KillProgress> current;
   for (const auto& [slot, entry] : due) {
-    const GuardedCopy& copy = entry.copy;
-    chases[entry.sum] = std::move(chases_[entry.sum]);
-    if (copy.driver == "systemd") units.insert(copy.group);
-    if (copy.driver.empty()) continue;
-    (void)signal_group(copy.leader.pid, copy.leader.start_time, SIGSTOP);
-    end_pause(copy, chases[entry.sum], now);
+    const GuardedInstance& guard = entry.guard;
+    current[entry.sum] = std::move(progress_[entry.sum]);
+    if (guard.driver == "systemd") units.insert(guard.group);
+    if (guard.driver.empty()) continue;
+    (void)signal_group(guard.leader.pid, guard.leader.start_time, SIGSTOP);
+    end_pause(guard, current[entry.sum], now);
   }
-  chases_ = std::move(chases);
-  MembersByGroup hooks = members_by_group(due, &GuardedCopy::hook_group);
-  for (const auto& [slot, entry] : due) {  // before its unit is stopped, which it may start again
-    if (!entry.copy.promoting && entry.copy.driver.empty()) continue;  // only its address is due
-    for (const ProcStat& one : kill_hook(entry.copy, hooks[entry.copy.hook_group])) {
-      chases_[entry.sum].killed.insert({one.pid, one.start_time});
+  progress_ = std::move(current);
+  MembersByGroup hooks = members_by_group(due, &GuardedInstance::hook_group);
+  for (const auto& [slot, entry] : due) {  // first, as a hook may start the unit again
+    if (!entry.guard.promoting && entry.guard.driver.empty()) continue;  // only its address is due
+    for (const ProcStat& one : kill_hook(entry.guard, hooks[entry.guard.hook_group])) {
+      progress_[entry.sum].killed.insert({one.pid, one.start_time});
     }
   }
-  units_.pursue(units);
-  hooks = members_by_group(due, &GuardedCopy::address_hook_group);
+  units_.advance(units);
+  hooks = members_by_group(due, &GuardedInstance::address_hook_group);
   for (const auto& [slot, entry] : due) {
-    const GuardedCopy hook{.hook_group = entry.copy.address_hook_group};
+    const GuardedInstance hook{.hook_group = entry.guard.address_hook_group};
     for (const ProcStat& one : kill_hook(hook, hooks[hook.hook_group]))
-      chases_[entry.sum].killed.insert({one.pid, one.start_time});
+      progress_[entry.sum].killed.insert({one.pid, one.start_time});
   }
 
-  MembersByGroup members = members_by_group(due, &GuardedCopy::group);
+  MembersByGroup members = members_by_group(due, &GuardedInstance::group);
   Outcome outcome;
   for (const auto& [slot, entry] : due) {
-    const GuardedCopy& copy = entry.copy;
-    Chase& chase = chases_[entry.sum];
-    if (now < chase.spared_until && !units_.done(copy.group)) continue;
-    const bool found = !copy.driver.empty() && kill(copy, members[copy.group], chase);
-    std::erase_if(chase.killed,
+    const GuardedInstance& guard = entry.guard;
+    KillProgress& progress = progress_[entry.sum];
+    if (now < progress.spared_until && !units_.done(guard.group)) continue;
+    const bool found = !guard.driver.empty() && kill(guard, members[guard.group], progress);
+    std::erase_if(progress.killed,
                   [](const Process& one) { return has_ended(one.pid, one.start_time); });
-    if (found || !chase.killed.empty()) {
+    if (found || !progress.killed.empty()) {
       outcome.survivors = true;
-    } else if (copy.driver != "systemd" || units_.done(copy.group)) {
+    } else if (guard.driver != "systemd" || units_.done(guard.group)) {
       outcome.ended.push_back(slot);
     }
   }
   for (const auto& [slot, entry] : due) {
-    if (!std::exchange(chases_[entry.sum].addressed, true)) remove_addresses(entry.copy);
+    if (!std::exchange(progress_[entry.sum].addresses_removed, true)) remove_addresses(entry.guard);
   }
   return outcome;
 }

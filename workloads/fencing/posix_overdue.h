@@ -1,9 +1,9 @@
-// How does an instance end whose time is up, without its agent?
+// Kills instances whose guard has expired, without the help of their agent.
 //
 // A driver (Linux: signals, control groups, /proc, rtnetlink), for a lease keeper; one thread. It
-// waits for the kernel alone. An instance is found by what was known before it began, so also one
-// whose process id nobody has told. What its leader's id leads to stands still before /proc is
-// searched.
+// waits only for the kernel. It finds an instance by names that were known before the start, so the
+// pid need not be recorded. If the leader's pid is known, its process group is stopped before /proc
+// is searched.
 #pragma once
 
 #include <cstdint>
@@ -18,30 +18,32 @@
 
 namespace muster::workloads {
 
-class OverdueCopies {
+class OverdueInstances {
  public:
   using Due = std::map<GuardTable::Slot, GuardTable::Entry>;
   struct Outcome {
-    std::vector<GuardTable::Slot> ended;  // nothing is left of these, and nothing comes back
-    bool survivors = false;               // something that was killed is still there
+    std::vector<GuardTable::Slot> ended;  // no process of these is left, and none will be restarted
+    bool survivors = false;               // a killed process still exists
   };
-  // SIGKILL for all that they run, and their addresses go. Again and again, with those that have
-  // not ended, and once without any.
-  [[nodiscard]] Outcome end(const Due& due, Instant now);
-  [[nodiscard]] std::pair<int, short> awaited() const { return units_.awaited(); }
+  // Sends SIGKILL to all processes of the `due` instances, and removes their addresses. Call it
+  // repeatedly with the instances that have not ended, and finally once with none.
+  [[nodiscard]] Outcome fence(const Due& due, Instant now);
+  [[nodiscard]] std::pair<int, short> poll_target() const { return units_.poll_target(); }
 
  private:
-  struct Chase {
-    bool grouped = false;  // it has been seen in a control group, which knows all of it
-    bool addressed = false;
+  struct KillProgress {
+    bool seen_in_group = false;  // seen in a control group, which holds all its processes
+    bool addresses_removed = false;
     std::set<Process> killed{};
-    Instant spared_until{};  // a paused unit: systemd is to stop it first
+    // a paused unit is not killed before this, so systemd can stop it first
+    Instant spared_until{};
   };
-  static void end_pause(const GuardedCopy& copy, Chase& chase, Instant now);
-  // False: nothing of it was found.
-  bool kill(const GuardedCopy& copy, std::vector<ProcStat> members, Chase& chase) const;
+  static void end_pause(const GuardedInstance& guard, KillProgress& progress, Instant now);
+  // Returns false if no process of the instance was found.
+  bool kill(const GuardedInstance& guard, std::vector<ProcStat> members,
+            KillProgress& progress) const;
 
-  std::map<std::uint64_t, Chase> chases_;  // by Entry::sum
+  std::map<std::uint64_t, KillProgress> progress_;  // by Entry::sum
   UnitStops units_;
 };
 

@@ -1,6 +1,6 @@
-// Keeps instances frozen whose lease has run out, without their agent.
+// Keeps instances frozen after their lease has expired, without the help of their agent.
 //
-// A driver, for a lease keeper; one thread. Only an agent thaws them.
+// A driver, for a lease keeper; one thread. Only an agent thaws an instance.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@ namespace muster::workloads {
 class PausedInstances {
  public:
   enum class Outcome {
-    Frozen,     // by this call, and its addresses are gone
-    Unchanged,  // it was frozen before
-    Failed,     // it has to be ended
+    Frozen,     // this call froze the instance; its addresses are removed
+    Unchanged,  // the instance was already frozen
+    Failed,     // the instance must be killed
   };
   [[nodiscard]] Outcome hold(const GuardTable::Entry& entry);
-  // Forgets those that hold() was not called for since the last time.
+  // Forgets the instances for which hold() was not called since the last sweep.
   void sweep() { groups_ = std::exchange(held_, {}); }
 
  private:
@@ -28,6 +28,6 @@ class PausedInstances {
   std::map<std::uint64_t, std::string> held_;
 };
 
-void remove_addresses(const GuardedCopy& copy);
+void remove_addresses(const GuardedInstance& guard);
 
 }  // namespace muster::workloads

@@ -20,11 +20,11 @@ bool cannot_be_disarmed(dev_t device, const std::string& sysfs) {
     return text == "1" || text == "Y";
   };
   const std::string number = std::to_string(major(device)) + ":" + std::to_string(minor(device));
-  // /dev/watchdog is another name of the first.
+  // /dev/watchdog (10:130) is an alias of watchdog0.
   const std::string directory =
       number == "10:130" ? "/class/watchdog/watchdog0" : "/dev/char/" + number;
-  if (const auto said = flag_in(sysfs + directory + "/nowayout")) return *said;
-  // A kernel without CONFIG_WATCHDOG_SYSFS.
+  if (const auto flag = flag_in(sysfs + directory + "/nowayout")) return *flag;
+  // Fallback for a kernel without CONFIG_WATCHDOG_SYSFS.
   std::error_code error;
   for (std::filesystem::directory_iterator at(sysfs + "/module", error), end; !error && at != end;
        at.increment(error)) {
@@ -53,7 +53,7 @@ Status WatchdogDevice::arm(const std::string& path) {
     return refuse("it is no watchdog");
   }
   int timeout = kWatchdogTimeout.count();
-  ::ioctl(device_.get(), WDIOC_SETTIMEOUT, &timeout);  // else it keeps its own
+  ::ioctl(device_.get(), WDIOC_SETTIMEOUT, &timeout);  // on failure the device keeps its timeout
   return {};
 }
 

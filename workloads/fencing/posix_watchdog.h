@@ -1,7 +1,7 @@
-// How is a machine made to reset unless somebody keeps saying that it need not?
+// Controls a watchdog device, which resets the machine unless it is fed regularly.
 //
 // A driver (Linux: Documentation/watchdog/watchdog-api.rst); one thread. Opening the device arms
-// it, and every byte that is written feeds it. It stays armed when this object or its process ends.
+// it, and every write feeds it. It stays armed when this object is destroyed or the process exits.
 #pragma once
 
 #include <chrono>
@@ -14,16 +14,17 @@
 
 namespace muster::workloads {
 
-// What the device is asked for. Less would reset machines that only stumble.
+// The timeout requested from the device. A shorter one would reset machines that only stall
+// briefly.
 inline constexpr std::chrono::seconds kWatchdogTimeout{5};
 
-// Its driver has `nowayout`, as far as the kernel says so below `sysfs`.
+// True if the files below `sysfs` show that the device's driver has `nowayout` set.
 [[nodiscard]] bool cannot_be_disarmed(dev_t device, const std::string& sysfs);
 
 class WatchdogDevice {
  public:
-  // Refuses one that cannot_be_disarmed(). A pipe or a file does for a device. Pre: it is not
-  // armed().
+  // Refuses a device for which cannot_be_disarmed() is true. A pipe or a regular file is accepted
+  // in place of a device. Pre: !armed().
   [[nodiscard]] Status arm(const std::string& path);
   void feed() const;
   void disarm();  // the "magic close"

@@ -5,12 +5,12 @@
 namespace muster::workloads {
 namespace {
 
-// "2026-12-24T20:55:27.229651852+00:00 stdout F ", and longer than any other.
+// Longer than any prefix, such as "2026-12-24T20:55:27.229651852+00:00 stdout F ".
 constexpr std::size_t kHeadBytesMax = 64;
 
 enum class Head { Whole, Partial, Unfinished, None };
 
-// What `text` is the beginning of. Sets `size` to the length of a head that is there.
+// Classifies the prefix at the start of `text`. If it is complete, sets `size` to its length.
 Head head_of(std::string_view text, std::size_t& size) {
   const std::size_t time = text.find(' ');
   if (time == text.npos) return text.size() < kHeadBytesMax ? Head::Unfinished : Head::None;
@@ -36,12 +36,12 @@ Head head_of(std::string_view text, std::size_t& size) {
 std::string ConmonLines::read(std::string_view bytes) {
   std::string out;
   while (!bytes.empty()) {
-    if (inside_) {
+    if (in_text_) {
       const std::size_t end = bytes.find('\n');
       out += bytes.substr(0, end);
       if (end == bytes.npos) return out;
-      if (!goes_on_) out += '\n';
-      inside_ = false;
+      if (!is_partial_) out += '\n';
+      in_text_ = false;
       bytes.remove_prefix(end + 1);
       continue;
     }
@@ -51,8 +51,8 @@ std::string ConmonLines::read(std::string_view bytes) {
     const Head head = head_.back() == '\n' ? Head::None : head_of(head_, size);
     if (head == Head::Unfinished) continue;
     if (head == Head::None) out += head_;
-    inside_ = head_.back() != '\n';
-    goes_on_ = head == Head::Partial;
+    in_text_ = head_.back() != '\n';
+    is_partial_ = head == Head::Partial;
     head_.clear();
   }
   return out;

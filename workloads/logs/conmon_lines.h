@@ -1,7 +1,7 @@
-// What did a container print, before conmon wrote it down?
+// Extracts a container's original output from conmon's log format.
 //
-// Pure. conmon, which podman begins beside each container, writes "TIME STREAM F TEXT" for each
-// line ("k8s-file", as the kubelet reads it), with P for F where the line goes on with the next.
+// Pure. podman starts a conmon process for each container. conmon writes each line as "TIME STREAM
+// F TEXT" (the kubelet's "k8s-file" format), with P instead of F if the line continues in the next.
 #pragma once
 
 #include <string>
@@ -11,14 +11,14 @@ namespace muster::workloads {
 
 class ConmonLines {
  public:
-  // Takes what comes next, cut anywhere, and returns what was printed. A line that does not begin
-  // as conmon's do is handed on whole: whoever begins to read in the middle of one loses nothing.
+  // Takes the next chunk, split at any byte, and returns the container's output. A line without
+  // conmon's prefix is passed through unchanged, so a reader that starts mid-line loses nothing.
   [[nodiscard]] std::string read(std::string_view bytes);
 
  private:
-  std::string head_;      // of a line, until it says what follows
-  bool inside_ = false;   // the text of a line
-  bool goes_on_ = false;  // its end is none
+  std::string head_;         // the prefix of the current line, until it is complete
+  bool in_text_ = false;     // the prefix has been read
+  bool is_partial_ = false;  // the current line is partial (P)
 };
 
 }  // namespace muster::workloads

@@ -18,7 +18,7 @@ std::string last_line(std::string_view text) {
   const std::size_t before = text.rfind('\n');
   if (before != text.npos) text.remove_prefix(before + 1);
   std::size_t length = std::min(text.size(), kLineBytesMax);
-  const auto inside = [&](std::size_t at) { return (text[at] & 0xc0) == 0x80; };  // a character
+  const auto inside = [&](std::size_t at) { return (text[at] & 0xc0) == 0x80; };  // mid-character
   while (length > 0 && length < text.size() && inside(length)) --length;
   std::string line(text.substr(0, length));
   std::replace(line.begin(), line.end(), '\t', ' ');

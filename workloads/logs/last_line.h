@@ -1,4 +1,4 @@
-// Which line of what a program wrote says how it went, for people?
+// Extracts the last line of a program's output, for use in status messages.
 //
 // Pure.
 #pragma once
@@ -8,7 +8,7 @@
 
 namespace muster::workloads {
 
-// The last one that is not empty: at most 200 bytes, with ? for what cannot be shown.
+// Returns the last non-empty line: at most 200 bytes, with ? in place of unprintable bytes.
 [[nodiscard]] std::string last_line(std::string_view text);
 
 }  // namespace muster::workloads

@@ -28,10 +28,10 @@ struct File {
   WallTime written{};
 };
 
-struct Copy {
+struct OutputFileSet {
   std::vector<File> logs;
-  std::string name;   // path of N.name; empty: none
-  std::string ended;  // of N.ended
+  std::string name;   // path of N.name, or empty
+  std::string ended;  // path of N.ended, or empty
   std::string pipe;
   WallTime ended_at{};
 };
@@ -41,12 +41,12 @@ WallTime written_at(const struct stat& info) {
       std::chrono::seconds(info.st_mtim.tv_sec) + std::chrono::nanoseconds(info.st_mtim.tv_nsec)));
 }
 
-// Of those that are `running`, which may be thousands, only N.ended is looked at.
-std::map<InstanceId, Copy> copies_in(const std::string& directory,
-                                     const std::set<InstanceId>& running = {}) {
-  std::map<InstanceId, Copy> copies;
+// There may be thousands of `running` instances, so only their N.ended is examined.
+std::map<InstanceId, OutputFileSet> output_files_in(const std::string& directory,
+                                                    const std::set<InstanceId>& running = {}) {
+  std::map<InstanceId, OutputFileSet> by_instance;
   const std::unique_ptr<DIR, int (*)(DIR*)> listing(::opendir(directory.c_str()), ::closedir);
-  if (!listing) return copies;
+  if (!listing) return by_instance;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nobody else reads this stream
   while (const dirent* entry = ::readdir(listing.get())) {
     const std::string_view file(std::begin(entry->d_name));
@@ -57,20 +57,21 @@ std::map<InstanceId, Copy> copies_in(const std::string& directory,
     const std::string path = directory + "/" + std::string(file);
     struct stat info {};
     if (::lstat(path.c_str(), &info) != 0) continue;
-    if (kind == ".name") copies[id].name = path;
-    if (kind == ".pipe") copies[id].pipe = path;
+    if (kind == ".name") by_instance[id].name = path;
+    if (kind == ".pipe") by_instance[id].pipe = path;
     if (kind == ".ended") {
-      copies[id].ended = path;
-      copies[id].ended_at = written_at(info);
+      by_instance[id].ended = path;
+      by_instance[id].ended_at = written_at(info);
     }
     if (kind == ".log" || kind.starts_with(".log.")) {
-      copies[id].logs.push_back({path, static_cast<std::uint64_t>(info.st_size), written_at(info)});
+      by_instance[id].logs.push_back(
+          {path, static_cast<std::uint64_t>(info.st_size), written_at(info)});
     }
   }
-  return copies;
+  return by_instance;
 }
 
-// The first of them names the workload, the second its unit, if it is one.
+// Reads one line of N.name or N.ended. Line 1 is the workload, and line 2 the systemd unit, if any.
 std::string line_of(const std::string& path, int number) {
   std::string text;
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
@@ -79,27 +80,27 @@ std::string line_of(const std::string& path, int number) {
   return text.substr(0, text.find('\n'));
 }
 
-// The time of N.ended is that of the end as far as this node knows.
-void mark_ended(const std::string& directory, InstanceId id, Copy& copy, WallTime now) {
-  copy.ended = directory + "/" + std::to_string(id) + ".ended";
-  copy.ended_at = now;
-  if (copy.name.empty() || ::rename(copy.name.c_str(), copy.ended.c_str()) != 0) {
-    const Descriptor made(::open(copy.ended.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640));
+// The modification time of N.ended records when this node noticed that the instance had ended.
+void mark_ended(const std::string& directory, InstanceId id, OutputFileSet& files, WallTime now) {
+  files.ended = directory + "/" + std::to_string(id) + ".ended";
+  files.ended_at = now;
+  if (files.name.empty() || ::rename(files.name.c_str(), files.ended.c_str()) != 0) {
+    const Descriptor created(::open(files.ended.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640));
   }
   const auto since = now.time_since_epoch();
   const auto whole = std::chrono::floor<std::chrono::seconds>(since);
   const timespec at{static_cast<time_t>(whole.count()),
                     static_cast<long>(std::chrono::nanoseconds(since - whole).count())};
   const timespec times[2] = {at, at};
-  ::utimensat(AT_FDCWD, copy.ended.c_str(), times, 0);
-  if (copy.pipe.empty()) return;
-  release_writer(copy.pipe);
-  ::unlink(copy.pipe.c_str());
+  ::utimensat(AT_FDCWD, files.ended.c_str(), times, 0);
+  if (files.pipe.empty()) return;
+  release_writer(files.pipe);
+  ::unlink(files.pipe.c_str());
 }
 
-void remove_files(const Copy& copy) {
-  for (const File& log : copy.logs) ::unlink(log.path.c_str());
-  for (const std::string& path : {copy.name, copy.ended, copy.pipe}) {
+void remove_files(const OutputFileSet& files) {
+  for (const File& log : files.logs) ::unlink(log.path.c_str());
+  for (const std::string& path : {files.name, files.ended, files.pipe}) {
     if (!path.empty()) ::unlink(path.c_str());
   }
 }
@@ -108,17 +109,17 @@ void remove_files(const Copy& copy) {
 
 std::vector<KeptOutput> kept_outputs(const std::string& directory) {
   std::vector<KeptOutput> all;
-  for (const auto& [id, copy] : copies_in(directory)) {
-    if (copy.logs.empty()) continue;
+  for (const auto& [id, files] : output_files_in(directory)) {
+    if (files.logs.empty()) continue;
     KeptOutput one;
     one.instance = id;
-    one.workload = line_of(copy.ended.empty() ? copy.name : copy.ended, 1);
+    one.workload = line_of(files.ended.empty() ? files.name : files.ended, 1);
     one.path = directory + "/" + std::to_string(id) + ".log";
-    for (const File& log : copy.logs) {
+    for (const File& log : files.logs) {
       one.bytes += log.bytes;
       one.written = std::max(one.written, log.written);
     }
-    one.ended = !copy.ended.empty();
+    one.ended = !files.ended.empty();
     all.push_back(std::move(one));
   }
   return all;
@@ -133,23 +134,23 @@ std::string unit_of_output(const std::string& directory, InstanceId instance) {
 void expire_outputs(const std::string& directory, const std::set<InstanceId>& running,
                     const OutputLimits& limits, WallTime now) {
   std::vector<std::tuple<WallTime, WallTime, File>>
-      kept;  // by the end of their instance, then by age
+      kept;  // sorted by the instance's end, then by last write
   std::uint64_t bytes = 0;
-  std::map<InstanceId, Copy> copies = copies_in(directory, running);
-  for (auto& [id, copy] : copies) {
+  std::map<InstanceId, OutputFileSet> by_instance = output_files_in(directory, running);
+  for (auto& [id, files] : by_instance) {
     if (running.contains(id)) {
-      if (!copy.ended.empty())
-        ::rename(copy.ended.c_str(),
-                 (copy.ended.substr(0, copy.ended.rfind('.')) + ".name").c_str());
+      if (!files.ended.empty())
+        ::rename(files.ended.c_str(),
+                 (files.ended.substr(0, files.ended.rfind('.')) + ".name").c_str());
       continue;
     }
-    if (copy.ended.empty()) mark_ended(directory, id, copy, now);
-    if (now - copy.ended_at >= limits.keep_ended) {
-      remove_files(copy);
+    if (files.ended.empty()) mark_ended(directory, id, files, now);
+    if (now - files.ended_at >= limits.keep_ended) {
+      remove_files(files);
       continue;
     }
-    for (const File& log : copy.logs) {
-      kept.emplace_back(copy.ended_at, log.written, log);
+    for (const File& log : files.logs) {
+      kept.emplace_back(files.ended_at, log.written, log);
       bytes += log.bytes;
     }
   }

@@ -1,7 +1,7 @@
-// What do instances that have ended leave to be read, and for how long?
+// Lists the log files of instances, and removes those of ended instances by age and total size.
 //
-// A driver (files). Free functions without state; any thread but the control thread. They know the
-// names that workloads/logs/posix_outputs.h gives, and the bare N.log of the agents before that.
+// A driver (files). Free functions without state; any thread but the control thread. They handle
+// the file names of workloads/logs/posix_outputs.h, and the lone N.log that older agents wrote.
 #pragma once
 
 #include <cstdint>
@@ -16,27 +16,29 @@ namespace muster::workloads {
 
 struct KeptOutput {
   InstanceId instance = 0;
-  std::string workload;     // empty: an agent that did not write it down started it
+  std::string workload;     // empty if started by an older agent that did not record it
   std::string path;         // N.log; N.log.1 and so on are older
-  std::uint64_t bytes = 0;  // of all its files
-  WallTime written{};       // when the last byte came
+  std::uint64_t bytes = 0;  // total of all its files
+  WallTime written{};       // time of the last write
   bool ended = false;
   bool operator==(const KeptOutput&) const = default;
 };
 
-// Of every instance with output in `directory`, by instance.
+// Lists every instance that has output in `directory`, sorted by instance id.
 [[nodiscard]] std::vector<KeptOutput> kept_outputs(const std::string& directory);
 
-// The unit whose output the journal has instead (PosixOutputs::refer()); empty: the files have it.
+// Returns the systemd unit under which the journal has the instance's output
+// (PosixOutputs::refer_to_journal()). Empty if the output is in the files.
 [[nodiscard]] std::string unit_of_output(const std::string& directory, InstanceId instance);
 
 struct OutputLimits {
-  Duration keep_ended{};              // after the end of an instance
-  std::uint64_t ended_bytes_max = 0;  // of all that have ended
+  Duration keep_ended{};              // retention after an instance has ended
+  std::uint64_t ended_bytes_max = 0;  // total size for all ended instances
 };
 
-// Notes which instances have ended since the last call, removes the files of those whose time is
-// over, and then the oldest until the rest fits. `running`: instances whose files are not touched.
+// Marks the instances that have ended since the last call, and removes the files whose retention
+// has expired. Then removes the oldest files until the rest fit the size limit. The logs of
+// `running` instances are not touched.
 void expire_outputs(const std::string& directory, const std::set<InstanceId>& running,
                     const OutputLimits& limits, WallTime now);
 

@@ -18,15 +18,15 @@
 namespace muster::workloads {
 namespace {
 
-constexpr int kRotatedMax = 100;  // where older files are not looked for any more
-constexpr std::size_t kFirstLook = std::size_t{64} << 10;
+constexpr int kRotatedMax = 100;  // files with a higher suffix are ignored
+constexpr std::size_t kFirstChunkBytes = std::size_t{64} << 10;
 
-// One file, as long as it was when it was opened.
+// One open log file, with the size that it had when it was opened.
 struct Part {
   Descriptor file;
-  std::uint64_t id = 0;  // by inode and birth: an inode is soon given away again
+  std::uint64_t id = 0;  // hash of inode and birth time, because inodes are soon reused
   std::size_t size = 0;
-  WallTime written{};  // last
+  WallTime written{};  // time of the last write
 };
 
 struct Position {
@@ -64,7 +64,7 @@ Result<Part> open_part(const std::string& path) {
   return part;
 }
 
-// Newest first. The newest may be missing for a moment, while files are renamed.
+// Newest first. The newest file may be missing briefly during a rotation.
 Result<std::vector<Part>> open_parts(const std::string& path) {
   std::vector<Part> parts;
   std::optional<Error> missing;
@@ -76,7 +76,7 @@ Result<std::vector<Part>> open_parts(const std::string& path) {
       missing = part.error();
       continue;
     }
-    // Renamed between two looks, it would be there twice.
+    // A file that is renamed between two opens would otherwise appear twice.
     if (parts.empty() || parts.back().id != part->id) parts.push_back(std::move(*part));
   }
   if (parts.empty()) return tl::unexpected<Error>(*missing);
@@ -98,7 +98,7 @@ Result<Position> parse_position(const std::string& text) {
   return fail(Code::InvalidArgument, in_quotes(text) + " is no position of an output");
 }
 
-// What lies from one place to the end of the newest part.
+// The bytes from a start position to the end of the newest part.
 class Span {
  public:
   Span(const std::vector<Part>& parts, const std::optional<Position>& after)
@@ -109,7 +109,7 @@ class Span {
       first_ = i;
       begin_ = after->offset;
       if (begin_ <= parts[i].size) return;
-      // It was cut to nothing: what it had is in the instance, if there is one.
+      // The file was copied and truncated. Its old contents are in the next older part, if any.
       begin_ = 0;
       if (i + 1 < parts.size() && parts[i + 1].size >= after->offset) {
         first_ = i + 1;
@@ -120,13 +120,13 @@ class Span {
     found_ = false;
   }
 
-  // Leaves out the parts into which nothing was written from `then` on.
+  // Skips the parts that were last written before `then`.
   void begin_at(WallTime then) {
     for (; first_ > 0 && parts_[first_].written < then; --first_) begin_ = 0;
     if (parts_[first_].written < then) begin_ = parts_[first_].size;
   }
 
-  [[nodiscard]] bool found() const { return found_; }  // the file of `after`, if there is any
+  [[nodiscard]] bool found() const { return found_; }  // false if the file of `after` is gone
 
   [[nodiscard]] std::size_t size() const {
     std::size_t size = 0;
@@ -134,7 +134,7 @@ class Span {
     return size - begin_;
   }
 
-  // `count` bytes from `from` on, both counted within the span.
+  // Reads `count` bytes at the offset `from`, which is relative to the start of the span.
   [[nodiscard]] Result<std::string> read(std::size_t from, std::size_t count) const {
     std::string text;
     std::size_t skip = begin_ + from;
@@ -153,7 +153,7 @@ class Span {
                                       static_cast<off_t>(skip + got));
         if (bytes < 0 && errno == EINTR) continue;
         if (bytes < 0) return read_error("of a workload", errno);
-        if (bytes == 0) break;  // it was cut meanwhile
+        if (bytes == 0) break;  // the file was truncated meanwhile
         got += static_cast<std::size_t>(bytes);
       }
       text.resize(have + got);
@@ -162,7 +162,7 @@ class Span {
     return text;
   }
 
-  // The place that lies `from` bytes within the span.
+  // Converts an offset within the span to a position.
   [[nodiscard]] Position position(std::size_t from) const {
     std::size_t offset = begin_ + from;
     std::size_t i = first_;
@@ -172,8 +172,8 @@ class Span {
 
  private:
   const std::vector<Part>& parts_;
-  std::size_t first_;      // the oldest part that belongs to it
-  std::size_t begin_ = 0;  // in that one
+  std::size_t first_;      // index of the oldest part in the span
+  std::size_t begin_ = 0;  // offset in that part
   bool found_ = true;
 };
 
@@ -182,10 +182,10 @@ std::size_t count_lines(std::string_view bytes) {
   return ends + (!bytes.empty() && bytes.back() != '\n' ? 1 : 0);
 }
 
-// Where the last `lines` lines of `bytes` begin. Pre: lines > 0.
+// Returns the offset at which the last `lines` lines of `bytes` start. Pre: lines > 0.
 std::size_t begin_of_last(std::string_view bytes, std::size_t lines) {
   std::size_t begin = bytes.size();
-  if (begin > 0 && bytes.back() == '\n') --begin;  // the end of the last line, not of one more
+  if (begin > 0 && bytes.back() == '\n') --begin;  // a final newline starts no further line
   while (begin > 0) {
     const auto newline = bytes.rfind('\n', begin - 1);
     if (newline == std::string_view::npos) return 0;
@@ -198,13 +198,13 @@ std::size_t begin_of_last(std::string_view bytes, std::size_t lines) {
 Result<std::string> last_lines(const Span& span, std::size_t lines, std::size_t bytes_max) {
   if (lines == 0) return std::string();
   const std::size_t all = std::min(span.size(), bytes_max);
-  // Few lines are at the end: most of the file is not read for them.
-  for (std::size_t count = std::min(all, kFirstLook);; count = std::min(all, count * 4)) {
+  // Read growing chunks from the end, so that a short tail does not read the whole file.
+  for (std::size_t count = std::min(all, kFirstChunkBytes);; count = std::min(all, count * 4)) {
     auto text = span.read(span.size() - count, count);
     if (!text) return text;
     const bool enough = count_lines(*text) > lines;
     if (!enough && count < all) continue;
-    // A cut first line goes, unless there is no other.
+    // Drop a truncated first line, unless it is the only line.
     if (!enough && count < span.size()) {
       const auto newline = text->find('\n');
       if (newline != std::string::npos && newline + 1 < text->size()) text->erase(0, newline + 1);
@@ -236,7 +236,7 @@ Result<LogPiece> read_log(const std::string& path, const LogWanted& wanted, std:
 
 void LogMarks::note(InstanceId instance, const std::string& path, Instant now) {
   const auto piece = read_log(path, {"", 0}, 0);
-  if (!piece) return;  // it has printed nothing yet
+  if (!piece) return;  // the instance has printed nothing yet
   const std::lock_guard lock(mutex_);
   auto& marks = marks_[instance];
   if (!marks.empty() && marks.back().position == piece->position) return;

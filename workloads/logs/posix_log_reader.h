@@ -1,9 +1,10 @@
-// What has a workload printed: lately, since then, and since somebody last looked?
+// Reads an instance's log files: the last lines, everything since a time, or everything after the
+// previous read.
 //
-// Drivers (files). Any thread but the control thread, as disks may block. PATH is the newest file
-// of an output, PATH.1 the one before, and so on; each is renamed when the next begins (or copied
-// and cut to nothing, by workloads/logs/posix_logs.h). A reader goes on from a position, a text
-// that names a file and a place in it, over any number of renames.
+// Drivers (files). Any thread but the control thread, as disks may block. PATH is the newest file,
+// PATH.1 the one before, and so on. Files are rotated by renaming, or by copying and truncating
+// (workloads/logs/posix_logs.h). A reader resumes from a position: a string that identifies a file
+// and an offset, and stays valid across renames.
 #pragma once
 
 #include <cstddef>
@@ -22,33 +23,35 @@
 namespace muster::workloads {
 
 struct LogWanted {
-  // Only what comes after this position. Empty, or one whose file is gone: all that there is.
+  // Read only what follows this position. If it is empty or its file is gone, read from the start.
   std::string after;
-  // At most so many of the last lines. Nothing: from `after` on, and the rest with the next read.
+  // Return at most this many lines from the end. If unset, read forward from `after`, and leave
+  // what does not fit for the next read.
   std::optional<std::size_t> lines;
-  WallTime since{};  // nothing of a file that was last written before
+  WallTime since{};  // skip files that were last written before this time
 };
 struct LogPiece {
   std::string text;  // bytes as the workload wrote them
   std::string position;
-  bool skipped = false;  // the file of `after` is gone, and what else it held with it
+  bool skipped = false;  // the file of `after` is gone, so output may be missing
 };
-// At most `bytes_max` bytes: with `lines` the last ones, then the first line may be missing or, if
-// it alone is longer, be cut. NotFound: there is no such file; InvalidArgument: no position.
+// Returns at most `bytes_max` bytes. With `lines`, these are the last bytes, and an incomplete
+// first line is dropped unless it is the only line. NotFound: the file does not exist.
+// InvalidArgument: `after` is not a valid position.
 [[nodiscard]] Result<LogPiece> read_log(const std::string& path, const LogWanted& wanted,
                                         std::size_t bytes_max);
 
-// Where outputs stood when, so that they can be read from a time on. In memory: after a restart of
-// the agent more is read than was asked for. Any thread.
+// Records log positions over time, so that a log can be read from a given time on. The marks are
+// only in memory, so after an agent restart a read returns more than was requested. Any thread.
 class LogMarks {
  public:
-  static constexpr std::size_t kMarksMax = 512;  // of an output; older ones stand farther apart
+  static constexpr std::size_t kMarksMax = 512;  // per instance; older marks are thinned out
 
-  // Looks at the file now. Cheap; to be called again and again.
+  // Records the current end of the file. Cheap; call it periodically.
   void note(InstanceId instance, const std::string& path, Instant now);
-  // The last position noted before `then`; empty: none.
+  // Returns the last position recorded before `then`, or an empty string.
   [[nodiscard]] std::string position(InstanceId instance, Instant then);
-  // Forgets all others.
+  // Drops the marks of all other instances.
   void keep_only(const std::function<bool(InstanceId)>& wanted);
 
  private:

@@ -12,11 +12,11 @@
 namespace muster::workloads {
 
 bool OutputFile::open() {
-  struct stat there {};
+  struct stat on_disk {};
   struct stat ours {};
-  const bool same = file_.good() && ::stat(path_.c_str(), &there) == 0 &&
-                    ::fstat(file_.get(), &ours) == 0 && there.st_ino == ours.st_ino &&
-                    there.st_dev == ours.st_dev;
+  const bool same = file_.good() && ::stat(path_.c_str(), &on_disk) == 0 &&
+                    ::fstat(file_.get(), &ours) == 0 && on_disk.st_ino == ours.st_ino &&
+                    on_disk.st_dev == ours.st_dev;
   if (!same) {
     file_ = Descriptor(::open(
         path_.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0640));
@@ -27,7 +27,7 @@ bool OutputFile::open() {
       return false;
     }
   }
-  size_ = static_cast<std::uint64_t>(ours.st_size);  // whoever else cuts it is heeded
+  size_ = static_cast<std::uint64_t>(ours.st_size);  // another process may have truncated it
   return true;
 }
 
@@ -70,7 +70,7 @@ bool OutputFile::append(std::string_view bytes) {
                             std::error_code(before, std::generic_category()).message() + "\n";
     if (!put(gap)) {
       lost_ += bytes.size();
-      return true;  // as before
+      return true;  // the loss was already reported
     }
     lost_ = 0;
   }

@@ -1,9 +1,8 @@
-// How does a workload's output stay within its bound, however fast it comes?
+// Writes an instance's output to rotating log files, within a size limit at any output rate.
 //
-// A driver (files), for the process that writes them (workloads/logs/posix_output_relay.h). PATH is
-// the newest file, PATH.1 the one before, up to PATH.KEEP: older ones are only renamed. Together
-// they never have more than max_bytes x (keep + 1). A file that somebody removed or renamed is made
-// again.
+// A driver (files), for the relay process (workloads/logs/posix_output_relay.h). PATH is the newest
+// file, PATH.1 the one before, up to PATH.KEEP. Rotation only renames files. Together they never
+// exceed max_bytes x (keep + 1). If another process removes or renames PATH, it is created again.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +19,14 @@ class OutputFile {
   OutputFile(std::string path, std::uint64_t max_bytes, int keep)
       : path_(std::move(path)), max_bytes_(max_bytes), keep_(keep) {}
 
-  // Lines are not cut at the end of a file unless one alone is longer than that. What cannot be
-  // written (a full disk) is lost, and a line in the output says so where it was, when there is
-  // room again. False: that has just begun; error() says why.
+  // A line is split across files only if it is longer than a whole file. Bytes that cannot be
+  // written, as on a full disk, are lost, and a line in the log marks the gap once writing works
+  // again. Returns false only for the first failure in a row; error() has the reason.
   bool append(std::string_view bytes);
-  [[nodiscard]] int error() const { return error_; }  // errno; 0: all was written
+  [[nodiscard]] int error() const { return error_; }  // errno; 0 if everything was written
 
  private:
-  bool open();  // or finds that it is
+  bool open();  // reuses the open file if it is still at path_
   void rotate();
   bool write(std::string_view bytes);
   bool put(std::string_view bytes);
@@ -37,7 +36,7 @@ class OutputFile {
   int keep_;
   Descriptor file_;
   std::uint64_t size_ = 0;
-  std::uint64_t lost_ = 0;  // bytes since the last that was written
+  std::uint64_t lost_ = 0;  // bytes dropped since the last successful write
   int error_ = 0;
 };
 

@@ -23,12 +23,12 @@
 namespace muster::workloads {
 namespace {
 
-constexpr std::size_t kBlockBytes = std::size_t{64} << 10;  // what a pipe holds
+constexpr std::size_t kBlockBytes = std::size_t{64} << 10;  // the default capacity of a pipe
 
 struct Stream {
   InstanceId instance = 0;
   Descriptor pipe;
-  std::optional<ConmonLines> conmon{};  // nothing: what comes is what was printed
+  std::optional<ConmonLines> conmon{};  // unset if the output needs no decoding
 };
 
 struct Origin {
@@ -42,23 +42,23 @@ class Relay {
 
   int run() {
     while (control_.good() || !streams_.empty()) {
-      std::vector<pollfd> watched{{control_.get(), POLLIN, 0}};  // below 0: passed over
+      std::vector<pollfd> watched{{control_.get(), POLLIN, 0}};  // poll ignores -1
       for (const Stream& stream : streams_) watched.push_back({stream.pipe.get(), POLLIN, 0});
       if (::poll(watched.data(), watched.size(), -1) < 0 && errno != EINTR) return 1;
       for (std::size_t i = streams_.size(); i > 0; --i) {
-        if (watched[i].revents != 0 && !pass_on(streams_[i - 1])) {
+        if (watched[i].revents != 0 && !forward_block(streams_[i - 1])) {
           streams_.erase(streams_.begin() + static_cast<std::ptrdiff_t>(i - 1));
         }
       }
-      if (watched[0].revents != 0) take();
+      if (watched[0].revents != 0) receive_pipe();
       close_files();
     }
     return 0;
   }
 
  private:
-  // False: everybody who wrote into it is gone.
-  bool pass_on(Stream& stream) {
+  // Moves one block from the pipe to the log. Returns false when all writers are gone.
+  bool forward_block(Stream& stream) {
     const ssize_t got = ::read(stream.pipe.get(), block_.data(), block_.size());
     if (got < 0) return errno == EINTR || errno == EAGAIN;
     if (got == 0) return false;
@@ -77,20 +77,20 @@ class Relay {
     return true;
   }
 
-  void take() {
+  void receive_pipe() {
     Origin origin;
     auto pipe = receive_with(control_.get(), std::as_writable_bytes(std::span(&origin, 1)));
     if (!pipe || !pipe->good()) {
       control_.reset();
-      // The agent is gone, and whoever waits for the end of its messages shall not wait for ours.
+      // The agent is gone. Close the stderr shared with it, so that its reader sees end of file.
       const Descriptor nowhere(::open("/dev/null", O_WRONLY | O_CLOEXEC));
       ::dup2(nowhere.get(), STDERR_FILENO);
       return;
     }
-    // The kernel does not wake us for one that nobody writes into any more when it comes.
+    // Read once now: poll() does not report a pipe whose writers left before it was opened.
     Stream stream{origin.instance, std::move(*pipe)};
     if (origin.form == OutputForm::Conmon) stream.conmon.emplace();
-    if (pass_on(stream)) streams_.push_back(std::move(stream));
+    if (forward_block(stream)) streams_.push_back(std::move(stream));
   }
 
   void close_files() {
@@ -100,10 +100,10 @@ class Relay {
     });
   }
 
-  Descriptor control_;  // none: the agent is gone
+  Descriptor control_;  // closed once the agent is gone
   RelayOptions options_;
   std::vector<Stream> streams_;
-  std::map<InstanceId, OutputFile> files_;  // one for all streams of an instance
+  std::map<InstanceId, OutputFile> files_;  // shared by all streams of an instance
   std::vector<char> block_ = std::vector<char>(kBlockBytes);
 };
 
@@ -129,14 +129,14 @@ int relay_main(int argc, char** argv) {
   RelayOptions options;
   if (argc != 3 || !parse(argv[1], options.max_bytes) || options.max_bytes == 0 ||
       !parse(argv[2], options.keep) || options.keep < 0) {
-    std::fputs("muster: relay-output is what an agent begins for its workloads\n", stderr);
+    std::fputs("muster: relay-output is internal; an agent runs it for its workloads\n", stderr);
     return 2;
   }
   options.directory = argv[0];
-  // It ends after those whose last words it writes down, whoever else is told to end.
+  // The relay must outlive the programs whose last output it writes, even if all are asked to exit.
   for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGPIPE, SIGXFSZ}) ::signal(number, SIG_IGN);
   ::prctl(PR_SET_NAME, "muster-output", 0, 0, 0);
-  // All workloads would wait for it: the kernel shall find its memory elsewhere. Only root may ask.
+  // All workloads block if the relay dies, so the OOM killer should avoid it. Needs root.
   Descriptor score(::open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC));
   if (score.good()) (void)write_all(score.get(), "-900");
   score.reset();

@@ -1,12 +1,14 @@
-// Who writes down what workloads print while agents come and go?
+// The output relay: a small process that writes the output of workloads to log files, independently
+// of agent restarts.
 //
-// A driver (pipes, files): the whole of a small process beside the agent. Programs write into
-// pipes: so what one opens as /dev/stderr is the pipe again, neither cut nor overwritten, and
-// nothing grows beyond its bound. It ends when its agent and all who write are gone, and with
-// nothing before: an agent that is killed, restarted or upgraded leaves it as it leaves the
-// workloads. Should it be killed itself, programs wait at a full pipe until an agent gives that to
-// another relay (workloads/logs/posix_outputs.h): they hold their pipe open for reading too, so
-// none gets a SIGPIPE.
+// A driver (pipes, files). Programs write into pipes. Reopening /dev/stderr therefore cannot
+// truncate or overwrite the log, and no file exceeds its size limit. The relay exits only when its
+// agent and all writers are gone. Like the workloads, it survives a kill, restart or upgrade of the
+// agent.
+//
+// If the relay is killed, programs block on a full pipe until an agent hands the pipe to a new
+// relay (workloads/logs/posix_outputs.h). They get no SIGPIPE, because they also hold their pipe
+// open for reading.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +18,28 @@
 
 namespace muster::workloads {
 
-// Arguments of the process, after its name; `muster` is begun with these.
+// The `muster` subcommand that runs the relay. The RelayOptions follow it as arguments.
 inline constexpr const char* kRelayCommand = "relay-output";
 
 struct RelayOptions {
-  std::string directory;        // of N.log for instance N
-  std::uint64_t max_bytes = 0;  // of a file
-  int keep = 0;                 // older files
+  std::string directory;        // holds N.log for instance N
+  std::uint64_t max_bytes = 0;  // per file
+  int keep = 0;                 // number of rotated files
 };
 
 enum class OutputForm : std::uint64_t {
-  Plain,   // the program itself writes
-  Conmon,  // conmon does, in its own lines (workloads/logs/conmon_lines.h)
+  Plain,   // the program writes directly
+  Conmon,  // conmon writes, in its own format (workloads/logs/conmon_lines.h)
 };
-// One packet on `control`: an instance, and the descriptor of the pipe that its output comes from.
+// Sends one packet on `control`, with an instance id and the descriptor of its output pipe.
 [[nodiscard]] bool send_pipe(int control, InstanceId instance, OutputForm form, int pipe);
 
-// Runs until there is nothing to be done any more. `control`: the relay's end of a socket of whole
-// packets, whose other end the agent has. Trouble goes to stderr, a line when it begins, while the
-// agent lives.
+// Runs until the agent and all writers are gone. `control` is the relay's end of a SOCK_SEQPACKET
+// socket to the agent. While the agent runs, the start of each problem is logged to stderr.
 int relay_outputs(int control, const RelayOptions& options);
 
-// relay_outputs() for the command line after kRelayCommand; the socket is its standard input.
+// Runs relay_outputs() with the arguments after kRelayCommand. Standard input is the control
+// socket.
 int relay_main(int argc, char** argv);
 
 }  // namespace muster::workloads

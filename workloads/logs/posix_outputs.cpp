@@ -20,7 +20,7 @@
 namespace muster::workloads {
 namespace {
 
-// Programs go on while a relay is replaced.
+// A large buffer lets programs keep running while a relay is replaced.
 constexpr int kPipeBytes = 256 * 1024;
 constexpr mode_t kPipeMode = 0666;
 constexpr std::string_view kConmonLine = "\n\nconmon\n";
@@ -31,8 +31,9 @@ tl::unexpected<Error> output_error(const std::string& what) {
               what + ": " + std::error_code(errno, std::generic_category()).message());
 }
 
-// Its reading end, if nobody else reads: who does holds the lock, also while it is handed over.
-Descriptor unread(const std::string& path) {
+// Opens the read end, unless the pipe already has a reader. A reader holds the flock, also while
+// the descriptor is being handed over.
+Descriptor open_if_unread(const std::string& path) {
   Descriptor pipe(::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
   struct stat info {};
   const bool free = pipe.good() && ::fstat(pipe.get(), &info) == 0 && S_ISFIFO(info.st_mode) &&
@@ -40,15 +41,15 @@ Descriptor unread(const std::string& path) {
   return free ? std::move(pipe) : Descriptor();
 }
 
-// Whether there is a pipe as open() makes it, which nobody has open for reading or for writing.
+// True if `path` is a pipe as open() creates it, and no process has it open.
 bool is_idle_pipe(const std::string& path) {
   struct stat info {};
   if (::lstat(path.c_str(), &info) != 0 || info.st_mode != (S_IFIFO | kPipeMode)) return false;
   const Descriptor writing(::open(path.c_str(), O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
-  if (writing.good() || errno != ENXIO) return false;  // ENXIO: it has no reader
-  const Descriptor reading = unread(path);
+  if (writing.good() || errno != ENXIO) return false;  // ENXIO: no reader
+  const Descriptor reading = open_if_unread(path);
   char byte = 0;
-  return reading.good() && ::read(reading.get(), &byte, 1) == 0;  // 0: nor a writer
+  return reading.good() && ::read(reading.get(), &byte, 1) == 0;  // 0: no writer either
 }
 
 Descriptor open_pipe_of(const std::string& log_path) {
@@ -67,16 +68,16 @@ std::string PosixOutputs::path(InstanceId instance, const char* ending) const {
 Status PosixOutputs::write_name(InstanceId instance, const std::string& text) {
   const std::string name = path(instance, ".name");
   ::unlink(path(instance, ".ended").c_str());
-  if (name_of(instance) == text) return {};  // a restart: cutting a file may wait for the disk
+  if (name_of(instance) == text) return {};  // a restart; truncating could block on the disk
   const Descriptor about(
       ::open(name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0640));
   if (about.good() && write_all(about.get(), text)) return {};
   return output_error("cannot write " + name);
 }
 
-Status PosixOutputs::refer(InstanceId instance, const std::string& workload,
-                           const std::string& unit) {
-  // Without a log the instance would have left nothing that is to be shown.
+Status PosixOutputs::refer_to_journal(InstanceId instance, const std::string& workload,
+                                      const std::string& unit) {
+  // Create an empty log, because an instance without one is not listed.
   const std::string log = path(instance, ".log");
   const Descriptor empty(::open(log.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0640));
   if (!empty.good()) return output_error("cannot make " + log);
@@ -90,8 +91,8 @@ Result<Descriptor> PosixOutputs::open(InstanceId instance, const std::string& wo
   if (Status named = write_name(instance, text); !named) {
     return tl::unexpected<Error>(named.error());
   }
-  // A new one where what an earlier process left may still write into the one before. Else that
-  // serves again: a change of the directory waits for the disk while that is busy.
+  // Create a new pipe if leftovers of an earlier process may still write into the old one.
+  // Otherwise reuse it, because changing the directory blocks while the disk is busy.
   const std::string pipe = path(instance, ".pipe");
   if (form != OutputForm::Plain || !is_idle_pipe(pipe)) {
     release_writer(pipe);
@@ -100,7 +101,7 @@ Result<Descriptor> PosixOutputs::open(InstanceId instance, const std::string& wo
       return output_error("cannot make " + pipe);
     }
   }
-  const Descriptor reading = unread(pipe);
+  const Descriptor reading = open_if_unread(pipe);
   Descriptor writing(::open(pipe.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
   if (!reading.good() || !writing.good()) return output_error("cannot open " + pipe);
   ::fcntl(writing.get(), F_SETPIPE_SZ, kPipeBytes);
@@ -114,19 +115,20 @@ void PosixOutputs::set_bounds(std::uint64_t max_bytes, int keep) {
   options_.max_bytes = max_bytes;
   options_.keep = keep;
   control_.reset();
-  if (relay_ > 0) dismissed_.push_back(std::exchange(relay_, 0));
+  if (relay_ > 0) retired_.push_back(std::exchange(relay_, 0));
 }
 
-void PosixOutputs::attend(const std::vector<InstanceId>& running) {
-  std::erase_if(dismissed_, [](pid_t relay) { return ::waitpid(relay, nullptr, WNOHANG) != 0; });
-  pollfd relay{control_.get(), POLLIN, 0};  // it says nothing: whatever is heard is its end
+void PosixOutputs::reconnect_pipes(const std::vector<InstanceId>& running) {
+  std::erase_if(retired_, [](pid_t relay) { return ::waitpid(relay, nullptr, WNOHANG) != 0; });
+  pollfd relay{control_.get(), POLLIN, 0};  // the relay never sends: any event means it exited
   std::set<InstanceId> read = std::exchange(relayed_, {});
   if (!control_.good() || ::poll(&relay, 1, 0) != 0) read.clear();
   for (const InstanceId instance : running) relayed_.insert(read.extract(instance));
-  for (const InstanceId instance : running) {  // each hand-over may find that the relay is gone
+  for (const InstanceId instance : running) {  // any hand-over may find the relay gone
     if (relayed_.contains(instance)) continue;
-    const Descriptor pipe = unread(path(instance, ".pipe"));
-    if (pipe.good()) (void)hand_over(instance, form_of(instance), pipe);  // else it is tried again
+    const Descriptor pipe = open_if_unread(path(instance, ".pipe"));
+    // retried by the next call
+    if (pipe.good()) (void)hand_over(instance, form_of(instance), pipe);
   }
 }
 
@@ -144,18 +146,18 @@ OutputForm PosixOutputs::form_of(InstanceId instance) const {
 Status PosixOutputs::hand_over(InstanceId instance, OutputForm form, const Descriptor& pipe) {
   if (!control_.good() || !send_pipe(control_.get(), instance, form, pipe.get())) {
     relayed_.clear();
-    if (Status begun = begin_relay(); !begun) return begun;
+    if (Status started = start_relay(); !started) return started;
     if (!send_pipe(control_.get(), instance, form, pipe.get())) {
       return output_error("cannot reach the process that writes output down");
     }
   }
-  // A relay lets go of a pipe without writers, and conmon may open it later.
+  // The relay closes a pipe without writers, and conmon may open its pipe later.
   if (form == OutputForm::Plain) relayed_.insert(instance);
   return {};
 }
 
-Status PosixOutputs::begin_relay() {
-  if (relay_ > 0) ::waitpid(relay_, nullptr, WNOHANG);  // it has ended, or ends without us
+Status PosixOutputs::start_relay() {
+  if (relay_ > 0) ::waitpid(relay_, nullptr, WNOHANG);  // it has exited, or will on its own
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return output_error("cannot make a socket");
@@ -205,7 +207,7 @@ void await_output(const std::string& log_path) {
   }
 }
 
-// The relay lets go of a pipe when it has written down the last of it.
+// The relay releases its lock on a pipe after it has written the last byte to the log.
 void await_last_output(const std::string& log_path) {
   const Descriptor pipe = open_pipe_of(log_path);
   for (int waited = 0; pipe.good() && waited < 1000; ++waited) {

@@ -1,10 +1,10 @@
-// Where does a workload write to, and who reads it there?
+// Creates the output pipes of instances, and hands them to the relay process.
 //
-// A driver (FIFOs, a process). For one thread at a time that may block. Output of instance N goes
-// through the pipe N.pipe into N.log, N.log.1 and so on. N.name says in its lines whose it is,
-// where else the output is (see refer()), and of which form where that is not plain. It becomes
-// N.ended when nothing of the instance runs any more (workloads/logs/posix_kept_outputs.h). A relay
-// process (workloads/logs/posix_output_relay.h) reads the pipes of all instances that this agent
+// A driver (FIFOs, a process). One thread at a time, which may block. The output of instance N goes
+// through the pipe N.pipe into N.log, N.log.1 and so on. The lines of N.name hold the workload, the
+// systemd unit (see refer_to_journal()), and the output form unless it is plain. N.name is renamed
+// to N.ended when the instance has no processes left (workloads/logs/posix_kept_outputs.h). One
+// relay (workloads/logs/posix_output_relay.h) reads the pipes of all instances that this agent
 // started.
 #pragma once
 
@@ -24,50 +24,50 @@ namespace muster::workloads {
 
 class PosixOutputs {
  public:
-  // `program`: what is begun with kRelayCommand and the options as arguments.
+  // `program` is started as the relay, with kRelayCommand and the options as arguments.
   PosixOutputs(std::string program, RelayOptions options)
       : program_(std::move(program)), options_(std::move(options)) {}
 
-  // For stdout and stderr of a new process of this instance. Whoever has it may open it again
-  // through /dev/stderr or /proc/self/fd, under any user. Errors say why there can be no pipe.
-  // `form`: of what comes through it.
+  // Returns the pipe for stdout and stderr of a new process of the instance. The process may reopen
+  // it through /dev/stderr or /proc/self/fd, as any user. `form` is the format of the data in the
+  // pipe. An error says why no pipe is available.
   [[nodiscard]] Result<Descriptor> open(InstanceId instance, const std::string& workload,
                                         OutputForm form = OutputForm::Plain);
 
-  // Of an instance whose output systemd's journal has: notes whose it is, and of which unit.
-  Status refer(InstanceId instance, const std::string& workload, const std::string& unit);
+  // Records the workload and the unit of an instance whose output goes to systemd's journal.
+  Status refer_to_journal(InstanceId instance, const std::string& workload,
+                          const std::string& unit);
 
-  // Of files from now on: for instances that start. Those that run keep theirs.
+  // Sets the file limits for instances that start from now on. Running instances keep their limits.
   void set_bounds(std::uint64_t max_bytes, int keep);
 
-  // Gives pipes that nobody reads any more, because their relay was killed, to one that does.
-  void attend(const std::vector<InstanceId>& running);
+  // Hands the pipes that have no reader, because their relay was killed, to a running relay.
+  void reconnect_pipes(const std::vector<InstanceId>& running);
 
  private:
   Status write_name(InstanceId instance, const std::string& text);
   Status hand_over(InstanceId instance, OutputForm form, const Descriptor& pipe);
-  [[nodiscard]] std::string name_of(InstanceId instance) const;  // what N.name says; empty: nothing
+  [[nodiscard]] std::string name_of(InstanceId instance) const;  // contents of N.name, or empty
   [[nodiscard]] OutputForm form_of(InstanceId instance) const;
-  Status begin_relay();
+  Status start_relay();
   [[nodiscard]] std::string path(InstanceId instance, const char* ending) const;
 
   std::string program_;
   RelayOptions options_;
-  Descriptor control_;  // none: no relay was begun
+  Descriptor control_;  // closed if no relay was started
   pid_t relay_ = 0;
-  std::set<InstanceId> relayed_;  // whose pipes that one has: there may be thousands
-  std::vector<pid_t> dismissed_;  // each ends with the last of its instances
+  std::set<InstanceId> relayed_;  // instances whose pipes this relay has; may be thousands
+  std::vector<pid_t> retired_;    // earlier relays; each exits with its last instance
 };
 
-// Before a pipe goes: when an agent dies while it starts a container, conmon waits there for a
-// reader, and podman for conmon.
+// Unblocks a writer that waits for a reader. Call it before removing a pipe: if an agent dies while
+// starting a container, conmon blocks on opening the pipe, and podman waits for conmon.
 void release_writer(const std::string& pipe);
 
-// Waits until what was written into the pipe of N.log is in the file, 200 ms at most.
+// Waits at most 200 ms until the data in the pipe of N.log has reached the file.
 void await_output(const std::string& log_path);
 
-// Of an instance of which nothing runs any more: waits until all that it wrote is in N.log, a
-// second at most.
+// For an instance with no processes left: waits at most a second until all its output is in N.log.
 void await_last_output(const std::string& log_path);
 
 }  // namespace muster::workloads

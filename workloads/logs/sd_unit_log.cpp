@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kBeginning = "0-0";
 constexpr std::string_view kMessage = "MESSAGE=";
-// The library takes its own bound of this size as a hint: sd_journal_get_data(3).
+// libsystemd treats its own limit of this size only as a hint: see sd_journal_get_data(3).
 constexpr std::size_t kMessageBytesMax = std::size_t{64} << 10;
 
 struct Close {
@@ -30,7 +30,7 @@ tl::unexpected<Error> read_error(const std::string& unit, int error) {
       "cannot read the journal of " + unit + ": " + std::generic_category().message(-error));
 }
 
-// What the unit says, and what systemd says of it.
+// Selects the unit's output and systemd's messages about the unit.
 int add_matches(sd_journal* journal, const std::string& unit) {
   const auto match = [&](const std::string& field) {
     return sd_journal_add_match(journal, field.data(), field.size());
@@ -42,7 +42,7 @@ int add_matches(sd_journal* journal, const std::string& unit) {
   return done;
 }
 
-// Of the entry that was read last.
+// Returns the message of the current journal entry.
 std::string line_of(sd_journal* journal) {
   const void* data = nullptr;
   std::size_t size = 0;
@@ -65,9 +65,9 @@ std::uint64_t time_of(sd_journal* journal) {
   return sd_journal_get_realtime_usec(journal, &micros) < 0 ? 0 : micros;
 }
 
-// The last lines, as many as are wanted and fit, and none from before `since`.
-int read_back(sd_journal* journal, std::size_t lines, std::uint64_t since, std::size_t bytes_max,
-              LogPiece& piece) {
+// Reads at most the last `lines` lines, within `bytes_max` and not older than `since`.
+int read_backward(sd_journal* journal, std::size_t lines, std::uint64_t since,
+                  std::size_t bytes_max, LogPiece& piece) {
   std::vector<std::string> read;
   std::size_t bytes = 0;
   int more = sd_journal_seek_tail(journal);
@@ -84,8 +84,9 @@ int read_back(sd_journal* journal, std::size_t lines, std::uint64_t since, std::
   return more;
 }
 
-// From `after` on, as much as fits.
-int read_on(sd_journal* journal, const std::string& after, std::size_t bytes_max, LogPiece& piece) {
+// Reads forward from `after`, up to `bytes_max`.
+int read_forward(sd_journal* journal, const std::string& after, std::size_t bytes_max,
+                 LogPiece& piece) {
   const bool begin = after == kBeginning;
   int more = begin ? sd_journal_seek_head(journal) : sd_journal_seek_cursor(journal, after.c_str());
   if (more < 0) return more;
@@ -94,7 +95,7 @@ int read_on(sd_journal* journal, const std::string& after, std::size_t bytes_max
   while ((more = sd_journal_next(journal)) > 0) {
     if (std::exchange(first, false)) {
       if (sd_journal_test_cursor(journal, after.c_str()) > 0) continue;
-      piece.skipped = true;  // it was removed, and perhaps more after it
+      piece.skipped = true;  // the entry at `after` was removed, and perhaps later ones
     }
     std::string line = line_of(journal);
     if (!piece.text.empty() && piece.text.size() + line.size() > bytes_max) break;
@@ -109,7 +110,7 @@ int read_on(sd_journal* journal, const std::string& after, std::size_t bytes_max
 Result<LogPiece> read_unit_log(const std::string& unit, const LogWanted& wanted,
                                std::optional<WallTime> since, std::size_t bytes_max) {
   sd_journal* opened = nullptr;
-  // Not the system's files alone: what a service of an ordinary user prints is in that user's.
+  // Do not limit this to the system journal: a non-root service's output is in its user's journal.
   int done = sd_journal_open(&opened, SD_JOURNAL_LOCAL_ONLY);
   const Journal journal(opened);
   if (done >= 0) done = add_matches(opened, unit);
@@ -118,11 +119,12 @@ Result<LogPiece> read_unit_log(const std::string& unit, const LogWanted& wanted,
   piece.position = kBeginning;
   if (!wanted.after.empty() || !wanted.lines) {
     const std::string after = wanted.after.empty() ? std::string(kBeginning) : wanted.after;
-    done = read_on(opened, after, bytes_max, piece);
+    done = read_forward(opened, after, bytes_max, piece);
   } else {
     const auto from = since.value_or(WallTime{}).time_since_epoch();
     const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(from).count();
-    done = read_back(opened, *wanted.lines, static_cast<std::uint64_t>(micros), bytes_max, piece);
+    done =
+        read_backward(opened, *wanted.lines, static_cast<std::uint64_t>(micros), bytes_max, piece);
   }
   if (done < 0) return read_error(unit, done);
   return piece;

@@ -1,8 +1,8 @@
-// What has a unit of systemd printed, as the journal has it?
+// Reads the output of a systemd unit from the journal.
 //
-// Driver (libsystemd). Any thread but the control thread, as disks may block. Lines of systemd
-// itself about the unit are among them, as `journalctl --unit` shows them. A reader goes on from a
-// position, as with workloads/logs/posix_log_reader.h: here it is a cursor of the journal.
+// Driver (libsystemd). Any thread but the control thread, as disks may block. The result includes
+// systemd's own messages about the unit, as with `journalctl --unit`. A reader resumes from a
+// position, as in workloads/logs/posix_log_reader.h. Here the position is a journal cursor.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,7 @@
 
 namespace muster::workloads {
 
-// As read_log(), whose `after` may also be "0-0" for the beginning. `since`: only what is younger.
+// Like read_log(), but `after` may also be "0-0" for the start. `since` excludes older entries.
 [[nodiscard]] Result<LogPiece> read_unit_log(const std::string& unit, const LogWanted& wanted,
                                              std::optional<WallTime> since, std::size_t bytes_max);
 

@@ -27,8 +27,8 @@ std::uint32_t hex_after_colon(std::string_view field) {
   return value;
 }
 
-// Errs towards true, so that a firewall that works is not reported. A rule for answers only, for
-// another interface or for another network does not count.
+// Errs towards true, so that a working firewall is not reported. A rule does not count if it
+// applies only to replies, to another interface or to another network.
 bool may_accept_new(const std::string& rule, const ContainerNetwork& network) {
   const Words words = split_at(rule, " \t,{}\"");
   const auto has = [&](std::string_view word) { return std::ranges::count(words, word) != 0; };
@@ -69,7 +69,7 @@ std::map<std::uint16_t, std::uint32_t> accept_queues(std::string_view table) {
 bool iptables_drops_forwarding(std::string_view rules, const ContainerNetwork& network) {
   const Words lines = split_at(rules, "\n");
   if (std::ranges::count(lines, "-P FORWARD DROP") == 0) return false;
-  Words chains{"FORWARD"};  // and those that it jumps to
+  Words chains{"FORWARD"};  // plus the chains that it jumps to
   for (std::size_t next = 0; next < chains.size(); ++next) {
     for (const std::string_view line : lines) {
       const Words words = split_at(line, " ");
@@ -82,10 +82,10 @@ bool iptables_drops_forwarding(std::string_view rules, const ContainerNetwork& n
 }
 
 bool nftables_drops_forwarding(std::string_view ruleset, const ContainerNetwork& network) {
-  bool counts = false;  // the table sees IPv4, and is not that of iptables
+  bool counts = false;  // the table handles IPv4, and does not belong to iptables
   bool drops = false;
   bool accepts = false;
-  bool other_hook = false;  // of the chain
+  bool other_hook = false;  // the current chain has a hook other than forward
   for (const std::string_view line : split_at(ruleset, "\n")) {
     const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
     if (line.starts_with("table ")) {
@@ -107,13 +107,13 @@ bool filters_input(std::string_view iptables_rules, std::string_view nftables_ru
         line.starts_with("-A INPUT -j REJECT"))
       return true;
   }
-  bool is_input = false;  // the chain
+  bool is_input = false;  // the current chain has the input hook
   for (const std::string_view line : split_at(nftables_ruleset, "\n")) {
     const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
     const Words words = split_at(line, " \t");
     if (has("chain ")) is_input = false;
     is_input = is_input || has("hook input");
-    // nft prints the conditions of a rule before these words.
+    // nft prints a rule's conditions first, so a rule that starts with these words has none.
     const bool is_for_all = !words.empty() && (words[0] == "drop" || words[0] == "reject" ||
                                                words[0] == "counter" || words[0] == "log");
     const bool ends_all = is_for_all && (std::ranges::count(words, "drop") != 0 ||

@@ -1,6 +1,6 @@
-// What the node's own network settings mean for containers.
+// Examines the node's listening sockets and firewall rules for problems that affect containers.
 //
-// Pure: parses what the kernel and the firewall tools print.
+// Pure: parses the output of the kernel and of the firewall tools.
 #pragma once
 
 #include <cstdint>
@@ -13,18 +13,18 @@
 
 namespace muster::workloads {
 
-// Of /proc/net/tcp: by listening port, how many connections nobody has accepted.
+// Parses /proc/net/tcp. Returns the number of connections waiting for accept(), by listening port.
 [[nodiscard]] std::map<std::uint16_t, std::uint32_t> accept_queues(std::string_view table);
 
-// Whether the firewall drops forwarded packets by policy, with no rule that may accept a new
-// connection to a container. Of the output of `iptables -S`, and of `nft list ruleset`.
+// True if the firewall's policy drops forwarded packets, and no rule may accept a new connection to
+// a container. The inputs are the output of `iptables -S` and of `nft list ruleset`.
 [[nodiscard]] bool iptables_drops_forwarding(std::string_view rules,
                                              const ContainerNetwork& network);
 [[nodiscard]] bool nftables_drops_forwarding(std::string_view ruleset,
                                              const ContainerNetwork& network);
 
-// Whether the firewall drops or rejects whatever no rule accepts of the packets for this node. Of
-// the same two outputs.
+// True if the firewall drops or rejects incoming packets that no rule accepts. Takes the same two
+// outputs.
 [[nodiscard]] bool filters_input(std::string_view iptables_rules,
                                  std::string_view nftables_ruleset);
 

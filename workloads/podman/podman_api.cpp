@@ -22,21 +22,22 @@ constexpr const char* kCluster = "muster.cluster";
 constexpr const char* kWorkload = "muster.workload";
 constexpr const char* kInstance = "muster.instance";
 constexpr const char* kToken = "muster.token";
-constexpr std::uint64_t kPeriodMicros = 100'000;  // of a CPU quota, the kernel's own
+constexpr std::uint64_t kPeriodMicros = 100'000;  // the kernel's default CPU quota period
 constexpr std::size_t kErrorBytesMax = 400;
 constexpr std::size_t kTailBytes = 4096;
 constexpr std::size_t kHeadBytes = 8;
-// At log_size_max of containers.conf conmon would put a file in the pipe's place. Only another size
-// overrides that.
+// At log_size_max of containers.conf, conmon would replace the pipe with a file. Only an explicit
+// size overrides that setting.
 constexpr std::int64_t kEndlessBytes = std::int64_t{1} << 62;
 constexpr int kSignalled = 128;
 constexpr int kSignalMax = 64;
-// What is said where the node has no room now, or where what has it may be about to end.
-constexpr std::array kPassing{"address already in use",           "port is already allocated",
-                              "no space left on device",          "cannot allocate memory",
-                              "resource temporarily unavailable", "too many open files"};
+// Errors that mean that a resource is exhausted for now, or is held by a process that may soon
+// exit.
+constexpr std::array kTransientStartErrors{
+    "address already in use", "port is already allocated",        "no space left on device",
+    "cannot allocate memory", "resource temporarily unavailable", "too many open files"};
 
-// Every value is an outsider's: what is not there, or of another kind, is empty.
+// The JSON is untrusted: a value that is missing or has the wrong type reads as empty.
 const json& at(const json& from, const char* key) {
   static const json nothing;
   const auto found = from.is_object() ? from.find(key) : from.end();
@@ -97,7 +98,7 @@ json mounts_of(const WorkloadSpec& spec, const std::map<std::string, std::string
     if (!volume) continue;
     json options = volume->options;
     options.push_back("rbind");
-    options.push_back("rslave");  // it sees what the node mounts there later
+    options.push_back("rslave");  // later mounts of the node appear in the container
     if (files != env.end() && files->second == volume->source) options.push_back("exec");
     out.push_back({{"type", "bind"},
                    {"source", volume->source},
@@ -107,7 +108,7 @@ json mounts_of(const WorkloadSpec& spec, const std::map<std::string, std::string
   return out;
 }
 
-// Ids are drawn again with each try, and would make the same cause look like another.
+// Each attempt has new random ids, which would make the same error look different.
 std::string without_ids(std::string_view text) {
   constexpr std::size_t kIdLength = 32;
   std::string out;
@@ -122,8 +123,8 @@ std::string without_ids(std::string_view text) {
   return out;
 }
 
-std::string for_people(std::string_view said) {
-  std::string line = without_ids(said);
+std::string sanitized_message(std::string_view message) {
+  std::string line = without_ids(message);
   std::replace_if(
       line.begin(), line.end(), [](char c) { return c == '\n' || c == '\t' || c == '\r'; }, ' ');
   line.erase(0, line.find_first_not_of(' '));
@@ -155,7 +156,7 @@ std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark
             {"portmappings", ports_of(spec)},
             {"mounts", mounts_of(spec, env)},
             {"resource_limits", limits_of(spec.limits, host.has_cgroup_v2)},
-            // The workload's probes are those that count.
+            // Disable the image's health check: only the workload's probes count.
             {"healthconfig", {{"Test", {"NONE"}}}}};
   if (!spec.command.empty()) body["command"] = spec.command;
   if (!host.name_servers.empty()) body["dns_server"] = host.name_servers;
@@ -241,30 +242,30 @@ bool runs_on(std::string_view architecture, std::string_view machine) {
          std::find(kRuns.begin(), kRuns.end(), Pair{architecture, machine}) != kRuns.end();
 }
 
-Error pull_error(std::string said) {
+Error pull_error(std::string message) {
   constexpr std::array kTransient{"dial tcp",        "connection refused", "connection reset",
                                   "timeout",         "deadline exceeded",  "EOF",
                                   "status: 5",       "from registry 5",    "toomanyrequests",
                                   "no space left",   "too many requests",  "Too Many Requests",
                                   "StatusCode: 429", "status: 429",        "from registry 429"};
-  const bool passes = std::any_of(kTransient.begin(), kTransient.end(), [&](const char* words) {
-    return said.find(words) != std::string::npos;
-  });
-  return {passes ? Code::Exhausted : Code::NotFound, std::move(said)};
+  const bool is_transient =
+      std::any_of(kTransient.begin(), kTransient.end(),
+                  [&](const char* words) { return message.find(words) != std::string::npos; });
+  return {is_transient ? Code::Exhausted : Code::NotFound, std::move(message)};
 }
 
 Status read_pull(std::string_view lines) {
-  bool there = false;
+  bool pulled = false;
   while (!lines.empty()) {
     const std::size_t end = std::min(lines.find('\n'), lines.size());
     const json step = read_json(lines.substr(0, end));
     lines.remove_prefix(std::min(end + 1, lines.size()));
     if (const std::string error = text(step, "error"); !error.empty()) {
-      return tl::unexpected(pull_error(for_people(error)));
+      return tl::unexpected(pull_error(sanitized_message(error)));
     }
-    there = there || !text(step, "id").empty();
+    pulled = pulled || !text(step, "id").empty();
   }
-  if (there) return {};
+  if (pulled) return {};
   return fail(Code::Exhausted, "podman's answer broke off");
 }
 
@@ -292,15 +293,15 @@ std::optional<Exec> read_exec(std::string_view text_of) {
 }
 
 std::string podman_error(int status, std::string_view body) {
-  const std::string said = for_people(text(read_json(body), "message"));
-  return said.empty() ? "podman answers " + std::to_string(status) : said;
+  const std::string message = sanitized_message(text(read_json(body), "message"));
+  return message.empty() ? "podman answers " + std::to_string(status) : message;
 }
 
-Error start_error(const std::string& said) {
-  const bool passing = std::any_of(kPassing.begin(), kPassing.end(), [&](const char* words) {
-    return said.find(words) != std::string::npos;
-  });
-  return {passing ? Code::Exhausted : Code::InvalidArgument, said};
+Error start_error(const std::string& message) {
+  const bool is_transient =
+      std::any_of(kTransientStartErrors.begin(), kTransientStartErrors.end(),
+                  [&](const char* words) { return message.find(words) != std::string::npos; });
+  return {is_transient ? Code::Exhausted : Code::InvalidArgument, message};
 }
 
 std::string url_part(std::string_view text) {

@@ -1,7 +1,6 @@
-// What is said to podman's REST interface (libpod, version 4.0 and later), and what does it answer?
+// Builds the requests and parses the responses of podman's REST API (libpod 4.0 and later).
 //
-// Pure: JSON to send, and JSON that came, of which nothing is believed. Who asks is
-// agent/runtime/workloads/asio_podman.h.
+// Pure. All received JSON is untrusted. agent/runtime/workloads/asio_podman.h sends the requests.
 #pragma once
 
 #include <cstdint>
@@ -18,26 +17,27 @@
 
 namespace muster::workloads {
 
-// By its labels an agent knows a container for its own, whatever became of the agent since.
+// The labels by which an agent recognizes its own containers, even after a restart.
 struct ContainerMark {
-  std::string agent;  // who made it: Surroundings::agent_id
+  std::string agent;  // the creator's WorkloadContext::agent_id
   std::string cluster;
   std::string workload;
   InstanceId instance = 0;
-  std::string token;  // fencing token: the same instance of another cluster has another
+  std::string token;  // fencing token; differs for the same instance id in another cluster
   bool operator==(const ContainerMark&) const = default;
 };
-// The one name that the container of an instance has: "muster-web-17-5f2c...".
+// The fixed name of an instance's container: "muster-web-17-5f2c...".
 [[nodiscard]] std::string container_name(const std::string& agent, const std::string& workload,
                                          InstanceId instance);
 
 struct ContainerHost {
   bool has_cgroup_v2 = false;
-  std::vector<std::string> name_servers{};  // empty: podman's choice
+  std::vector<std::string> name_servers{};  // empty: podman's default
 };
 
-// POST /containers/create. What the container writes goes into `output` as conmon writes it down
-// (workloads/logs/conmon_lines.h); empty: nowhere. Pre: container_problems(spec) finds none.
+// The body for POST /containers/create. The container's output goes to the path `output` in
+// conmon's format (workloads/logs/conmon_lines.h), or is discarded if `output` is empty. Pre:
+// container_problems(spec) finds none.
 [[nodiscard]] std::string create_container(const WorkloadSpec& spec, const ContainerMark& mark,
                                            const std::map<std::string, std::string>& env,
                                            const std::string& output,
@@ -45,17 +45,17 @@ struct ContainerHost {
 
 struct Container {  // GET /containers/NAME/json
   std::string id;
-  ContainerMark mark;    // agent is empty: no agent made it
+  ContainerMark mark;    // mark.agent is empty if no agent created the container
   std::string status;    // "created", "initialized", "running", "exited", ...
-  std::int64_t pid = 0;  // of its first process, as the node counts them; 0: none
-  int exit_code = 0;     // once it has ended; 128 + N after signal N
+  std::int64_t pid = 0;  // host pid of the first process; 0 if none
+  int exit_code = 0;     // valid after the exit; 128 + N after signal N
   bool oom_killed = false;
-  std::string stop_signal;  // of its image: "15" or "SIGTERM"
+  std::string stop_signal;  // from the image: "15" or "SIGTERM"
   [[nodiscard]] bool has_ended() const { return status == "exited" || status == "stopped"; }
 };
 [[nodiscard]] std::optional<Container> read_container(std::string_view json);
 
-struct ContainerNetwork {  // GET /networks/NAME/json: its part with IPv4
+struct ContainerNetwork {  // the IPv4 part of GET /networks/NAME/json
   std::string bridge;
   IpPrefix subnet;
   IpAddress gateway;
@@ -64,13 +64,13 @@ struct ContainerNetwork {  // GET /networks/NAME/json: its part with IPv4
 
 struct ContainerEnd {
   bool failed = true;
-  std::string how{};  // "exit 3", "signal 9"; empty: nobody knows
+  std::string how{};  // "exit 3", "signal 9"; empty if unknown
 };
-// `signal`: that killed it; 0: it ended by itself, with `code`, or only podman knows, whose code
-// then is 128 + signal.
+// `signal` is the signal that killed the container. It is 0 if the container exited with `code`, or
+// if only podman knows the signal and reports it as the code 128 + signal.
 [[nodiscard]] ContainerEnd how_it_ended(int code, int signal);
 
-// GET /containers/json: those that this agent made.
+// GET /containers/json, filtered to the containers that this agent created.
 struct ListedContainer {
   std::string id;
   InstanceId instance = 0;
@@ -78,51 +78,51 @@ struct ListedContainer {
 [[nodiscard]] std::string own_containers_query(const std::string& agent);  // ?all=true&filters=...
 [[nodiscard]] std::optional<std::vector<ListedContainer>> read_containers(std::string_view json);
 
-// GET /images/NAME/json: for which CPU it was made, as Go calls it; empty: not said.
+// Parses GET /images/NAME/json. Returns the CPU architecture by its Go name; empty if not stated.
 [[nodiscard]] std::string image_architecture(std::string_view json);
-// Whether a node whose kernel calls its CPU so (uname -m) runs it by itself.
+// True if a node whose `uname -m` is `machine` runs `architecture` natively.
 [[nodiscard]] bool runs_on(std::string_view architecture, std::string_view machine);
 
-// Of podman's words on a pull. Exhausted: it may pass by itself, as when the registry is away.
-// NotFound: all else.
-[[nodiscard]] Error pull_error(std::string said);
-// POST /images/pull answers with a line of JSON for each step; an error is one of them.
+// Classifies podman's message about a failed pull. Exhausted: the error may be transient, as when
+// the registry is unreachable. NotFound: any other error.
+[[nodiscard]] Error pull_error(std::string message);
+// Parses the response of POST /images/pull: one line of JSON per step, which may hold an error.
 [[nodiscard]] Status read_pull(std::string_view lines);
 
-// POST /containers/NAME/exec, and the id in its answer.
+// The body for POST /containers/NAME/exec, and the parser for the id in its response.
 [[nodiscard]] std::string create_exec(const std::vector<std::string>& command,
                                       const std::map<std::string, std::string>& env);
 [[nodiscard]] std::string read_id(std::string_view json);
 struct Exec {  // GET /exec/ID/json
   bool running = false;
   std::int64_t pid = 0;
-  int exit_code = 0;   // 0 also before its end
-  bool ended = false;  // neither this nor running: it has not begun
+  int exit_code = 0;   // also 0 until the program has exited
+  bool ended = false;  // neither ended nor running: not started yet
 };
 [[nodiscard]] std::optional<Exec> read_exec(std::string_view json);
 
-// What went wrong, in podman's words, fit for one line and the same for the same cause.
+// Returns podman's error message as one line. The same cause always gives the same text.
 [[nodiscard]] std::string podman_error(int status, std::string_view body);
 
-// The same of a container that did not start. Exhausted: it may do so soon, as nothing is wrong
-// with the workload. InvalidArgument: somebody has to fix something.
-[[nodiscard]] Error start_error(const std::string& said);
+// Classifies podman's message about a container that did not start. Exhausted: the workload is
+// fine, and a retry may soon work. InvalidArgument: an operator must fix something.
+[[nodiscard]] Error start_error(const std::string& message);
 
-// As part of a URL's path or query.
+// Percent-encodes `text` for a URL's path or query.
 [[nodiscard]] std::string url_part(std::string_view text);
 
-// What a program in a container writes comes in pieces, each behind 8 bytes that say of which
-// stream it is and how long. Only the last line counts.
+// Decodes the output of a program run in a container. It arrives in frames, each with an 8-byte
+// header that gives the stream and the length. Only the last line is of interest.
 class ExecOutput {
  public:
   void append(std::string_view bytes);
   [[nodiscard]] std::string last_line() const;
-  // What is said in place of a program that cannot be started; empty: it was.
+  // The runtime's error message if the program could not be started, otherwise empty.
   [[nodiscard]] std::string refusal() const;
 
  private:
-  std::string head_;        // of the piece in hand, until it is whole
-  std::uint32_t left_ = 0;  // of that piece
+  std::string head_;        // header of the current frame, until it is complete
+  std::uint32_t left_ = 0;  // bytes left in the current frame
   std::string tail_;
 };
 

@@ -11,7 +11,8 @@
 namespace muster::workloads {
 namespace {
 
-// Docker writes a URL where podman writes a host, with or without a path of repositories.
+// Normalizes a key of auth.json. Docker writes a URL; podman writes a host with an optional
+// repository path.
 std::string scope_of(std::string key) {
   if (const std::size_t scheme = key.find("://"); scheme != key.npos) {
     key.erase(0, scheme + 3);
@@ -20,7 +21,7 @@ std::string scope_of(std::string key) {
   return key == "index.docker.io" || key == "registry-1.docker.io" ? "docker.io" : key;
 }
 
-// USER:PASSWORD of the entry with the longest scope that has this image; empty: there is none.
+// Returns USER:PASSWORD of the entry with the longest scope that matches the image; empty if none.
 std::string login_in(const nlohmann::json& entries, const std::string& path) {
   std::string login;
   std::size_t longest = 0;
@@ -60,7 +61,7 @@ Result<std::string> registry_login(const std::string& image, const std::string& 
                 "secret " + name + " is neither USER:PASSWORD nor an auth.json");
   std::string header = base64(
       write_json({{"username", login.substr(0, colon)}, {"password", login.substr(colon + 1)}}));
-  std::ranges::replace(header, '+', '-');  // the alphabet for URLs
+  std::ranges::replace(header, '+', '-');  // URL-safe base64
   std::ranges::replace(header, '/', '_');
   return header;
 }

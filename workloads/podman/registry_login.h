@@ -1,6 +1,6 @@
-// Turns a workload's imagePullSecret into what podman takes for a pull.
+// Converts a workload's imagePullSecret into the credentials that podman needs for a pull.
 //
-// Pure. No error has any of the secret.
+// Pure. Error messages never contain any part of the secret.
 #pragma once
 
 #include <string>
@@ -10,9 +10,9 @@
 
 namespace muster::workloads {
 
-// The header X-Registry-Auth. The secret `name` is USER:PASSWORD, or an auth.json as `podman login`
-// and `docker login` write it. Exhausted: it is not among `secrets`. InvalidArgument: it is
-// neither, or has no entry for the image.
+// Returns the value of the X-Registry-Auth header. The secret `name` holds USER:PASSWORD, or an
+// auth.json as written by `podman login` and `docker login`. Exhausted: the secret is not in
+// `secrets`. InvalidArgument: it has neither format, or no entry for the image.
 [[nodiscard]] Result<std::string> registry_login(const std::string& image, const std::string& name,
                                                  const DownloadSecrets& secrets);
 

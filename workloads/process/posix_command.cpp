@@ -28,16 +28,16 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kKeptBytes = 4096;  // of what it wrote: enough for a line
-constexpr std::size_t kHeadBytes = 8192;  // as much as Nagios reads of a plugin
-constexpr int kReadsMax = 64;             // in a row, when there is no end of it
-// What is killed leaves its control group a moment later, unless it hangs in the kernel.
+constexpr std::size_t kKeptBytes = 4096;  // tail of the output; enough for a line
+constexpr std::size_t kHeadBytes = 8192;  // as much as Nagios reads from a plugin
+constexpr int kReadsMax = 64;             // consecutive reads, in case output never stops
+// A killed process leaves its control group shortly afterwards, unless it hangs in the kernel.
 constexpr int kRemovalsMax = 100;
 constexpr auto kRemovalInterval = std::chrono::milliseconds(10);
-constexpr Duration kDying = kRemovalsMax * kRemovalInterval;
+constexpr Duration kExitWaitMax = kRemovalsMax * kRemovalInterval;
 
 struct Output {
-  Descriptor out;  // read end, does not block; none: there is nothing more to come
+  Descriptor out;  // non-blocking read end; closed at end of file
   Descriptor in;
   std::string head;
   std::string tail;
@@ -86,13 +86,14 @@ void read_output(Output& output) {
 
 struct Child {
   std::int64_t pid = 0;
-  Descriptor end;  // a pidfd; none: the kernel has none for us
+  Descriptor end;  // a pidfd; invalid if the kernel provides none
 };
 
-// For the child's end, which `all` begins with, for the others in it, and at most so long.
+// Waits at most `milliseconds` for the child's exit, which is reported in all[0], or for an event
+// on the other descriptors.
 void await_any(const Child& child, std::span<pollfd> all, std::int64_t milliseconds) {
-  constexpr std::int64_t kLookEvery = 20;
-  const std::int64_t most = child.end.good() ? 60'000 : kLookEvery;
+  constexpr std::int64_t kPollIntervalMs = 20;
+  const std::int64_t most = child.end.good() ? 60'000 : kPollIntervalMs;
   all[0] = {child.end.get(), POLLIN, 0};
   if (::poll(all.data(), all.size(), static_cast<int>(std::min(milliseconds, most))) < 0) {
     for (pollfd& one : all) one.revents = 0;
@@ -104,11 +105,11 @@ void await_any(const Child& child, std::span<pollfd> all, std::int64_t milliseco
   if (left == 0 ? info.si_pid != 0 : errno == ECHILD) all[0].revents = POLLIN;
 }
 
-// Whether it ended by itself within `timeout`. Reads its output meanwhile, or it would wait for us.
+// True if the child exits within `timeout`. Reads its output meanwhile, so that it cannot block.
 bool await_end(const Child& child, int stop, Duration timeout, Outputs& outputs) {
-  const Clock::time_point up = Clock::now() + timeout;
+  const Clock::time_point deadline = Clock::now() + timeout;
   for (;;) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(up - Clock::now()).count();
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
     if (left <= 0) return false;
     std::array<pollfd, 4> all{{{},
                                {stop, POLLIN, 0},
@@ -134,8 +135,8 @@ void remove_groups(const ProcessStart& start) {
   for (const std::string& group : start.limiting_groups) remove_when_empty(group);
 }
 
-// This group and those of earlier actions, which differ in the number at the end, unless a daemon
-// still runs there.
+// Removes this group and those of earlier actions, whose names differ only in the final number. A
+// group in which a daemon still runs stays.
 void remove_empty_siblings(const std::string& group) {
   const std::string prefix = group.substr(0, group.rfind('-') + 1);
   std::error_code error;
@@ -146,10 +147,10 @@ void remove_empty_siblings(const std::string& group) {
   }
 }
 
-// The leader is not reaped yet, so its id is nobody else's. `inside`: it was let into `group`, so
-// that this knows all that it started.
-void kill_what_is_left(const Process& leader, const std::string& group, bool inside,
-                       std::map<std::string, std::string> marks) {
+// The leader is not reaped yet, so its pid cannot have been reused. `inside`: the leader entered
+// `group`, which therefore holds all its descendants.
+void kill_leftovers(const Process& leader, const std::string& group, bool inside,
+                    std::map<std::string, std::string> marks) {
   (void)signal_group(leader.pid, leader.start_time, SIGKILL);
   Lineage lineage;
   lineage.leader = leader;
@@ -178,7 +179,7 @@ Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop,
   const Result<Process> process = start_process(start);
   const std::string& group = start.control_group;
   if (!process) {
-    remove_groups(start);  // they were made first
+    remove_groups(start);  // they were created before the start failed
     return tl::unexpected(process.error());
   }
   for (Output& output : outputs) output.in.reset();
@@ -190,13 +191,13 @@ Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop,
   CommandEnd end;
   end.in_time = await_end(child, stop, timeout, outputs);
   const bool spared = kind == CommandKind::Action && end.in_time;
-  if (!spared) kill_what_is_left(*process, group, inside, marks);
+  if (!spared) kill_leftovers(*process, group, inside, marks);
   for (Output& output : outputs) read_output(output);
-  // What sits in the kernel dies when that lets it go.
+  // A process that is blocked in the kernel dies only when that wait ends.
   std::array<pollfd, 3> last{{{}, {-1, 0, 0}, {stop, POLLIN, 0}}};
   while (last[0].revents == 0 && last[2].revents == 0) await_any(child, last, 60'000);
-  // Also when nobody wants to know: it would stay a zombie.
-  if (last[0].revents == 0) await_end(child, -1, kDying, outputs);
+  // Wait briefly even after a cancellation, or the child would stay a zombie.
+  if (last[0].revents == 0) await_end(child, -1, kExitWaitMax, outputs);
   const std::optional<Exit> exit = reap(process->pid);
   if (!spared) remove_groups(start);
   if (spared && !group.empty()) remove_empty_siblings(group);
@@ -208,8 +209,8 @@ Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop,
   return end;
 }
 
-void end_left_commands(const std::map<std::string, std::string>& marks,
-                       const std::vector<std::string>& control_groups) {
+void kill_leftover_commands(const std::map<std::string, std::string>& marks,
+                            const std::vector<std::string>& control_groups) {
   for (const std::string& group : control_groups) {
     Lineage lineage;
     lineage.control_group = group;

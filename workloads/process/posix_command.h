@@ -1,7 +1,7 @@
-// What does a program answer that is run for its exit status?
+// Runs a command to completion, and returns its exit status and output.
 //
-// A driver (Linux, through posix_processes). Blocks its thread until the program has ended, so each
-// one under way needs a thread; any thread.
+// A driver (Linux, through posix_processes). Any thread. A call blocks until the program has
+// exited, so each running command needs a thread.
 #pragma once
 
 #include <cstdint>
@@ -16,36 +16,36 @@
 namespace muster::workloads {
 
 struct CommandEnd {
-  bool in_time = false;   // it ended by itself
-  Exit exit{};            // how it ended, also when it was killed
-  std::string last_line;  // of what it wrote, for people: at most 200 bytes on one line
-  std::string head{};     // the first 8 KiB of it, as they are
+  bool in_time = false;   // the program exited before it had to be killed
+  Exit exit{};            // also set if the program was killed
+  std::string last_line;  // last line of the output, for messages; at most 200 bytes
+  std::string head{};     // the first 8 KiB of the output, unmodified
 };
 
 enum class CommandKind : std::uint8_t {
-  Probe,   // standard output and standard error are read as one
-  Plugin,  // standard error counts only if there is no standard output
-  // What it has started goes on if it ends in time. Nothing is read: a daemon would die of its
-  // first write to a pipe that is closed.
+  Probe,   // standard output and standard error are merged
+  Plugin,  // standard error is used only if standard output is empty
+  // The command's children keep running if it exits in time. Output goes to /dev/null, because a
+  // daemon would die on its first write to a closed pipe.
   Action,
-  // Nothing is read. ProcessStart::output is a socket on which its standard input, output and error
-  // wait as parcels (base/io/posix_passing.h), because a keeper is given one descriptor.
+  // Output is not read. A keeper receives only one descriptor, so ProcessStart::output is a socket
+  // on which standard input, output and error are queued as parcels (base/io/posix_passing.h).
   Interactive
 };
 
-// Starts it as start_process() does, but reads its output and keeps no file. `timeout` counts from
-// when it runs; then it is killed, and in any case all that it started and left, as
-// workloads/process/posix_lineage finds it: `marks` are variables of start.env that no other
-// program has. The control groups of `start` are its own and are gone afterwards. `stop`: a
-// descriptor that becomes readable when the answer is not wanted any more, which kills it, too; -1:
-// none. Errors: those of start_process().
+// Starts the command like start_process(), but reads its output instead of writing a file. The
+// command is killed `timeout` after it starts running. Processes that it leaves behind are killed
+// too, as workloads/process/posix_lineage.h finds them. `marks` are variables of start.env that no
+// other program has. The control groups in `start` belong to the command and are removed
+// afterwards. The command is also killed when the descriptor `stop` becomes readable (-1: none).
+// Errors: those of start_process().
 [[nodiscard]] Result<CommandEnd> run_command(ProcessStart start, Duration timeout, int stop = -1,
                                              const std::map<std::string, std::string>& marks = {},
                                              CommandKind kind = CommandKind::Probe);
 
-// Kills what such commands have left whose caller died meanwhile: whoever has all of `marks`, and
-// all in these control groups, which are removed.
-void end_left_commands(const std::map<std::string, std::string>& marks,
-                       const std::vector<std::string>& control_groups);
+// Kills the leftovers of commands whose caller has died: processes that have all of `marks`, and
+// processes in `control_groups`. Removes these groups.
+void kill_leftover_commands(const std::map<std::string, std::string>& marks,
+                            const std::vector<std::string>& control_groups);
 
 }  // namespace muster::workloads

@@ -19,11 +19,11 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kDepthMax = 16;  // groups that a workload made below its own
+constexpr int kDepthMax = 16;  // of groups that a workload creates below its own
 
 std::string text_of(const std::string& path) { return read_proc(path).value_or(""); }
 
-// Calls `take` with each line, without its end.
+// Calls `take` with each line, without the newline.
 template <class Take>
 void for_lines(std::string_view text, const Take& take) {
   while (!text.empty()) {
@@ -43,7 +43,7 @@ std::vector<std::string_view> words_of(std::string_view line, char separator) {
   return words;
 }
 
-// proc(5): blanks, tabs, line ends and backslashes in paths of mountinfo are \ and three octal
+// proc(5): mountinfo escapes spaces, tabs, newlines and backslashes in paths as \ and three octal
 // digits.
 std::string unescaped(std::string_view text) {
   std::string plain;
@@ -61,8 +61,10 @@ std::string unescaped(std::string_view text) {
   return plain;
 }
 
-// `path` below the mount at `point`, which shows `root` of the hierarchy.
-std::string placed(const std::string& path, const std::string& root, const std::string& point) {
+// Returns the directory of group `path` if `root` of its hierarchy is mounted at `point`. Empty if
+// the group is outside the mount.
+std::string directory_in_mount(const std::string& path, const std::string& root,
+                               const std::string& point) {
   if (path.empty() || path.starts_with("/..")) return {};
   std::string_view rest = path;
   if (root != "/") {
@@ -75,8 +77,8 @@ std::string placed(const std::string& path, const std::string& root, const std::
 
 bool writable(const std::string& path) { return ::access(path.c_str(), W_OK) == 0; }
 
-// cgroups(7): whoever puts a process elsewhere must be able to write where it comes from, too.
-bool takes_groups(const std::string& directory, const std::string& name) {
+// cgroups(7): moving a process also requires write access to the group that it comes from.
+bool can_create_groups_in(const std::string& directory, const std::string& name) {
   const std::string tried = directory + "/" + name;
   if (::mkdir(tried.c_str(), 0755) != 0 && errno != EEXIST) return false;
   const bool can = writable(tried + "/cgroup.procs") && writable(directory + "/cgroup.procs");
@@ -90,7 +92,7 @@ void add_members(const std::string& group, int depth, std::set<std::int64_t>& me
   for_lines(text_of(group + "/cgroup.procs"), [&](std::string_view line) {
     std::int64_t pid = 0;
     const auto parsed = std::from_chars(line.data(), line.data() + line.size(), pid);
-    if (parsed.ec == std::errc() && pid > 0) members.insert(pid);  // 0: of a foreign namespace
+    if (parsed.ec == std::errc() && pid > 0) members.insert(pid);  // 0: in another pid namespace
   });
   if (depth == kDepthMax) return;
   for (const std::string& below : control_groups_below(group, "")) {
@@ -134,7 +136,8 @@ ControlGroupPaths control_group_directories(const ControlGroupPaths& paths,
     const auto place = [&](std::string_view hierarchy) {
       const auto path = paths.find(std::string(hierarchy));
       if (path == paths.end() || directories.contains(path->first)) return;
-      const std::string found = placed(path->second, unescaped(words[3]), unescaped(words[4]));
+      const std::string found =
+          directory_in_mount(path->second, unescaped(words[3]), unescaped(words[4]));
       if (!found.empty()) directories[path->first] = found;
     };
     if (dash[1] == "cgroup2") place(kUnified);
@@ -151,7 +154,8 @@ ControlGroupPaths own_control_groups(const std::string& name) {
   ControlGroupPaths found;
   for (const char* const hierarchy : {kUnified, kNamed, "cpu", "memory", "pids"}) {
     const auto directory = own.find(hierarchy);
-    if (directory != own.end() && takes_groups(directory->second, name)) found.insert(*directory);
+    if (directory != own.end() && can_create_groups_in(directory->second, name))
+      found.insert(*directory);
   }
   return found;
 }
@@ -162,7 +166,7 @@ std::vector<std::string> control_groups_of(std::int64_t pid, const std::string& 
       control_group_paths(text_of("/proc/" + std::to_string(pid) + "/cgroup"));
   for (const auto& [hierarchy, directory] :
        control_group_directories(paths, text_of("/proc/self/mountinfo"))) {
-    // A workload may have gone on into a group below its own.
+    // A workload may have moved into a group below its own.
     for (fs::path path = directory; path.has_relative_path(); path = path.parent_path()) {
       if (name_of(path) != name) continue;
       groups.push_back(path);
@@ -182,7 +186,7 @@ std::string control_group_of(std::int64_t pid) {
   return {};
 }
 
-// cgroups(7): a list may name a process twice, and groups come and go while it is read.
+// cgroups(7): cgroup.procs may list a process twice, and groups may come and go during the read.
 std::vector<std::int64_t> control_group_members(const std::string& directory) {
   std::set<std::int64_t> members;
   add_members(directory, 0, members);
@@ -205,8 +209,8 @@ std::vector<std::string> control_groups_below(const std::string& directory,
   std::error_code error;
   fs::directory_iterator entry(directory, error);
   for (; !error && entry != fs::directory_iterator(); entry.increment(error)) {
-    const bool meant = name_of(entry->path()).starts_with(prefix);
-    if (meant && entry->is_directory(error) && !error) groups.push_back(entry->path());
+    const bool matches = name_of(entry->path()).starts_with(prefix);
+    if (matches && entry->is_directory(error) && !error) groups.push_back(entry->path());
   }
   return groups;
 }

@@ -28,20 +28,20 @@ namespace muster::workloads {
 namespace {
 
 constexpr const char* kKeeperName = "muster-keeper";
-// For an agent to see that an instance has ended: twice the longest stopGracePeriod.
+// How long a keeper holds an exited instance for an agent: twice the longest stopGracePeriod.
 constexpr timespec kKeepFor{7200, 0};
 
-sigset_t dismissal() {
+sigset_t keeper_release_signals() {
   sigset_t signals;
   ::sigemptyset(&signals);
   ::sigaddset(&signals, SIGTERM);
   return signals;
 }
 
-// Without a scope the instance runs all the same, in groups below the launcher's.
-ControlGroups groups_for_copy(const Launch& launch, const ControlGroups& launchers) {
+// If no scope can be created, the instance still runs, in groups below the launcher's.
+ControlGroups groups_for_instance(const Launch& launch, const ControlGroups& launchers) {
   const std::string instance = std::to_string(launch.start.instance);
-  // With the keeper's id, as systemd may not have forgotten the scope of the attempt before.
+  // The name includes the keeper's pid, as the scope of the previous attempt may still exist.
   const Status entered = enter_scope(
       "muster-" + launch.workload + "-" + instance + "-" + std::to_string(::getpid()) + ".scope",
       "instance " + instance + " of " + launch.workload + ", a workload of muster", launch.timeout);
@@ -51,21 +51,21 @@ ControlGroups groups_for_copy(const Launch& launch, const ControlGroups& launche
   return launchers;
 }
 
-// Until the instance has ended, and somebody has seen that. False: nobody came.
-bool await_dismissal(const Process& copy) {
+// Waits until the instance has exited and an agent has seen that. False if no agent did in time.
+bool await_release(const Process& process) {
   siginfo_t info{};
-  while (::waitid(P_PID, static_cast<id_t>(copy.pid), &info, WEXITED | WNOWAIT) != 0 &&
+  while (::waitid(P_PID, static_cast<id_t>(process.pid), &info, WEXITED | WNOWAIT) != 0 &&
          errno == EINTR)
     continue;
-  const sigset_t signals = dismissal();
+  const sigset_t signals = keeper_release_signals();
   while (::sigtimedwait(&signals, nullptr, &kKeepFor) < 0) {
     if (errno != EINTR) return false;
   }
   return true;
 }
 
-// Until either side closes. What a probe sends fits into the buffer of `server`, which never
-// blocks.
+// Forwards bytes until either side closes. A probe's request fits into the buffer of the
+// non-blocking `server`.
 void relay(const Descriptor& probe, const Descriptor& server) {
   std::array<pollfd, 2> both{{{probe.get(), POLLIN, 0}, {server.get(), POLLIN, 0}}};
   std::array<char, 16'384> buffer{};
@@ -81,7 +81,7 @@ void relay(const Descriptor& probe, const Descriptor& server) {
 void open_for_agent(Descriptor agent, const Launch& order) {
   const ProcessStart& start = order.start;
   Result<Opened> opened = open_as({start.user, start.as_root}, order.opens, start.command[0]);
-  // A server with SO_PASSCRED sees who sends, and the confined agent cannot send as another user.
+  // A server with SO_PASSCRED sees the sender, and the sandboxed agent cannot send as another user.
   struct stat owner {};
   Descriptor server;
   Descriptor probe;
@@ -115,25 +115,25 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
   Result<Launch> launch = decode_launch(order->bytes);
   if (launch && launch->opens != OpenFor::Nothing && !launch->start.command.empty())
     return open_for_agent(std::move(agent), *launch);
-  const bool copy = launch && !launch->workload.empty();
-  const ControlGroups here = copy ? groups_for_copy(*launch, launchers) : launchers;
-  if (copy && launch->start.command.empty()) {  // Launcher::prepare()
+  const bool is_instance = launch && !launch->workload.empty();
+  const ControlGroups here = is_instance ? groups_for_instance(*launch, launchers) : launchers;
+  if (is_instance && launch->start.command.empty()) {  // Launcher::prepare()
     order = receive_parcel(agent.get());
     if (!order) return;
     launch = decode_launch(order->bytes);
   }
-  const sigset_t signals = dismissal();
+  const sigset_t signals = keeper_release_signals();
   ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   const Result<Launched> launched = launch.and_then([&](Launch& what) {
     what.start.output = order->descriptor.get();
     return launch_child(here, std::move(what), agent.get());
   });
-  order.reset();  // the output ends when the instance's last writer does
-  const bool told = send_parcel(agent.get(), encode_launched(launched));
+  order.reset();  // so that the pipe closes with the instance's last writer
+  const bool reported = send_parcel(agent.get(), encode_launched(launched));
   agent.reset();
   if (!launched || launched->process.pid == 0) return;
-  // Untold, it may have begun after the next agent looked for it, and would run twice.
-  if (!told || !await_dismissal(launched->process)) {
+  // An unreported instance may have started after the next agent searched, and would run twice.
+  if (!reported || !await_release(launched->process)) {
     Lineage lineage;
     lineage.leader = launched->process;
     if (!launched->groups.empty()) lineage.control_group = launched->groups.front();
@@ -143,15 +143,16 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
 }
 
 [[noreturn]] void become_keeper(Descriptor agent, const ControlGroups& launchers) {
-  ::dup2(STDERR_FILENO, STDIN_FILENO);  // else the agent would not notice that the launcher is gone
+  ::dup2(STDERR_FILENO, STDIN_FILENO);  // else the agent would not notice the launcher's exit
   ::prctl(PR_SET_NAME, kKeeperName, 0, 0, 0);
   ::signal(SIGCHLD, SIG_DFL);
   run_keeper(std::move(agent), launchers);
   ::_exit(0);
 }
 
-// LimitNOFILE= and its like in the agent's unit hold for workloads, as where it starts them itself.
-void take_resource_limits(pid_t agent) {
+// Applies LimitNOFILE= and similar settings of the agent's unit to workloads, as if the agent had
+// started them itself.
+void inherit_resource_limits(pid_t agent) {
   for (int number = 0; number < RLIM_NLIMITS; ++number) {
     const auto resource = static_cast<decltype(RLIMIT_NOFILE)>(number);
     rlimit limit{};
@@ -175,12 +176,13 @@ int launcher_main() {
   socklen_t size = sizeof agent;
   if (::getsockopt(STDIN_FILENO, SOL_SOCKET, SO_PEERCRED, &agent, &size) != 0 ||
       agent.uid != ::geteuid()) {
-    std::fputs("muster: launch-workloads is what systemd begins for an agent of the same user\n",
-               stderr);
+    std::fputs(
+        "muster: launch-workloads is internal; systemd runs it for an agent of the same user\n",
+        stderr);
     return 2;
   }
   ::prctl(PR_SET_NAME, "muster-launcher", 0, 0, 0);
-  take_resource_limits(agent.pid);
+  inherit_resource_limits(agent.pid);
   const ControlGroups here =
       find_control_groups("muster-" + std::to_string(::getpid()), Delegated::Yes);
   if (!send_parcel(STDIN_FILENO, encode_shortcomings(shortcomings_of(here)))) return 0;
@@ -188,7 +190,7 @@ int launcher_main() {
   while (std::optional<Parcel> call = receive_parcel(STDIN_FILENO)) {
     const pid_t keeper = ::fork();
     if (keeper == 0) become_keeper(std::move(call->descriptor), here);
-    if (keeper < 0) std::perror("cannot make a process");
+    if (keeper < 0) std::perror("cannot fork a keeper");
   }
   return 0;
 }

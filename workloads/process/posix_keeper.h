@@ -1,11 +1,12 @@
-// Who is a program's parent when its agent is not, and how does the agent learn how it ended?
+// The launcher and the keepers: processes that start programs for a sandboxed agent, and hold their
+// exit status. These keepers are unrelated to the lease keeper.
 //
-// A driver (fork, signals, /proc): the whole of two small processes. The launcher lives as long as
-// its agent's connection (posix_launcher.h) and forks a keeper for each program. The keeper of a
-// command runs it, answers and ends. The keeper of an instance moves into a transient scope of
-// systemd, starts the instance there and outlives agent and launcher. It leaves an ended instance a
-// zombie until an agent has seen it: so the exit status and the scope's count of kills for memory
-// wait also for an agent that was away. An instance whose keeper is killed runs on.
+// A driver (fork, signals, /proc). The launcher lives as long as its agent's connection
+// (posix_launcher.h), and forks a keeper as the parent of each program. The keeper of a command
+// runs it, reports the result and exits. The keeper of an instance moves into a transient systemd
+// scope, starts the instance there, and outlives agent and launcher. It leaves an exited instance a
+// zombie until an agent has seen it. The exit status and the scope's count of OOM kills thus
+// survive the agent's downtime. An instance keeps running if its keeper is killed.
 #pragma once
 
 #include <optional>
@@ -14,18 +15,19 @@
 
 namespace muster::workloads {
 
-// The argument with which muster-launcher@.service begins `muster`.
+// The `muster` subcommand that muster-launcher@.service runs.
 inline constexpr const char* kLauncherCommand = "launch-workloads";
 
-// The launcher. Its standard input is the agent's connection; trouble goes to stderr.
+// Runs the launcher. Standard input is the agent's connection; errors go to stderr.
 int launcher_main();
 
-// The rest is for the agent; any thread, and nothing waits.
+// The agent calls the remaining functions, from any thread. They do not block.
 
-// It has ended, and a keeper holds on to it.
+// True if the process has exited and a keeper holds it as a zombie.
 [[nodiscard]] bool is_kept(const Process& process);
 
-// How it ended; its keeper ends then. Empty: it is not kept, or this process may not know.
+// Returns the exit status, and makes the keeper exit. Returns nothing if no keeper holds the
+// process, or if the caller may not read the status.
 [[nodiscard]] std::optional<Exit> reap_kept(const Process& process);
 
 }  // namespace muster::workloads

@@ -8,14 +8,14 @@ namespace muster::workloads {
 
 Result<Launched> launch_child(const ControlGroups& here, Launch launch, int stop) {
   ProcessStart& start = launch.start;
-  const bool copy = !launch.workload.empty();
+  const bool is_instance = !launch.workload.empty();
   if (!here.members.empty()) start.control_group = here.members + "/" + launch.group;
-  if (copy || launch.limits != Limits{}) {
+  if (is_instance || launch.limits != Limits{}) {
     auto limiting = make_limiting_groups(here, launch.group, launch.limits);
     if (!limiting) return tl::unexpected(limiting.error());
     start.limiting_groups = std::move(*limiting);
   }
-  if (!copy) {
+  if (!is_instance) {
     Result<CommandEnd> end =
         run_command(std::move(start), launch.timeout, stop, launch.marks, launch.kind);
     if (!end) return tl::unexpected(end.error());
@@ -28,13 +28,13 @@ Result<Launched> launch_child(const ControlGroups& here, Launch launch, int stop
     }
     return tl::unexpected(process.error());
   }
-  // Asked and not assumed: it may not have been let in.
+  // Read the actual groups, because the process may have failed to enter them.
   return Launched{*process, control_groups_of(process->pid, launch.group), {}};
 }
 
 Shortcomings shortcomings_of(const ControlGroups& here) {
-  const Status secludes = can_seclude();
-  return {here.unkept, secludes ? std::nullopt : std::optional(secludes.error())};
+  const Status isolates = can_isolate_mounts();
+  return {here.unenforced, isolates ? std::nullopt : std::optional(isolates.error())};
 }
 
 }  // namespace muster::workloads

@@ -1,7 +1,7 @@
-// How does a program come to run in control groups of its own, as a child of this process?
+// Starts a program as a child of this process, in its own control groups.
 //
 // A driver (Linux, through posix_processes, posix_command and posix_limits). Free functions that
-// block; any thread. An agent calls them itself, or has a keeper do it (posix_launcher.h).
+// block; any thread. An agent calls them directly or through a keeper (posix_launcher.h).
 #pragma once
 
 #include <map>
@@ -20,33 +20,33 @@
 namespace muster::workloads {
 
 struct Launch {
-  ProcessStart start;  // without its groups, which are made of the next two
-  std::string group;   // their name
+  ProcessStart start;  // without control groups; they are created from the next two fields
+  std::string group;   // name of the control groups
   Limits limits;
-  // Whose instance it is. Empty: it is a command that is run for its exit status.
+  // The workload of an instance. Empty for a command that is run for its exit status.
   std::string workload;
-  Duration timeout{};  // a command: for its run; an instance: for its end, when systemd stops it
-  std::map<std::string, std::string> marks;  // of a command, as run_command() takes them
-  CommandKind kind = CommandKind::Probe;     // likewise
-  // Instead of starting it, a keeper opens the path in start.command as start.user. It answers with
-  // the descriptor, and with the errno as the exit code.
+  Duration timeout{};  // command: run time limit; instance: grace period when systemd stops it
+  std::map<std::string, std::string> marks;  // commands only; see run_command()
+  CommandKind kind = CommandKind::Probe;     // commands only
+  // If set, the keeper starts nothing, and instead opens the path in start.command as start.user.
+  // It replies with the descriptor, and with errno as the exit code.
   OpenFor opens = OpenFor::Nothing;
 };
 
 struct Launched {
-  Process process;                  // an instance
-  std::vector<std::string> groups;  // that the instance is in, as control_groups_of() has them
-  CommandEnd end;                   // a command
+  Process process;                  // set for an instance
+  std::vector<std::string> groups;  // the instance's groups, from control_groups_of()
+  CommandEnd end;                   // set for a command
 };
 
-// Returns when an instance runs, or a command has ended. `stop` is run_command()'s. Errors: those
-// of start_process() and make_limiting_groups().
+// Returns when an instance is running or a command has exited. `stop`: as in run_command(). Errors:
+// those of start_process() and make_limiting_groups().
 [[nodiscard]] Result<Launched> launch_child(const ControlGroups& here, Launch launch, int stop);
 
-// What a process cannot do for those that it launches, and why, for people.
+// The features that a process cannot provide to the programs that it launches, with the reasons.
 struct Shortcomings {
-  std::map<std::string, std::string> unkept;  // as ControlGroups::unkept
-  std::optional<Error> unsecluded;            // as can_seclude()
+  std::map<std::string, std::string> unenforced;  // see ControlGroups::unenforced
+  std::optional<Error> isolation_error;           // from can_isolate_mounts()
 };
 [[nodiscard]] Shortcomings shortcomings_of(const ControlGroups& here);
 

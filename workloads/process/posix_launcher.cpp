@@ -15,7 +15,7 @@
 namespace muster::workloads {
 namespace {
 
-constexpr timeval kLauncherPatience{10, 0};  // a systemd that reloads starts nothing for seconds
+constexpr timeval kLauncherTimeout{10, 0};  // systemd starts nothing for seconds during a reload
 
 tl::unexpected<Error> launcher_error(const char* what) {
   const int error = errno == EAGAIN ? ETIMEDOUT : errno;
@@ -23,15 +23,15 @@ tl::unexpected<Error> launcher_error(const char* what) {
                                   "; see `systemctl status 'muster-launcher*'`");
 }
 
-bool limit_waiting(const Descriptor& socket) {
+bool set_launcher_timeouts(const Descriptor& socket) {
   const auto limit = [&](int option) {
-    return ::setsockopt(socket.get(), SOL_SOCKET, option, &kLauncherPatience,
-                        sizeof kLauncherPatience) == 0;
+    return ::setsockopt(socket.get(), SOL_SOCKET, option, &kLauncherTimeout,
+                        sizeof kLauncherTimeout) == 0;
   };
   return limit(SO_RCVTIMEO) && limit(SO_SNDTIMEO);
 }
 
-// A keeper kills its command when nothing more can come from us, and answers then.
+// When we shut down our side of the socket, the keeper kills its command and then replies.
 std::optional<Parcel> await_answer(const Descriptor& keeper, int stop) {
   std::array<pollfd, 2> both{{{keeper.get(), POLLIN, 0}, {stop, POLLIN, 0}}};
   while (::poll(both.data(), both.size(), -1) < 0) {
@@ -48,7 +48,7 @@ Result<Shortcomings> Launcher::connect() {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   socket_.copy(address.sun_path, sizeof address.sun_path - 1);
-  if (!fresh.good() || !limit_waiting(fresh) ||
+  if (!fresh.good() || !set_launcher_timeouts(fresh) ||
       ::connect(fresh.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
     return launcher_error("cannot reach the launcher of workloads");
   }
@@ -63,7 +63,8 @@ Result<Descriptor> Launcher::call_keeper() {
   const bool paired = ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
   Descriptor ours(ends[0]);
   const Descriptor theirs(ends[1]);
-  if (!paired || !limit_waiting(ours)) return fail(Code::Exhausted, "no descriptor is free");
+  if (!paired || !set_launcher_timeouts(ours))
+    return fail(Code::Exhausted, "no descriptor is free");
   const std::lock_guard lock(mutex_);
   if (launcher_.good() && send_parcel(launcher_.get(), "", theirs.get())) return ours;
   if (const auto greeted = connect(); !greeted) return tl::unexpected(greeted.error());
@@ -71,15 +72,15 @@ Result<Descriptor> Launcher::call_keeper() {
   return launcher_error("the launcher of workloads has ended");
 }
 
-void Launcher::prepare(const Launch& copy) {
+void Launcher::prepare(const Launch& request) {
   if (socket_.empty()) return;
   Result<Descriptor> keeper = call_keeper();
-  if (!keeper || !send_parcel(keeper->get(), encode_launch(copy))) return;
+  if (!keeper || !send_parcel(keeper->get(), encode_launch(request))) return;
   const std::lock_guard lock(mutex_);
-  prepared_[copy.start.instance] = std::move(*keeper);
+  prepared_[request.start.instance] = std::move(*keeper);
 }
 
-void Launcher::forget_prepared_but(const std::set<InstanceId>& running) {
+void Launcher::forget_prepared_except(const std::set<InstanceId>& running) {
   const std::lock_guard lock(mutex_);
   std::erase_if(prepared_, [&](const auto& one) { return !running.contains(one.first); });
 }

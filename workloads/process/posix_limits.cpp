@@ -24,12 +24,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Of time in which an instance may use its share of the processors: the kernel's own, and
-// Kubernetes'.
+// The period of the CPU quota: the default of both the kernel and Kubernetes.
 constexpr std::uint64_t kPeriodUs = 100'000;
-constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 62;  // of version 1: and more
+// version 1: this or more means no limit
+constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 62;
 
-bool there(const std::string& path) {
+bool cgroup_path_exists(const std::string& path) {
   std::error_code error;
   return fs::exists(path, error);
 }
@@ -44,13 +44,13 @@ bool has_word(const std::string& text, std::string_view word) {
   return false;
 }
 
-// errno; 0: done.
+// Returns 0 or an errno.
 int write_to(const std::string& path, std::string_view value) {
   const Descriptor file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
   return file.good() && write_all(file.get(), value) ? 0 : errno;
 }
 
-// Of "name number" lines; 0 as well where there is no such line.
+// Returns the value of `name` in lines of the form "name number", or 0 if there is no such line.
 std::uint64_t number_of(const std::string& text, std::string_view name) {
   std::string_view rest = text;
   while (!rest.empty()) {
@@ -65,69 +65,71 @@ std::uint64_t number_of(const std::string& text, std::string_view name) {
   return 0;
 }
 
-// For the whole machine or container.
-std::string outermost(const std::string& group) {
+// Returns the root group of the machine or container.
+std::string root_group_of(const std::string& group) {
   fs::path top = group;
-  while (there(top.parent_path() / "cgroup.controllers")) top = top.parent_path();
+  while (cgroup_path_exists(top.parent_path() / "cgroup.controllers")) top = top.parent_path();
   return top;
 }
 
-// cgroups(7): a group of version 2 limits others only while no process is in it itself, but for the
-// machine's outermost. Some controllers could be switched on all the same, and then no process
-// would get into the groups below. So this process goes one further, if it is alone there. An agent
-// that a service manager started stays: nobody could be started there again.
-bool make_room(const std::string& directory, Delegated delegated) {
+// cgroups(7): except for the root, a version 2 group can limit its children only while it has no
+// processes itself. Some controllers could still be enabled, but then no process could enter the
+// child groups. This process therefore moves into a child group, if it is alone. An agent that a
+// service manager started does not move, because no process could be started in its group again.
+bool vacate_group(const std::string& directory, Delegated delegated) {
   const std::string inside = read_proc(directory + "/cgroup.procs").value_or("");
-  if (inside.empty() || !there(directory + "/cgroup.type")) return true;
+  if (inside.empty() || !cgroup_path_exists(directory + "/cgroup.type")) return true;
   if (inside != std::to_string(::getpid()) + "\n") return false;
-  if (delegated == Delegated::No && there("/run/systemd/system")) return false;
+  if (delegated == Delegated::No && cgroup_path_exists("/run/systemd/system")) return false;
   const std::string leaf = directory + "/apart";
   if (::mkdir(leaf.c_str(), 0755) != 0 && errno != EEXIST) return false;
   return write_to(leaf + "/cgroup.procs", "0") == 0;
 }
 
-std::string why_unkept(const std::string& controller, const std::string& unified, bool version_1) {
+std::string missing_controller_reason(const std::string& controller, const std::string& unified,
+                                      bool version_1) {
   if (::geteuid() != 0) return "its agent does not run as root";
   const bool known =
-      version_1 ||
-      (!unified.empty() &&
-       has_word(read_proc(outermost(unified) + "/cgroup.controllers").value_or(""), controller));
+      version_1 || (!unified.empty() &&
+                    has_word(read_proc(root_group_of(unified) + "/cgroup.controllers").value_or(""),
+                             controller));
   if (!known) {
     const bool memory = controller == "memory";
     return "its kernel has no such control groups" +
            std::string(memory ? " (some want cgroup_enable=memory when they boot)" : "");
   }
-  if (!version_1 && there("/run/systemd/system")) {
+  if (!version_1 && cgroup_path_exists("/run/systemd/system")) {
     return "its agent was not started by muster.service";
   }
   return "its agent may not change control groups";
 }
 
-// 0, or errno of what the kernel refused.
-int hold_cpu(const std::string& group, std::uint32_t millis) {
+// Returns 0 or an errno.
+int limit_cpu(const std::string& group, std::uint32_t millis) {
   const std::string quota = std::to_string(std::uint64_t{millis} * kPeriodUs / 1000);
   const std::string period = std::to_string(kPeriodUs);
-  if (there(group + "/cpu.max")) return write_to(group + "/cpu.max", quota + " " + period);
+  if (cgroup_path_exists(group + "/cpu.max"))
+    return write_to(group + "/cpu.max", quota + " " + period);
   if (const int error = write_to(group + "/cpu.cfs_period_us", period); error != 0) return error;
   const int error = write_to(group + "/cpu.cfs_quota_us", quota);
-  return error == EINVAL ? 0 : error;  // a group around it has less, which holds for this one too
+  return error == EINVAL ? 0 : error;  // EINVAL: an ancestor's lower quota already applies
 }
 
-// As Kubernetes does: no swap on top of it, and an instance that is out of memory ends as a whole,
-// where the kernel can do that.
-int hold_memory(const std::string& group, std::uint64_t bytes) {
+// As in Kubernetes: no swap in addition to the limit, and an OOM kill kills the whole instance if
+// the kernel supports that.
+int limit_memory(const std::string& group, std::uint64_t bytes) {
   const std::string most = std::to_string(bytes);
-  const bool unified = there(group + "/memory.max");
+  const bool unified = cgroup_path_exists(group + "/memory.max");
   const int error = write_to(group + (unified ? "/memory.max" : "/memory.limit_in_bytes"), most);
   if (error != 0) return error;
   if (unified) write_to(group + "/memory.oom.group", "1");
   const std::string swap = group + (unified ? "/memory.swap.max" : "/memory.memsw.limit_in_bytes");
-  return there(swap) ? write_to(swap, unified ? "0" : most) : 0;
+  return cgroup_path_exists(swap) ? write_to(swap, unified ? "0" : most) : 0;
 }
 
-int hold(const std::string& controller, const std::string& group, const Limits& limits) {
-  if (controller == "cpu") return hold_cpu(group, limits.cpu_millis);
-  if (controller == "memory") return hold_memory(group, limits.memory_bytes);
+int apply_limit(const std::string& controller, const std::string& group, const Limits& limits) {
+  if (controller == "cpu") return limit_cpu(group, limits.cpu_millis);
+  if (controller == "memory") return limit_memory(group, limits.memory_bytes);
   return write_to(group + "/pids.max", std::to_string(limits.pids));
 }
 
@@ -147,7 +149,7 @@ std::vector<std::string> ControlGroups::directories() const {
 std::vector<std::string> enable_controllers(const std::string& directory, Delegated delegated) {
   const std::string known = read_proc(directory + "/cgroup.controllers").value_or("");
   std::vector<std::string> enabled;
-  if (known.find_first_not_of(" \n") == std::string::npos || !make_room(directory, delegated))
+  if (known.find_first_not_of(" \n") == std::string::npos || !vacate_group(directory, delegated))
     return enabled;
   for (const std::string controller : kLimitNames) {
     if (!has_word(known, controller)) continue;
@@ -176,7 +178,8 @@ ControlGroups find_control_groups(const std::string& name, Delegated delegated) 
     if (!at(controller).empty()) {
       here.limiting[controller] = at(controller);
     } else {
-      here.unkept[controller] = why_unkept(controller, at(kUnified), all.contains(controller));
+      here.unenforced[controller] =
+          missing_controller_reason(controller, at(kUnified), all.contains(controller));
     }
   }
   return here;
@@ -195,14 +198,14 @@ Result<std::vector<std::string>> make_limiting_groups(const ControlGroups& here,
     };
     const auto directory = here.limiting.find(controller);
     if (directory == here.limiting.end()) {
-      const auto why = here.unkept.find(controller);
-      if (wanted) return cannot(why == here.unkept.end() ? "nothing limits it" : why->second);
+      const auto why = here.unenforced.find(controller);
+      if (wanted) return cannot(why == here.unenforced.end() ? "nothing limits it" : why->second);
       continue;
     }
     if (!wanted && controller != "memory") continue;
     const std::string group = directory->second + "/" + name;
     int error = ::mkdir(group.c_str(), 0755) != 0 && errno != EEXIST ? errno : 0;
-    if (error == 0 && wanted) error = hold(controller, group, limits);
+    if (error == 0 && wanted) error = apply_limit(controller, group, limits);
     if (error == 0) add_once(group, groups);
     if (error == 0 || !wanted) continue;
     return cannot(group + ": " + std::error_code(error, std::generic_category()).message());
@@ -212,7 +215,7 @@ Result<std::vector<std::string>> make_limiting_groups(const ControlGroups& here,
 
 std::string out_of_memory(const std::vector<std::string>& groups) {
   for (const std::string& group : groups) {
-    const bool unified = there(group + "/memory.events");
+    const bool unified = cgroup_path_exists(group + "/memory.events");
     const std::string counts = unified ? "/memory.events" : "/memory.oom_control";
     if (number_of(read_proc(group + counts).value_or(""), "oom_kill") == 0) continue;
     const std::string limit =
@@ -234,7 +237,8 @@ std::string memory_group_of(std::int64_t pid) {
   for (const char* const hierarchy : {"memory", kUnified}) {
     const auto group = directories.find(hierarchy);
     if (group == directories.end()) continue;
-    if (there(group->second + "/memory.events") || there(group->second + "/memory.oom_control")) {
+    if (cgroup_path_exists(group->second + "/memory.events") ||
+        cgroup_path_exists(group->second + "/memory.oom_control")) {
       return group->second;
     }
   }

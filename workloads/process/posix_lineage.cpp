@@ -16,26 +16,26 @@ namespace {
 constexpr int kKillRounds = 10;
 
 struct Marked {
-  bool is = false;
-  std::string leader;  // id of the process that the variables were made for; empty: not said
+  bool matches = false;
+  std::string leader;  // the value of kLeaderVariable; empty if unset
 };
 
 Marked marked(const Lineage& lineage, std::int64_t pid) {
   Marked found;
   std::set<std::string_view> seen;
-  bool strange = false;
+  bool foreign = false;
   read_environment(pid, [&](std::string_view name, std::string_view value) {
     const auto mark = lineage.marks.find(std::string(name));
     const auto owner = lineage.owner.find(std::string(name));
     if (mark != lineage.marks.end()) {
       seen.insert(mark->first);
-      strange = strange || mark->second != value;
+      foreign = foreign || mark->second != value;
     }
-    if (owner != lineage.owner.end()) strange = strange || owner->second != value;
+    if (owner != lineage.owner.end()) foreign = foreign || owner->second != value;
     if (name == kLeaderVariable) found.leader = value;
   });
-  found.is = !lineage.marks.empty() && !strange && seen.size() == lineage.marks.size() &&
-             in_our_pid_namespace(pid);
+  found.matches = !lineage.marks.empty() && !foreign && seen.size() == lineage.marks.size() &&
+                  in_our_pid_namespace(pid);
   return found;
 }
 
@@ -49,7 +49,8 @@ std::vector<ProcStat> all_running() {
 }
 
 std::vector<ProcStat> members_by_proc(const Lineage& lineage) {
-  // While the leader is there, even as a zombie, or its group has members, its id is nobody else's.
+  // A pid is not reused while the leader exists, even as a zombie, or its process group has
+  // members.
   const auto holder = start_time_of(lineage.leader.pid);
   const bool taken = holder && *holder != lineage.leader.start_time;
   const std::int64_t leader = lineage.leader.pid > 1 && !taken ? lineage.leader.pid : -1;
@@ -60,7 +61,7 @@ std::vector<ProcStat> members_by_proc(const Lineage& lineage) {
            one.start_time >= lineage.leader.start_time;
   };
   for (const ProcStat& one : running) {
-    if (in_session(one) || marked(lineage, one.pid).is) ids.insert(one.pid);
+    if (in_session(one) || marked(lineage, one.pid).matches) ids.insert(one.pid);
   }
   for (bool grew = true; grew;) {
     grew = false;
@@ -116,7 +117,8 @@ std::vector<Process> leaders_among(const std::vector<ProcStat>& members, const L
   for (const ProcStat& one : members) {
     if (one.session != one.pid) continue;
     const Marked found = marked(lineage, one.pid);
-    if (!found.is || (!found.leader.empty() && found.leader != std::to_string(one.pid))) continue;
+    if (!found.matches || (!found.leader.empty() && found.leader != std::to_string(one.pid)))
+      continue;
     leaders.push_back({one.pid, one.start_time});
   }
   return leaders;

@@ -1,10 +1,10 @@
-// What did an instance of a workload start, whatever sessions it began since?
+// Finds and signals all processes of an instance, including those that started their own session.
 //
 // A driver (Linux: control groups, /proc, signals). Free functions without state; any thread but
-// the control thread, as all of /proc may have to be read. Where the instance has a control group,
-// that says it all. Else it is whoever is in the leader's session or group, was started with its
-// variables, or has a parent that is one of them: a helper that clears its environment and outlives
-// its parent is not found.
+// the control thread, as all of /proc may have to be read. If the instance has a control group, the
+// group defines the members. Otherwise a process is a member if it is in the leader's session or
+// process group, has the instance's environment variables, or has a parent that is a member. A
+// process that clears its environment and outlives its parent is then not found.
 #pragma once
 
 #include <map>
@@ -17,26 +17,27 @@
 namespace muster::workloads {
 
 struct Lineage {
-  Process leader;             // what start_process() made; pid 0: it is not known
-  std::string control_group;  // its directory; empty: there is none
-  // Variables that the leader was started with and hands on. A process that lacks one of `marks`,
-  // or has another value of one of either, is a stranger; of the agents before `owner` it has none.
+  Process leader;             // from start_process(); pid 0 if unknown
+  std::string control_group;  // directory; empty if there is none
+  // Environment variables that the leader passes to its descendants. A matching process has all of
+  // `marks`, and no different value for any variable in either map. It may lack those of `owner`,
+  // because older agents did not set them.
   std::map<std::string, std::string> marks;
   std::map<std::string, std::string> owner;
 };
 
-// All that run, the leader as well; in no order.
+// Returns all running members, including the leader, unordered.
 [[nodiscard]] std::vector<ProcStat> members_of(const Lineage& lineage);
 
-// Of those that still are who they were. What may not be signalled is left out.
+// Skips members whose pid has been reused, and those that the caller may not signal.
 void signal_each(const std::vector<ProcStat>& members, int signal);
 
-// SIGKILL, again for what they start meanwhile. What the kernel cannot end yet (state D) is still
-// there when it returns.
+// Sends SIGKILL, and repeats that for processes forked meanwhile. Processes that the kernel cannot
+// kill yet (state D) still exist on return.
 void kill_all(const Lineage& lineage);
 
-// Those of `members` that an agent started with the lineage's marks, and not what these began: an
-// agent that died then never got to write down which it was.
+// Returns the `members` that an agent started directly with the lineage's marks, without their
+// descendants. Needed if an agent died before it could record the leader's pid.
 [[nodiscard]] std::vector<Process> leaders_among(const std::vector<ProcStat>& members,
                                                  const Lineage& lineage);
 

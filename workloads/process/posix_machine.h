@@ -1,4 +1,4 @@
-// Whose programs does this node run?
+// Reports the CPU architecture whose programs this node can run.
 //
 // A driver (Linux: uname(2), binfmt_misc). Free functions without state; any thread.
 #pragma once
@@ -7,8 +7,8 @@
 
 namespace muster::workloads {
 
-// As `uname -m` says: "x86_64", "aarch64". Empty: somebody has taught the kernel to run programs
-// for other processors (qemu-user), so it runs any.
+// As printed by `uname -m`: "x86_64", "aarch64". Empty if qemu-user is registered with the kernel,
+// so that the node runs programs of any architecture.
 [[nodiscard]] std::string machine();
 
 }  // namespace muster::workloads

@@ -31,23 +31,23 @@ bool is_below(const std::string& path, const std::string& directory) {
          path[directory.size()] == '/';
 }
 
-// A view of its own, into which the machine's later mounts come and out of which none go.
-int leave_view() noexcept {
+// Enters a new mount namespace that receives the node's later mounts, but propagates none back.
+int unshare_mounts() noexcept {
   if (::unshare(CLONE_NEWNS) != 0) return errno;
   return ::mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 ? 0 : errno;
 }
 
-// What was opened before something was laid over it, at `path` again. proc(5) names it still, where
-// open_tree(2) would take Linux 5.2 and a container that knows the call.
+// Bind-mounts `opened`, which was opened before it was covered, at `path` again. Uses
+// /proc/self/fd, because open_tree(2) needs Linux 5.2 and a container that allows the call.
 void show_again(int opened, const char* path) noexcept {
   constexpr std::string_view kDescriptors = "/proc/self/fd/";
-  std::array<char, 32> source{};  // ends with a zero
+  std::array<char, 32> source{};  // zero-terminated
   char* const number = std::copy(kDescriptors.begin(), kDescriptors.end(), source.begin());
   std::to_chars(number, source.end() - 1, opened);
   ::mount(source.data(), path, nullptr, MS_BIND | MS_REC, nullptr);
 }
 
-// The mount that `path` is on; null: none is known.
+// Returns the mount that contains `path`, or null.
 const MountPoint* mount_with(const std::vector<MountPoint>& mounts, const std::string& path) {
   const MountPoint* found = nullptr;
   for (const MountPoint& one : mounts) {
@@ -64,41 +64,41 @@ bool is_mounted_noexec(const std::string& path) {
   return ::statvfs(path.c_str(), &found) == 0 && (found.f_flag & ST_NOEXEC) != 0;
 }
 
-bool needs_exec(const MountIsolation& seclusion, const std::string& path) {
-  return std::ranges::any_of(seclusion.kept,
+bool needs_exec(const MountIsolation& isolation, const std::string& path) {
+  return std::ranges::any_of(isolation.kept,
                              [&](const std::string& own) { return path.starts_with(own); }) &&
          is_mounted_noexec(path);
 }
 
-SecludedView::SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used,
+IsolatedView::IsolatedView(const MountIsolation& isolation, const std::vector<std::string>& used,
                            bool is_unprivileged, std::int64_t mounts_of) {
   std::error_code error;
-  for (const std::string& directory : seclusion.hidden) {
-    // A cover over / would be in the way of everything.
+  for (const std::string& directory : isolation.hidden) {
+    // Covering / would hide everything.
     if (directory != "/" && fs::is_directory(directory, error)) hidden_.push_back(directory);
   }
-  for (const std::string& path : seclusion.shown) show(path);
+  for (const std::string& path : isolation.shown) show(path);
   for (Shown& one : shown_) {
-    if (needs_exec(seclusion, one.path)) one.remount = MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV;
+    if (needs_exec(isolation, one.path)) one.remount = MS_REMOUNT | MS_BIND | MS_NOSUID | MS_NODEV;
   }
   for (const std::string& path : used) {
     const std::string real = fs::weakly_canonical(path, error);
     for (const std::string& directory : hidden_) {
       if (error || !is_below(real, directory)) continue;
       const std::string top = real.substr(0, real.find('/', directory.size() + 1));
-      const bool kept = std::any_of(seclusion.kept.begin(), seclusion.kept.end(),
+      const bool kept = std::any_of(isolation.kept.begin(), isolation.kept.end(),
                                     [&](const std::string& own) { return top.starts_with(own); });
       if (!kept) show(top);
     }
   }
-  // What is shown below something else that is shown comes after it.
+  // Sort parents before the paths below them.
   std::sort(shown_.begin(), shown_.end(),
             [](const Shown& a, const Shown& b) { return a.path < b.path; });
-  if (seclusion.sharing == MountSharing::AsNodeHas) return;
+  if (isolation.sharing == MountSharing::AsNodeHas) return;
   const std::vector<MountPoint> mounts = mount_points(mounts_of);
   const MountPoint* root = mount_with(mounts, "/");
   shares_root_ = root != nullptr && !root->is_shared;
-  if (seclusion.sharing != MountSharing::Both) return;
+  if (isolation.sharing != MountSharing::Both) return;
   if (!is_unprivileged && std::ranges::none_of(shown_, &Shown::remount)) hidden_.clear();
   for (const std::string& directory : hidden_) {
     const MountPoint* base = mount_with(mounts, directory);
@@ -107,8 +107,8 @@ SecludedView::SecludedView(const MountIsolation& seclusion, const std::vector<st
   }
 }
 
-// A view of its own that shares all mounts with the node, but for those that get a cover.
-int SecludedView::leave_bases() noexcept {
+// Enters a new mount namespace that shares all mounts with the node, except those in bases_.
+int IsolatedView::unshare_bases() noexcept {
   for (Base& base : bases_) base.on_node = ::open(base.path.c_str(), O_PATH | O_CLOEXEC);
   if (::unshare(CLONE_NEWNS) != 0) return errno;
   for (const Base& base : bases_) {
@@ -117,8 +117,9 @@ int SecludedView::leave_bases() noexcept {
   return 0;
 }
 
-// The covers stay here. It fails for a base that is hidden itself, or that the node does not share.
-void SecludedView::rejoin_bases() noexcept {
+// Shares the bases with the node again, while the covers stay private. This fails for a base that
+// is itself hidden, or that the node does not share.
+void IsolatedView::rejoin_bases() noexcept {
   constexpr unsigned kFromDescriptor = 0x4;  // MOVE_MOUNT_F_EMPTY_PATH
   constexpr unsigned kSetGroup = 0x100;      // MOVE_MOUNT_SET_GROUP
   for (const Base& base : bases_)
@@ -126,7 +127,7 @@ void SecludedView::rejoin_bases() noexcept {
               kFromDescriptor | kSetGroup);
 }
 
-void SecludedView::show(const std::string& path) {
+void IsolatedView::show(const std::string& path) {
   std::error_code error;
   Shown shown;
   shown.path = path;
@@ -145,11 +146,12 @@ void SecludedView::show(const std::string& path) {
   }
 }
 
-int SecludedView::enter() noexcept {
-  // Where that is not allowed, no program of this agent can mount anything either.
+int IsolatedView::enter() noexcept {
+  // If this is not permitted, no program of this agent can mount anything either.
   if (shares_root_) ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
   if (hidden_.empty()) return 0;
-  if (const int error = bases_.empty() ? leave_view() : leave_bases(); error != 0) return error;
+  if (const int error = bases_.empty() ? unshare_mounts() : unshare_bases(); error != 0)
+    return error;
   for (Shown& one : shown_) one.tree = ::open(one.path.c_str(), O_PATH | O_CLOEXEC);
   for (const std::string& directory : hidden_) {
     const char* const path = directory.c_str();
@@ -172,14 +174,14 @@ int SecludedView::enter() noexcept {
             nullptr);
   }
   rejoin_bases();
-  // As systemd does: containers that the program begins get its mounts.
+  // As systemd does, so that containers that the program starts get its mounts.
   ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
   return 0;
 }
 
-Status can_seclude() {
+Status can_isolate_mounts() {
   const pid_t child = ::fork();
-  if (child == 0) ::_exit(leave_view());
+  if (child == 0) ::_exit(unshare_mounts());
   int status = 0;
   while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
   const int error = child < 0 ? errno : WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;

@@ -1,10 +1,10 @@
-// What of this machine does a workload not see, and how is that kept from it?
+// Hides directories of the node from a workload.
 //
-// A driver (Linux: mount_namespaces(7)). The program gets a view of the file system of its own, in
-// which empty directories lie over those that are hidden. Mounts that the machine makes later
-// appear there; those that the program makes, it sees alone, unless it acts for the node. It keeps
-// what is hidden from mistakes, from programs that pass on what they find, and from whoever is not
-// root. Root has ways around it: docs/SECURITY.md names them.
+// A driver (Linux: mount_namespaces(7)). The program gets its own view of the file system (a mount
+// namespace), in which empty directories cover the hidden ones. The node's later mounts appear in
+// the view. The program's own mounts stay private, unless it acts for the node. This protects the
+// hidden files against mistakes, against programs that pass on what they find, and against users
+// other than root. docs/SECURITY.md lists the ways in which root can bypass it.
 #pragma once
 
 #include <cstdint>
@@ -17,53 +17,54 @@ namespace muster::workloads {
 
 enum class MountSharing {
   AsNodeHas,  // the node's later mounts appear, unless its / is a private mount
-  Inward,     // they do appear: a private / is made shared first
-  // What the program mounts is mounted on the node too. It gets a view only if it needs one to
-  // reach or run what is shown. With a view, this takes Linux 5.15.
+  Inward,     // the node's later mounts always appear: a private / is made shared first
+  // The program's mounts also appear on the node. The program gets a view only if it needs one to
+  // reach or run a shown path. With a view, this needs Linux 5.15.
   Both,
 };
 
 struct MountIsolation {
-  std::vector<std::string>
-      hidden;  // directories, absolute and without links; that are missing: none
-  std::vector<std::string> shown;  // what is seen nevertheless below them, and all that is in it
-  // Beginnings of paths below them that no program is shown because it lies or works there.
+  std::vector<std::string> hidden;  // absolute directories without links; missing ones are ignored
+  std::vector<std::string> shown;   // paths below them that stay visible, with their contents
+  // Path prefixes below the hidden directories that are never shown merely because the program or
+  // its working directory is there.
   std::vector<std::string> kept;
   MountSharing sharing = MountSharing::AsNodeHas;
 };
 
-// `path` is on a file system from which no program can be run.
+// True if `path` is on a file system that is mounted noexec.
 [[nodiscard]] bool is_mounted_noexec(const std::string& path);
-// One of `shown` whose programs muster has put there, and which must run in spite of noexec.
-[[nodiscard]] bool needs_exec(const MountIsolation& seclusion, const std::string& path);
+// True for a `shown` path with programs that muster installed, which must run despite noexec.
+[[nodiscard]] bool needs_exec(const MountIsolation& isolation, const std::string& path);
 
-// The steps, prepared by whoever forks, because the child may allocate nothing.
-class SecludedView {
+// The steps that create the view. The parent prepares them before it forks, because the child must
+// not allocate.
+class IsolatedView {
  public:
-  // `used`: paths without which the program cannot start. Where one is below a hidden directory,
-  // what lies there at the top and holds it is shown, unless it is `kept`.
-  // `is_unprivileged`: the program's user is not root. `mounts_of`: as in ProcessStart.
-  SecludedView(const MountIsolation& seclusion, const std::vector<std::string>& used,
+  // `used`: paths that the program needs to start. For such a path below a hidden directory, the
+  // top-level entry that contains it is shown, unless it matches `kept`. `is_unprivileged`: the
+  // program's user is not root. `mounts_of`: as in ProcessStart.
+  IsolatedView(const MountIsolation& isolation, const std::vector<std::string>& used,
                bool is_unprivileged = false, std::int64_t mounts_of = 0);
 
-  // In the child, between fork and exec: bare system calls only. 0, or the errno of what failed;
-  // then something may be hidden, or nothing.
+  // Runs in the child between fork and exec, and makes only raw system calls. Returns 0 or an
+  // errno. After a failure, the directories may or may not be hidden.
   int enter() noexcept;
 
  private:
   struct Shown {
     std::string path;
-    std::vector<std::string> parents;  // from the one below the hidden directory down
+    std::vector<std::string> parents;  // ancestors below the hidden directory, outermost first
     bool directory = true;
     int tree = -1;
-    unsigned long remount = 0;  // the flags that let programs in it run; 0: they can already
+    unsigned long remount = 0;  // remount flags that allow exec; 0 if not needed
   };
-  struct Base {  // a mount with a hidden directory on it
+  struct Base {  // a mount that contains a hidden directory
     std::string path;
     int on_node = -1;
   };
   void show(const std::string& path);
-  [[nodiscard]] int leave_bases() noexcept;
+  [[nodiscard]] int unshare_bases() noexcept;
   void rejoin_bases() noexcept;
 
   std::vector<std::string> hidden_;
@@ -72,7 +73,7 @@ class SecludedView {
   bool shares_root_ = false;
 };
 
-// Whether this process may give views; it tries with a child that ends at once.
-[[nodiscard]] Status can_seclude();
+// Tests whether this process may create mount namespaces, in a child that exits at once.
+[[nodiscard]] Status can_isolate_mounts();
 
 }  // namespace muster::workloads

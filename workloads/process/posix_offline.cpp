@@ -25,7 +25,7 @@ int forbid_network() noexcept {
   }};
   const sock_fprog filter{steps.size(), steps.data()};
   const auto install = [&] { return ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0; };
-  // Without CAP_SYS_ADMIN, a filter is accepted only where no setuid program can inherit it.
+  // Without CAP_SYS_ADMIN, the kernel accepts a filter only if no_new_privs is set.
   const bool done =
       install() || (errno == EACCES && ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && install());
   return done ? 0 : errno;

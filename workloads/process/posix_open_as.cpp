@@ -16,8 +16,8 @@ namespace {
 
 constexpr const char* kNobody = "65534";
 
-// The bare system calls change the calling thread alone, and the C library's would change all.
-// The real and saved ids stay, so the user can neither signal nor trace this thread.
+// The raw system calls affect only the calling thread, while the C library's wrappers affect all
+// threads. The real and saved ids stay, so the user can neither signal nor trace this thread.
 bool set_thread_ids(uid_t uid, gid_t gid) {
   return ::syscall(SYS_setresgid, -1, gid, -1) == 0 && ::syscall(SYS_setresuid, -1, uid, -1) == 0;
 }
@@ -26,7 +26,7 @@ bool set_thread_groups(const std::vector<gid_t>& groups) {
 }
 
 Result<Opened> open_as_other(const User& user, OpenFor purpose, const std::string& path) {
-  static const int dumpable = ::prctl(PR_GET_DUMPABLE);  // a change of user clears it
+  static const int dumpable = ::prctl(PR_GET_DUMPABLE);  // a change of user clears this flag
   const uid_t own_uid = ::geteuid();
   const gid_t own_gid = ::getegid();
   std::vector<gid_t> own_groups(static_cast<std::size_t>(std::max(::getgroups(0, nullptr), 0)));

@@ -1,7 +1,7 @@
 // Opens a file or a Unix socket as another user.
 //
-// A driver (Linux). Any thread, which has that user's rights for the time of the call. The list of
-// users or a file system may block it.
+// A driver (Linux). Any thread; the thread has that user's permissions during the call. The user
+// database or a file system may block it.
 #pragma once
 
 #include <string>
@@ -12,7 +12,8 @@
 
 namespace muster::workloads {
 
-// The server behind a socket sees that user. An error: this process cannot or may not be the user.
+// The server behind a socket sees that user as its peer. Fails if this process cannot or may not
+// act as the user.
 [[nodiscard]] Result<Opened> open_as(const Permit& permit, OpenFor purpose,
                                      const std::string& path);
 

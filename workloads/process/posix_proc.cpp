@@ -21,7 +21,7 @@
 namespace muster::workloads {
 namespace {
 
-// An environment is at most a quarter of the stack limit; more than this is not looked at.
+// An environment is at most a quarter of the stack limit. Bytes beyond this size are not read.
 constexpr std::size_t kProcFileBytesMax = std::size_t{4} << 20;
 
 template <class T>
@@ -43,8 +43,8 @@ std::vector<std::int64_t> ids_in(const std::string& directory) {
 
 std::string directory_of_process(std::int64_t pid) { return "/proc/" + std::to_string(pid); }
 
-// At most `count` of proc(5)'s, from its third on. The second is the command's name in parentheses
-// and may hold anything, so what follows its last ')' counts.
+// Splits /proc/PID/stat into at most `count` fields, starting with the third. The second is the
+// command name in parentheses and may hold any character, so parsing starts after the last ')'.
 std::vector<std::string_view> stat_fields(std::string_view text, std::size_t count) {
   std::vector<std::string_view> fields;
   const auto close = text.rfind(") ");
@@ -58,12 +58,13 @@ std::vector<std::string_view> stat_fields(std::string_view text, std::size_t cou
   return fields;
 }
 
-// Within execve(2) a process shows none: the file that was opened is of the memory that it has
-// left, or its new one is not filled in yet. Then it has memory (vsize), but no startcode so far.
+// Retries while the process is inside execve(2), when its environment reads as empty: the open file
+// refers to the old memory, or the new memory is not filled in yet. In that state the process has a
+// vsize, but no startcode.
 std::optional<std::string> environment_after_exec(const std::string& process) {
   constexpr std::size_t kVsize = 20;
   constexpr std::size_t kStartCode = 23;
-  constexpr int kTriesMax = 250;  // 50 ms; one that waits for its disk takes longer
+  constexpr int kTriesMax = 250;  // 50 ms; an exec that waits for a disk takes longer
   constexpr auto kPause = std::chrono::microseconds(200);
   auto environment = read_proc(process + "/environ");
   for (int tries = 0, settled = 0;
@@ -78,7 +79,7 @@ std::optional<std::string> environment_after_exec(const std::string& process) {
   return environment;
 }
 
-// A first thread that has ended has given its memory back; the others of the process still show it.
+// A main thread that has exited has released its memory, so the other threads are tried too.
 std::optional<std::string> environment_of(std::int64_t pid) {
   const std::string process = directory_of_process(pid);
   auto environment = environment_after_exec(process);
@@ -95,7 +96,7 @@ std::optional<std::string> environment_of(std::int64_t pid) {
 
 }  // namespace
 
-// Files of /proc are whole only when read in one go, and say nothing of their size.
+// Files of /proc are consistent only when read in one go, and do not report their size.
 std::optional<std::string> read_proc(const std::string& path) {
   const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file.good()) return std::nullopt;
@@ -106,7 +107,7 @@ std::optional<std::string> read_proc(const std::string& path) {
          ((got = ::read(file.get(), buffer, sizeof buffer)) > 0 || (got < 0 && errno == EINTR))) {
     if (got > 0) text.append(buffer, static_cast<std::size_t>(got));
   }
-  if (got < 0) return std::nullopt;  // it ended meanwhile
+  if (got < 0) return std::nullopt;  // the process exited meanwhile
   return text;
 }
 
@@ -122,14 +123,16 @@ std::optional<ProcStat> read_stat(std::int64_t pid) {
     return std::nullopt;
   }
   stat.state = fields[0][0];
-  // The kernel forgets it now. It reads the state first, so a group can be gone (-1) beside any.
+  // The process is being reaped. The kernel reads the state first, so the group can be -1 in any
+  // state.
   if (stat.state == 'X' || stat.group < 0) return std::nullopt;
   return stat;
 }
 
 std::optional<int> wait_status_of(std::int64_t pid) {
   constexpr std::size_t kUpToExitCode = 50;  // field 52
-  // Who may not trace it is shown 0, as for a success. The same right guards this link.
+  // A caller without ptrace access sees status 0, which looks like success. Reading this link needs
+  // the same access.
   std::error_code error;
   const std::string process = directory_of_process(pid);
   if (std::filesystem::read_symlink(process + "/ns/pid", error).empty()) return std::nullopt;
@@ -169,7 +172,7 @@ bool is_dying(std::int64_t pid) {
                       16);
     if ((pending & kKillBit) != 0) return true;
   }
-  // Its only thread has given up its memory.
+  // The process's only thread has released its memory.
   return status->find("\nThreads:\t1\n") != std::string::npos &&
          status->find("\nVmSize:") == std::string::npos;
 }

@@ -1,7 +1,7 @@
-// What does /proc say of a process?
+// Reads information about processes from /proc.
 //
-// A driver (Linux: proc(5)). Free functions without state; any thread. Everything here may be old
-// when it is returned: who acts on a process holds its start time against a pidfd
+// A driver (Linux: proc(5)). Free functions without state; any thread. Any result may already be
+// stale. Before acting on a process, open a pidfd and compare the start time
 // (workloads/process/posix_processes.h).
 #pragma once
 
@@ -26,23 +26,24 @@ struct ProcStat {
   std::int64_t threads = 0;
   std::uint64_t start_time = 0;  // clock ticks since the kernel booted
 
-  // A process whose first thread has ended is in state Z as well, while others go on in it.
+  // A process whose main thread has exited is also in state Z, although its other threads run.
   [[nodiscard]] bool runs() const { return state != 'X' && (state != 'Z' || threads > 1); }
 };
 
-// Empty: it cannot be read, or has ended meanwhile.
+// Returns nothing if the file cannot be read, or the process has exited meanwhile.
 [[nodiscard]] std::optional<std::string> read_proc(const std::string& path);
 
-// Of a process or zombie; empty: there is none.
+// Also works for a zombie. Returns nothing if the process does not exist.
 [[nodiscard]] std::optional<ProcStat> read_stat(std::int64_t pid);
 
-// Of a zombie, as waitpid(2) gives it. Empty: it is gone, or this process may not know.
+// Returns a zombie's status in the format of waitpid(2). Returns nothing if the zombie is gone, or
+// the caller may not read its status.
 [[nodiscard]] std::optional<int> wait_status_of(std::int64_t pid);
 
-// It has received SIGKILL, or is exiting, so it runs no further code. True also if it is gone.
+// True if the process runs no further code: it has SIGKILL pending, is exiting, or is gone.
 [[nodiscard]] bool is_dying(std::int64_t pid);
 
-// Of a process that has this start_time.
+// Returns the age of a process with this ProcStat::start_time.
 [[nodiscard]] Duration age(std::uint64_t start_time);
 
 [[nodiscard]] std::vector<std::int64_t> process_ids();
@@ -50,19 +51,19 @@ struct ProcStat {
 // In a kernel without CONFIG_PROC_CHILDREN, this reads every process.
 [[nodiscard]] std::vector<std::int64_t> children_of(const std::set<std::int64_t>& parents);
 
-// Calls `take` with the name and value of each variable that the process was started with. False:
-// that may not be read, or it has ended.
+// Calls `take` with the name and value of each variable that the process was started with. Returns
+// false if access is denied or the process has exited.
 bool read_environment(std::int64_t pid,
                       const std::function<void(std::string_view, std::string_view)>& take);
 
-// It shares our process ids; a container's processes have others of their own.
+// True if the process is in our pid namespace, which a container's processes are not.
 [[nodiscard]] bool in_our_pid_namespace(std::int64_t pid);
 
-// A descriptor of its mount namespace, which the caller closes; -1: it is ours, or `pid` is 0 or
-// gone.
+// Opens the mount namespace of `pid`; the caller closes the descriptor. Returns -1 if the namespace
+// is ours, or if `pid` is 0 or gone.
 [[nodiscard]] int open_other_mounts(std::int64_t pid);
 
-// Its real user id; nothing: it has ended.
+// Returns the real user id, or nothing if the process has exited.
 [[nodiscard]] std::optional<std::uint32_t> user_of(std::int64_t pid);
 
 }  // namespace muster::workloads

@@ -28,9 +28,9 @@
 #include "workloads/process/posix_offline.h"
 #include "workloads/process/posix_proc.h"
 #include "workloads/process/posix_processes.h"
-#include "workloads/process/posix_start_check.h"
 #include "workloads/process/posix_start_deadline.h"
 #include "workloads/process/posix_start_errors.h"
+#include "workloads/process/posix_start_validation.h"
 #include "workloads/process/posix_user.h"
 
 namespace muster::workloads {
@@ -62,7 +62,7 @@ struct Plan {
   std::vector<const char*> candidates;  // paths to try, in the order of PATH
   const char* directory = "/";
   const User* identity = nullptr;
-  SecludedView* view = nullptr;
+  IsolatedView* view = nullptr;
   char* own_id = nullptr;            // in envp: room for the digits of the process id
   int group = -1;                    // cgroup.procs of its control group; -1: none
   std::vector<int> limiting_groups;  // likewise
@@ -245,7 +245,7 @@ bool too_late(const Plan& plan) {
 
 [[noreturn]] void run_child(const Plan& plan) {
   reset_signals();
-  if (plan.not_after != Duration{0}) kill_unless_executed_by(plan.not_after + kExecMayTake);
+  if (plan.not_after != Duration{0}) kill_unless_executed_by(plan.not_after + kExecGracePeriod);
   if (::setsid() < 0) give_up(plan, Step::Session, errno);
   ::umask(022);
   if (::dup2(plan.input, 0) < 0 || ::dup2(plan.output, 1) < 0 || ::dup2(plan.errors, 2) < 0) {
@@ -285,7 +285,8 @@ tl::unexpected<Error> exec_error(const ProcessStart& start, int error) {
   const std::string directory = start.working_dir.empty() ? "/" : start.working_dir;
   for (const std::string& candidate : find_candidates(start)) {
     const bool absolute = candidate.starts_with('/');
-    const std::string missing = what_is_missing(absolute ? candidate : directory + "/" + candidate);
+    const std::string missing =
+        missing_dependency_of(absolute ? candidate : directory + "/" + candidate);
     if (missing.empty()) continue;
     return start_error(start, Code::NotFound,
                        "cannot run " + name + ": " + missing + " is missing");
@@ -376,7 +377,7 @@ std::vector<std::string> find_candidates(const ProcessStart& start) {
 }
 
 Result<Process> start_process(const ProcessStart& start) {
-  if (Status valid = check_words(start); !valid) return tl::unexpected(valid.error());
+  if (Status valid = check_start_strings(start); !valid) return tl::unexpected(valid.error());
   const Result<User> identity = find_user(start.user);
   if (!identity) return start_error(start, identity.error().code, identity.error().text);
   if (Status allowed = may_run(start, *identity); !allowed) {
@@ -403,7 +404,7 @@ Result<Process> start_process(const ProcessStart& start) {
   const std::vector<std::string> candidates = find_candidates(start);
   std::vector<std::string> used = candidates;
   used.push_back(start.working_dir);
-  SecludedView view(start.seclusion, used, identity->change && identity->uid != 0, start.mounts_of);
+  IsolatedView view(start.isolation, used, identity->change && identity->uid != 0, start.mounts_of);
   const Descriptor group = make_group(start.control_group);
   std::vector<Descriptor> limiting;
   for (const std::string& one : start.limiting_groups) {

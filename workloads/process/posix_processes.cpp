@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "workloads/process/posix_proc.h"
-#include "workloads/spec/files_check.h"
+#include "workloads/spec/files_validation.h"
 
 namespace muster::workloads {
 namespace {

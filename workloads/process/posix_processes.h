@@ -37,7 +37,7 @@ struct ProcessStart {
   // Of workloads/process/posix_limits.h, and there: it enters all of them before it runs, or does
   // not run.
   std::vector<std::string> limiting_groups;
-  MountIsolation seclusion;  // what it does not see, as far as the agent may keep it from it
+  MountIsolation isolation;  // what it does not see, as far as the agent may keep it from it
   bool as_root = true;       // false: nothing of it becomes root, and it must be secluded
   Duration not_after{0};     // on CLOCK_BOOTTIME: later the program does not begin; 0: whenever
   int errors = -1;           // as `output`, for its standard error alone
@@ -80,7 +80,7 @@ struct Exit {
 [[nodiscard]] Status signal_group(std::int64_t pid, std::uint64_t start_time, int signal);
 // The same for that process alone.
 [[nodiscard]] Status signal_process(std::int64_t pid, std::uint64_t start_time, int signal);
-// Of a name in kSignalNames (workloads/spec/files_check.h); SIGTERM for any other.
+// Of a name in kSignalNames (workloads/spec/files_validation.h); SIGTERM for any other.
 [[nodiscard]] int signal_number(std::string_view name);
 
 // Of a process or zombie that exists now, whoever it is; empty: there is none.

@@ -11,7 +11,7 @@
 
 namespace muster::workloads {
 
-// A successful execve(2) deletes the timer. Without a timer the child still refuses to begin late.
+// A successful execve(2) deletes the timer. Without a timer the child still refuses to start late.
 void kill_unless_executed_by(Duration deadline) noexcept {
   constexpr std::int64_t kSecond = 1'000'000'000;
   sigevent event{};

@@ -1,6 +1,6 @@
-// Ends a child that hangs between fork and exec, as in a network share that does not answer.
+// Kills a child that hangs between fork and exec, for example on an unresponsive network share.
 //
-// A driver (Linux: timer_create(2), /proc). For start_process().
+// A driver (Linux: timer_create(2), /proc), used by start_process().
 #pragma once
 
 #include <cstdint>
@@ -9,12 +9,13 @@
 
 namespace muster::workloads {
 
-// An execve(2) that has begun in time gets so much longer: a lease may have been renewed since.
-inline constexpr Duration kExecMayTake = std::chrono::seconds(5);
+// Extra time for an execve(2) that began before the deadline: the lease may have been renewed
+// since.
+inline constexpr Duration kExecGracePeriod = std::chrono::seconds(5);
 
-// In the child; async-signal-safe. `deadline`: on CLOCK_BOOTTIME.
+// Called in the child; async-signal-safe. `deadline` is on CLOCK_BOOTTIME.
 void kill_unless_executed_by(Duration deadline) noexcept;
-// In the parent, of a child that it has not reaped.
+// Called in the parent, for a child that it has not reaped.
 [[nodiscard]] bool has_not_executed(std::int64_t pid);
 
 }  // namespace muster::workloads

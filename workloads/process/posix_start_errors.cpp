@@ -44,7 +44,7 @@ tl::unexpected<Error> start_error(const ProcessStart& start, const std::string& 
   return start_error(start, code_of(error), what + ": " + system_text(error));
 }
 
-Status check_words(const ProcessStart& start) {
+Status check_start_strings(const ProcessStart& start) {
   const auto bad = [&](const std::string& why) {
     return start_error(start, Code::InvalidArgument, why);
   };

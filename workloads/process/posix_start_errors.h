@@ -1,4 +1,4 @@
-// Says why a process could not be started, with the code that decides whether it is tried again.
+// Builds the errors for a process that could not be started. The code decides whether to retry.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace muster::workloads {
 [[nodiscard]] tl::unexpected<Error> start_error(const ProcessStart& start, const std::string& what,
                                                 int error);
 
-// Fails if its command, environment or paths cannot be passed to the kernel.
-[[nodiscard]] Status check_words(const ProcessStart& start);
+// Fails if the command, environment or paths cannot be passed to the kernel.
+[[nodiscard]] Status check_start_strings(const ProcessStart& start);
 
 }  // namespace muster::workloads

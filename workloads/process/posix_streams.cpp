@@ -14,7 +14,7 @@
 namespace muster::workloads {
 namespace {
 
-// Standard input, output and error. With a terminal, the agent has no end of the last.
+// Standard input, output and error. With a terminal, the agent has no end for standard error.
 struct StreamEnds {
   std::array<Descriptor, 3> agents;
   std::array<Descriptor, 3> programs;
@@ -41,7 +41,7 @@ bool open_pipes(StreamEnds& ends) {
   return true;
 }
 
-// As CommandKind::Interactive takes them; none: that has failed.
+// Queues the streams on a socket, as CommandKind::Interactive expects. Invalid on failure.
 Descriptor pack_streams(const std::array<Descriptor, 3>& streams) {
   std::array<int, 2> pair{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair.data()) != 0) return Descriptor();

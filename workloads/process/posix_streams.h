@@ -1,4 +1,4 @@
-// Makes the terminal or the pipes of an interactive program.
+// Creates the pseudo-terminal or the pipes for an interactive program.
 //
 // A driver (pts(4), pipe(7)). Does not block; any thread.
 #pragma once
@@ -11,15 +11,15 @@
 namespace muster::workloads {
 
 struct ProgramStreams {
-  // The caller's ends, which do not block. A terminal has none for errors.
+  // The caller's ends, which are non-blocking. With a terminal, `errors` is not open.
   Descriptor input;
   Descriptor out;
   Descriptor errors;
-  Descriptor packed;  // the program's ends, as CommandKind::Interactive takes them
+  Descriptor packed;  // the program's ends, packed for CommandKind::Interactive
 };
 [[nodiscard]] Result<ProgramStreams> open_streams(bool terminal);
 
-// Does nothing to a pipe, or with 0 rows.
+// Has no effect on a pipe, or if `rows` is 0.
 void set_window_size(int terminal, std::uint16_t rows, std::uint16_t columns);
 
 }  // namespace muster::workloads

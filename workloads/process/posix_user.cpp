@@ -15,11 +15,11 @@
 namespace muster::workloads {
 namespace {
 
-constexpr std::size_t kGroupsMax = 65536;  // of Linux
+constexpr std::size_t kGroupsMax = 65536;  // the limit in Linux
 
 struct Entry {
   passwd fields{};
-  std::vector<char> texts = std::vector<char>(65536);  // that the fields point into
+  std::vector<char> texts = std::vector<char>(65536);  // storage that `fields` points into
   bool found = false;
   int error = 0;
 };
@@ -41,13 +41,14 @@ Entry look_up(uid_t uid) {
   return entry;
 }
 
-// What getpwnam_r(3) says when there is no such entry.
+// The results with which getpwnam_r(3) reports that the entry does not exist.
 bool is_absent(int error) {
   return error == 0 || error == ENOENT || error == ESRCH || error == EBADF || error == EPERM;
 }
 
-// It may well be there. Other errors come from services of the list that this machine does not run.
-bool may_pass(int error) {
+// After these errors the entry may still exist. Other errors come from NSS services that this
+// machine does not run.
+bool is_transient_lookup_error(int error) {
   return error == EINTR || error == EAGAIN || error == EIO || error == EMFILE || error == ENFILE ||
          error == ENOMEM || error == ERANGE;
 }
@@ -79,7 +80,8 @@ Result<User> find_user(const std::string& user) {
   const std::optional<std::uint32_t> number = user_number(user);
   const bool by_number = user.empty() || number;
   const Entry entry = by_number ? look_up(number.value_or(self)) : look_up(user);
-  if (!entry.found && (may_pass(entry.error) || !(by_number || is_absent(entry.error)))) {
+  if (!entry.found &&
+      (is_transient_lookup_error(entry.error) || !(by_number || is_absent(entry.error)))) {
     return cannot_look_up(by_number ? std::to_string(number.value_or(self)) : user, entry.error);
   }
   User found;

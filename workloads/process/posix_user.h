@@ -1,6 +1,6 @@
-// As whom does a program run?
+// Looks up the user that a program runs as.
 //
-// A driver (the machine's list of users, which may be on the network: it can take seconds).
+// A driver. The machine's user database may be on the network, so a lookup can take seconds.
 #pragma once
 
 #include <string>
@@ -18,16 +18,16 @@ struct User {
   std::vector<gid_t> groups;
   std::string name;
   std::string home;
-  bool change = false;  // this process has to become it; otherwise it is it
+  bool change = false;  // true if the process must switch to this user
 };
 
-// `user`: a name, a number, or empty for who this process is. A number needs no entry in the list:
-// then its group has the same number, it has no other, and / is its home. NotFound: no such name.
-// Exhausted or Internal: the list cannot be read.
+// `user` is a name, a numeric id, or empty for this process's user. A numeric id needs no database
+// entry. Without one, its group has the same number, it has no other groups, and its home is /.
+// NotFound: the name is unknown. Exhausted or Internal: the database cannot be read.
 [[nodiscard]] Result<User> find_user(const std::string& user);
 
-// This whole process becomes, for good, the user who owns `path`. Nothing changes if the path does
-// not exist. PermissionDenied: it is another user, and not root.
+// Permanently switches this whole process to the user who owns `path`. Does nothing if the path
+// does not exist. PermissionDenied: the process runs as a different user, and not as root.
 [[nodiscard]] Status become_owner_of(const std::string& path);
 
 }  // namespace muster::workloads

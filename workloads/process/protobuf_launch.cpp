@@ -20,8 +20,8 @@ ENUMERATORS(OpenFor, Nothing, Stat, Read, Connect);
 ENUMERATORS(workloads::MountSharing, AsNodeHas, Inward, Both);
 
 MESSAGE(workloads::Shortcomings, "shortcomings",
-        pairs(1, "unkept", &T::unkept),
-        field(2, "unsecluded", &T::unsecluded));
+        pairs(1, "unkept", &T::unenforced),
+        field(2, "unsecluded", &T::isolation_error));
 
 MESSAGE(workloads::MountIsolation, "seclusion",
         list(1, "hidden", &T::hidden, kTextsMax, kAnyText),
@@ -36,7 +36,7 @@ MESSAGE(workloads::ProcessStart, "start",
         field(4, "user", &T::user, kAnyText),
         field(5, "working_dir", &T::working_dir, kAnyText),
         field(6, "output_path", &T::output_path, kAnyText),
-        field(7, "seclusion", &T::seclusion),
+        field(7, "seclusion", &T::isolation),
         field(8, "as_root", &T::as_root),
         field(9, "not_after_ns", &T::not_after),
         field(10, "mounts_of", &T::mounts_of, kAnyInt),

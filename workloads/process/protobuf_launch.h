@@ -1,8 +1,8 @@
-// What do an agent and its launcher say to each other, in bytes?
+// Encodes and decodes the messages between an agent and its launcher.
 //
-// A driver (base/wire's lists of fields). Nothing of it is stored or leaves the machine, but during
-// an upgrade the two may be of different versions: a number keeps its meaning. What cannot be read
-// is an error with the code Internal.
+// A driver (base/wire's field lists). The messages are never stored and never leave the machine.
+// But the two sides may have different versions during an upgrade, so a field number must keep its
+// meaning. A decoding error has the code Internal.
 #pragma once
 
 #include <string>
@@ -16,7 +16,7 @@ namespace muster::workloads {
 [[nodiscard]] std::string encode_shortcomings(const Shortcomings& shortcomings);
 [[nodiscard]] Result<Shortcomings> decode_shortcomings(std::string_view bytes);
 
-// Without start.output, which travels beside it.
+// Omits start.output, which is passed as a descriptor with the message.
 [[nodiscard]] std::string encode_launch(const Launch& launch);
 [[nodiscard]] Result<Launch> decode_launch(std::string_view bytes);
 

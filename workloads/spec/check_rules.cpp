@@ -6,7 +6,7 @@
 #include "base/model/alert_record.h"
 #include "base/model/node_action.h"
 #include "base/quantity.h"
-#include "workloads/spec/probe_check.h"
+#include "workloads/spec/probe_validation.h"
 #include "workloads/spec/registration_rules.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"

@@ -1,6 +1,6 @@
 // Validates a check.
 //
-// Pure, for specs from YAML and from other agents alike. Paths are the YAML keys.
+// Pure; used for specs from YAML and from other agents. The paths of problems are the YAML keys.
 #pragma once
 
 #include <vector>
@@ -10,9 +10,9 @@
 
 namespace muster::workloads {
 
-// Everything about `spec` that cannot work.
+// Returns all problems of `spec`.
 [[nodiscard]] std::vector<Problem> problems(const CheckSpec& spec);
-// Of a check or a workload; empty: it is good, or there is none.
+// Validates the `publicName` of a check or a workload. Returns "" if the name is valid or empty.
 [[nodiscard]] std::string public_name_problem(const std::string& name);
 
 }  // namespace muster::workloads

@@ -17,14 +17,14 @@ bool is_shell_operator(const std::string& argument) {
                              [&](const char* start) { return argument.starts_with(start); });
 }
 
-// An absolute path may have spaces.
+// Whether `program` looks like a whole command line. An absolute path may contain spaces.
 bool is_command_line(const std::string& program) {
   return program.find(' ') != program.npos &&
          (!program.starts_with('/') || program.find_first_of("&|<>;") != program.npos ||
           program.find(" -") != program.npos || program.find(" /") != program.npos);
 }
 
-// Empty: there is none.
+// Returns the argument that has shell syntax, or "" if there is none.
 std::string shell_syntax_in(const std::vector<std::string>& command) {
   if (command.empty()) return "";
   if (is_command_line(command.front())) return command.front();
@@ -59,7 +59,7 @@ std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
     warnings.push_back(key + " of " + spec.name + " is run without a shell, so " +
                        in_quotes(syntax) + " is passed as it is: write [/bin/sh, -c, \"...\"]");
   };
-  // It could be placed on any node, so its command was probably forgotten.
+  // Such a workload could be placed on any node, so its command was probably forgotten.
   if (spec.driver == kNoDriver && !spec.on_every_node && spec.constraints.empty()) {
     warnings.push_back(spec.name +
                        " has no command, so muster starts nothing and only probes it: add command, "

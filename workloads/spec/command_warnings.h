@@ -1,7 +1,7 @@
-// Finds shell syntax in commands, which muster runs without a shell, and commands that escape
+// Warns of shell syntax in commands, which muster runs without a shell, and of commands that escape
 // fencing.
 //
-// Pure. These are warnings and not problems: `>` is a valid argument.
+// Pure. These are warnings and not errors, because `>` is a valid argument.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace muster::workloads {
 
-// One line for each command of `spec` that will probably not do what is meant.
+// One line for each command of `spec` that will probably not do what the user intends.
 [[nodiscard]] std::vector<std::string> command_warnings(const WorkloadSpec& spec);
 
 }  // namespace muster::workloads

@@ -11,7 +11,7 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "base/text_list.h"
-#include "workloads/spec/probe_check.h"
+#include "workloads/spec/probe_validation.h"
 #include "workloads/spec/registration_rules.h"
 
 namespace muster::workloads {
@@ -32,7 +32,7 @@ struct DefinitionSource {
 };
 
 void read_scope(ConsulObject& from) {
-  static_cast<void>(from.text("token"));  // muster has no token for each service
+  static_cast<void>(from.text("token"));  // ignored: muster has no per-service tokens
   for (const char* key : {"namespace", "partition"}) {
     if (from.text(key) != "default") from.refuse(key, "muster has no namespaces or partitions");
   }
@@ -72,7 +72,7 @@ void read_headers(ConsulObject& from, ProbeSpec& probe) {
   }
 }
 
-// Clients send the settings of all kinds, so those of another kind are read and not used.
+// Clients send the settings of all kinds of checks, so those of other kinds are read and ignored.
 void read_options(ConsulObject& from, ProbeSpec& probe) {
   ProbeOptions http;
   http.payload = from.text("body");
@@ -95,7 +95,7 @@ void read_options(ConsulObject& from, ProbeSpec& probe) {
   if (probe.kind != ProbeKind::Http) probe.headers.clear();
 }
 
-// False: it names no kind of check that muster has.
+// Returns false if the definition names no kind of check that muster supports.
 bool read_kind(ConsulObject& from, const DefinitionSource& source, ProbeSpec& probe) {
   const std::size_t problems_before = from.problem_count();
   for (const char* key : {"docker_container_id", "shell"})
@@ -169,7 +169,7 @@ void read_timing(ConsulObject& from, bool has_kind, ProbeSpec& probe, CheckRegis
   own.failures_before_warning = warn_after < failures ? warn_after : 0;
 }
 
-// `own`: with the defaults of its ID, its name and its service.
+// `own` holds the defaults for the check's ID, name and service.
 CheckSpec read_check_object(ConsulObject& from, const DefinitionSource& source,
                             CheckRegistration own) {
   const std::size_t problems_before = from.problem_count();
@@ -181,7 +181,7 @@ CheckSpec read_check_object(ConsulObject& from, const DefinitionSource& source,
   if (own.name.empty()) own.name = own.id;
   if (own.id == "serfHealth" || own.is_maintenance())
     from.wrong("id", in_quotes(own.id) + " is reserved");
-  // Consul ignores it inside a service, where some programs send the name of the service.
+  // Consul ignores this key inside a service, where some programs set it to the service's name.
   if (const std::string service = from.text("service_id"); own.service_id.empty())
     own.service_id = service;
   own.notes = from.text("notes");
@@ -191,7 +191,8 @@ CheckSpec read_check_object(ConsulObject& from, const DefinitionSource& source,
   if (!status.empty() && status != to_text(own.initial))
     from.wrong("status", in_quotes(status) + " is not passing, warning or critical");
   own.deregister_after = from.duration("deregister_critical_service_after");
-  static_cast<void>(from.find("output_max_size"));  // muster keeps less than any usual value
+  // ignored: muster's limit is below any usual value
+  static_cast<void>(from.find("output_max_size"));
   read_scope(from);
   ProbeSpec probe;
   const bool has_kind = read_kind(from, source, probe);
@@ -233,7 +234,7 @@ RegisterService read_service_object(ConsulObject& from, const DefinitionSource& 
   RegisterService command{{source.node, from.text("id"), from.text("name")}};
   Registration& service = command.service;
   if (service.id.empty()) service.id = service.name;
-  service.host = plain_host(from.text("address"));
+  service.host = normalized_host(from.text("address"));
   service.port = static_cast<std::uint16_t>(from.number("port", kPortMax));
   const std::vector<std::string> tags = from.texts("tags");
   from.add(tag_problems("tags", tags));
@@ -258,7 +259,8 @@ RegisterService read_service_object(ConsulObject& from, const DefinitionSource& 
     checks.push_back(std::move(one));
   from.finish();
   if (from.problem_count() == problems_before) from.add(problems(service));
-  // The default names of the checks would repeat a problem of the service.
+  // The default IDs and names of the checks include those of the service. Leave them out if the
+  // service is invalid, or its problem would be reported again.
   const bool is_valid = from.problem_count() == problems_before;
   std::set<std::string> ids;
   for (std::size_t i = 0; i < checks.size(); ++i) {
@@ -278,7 +280,7 @@ bool is_definitions_key(std::string_view key) {
   return key == "service" || key == "services" || key == "check" || key == "checks";
 }
 
-// What a file in HCL has after its comments.
+// Whether the text, after leading comments, starts like an HCL definition of a service or a check.
 bool begins_with_hcl_block(std::string_view text) {
   for (;;) {
     text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
@@ -320,7 +322,7 @@ bool is_consul_file(std::string_view text) {
   bool has_definitions = false;
   for (const auto& [written, inner] : value.get_ref<const json::object_t&>()) {
     const std::string key = consul_key(written);
-    // The keys of a workload, of a check, or of muster.yaml.
+    // These keys indicate a workload, a muster check, or muster.yaml.
     if (key == "name" || key == "kind" || key == "command" || key == "node" || key == "masters" ||
         (key == "services" && inner.contains("range")))
       return false;
@@ -358,7 +360,8 @@ Result<ConsulFile> read_consul_file(std::string_view text, const std::string& fi
     for (ConsulObject& one : from.objects(key, kDefinitionsMax)) {
       CheckSpec check = read_check_object(one, source, {.node = node, .id = ""});
       note_check(one, check);
-      // Otherwise each `apply` of the file would delete the check, and register it again.
+      // Attach the check to its service. Otherwise each `apply` of the file would delete the check
+      // and register it again.
       const auto owner = std::ranges::find_if(read.services, [&](const RegisterService& command) {
         return command.service.id == check.registered->service_id;
       });

@@ -1,6 +1,6 @@
 // Reads Consul's JSON definitions of services and checks.
 //
-// Pure; for outside text. A result is valid if no problem was added.
+// Pure; the text is untrusted. A result is valid only if no problem was added.
 #pragma once
 
 #include <string>
@@ -14,19 +14,20 @@
 
 namespace muster::workloads {
 
-// The bodies of Consul's API. They cannot have script checks.
+// These read request bodies of Consul's API, in which script checks are not allowed.
 [[nodiscard]] RegisterService read_consul_service(std::string_view body, const NodeName& node,
                                                   ConsulProblems& problems);
 [[nodiscard]] CheckSpec read_consul_check(std::string_view body, const NodeName& node,
                                           ConsulProblems& problems);
 
 struct ConsulFile {
-  std::vector<RegisterService> services;  // each replaces its checks
+  std::vector<RegisterService> services;  // each replaces the existing checks of its service
   std::vector<CheckSpec> checks;
 };
-// It is JSON or HCL with `service`, `services`, `check` or `checks`, and not a workload.
+// Whether the text is JSON or HCL with `service`, `services`, `check` or `checks`, and is not a
+// workload.
 [[nodiscard]] bool is_consul_file(std::string_view text);
-// InvalidArgument: a line for each problem, `FILE: KEY.PATH: ...`.
+// Fails with InvalidArgument and one line per problem: `FILE: KEY.PATH: ...`.
 [[nodiscard]] Result<ConsulFile> read_consul_file(std::string_view text, const std::string& file,
                                                   const NodeName& node);
 

@@ -14,7 +14,7 @@ using nlohmann::json;
 
 constexpr std::size_t kConsulProblemsMax = 100;
 
-// Clients send whole structures with every member at its zero value.
+// Clients send whole structures in which every unused member has its zero value.
 bool is_zero_value(const json& value, int depth = 4) {
   if (value.is_string()) return value.get_ref<const std::string&>().empty();
   if (value.is_boolean()) return !value.get<bool>();

@@ -41,8 +41,8 @@ bool absolute(std::string_view path) {
   return path.starts_with('/') && path.size() <= kTextBytesMax && one_line_text(path);
 }
 
-// What podman takes for one: [registry[:port]/]path[:tag][@digest].
-bool image_name(std::string_view image) {
+// Whether podman accepts this as an image name: [registry[:port]/]path[:tag][@digest].
+bool is_image_name(std::string_view image) {
   const auto fits = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
            std::string_view("._-/:@").find(c) != std::string_view::npos;
@@ -71,13 +71,13 @@ Result<PublishedPort> parse_published_port(std::string_view text) {
     rest = rest.substr(0, slash);
   }
   const std::size_t last = rest.rfind(':');
-  if (last != rest.find(':')) {  // an address comes first
+  if (last != rest.find(':')) {  // the text starts with an address
     const std::string_view address = rest.substr(0, rest.rfind(':', last - 1));
     if (address.starts_with('[') || address.find("::") != std::string_view::npos) {
       const std::string why = brackets_problem(rest.substr(0, last));
       if (!why.empty()) return fail(Code::InvalidArgument, in_quotes(text) + " " + why);
     }
-    port.address = plain_host(address);
+    port.address = normalized_host(address);
     if (!parse_ip(port.address) || is_ipv6(address) != address.starts_with('[')) return refuse();
     rest.remove_prefix(address.size() + 1);
   }
@@ -124,7 +124,7 @@ std::string served_at(const WorkloadSpec& spec, std::uint16_t port, const std::s
   std::string found = node;
   for (const PublishedPort& one : published_ports(spec)) {
     if (one.node != port || one.udp || one.address.empty()) continue;
-    if (!is_everywhere(one.address)) return one.address;
+    if (!is_wildcard_host(one.address)) return one.address;
     if (is_ipv6(one.address) != is_ipv6(node)) found = is_ipv6(node) ? "127.0.0.1" : "::1";
   }
   return found;
@@ -175,7 +175,7 @@ std::vector<Problem> container_problems(const WorkloadSpec& spec) {
   };
   if (spec.image.empty()) {
     add("image", "is missing: driver podman runs one, such as docker.io/library/nginx:1.27");
-  } else if (!image_name(spec.image)) {
+  } else if (!is_image_name(spec.image)) {
     add("image", in_quotes(spec.image) + " is not the name of an image");
   }
   if (spec.ports.size() > kPublishedMax) {

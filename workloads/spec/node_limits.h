@@ -1,7 +1,7 @@
-// Can a node hold instances to their limits?
+// Determines which resource limits a node can enforce on its instances.
 //
-// Pure functions of what the node says of itself. NodeInfo::limits has "memory" where it can, and
-// "memory: why" where it cannot; so with "cpu" and "pids".
+// Pure functions of what the node reports about itself. NodeInfo::limits has "memory" if the node
+// enforces that limit, and "memory: REASON" if it does not. The same goes for "cpu" and "pids".
 #pragma once
 
 #include <map>
@@ -17,14 +17,16 @@ namespace muster::workloads {
 
 inline constexpr const char* kLimitNames[] = {"cpu", "memory", "pids"};
 
-// Whether `limits` sets the one of this name.
+// Whether `limits` sets the limit with this name.
 [[nodiscard]] bool sets_limit(const Limits& limits, std::string_view name);
 
-// `unkept`: by name, why the node does not keep it. It keeps the others of kLimitNames.
+// Builds NodeInfo::limits. `unenforced` maps the name of a limit to the reason why the node does
+// not enforce it. The node enforces the rest of kLimitNames.
 [[nodiscard]] std::vector<std::string> limits_text(
-    const std::map<std::string, std::string>& unkept);
+    const std::map<std::string, std::string>& unenforced);
 
-// Why the node does not keep the limit of this name, for people; nothing: it does.
-[[nodiscard]] std::optional<std::string> why_unkept(const NodeInfo& node, std::string_view name);
+// Why the node does not enforce this limit, for people. Nothing if the node enforces it.
+[[nodiscard]] std::optional<std::string> why_unenforced(const NodeInfo& node,
+                                                        std::string_view name);
 
 }  // namespace muster::workloads

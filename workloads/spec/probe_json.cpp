@@ -10,7 +10,7 @@ namespace {
 
 using nlohmann::json;
 
-// What workloads/spec/probe_keys.h asks for, written into one object.
+// Writes the keys that workloads/spec/probe_keys.h lists into one JSON object.
 struct ProbeWriter {
   json& out;
   bool with_url = false;
@@ -87,7 +87,7 @@ json to_json(const CheckSpec& spec) {
                on_failure, workload, registered, retry, failed_runs, depends_on, public_name] =
       spec;
   ProbeSpec shown = probe;
-  // Consul's clients put credentials there, and every viewer can read a check.
+  // Consul's clients put credentials into headers, and every viewer can read a check.
   for (auto& header : shown.headers) {
     if (registered) header.second = "<hidden>";
   }

@@ -1,4 +1,4 @@
-// Writes probes and checks with the keys of their files.
+// Writes probes and checks as JSON, with the same keys as their YAML files.
 //
 // Pure. parse_manifest() reads the result back to the same value.
 #pragma once
@@ -9,7 +9,7 @@
 
 namespace muster::workloads {
 
-[[nodiscard]] nlohmann::json to_json(const ProbeSpec& probe);  // of a workload
+[[nodiscard]] nlohmann::json to_json(const ProbeSpec& probe);  // for a workload's probe
 [[nodiscard]] nlohmann::json to_json(const CheckSpec& spec);
 
 }  // namespace muster::workloads

@@ -1,7 +1,7 @@
-// The keys of a probe in a file, for workloads and checks alike.
+// Lists the YAML keys of a probe, for both workloads and checks.
 //
-// Pure: one row for each key, for both directions, as in workloads/spec/workload_keys.h.
-// yaml_probe.cpp reads by these rows and probe_json.cpp writes by them.
+// Pure. Each key has one row, as in workloads/spec/workload_keys.h. yaml_probe.cpp uses the rows
+// for reading, and probe_json.cpp uses them for writing.
 #pragma once
 
 #include "base/model/probe.h"
@@ -55,7 +55,7 @@ void dns_keys(Probe& probe, Options& options, Keys& keys) {
   keys.text("expect", options.pattern);
 }
 
-// Those below the key of its kind.
+// The keys nested under the probe's kind, such as those under `httpGet`.
 template <class Probe, class Options, class Keys>
 void kind_keys(Probe& probe, Options& options, Keys& keys) {
   const ProbeKind kind = probe.kind;
@@ -108,7 +108,7 @@ void kind_keys(Probe& probe, Options& options, Keys& keys) {
   if (kind != ProbeKind::Icmp && kind != ProbeKind::Dns) certificate_keys(options, keys);
 }
 
-// Those beside the key of its kind.
+// The keys on the same level as the probe's kind.
 template <class Probe, class Keys>
 void timing_keys(Probe& probe, Keys& keys) {
   keys.seconds("initialDelaySeconds", probe.initial_delay);

@@ -6,7 +6,7 @@
 #include "base/model/service.h"
 #include "base/quantity.h"
 #include "base/text_list.h"
-#include "workloads/spec/probe_check.h"
+#include "workloads/spec/probe_validation.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::workloads {
@@ -56,9 +56,9 @@ std::vector<Problem> problems(const Registration& service) {
   } else if (listed == kRouterService) {
     out.push_back({"name", "muster-router is the name of the load balancers' exporters"});
   }
-  // The IDs of its checks are longer.
+  // Leave room for the prefix that the IDs of the service's checks add.
   require_line("id", service.id, kRegisteredIdBytesMax - kServiceMaintenanceCheck.size(), out);
-  if (!service.host.empty() && (!valid_host(service.host) || is_everywhere(service.host)))
+  if (!service.host.empty() && (!valid_host(service.host) || is_wildcard_host(service.host)))
     out.push_back({"address", in_quotes(service.host) + " is not a host name or numeric address"});
   if (service.passing_weight < 1 || service.passing_weight > kConsulWeightMax ||
       service.warning_weight > kConsulWeightMax)

@@ -14,7 +14,7 @@ bool valid_byte(char c) {
          std::string_view(":-_.\\@").find(c) != std::string_view::npos;
 }
 
-// "web" of "web@blue.service" and of "web.service".
+// Returns "web" for both "web@blue.service" and "web.service".
 std::string_view stem_of(std::string_view unit) {
   unit.remove_suffix(std::min(kSuffix.size(), unit.size()));
   return unit.substr(0, unit.find('@'));

@@ -1,6 +1,7 @@
-// Which unit of systemd is an instance whose driver is systemd?
+// Validates systemd unit names, and derives the unit of an instance with `driver: systemd`.
 //
-// Pure functions. Only services: of other units nobody can say whether they are well.
+// Pure functions. Only service units are supported, because other units have no usable health
+// state.
 #pragma once
 
 #include <string>
@@ -11,17 +12,18 @@
 
 namespace muster::workloads {
 
-// As systemd.unit(5) has it: "postgresql.service", "web@blue.service", "web@.service".
+// Follows systemd.unit(5): "postgresql.service", "web@blue.service", "web@.service".
 [[nodiscard]] bool valid_service(std::string_view unit);
 
-// "nginx" means "nginx.service", as for systemctl. A name of any unit type stays as it is.
+// "nginx" means "nginx.service", as for systemctl. A name with any unit suffix stays unchanged.
 [[nodiscard]] std::string with_service_suffix(std::string unit);
 
-// "web@.service": every instance is an instance of its own, so a node may run several.
+// Such as "web@.service". Each instance gets its own unit from the template, so a node may run
+// several.
 [[nodiscard]] bool is_template(std::string_view unit);
 
-// Of the instance `instance`: the unit itself, the template's instance of that number, or for a
-// command "muster-CLUSTER-WORKLOAD-INSTANCE.service".
+// The unit of `instance`: spec.unit itself, the template filled in with the instance's number, or
+// for a command "muster-CLUSTER-WORKLOAD-INSTANCE.service".
 [[nodiscard]] std::string unit_of(const WorkloadSpec& spec, std::string_view cluster,
                                   InstanceId instance);
 

@@ -10,15 +10,15 @@
 #include "base/hosts.h"
 #include "base/ids.h"
 #include "base/quantity.h"
-#include "workloads/spec/artifact_check.h"
+#include "workloads/spec/artifact_validation.h"
 #include "workloads/spec/check_rules.h"
 #include "workloads/spec/container.h"
-#include "workloads/spec/failover_check.h"
-#include "workloads/spec/files_check.h"
-#include "workloads/spec/probe_check.h"
-#include "workloads/spec/rules_check.h"
-#include "workloads/spec/service_check.h"
-#include "workloads/spec/unit_check.h"
+#include "workloads/spec/failover_validation.h"
+#include "workloads/spec/files_validation.h"
+#include "workloads/spec/probe_validation.h"
+#include "workloads/spec/rules_validation.h"
+#include "workloads/spec/service_validation.h"
+#include "workloads/spec/unit_validation.h"
 
 namespace muster::workloads {
 namespace {

@@ -16,7 +16,7 @@
 
 namespace muster::workloads {
 
-inline constexpr std::uint32_t kReplicasMax = kCopiesMax;
+inline constexpr std::uint32_t kReplicasMax = kWorkloadInstancesMax;
 inline constexpr std::size_t kArgumentsMax = 256;
 inline constexpr std::size_t kArgumentBytesMax = std::size_t{32} * 1024;
 inline constexpr std::size_t kEnvMax = 256;

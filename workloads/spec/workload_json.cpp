@@ -9,7 +9,7 @@
 
 #include "base/quantity.h"
 #include "base/time.h"
-#include "workloads/spec/files_check.h"
+#include "workloads/spec/files_validation.h"
 #include "workloads/spec/probe_json.h"
 #include "workloads/spec/workload_keys.h"
 
@@ -32,7 +32,7 @@ json measure_json(const Measure& measure, const char* key, std::optional<Million
   return out;
 }
 
-// What workloads/spec/workload_keys.h asks for, written into one object.
+// Writes the keys that workloads/spec/workload_keys.h lists into one JSON object.
 struct JsonKeys {
   json out = json::object();
 
@@ -144,7 +144,7 @@ struct JsonKeys {
       JsonKeys in;
       in.text("url", one.url);
       in.text("sha256", one.sha256);
-      in.usual_flag("unpack", one.unpack);
+      in.explicit_flag("unpack", one.unpack);
       if (!one.headers.empty() || !one.secret_headers.empty())
         in.environment("headers", one.headers, one.secret_headers);
       out[key].push_back(std::move(in.out));
@@ -155,7 +155,7 @@ struct JsonKeys {
     if (value.reaction == Reaction::Signal) out[key] = {{"signal", value.signal}};
   }
   void number(const char* key, std::uint32_t value) { out[key] = value; }
-  void usual_flag(const char* key, bool value) { out[key] = value; }
+  void explicit_flag(const char* key, bool value) { out[key] = value; }
   void flag_unless_set(const char* key, bool value) {
     if (!value) out[key] = value;
   }
@@ -193,7 +193,7 @@ struct JsonKeys {
     if (!value.empty()) constraints(key, value);
   }
 
-  void copies(std::uint32_t replicas, bool on_every_node) {
+  void replica_count(std::uint32_t replicas, bool on_every_node) {
     if (on_every_node) {
       out["on"] = "every node";
     } else {
@@ -223,11 +223,11 @@ struct JsonKeys {
     restart_keys(value, in);
     out[key] = std::move(in.out);
   }
-  void deadly_probe(const char* key, const BoxedOptional<ProbeSpec>& value) {
+  void fatal_probe(const char* key, const BoxedOptional<ProbeSpec>& value) {
     probe(key, value);
     if (!value) return;
     JsonKeys in;
-    deadly_probe_keys(*value, in);
+    fatal_probe_keys(*value, in);
     out[key].update(in.out);
   }
   void probe(const char* key, const BoxedOptional<ProbeSpec>& value) {
@@ -240,7 +240,7 @@ struct JsonKeys {
 json to_json(const WorkloadSpec& spec) {
   JsonKeys keys;
   workload_keys(spec, keys);
-  if (spec.job) {  // it says both
+  if (spec.job) {  // `job` implies both of these keys
     keys.out.erase("replicas");
     keys.out.erase("restart");
   }

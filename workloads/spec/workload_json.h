@@ -1,6 +1,6 @@
-// How is a workload written with the keys of its file?
+// Writes a workload as JSON, with the same keys as its YAML file.
 //
-// Pure. What parse_workloads() makes of it again (workloads/spec/yaml_workload.h) is the same
+// Pure. parse_workloads() (workloads/spec/yaml_workload.h) reads the result back to the same
 // workload.
 #pragma once
 
@@ -10,7 +10,7 @@
 
 namespace muster::workloads {
 
-// Texts and ports that say nothing are left out.
+// Empty strings and unset ports are omitted.
 [[nodiscard]] nlohmann::json to_json(const WorkloadSpec& spec);
 
 }  // namespace muster::workloads

@@ -1,9 +1,9 @@
-// Which keys has a workload in its file, and which member is each?
+// Lists the YAML keys of a workload, and maps each key to a member of the spec.
 //
-// Pure: one row for each key, for both directions. workloads/spec/yaml_workload.cpp reads by these
-// rows, workloads/spec/workload_json.cpp writes by them. `keys` has a function for each kind of
-// value: a row with a kind that one of the two lacks does not compile, nor does a member that is
-// not named here. Who writes has a const spec.
+// Pure. Each key has one row. workloads/spec/yaml_workload.cpp uses the rows for reading, and
+// workloads/spec/workload_json.cpp uses them for writing, with a const spec. `keys` has a function
+// for each kind of value. The code does not compile if the reader or the writer lacks the function
+// for a row, or if a member is not named here.
 #pragma once
 
 #include "base/model/workload.h"
@@ -43,7 +43,7 @@ void service_keys(Part& part, Keys& keys) {
     auto& [server_name, ca, verify] = inner;
     in.word("serverName", server_name);
     in.text("ca", ca);
-    in.usual_flag("verify", verify);
+    in.explicit_flag("verify", verify);
   });
   keys.port("listen", listen);
   keys.flag("publishNotReadyAddresses", publish_not_ready);
@@ -65,7 +65,7 @@ void update_keys(Part& part, Keys& keys) {
   keys.duration("deadline", deadline);
   keys.choice("onFailure", on_failure, OnFailure::Pause);
   keys.gates("gates", gates);
-  keys.usual_flag("makeRoom", make_room);
+  keys.explicit_flag("makeRoom", make_room);
   keys.threshold("errorThreshold", error_threshold);
 }
 
@@ -112,7 +112,7 @@ void workload_keys(Spec& spec, Keys& keys) {
          on_acquire, on_release, artifacts, image_pull_secret, named_ports, validate_files,
          stop_signal, kill_mode, template_env, public_name] = spec;
   keys.name("name", name);
-  keys.copies(replicas, on_every_node);
+  keys.replica_count(replicas, on_every_node);
   keys.text("driver", driver);
   keys.text("unit", unit);
   keys.text("image", image);
@@ -139,8 +139,8 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.text("publicName", public_name);
   keys.constraints("constraints", constraints);
   keys.restart("restart", restart);
-  keys.deadly_probe("startup", startup);
-  keys.deadly_probe("liveness", liveness);
+  keys.fatal_probe("startup", startup);
+  keys.fatal_probe("liveness", liveness);
   keys.probe("readiness", readiness);
   keys.duration("stopGracePeriod", stop_grace);
   keys.signal("stopSignal", stop_signal);
@@ -197,7 +197,8 @@ void restart_keys(Part& part, Keys& keys) {
   keys.flag_unless_set("elsewhere", elsewhere);
 }
 
-// `reschedule`: the second step of the ladder, in other words. Only read.
+// `reschedule` is another way to write restart.attempts, restart.interval and restart.moves. It is
+// only read, never written.
 template <class Keys>
 void reschedule_keys(RestartSpec& part, Keys& keys) {
   keys.optional_count("after", part.attempts);
@@ -205,9 +206,9 @@ void reschedule_keys(RestartSpec& part, Keys& keys) {
   keys.optional_count("max", part.moves);
 }
 
-// Of those probes whose failure ends an instance.
+// The extra keys of startup and liveness probes, whose failure kills the instance.
 template <class Probe, class Keys>
-void deadly_probe_keys(Probe& probe, Keys& keys) {
+void fatal_probe_keys(Probe& probe, Keys& keys) {
   keys.grace("terminationGracePeriodSeconds", probe.termination_grace);
 }
 

@@ -61,7 +61,7 @@ void complete_probe(const YamlNode& document, ProbeSpec& probe) {
   if (is_heartbeat && !document.key("failureThreshold").present()) probe.failure_threshold = 1;
   if (!document.key("timeoutSeconds").present()) {
     probe.timeout = std::min(probe.period, kDefaultTimeout);
-    // The run time of a job varies.
+    // The run time of a job varies, so allow at least a tenth of the period.
     if (is_heartbeat)
       probe.timeout = std::max<Duration>(
           probe.timeout, std::chrono::floor<std::chrono::seconds>(probe.period / 10));

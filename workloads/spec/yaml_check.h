@@ -1,6 +1,6 @@
-// Reads a document with `kind: Check`.
+// Reads a YAML document with `kind: Check`.
 //
-// A driver (base/io/yaml_reader.h), for parse_manifest(). Problems are recorded in the file.
+// A driver (base/io/yaml_reader.h), for parse_manifest(). Problems are recorded in the YamlFile.
 #pragma once
 
 #include "base/io/yaml_reader.h"

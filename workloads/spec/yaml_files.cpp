@@ -19,14 +19,14 @@ constexpr std::array kForeignFile{
     ForeignKey{"defaultMode", "write mode"},
     ForeignKey{"change_mode", "write onFileChange beside files"}};
 
-// Always octal, with or without its zero: nobody means 644 to the base of ten.
+// A mode is always octal, with or without a leading zero, because nobody means decimal 644.
 void read_mode(const YamlNode& from, std::uint32_t& out) {
   std::string written;
   if (!from.read(written)) return;
   const std::string_view digits =
       std::string_view(written).substr(written.starts_with("0o") ? 2 : 0);
   const auto [end, error] = std::from_chars(digits.begin(), digits.end(), out, 8);
-  // Kubernetes' 420 is 0644, to the base of ten.
+  // Reject modes that are probably decimal, such as Kubernetes' 420 for 0644.
   const bool odd = (out & 0400) == 0 || ((out & 0022) != 0 && !written.starts_with('0'));
   if (error == std::errc{} && end == digits.end() && out <= 0777 && !odd) return;
   from.wrong("expected an octal mode from \"0400\" to \"0777\", found " + in_quotes(written));

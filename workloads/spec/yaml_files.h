@@ -1,4 +1,4 @@
-// How does a workload's YAML say what its instances are given: `env`, `files`, `onFileChange`?
+// Reads the keys `env`, `files` and `onFileChange` of a workload.
 //
 // A driver (base/io/yaml_reader.h); a part of workloads/spec/yaml_workload.cpp.
 #pragma once
@@ -11,12 +11,12 @@
 
 namespace muster::workloads {
 
-// A mapping of names to values, or a list: of {name, value} as Kubernetes has it, or of NAME=VALUE
-// as Compose has it. A value is text, {secret: NAME} or, with `templates`, {template: TEXT}.
+// Accepts a mapping of names to values, a list of {name, value} as in Kubernetes, or a list of
+// NAME=VALUE as in Compose. A value is text, {secret: NAME} or, with `templates`, {template: TEXT}.
 void read_env(const YamlNode& from, std::map<std::string, std::string>& out,
               std::map<std::string, std::string>& secrets,
               std::map<std::string, std::string>* templates = nullptr);
-void read_secret_name(const YamlNode& from, std::string& out);  // of {secret: NAME}
+void read_secret_name(const YamlNode& from, std::string& out);  // reads {secret: NAME}
 void read_signal(const YamlNode& from, std::string& out);       // quit becomes SIGQUIT
 void read_files(const YamlNode& from, std::map<std::string, FileSpec>& out);
 void read_reaction(const YamlNode& from, OnFileChange& out);

@@ -3,12 +3,12 @@
 #include <string>
 
 #include "base/ip_address.h"
-#include "workloads/spec/failover_check.h"
+#include "workloads/spec/failover_validation.h"
 
 namespace muster::workloads {
 namespace {
 
-// Without a prefix length it is a single host's, as in keepalived.
+// An IP without a prefix length gets /32 or /128, as in keepalived.
 FloatingAddress read_floating_address(const YamlNode& from) {
   FloatingAddress address;
   from.key("ip").read(address.ip);

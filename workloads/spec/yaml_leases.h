@@ -1,4 +1,4 @@
-// Reads the keys of a workload that are about its lease and its floating IPs.
+// Reads the keys of a workload that concern its lease and its floating IPs.
 //
 // A driver (YAML); a part of yaml_workload.h.
 #pragma once
@@ -11,7 +11,7 @@
 
 namespace muster::workloads {
 
-// One {ip, interface}, or a list of them.
+// Accepts one {ip, interface}, or a list of them.
 void read_floating_addresses(const YamlNode& from, std::optional<FloatingAddress>& first,
                              std::vector<FloatingAddress>& more);
 void read_max_pause(const YamlNode& from, Duration& out, bool& never);

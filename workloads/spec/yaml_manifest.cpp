@@ -15,9 +15,9 @@ namespace muster::workloads {
 namespace {
 
 constexpr std::string_view kFileMarker = "--- # muster-file: ";
-constexpr std::size_t kFileNameBytesMax = 512;  // of a longer one, the end is kept
+constexpr std::size_t kFileNameBytesMax = 512;  // of a longer name, only the end is kept
 constexpr std::size_t kFilesWithProblemsMax = 100;
-// Of all files together, with their aliases expanded. One file alone never reaches them.
+// Limits for all files together, with their aliases expanded. A single file never reaches them.
 constexpr std::size_t kManifestValuesMax = 2 * kYamlValuesMax;
 constexpr std::uint64_t kManifestBytesMax = std::uint64_t{8} << 20;
 
@@ -43,10 +43,10 @@ std::string marker_name(std::string name) {
 
 class ManifestReader {
  public:
-  // False: further files are not worth reading.
+  // Returns false if no further files should be read.
   bool read(const ManifestFile& source) {
     auto file = YamlFile::parse(source.text, source.name, YamlDialect::Shared);
-    if (!file) {  // it may have taken as long as the largest file
+    if (!file) {  // stop, because the failed parse may have taken as long as the largest file
       errors_.push_back(file.error());
       return false;
     }
@@ -104,8 +104,9 @@ class ManifestReader {
 
   Manifest manifest_;
   std::vector<std::string> check_origins_;
-  std::map<std::pair<bool, std::string>, std::string> files_of_;  // by kind and name
-  std::vector<Error> errors_;                                     // one for each file
+  // the file of each object, by kind and name
+  std::map<std::pair<bool, std::string>, std::string> files_of_;
+  std::vector<Error> errors_;  // at most one per file
   std::size_t count_ = 0;
   std::size_t values_ = 0;
   std::uint64_t bytes_ = 0;

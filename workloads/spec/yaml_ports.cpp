@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "workloads/spec/service_check.h"
+#include "workloads/spec/service_validation.h"
 #include "workloads/spec/yaml_probe.h"
 
 namespace muster::workloads {

@@ -10,10 +10,10 @@
 
 namespace muster::workloads {
 
-// A number, `auto`, or named ports: {a: 1, b: auto}. The first named port is the main port. JSON
-// has no order of keys, so [{a: 1}, {b: auto}] means the same.
+// Accepts a number, `auto`, or named ports: {a: 1, b: auto}. The first named port is the main port.
+// JSON keys have no order, so the list [{a: 1}, {b: auto}] is accepted too.
 void read_own_ports(const YamlNode& from, std::uint16_t& main, bool& automatic, NamedPorts& named);
-// {NAME: NUMBER}, sorted by name.
+// Reads {NAME: NUMBER}, and sorts the result by name.
 void read_port_numbers(const YamlNode& from, NamedPorts& out);
 
 }  // namespace muster::workloads

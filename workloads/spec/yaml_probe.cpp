@@ -9,8 +9,8 @@
 
 #include "base/io/re2_pattern.h"
 #include "base/query/assertion.h"
-#include "workloads/spec/probe_check.h"
 #include "workloads/spec/probe_keys.h"
+#include "workloads/spec/probe_validation.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
 
@@ -21,7 +21,7 @@ constexpr std::uint16_t kPortMin = 1;
 constexpr std::uint16_t kPortMax = std::numeric_limits<std::uint16_t>::max();
 constexpr std::size_t kCodesMax = 32;
 
-// What blackbox_exporter and Consul call what has another name here.
+// Keys of blackbox_exporter and Consul that have another name in muster.
 constexpr std::array kForeignOptions{
     ForeignKey{"headers", "write httpHeaders: [{name: ..., value: ...}]"},
     ForeignKey{"header", "write httpHeaders: [{name: ..., value: ...}]"},
@@ -57,7 +57,7 @@ std::string upper_case(std::string text) {
   return text;
 }
 
-// What workloads/spec/probe_keys.h asks for, read from one mapping.
+// Reads the keys that workloads/spec/probe_keys.h lists from one YAML mapping.
 class ProbeReader {
  public:
   explicit ProbeReader(YamlNode from) : from_(std::move(from)) {}
@@ -100,7 +100,7 @@ class ProbeReader {
   void command(const char* key, std::vector<std::string>& out) const {
     read_command(from_.key(key), out);
   }
-  // One, or a list.
+  // Accepts one value or a list.
   void codes(const char* key, std::vector<std::string>& out) const {
     const YamlNode at = from_.key(key);
     for (const YamlNode& item : at.is_text() ? std::vector{at} : at.items(kCodesMax, "a list"))
@@ -130,7 +130,7 @@ class ProbeReader {
       secret.empty() ? plain.emplace_back(name, value) : secrets.emplace_back(name, secret);
     }
   }
-  // True: it is there, and stands for scheme, host, port and path.
+  // Returns true if the key is present. It then replaces scheme, host, port and path.
   bool url(const char* key, ProbeSpec& out) const {
     const YamlNode at = from_.key(key);
     if (!at.present()) return false;

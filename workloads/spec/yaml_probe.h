@@ -1,6 +1,6 @@
 // Reads a probe from YAML, for workloads and checks.
 //
-// A driver (base/io/yaml_reader.h). Problems are recorded in the file. Any thread.
+// A driver (base/io/yaml_reader.h). Problems are recorded in the YamlFile. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +14,14 @@
 
 namespace muster::workloads {
 
-// The key of its kind and the timing keys of the mapping `from`. What is not written there stays as
-// it is in `out`. False: there is not exactly one kind.
-// `last`: the kinds after it are not known here.
+// Reads the probe's kind and its timing keys from the mapping `from`. Absent keys leave `out`
+// unchanged. Kinds after `last` are not accepted. Returns false unless there is exactly one kind.
 bool read_probe(const YamlNode& from, ProbeKind last, ProbeSpec& out);
 
 void read_port(const YamlNode& from, std::uint16_t& out);
 void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out);
-void read_command(const YamlNode& from, std::vector<std::string>& out);  // it must be there
-// Such as 25%. Nothing: it is absent or wrong.
+void read_command(const YamlNode& from, std::vector<std::string>& out);  // the command is required
+// Reads a value such as 25%. Returns nothing if it is absent or invalid.
 [[nodiscard]] std::optional<std::uint32_t> read_percent(const YamlNode& from, std::uint32_t least,
                                                         std::uint32_t most);
 

@@ -6,7 +6,7 @@
 
 #include "base/io/absl_zones.h"
 #include "base/quantity.h"
-#include "workloads/spec/rules_check.h"
+#include "workloads/spec/rules_validation.h"
 
 namespace muster::workloads {
 namespace {
@@ -59,7 +59,7 @@ std::optional<Millionths> read_amount(const YamlNode& from, bool percent) {
   return read.value_or(kMillion);
 }
 
-// A plain number; of traffic also 5% and 200ms.
+// Reads a plain number. A traffic measure also accepts values such as 5% and 200ms.
 std::optional<Millionths> read_bound(const YamlNode& from, const Measure& measure) {
   std::string text;
   if (measure.kind != MeasureKind::Traffic || !from.read(text)) return read_amount(from, false);
@@ -72,7 +72,7 @@ std::optional<Millionths> read_bound(const YamlNode& from, const Measure& measur
   return share;
 }
 
-// Returns the percentage that stands with cpu or memory.
+// Returns the percentage that is given with `cpu` or `memory`, and nothing for other measures.
 std::optional<Millionths> read_measure(const YamlNode& item, Measure& out) {
   const YamlNode cpu = item.key("cpu");
   const YamlNode memory = item.key("memory");
@@ -172,7 +172,7 @@ void read_zone(const YamlNode& from, std::string& out) {
   if (const auto zone = load_zone(out); !zone) from.wrong(zone.error().text);
 }
 
-void name_foreign_rules(const YamlNode& document) {
+void add_foreign_key_hints(const YamlNode& document) {
   if (const YamlNode scale = document.key("scale"); scale.is_text() && !scale.is_blank())
     scale.wrong("is for an autoscaler: for a fixed number write replicas");
   if (const YamlNode strategy = document.key("strategy"); strategy.is_mapping())

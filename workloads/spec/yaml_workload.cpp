@@ -7,8 +7,8 @@
 
 #include "base/io/yaml_reader.h"
 #include "workloads/spec/container.h"
-#include "workloads/spec/route_check.h"
-#include "workloads/spec/service_check.h"
+#include "workloads/spec/route_validation.h"
+#include "workloads/spec/service_validation.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/workload_keys.h"
@@ -314,7 +314,7 @@ class YamlKeys {
   void artifacts(const char* key, Artifacts& out) { read_artifacts(from_.key(key), out); }
   void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
   void number(const char* key, std::uint32_t& out) { optional_number(key, out); }
-  void usual_flag(const char* key, bool& out) { flag(key, out); }
+  void explicit_flag(const char* key, bool& out) { flag(key, out); }
   void flag_unless_set(const char* key, bool& out) { flag(key, out); }
   // A file that sets the delay means every restart, unless it says otherwise.
   void immediate(const char* key, Switch& out, Duration delay) {
@@ -345,7 +345,7 @@ class YamlKeys {
     constraints(key, out);
   }
 
-  void copies(std::uint32_t& replicas, bool& on_every_node) {
+  void replica_count(std::uint32_t& replicas, bool& on_every_node) {
     read_copies(from_, replicas, on_every_node);
   }
   template <class Optional, class Members>
@@ -372,11 +372,11 @@ class YamlKeys {
     at.foreign(kForeignRestart);
     restart_keys(out, in);
   }
-  void deadly_probe(const char* key, BoxedOptional<ProbeSpec>& out) {
+  void fatal_probe(const char* key, BoxedOptional<ProbeSpec>& out) {
     probe(key, out);
     ProbeSpec unused;  // its keys are known also where the rest is wrong
     YamlKeys in(from_.key(key));
-    if (in.from_.present()) deadly_probe_keys(out ? *out : unused, in);
+    if (in.from_.present()) fatal_probe_keys(out ? *out : unused, in);
   }
   void probe(const char* key, BoxedOptional<ProbeSpec>& out) {
     const YamlNode at = from_.key(key);
@@ -429,7 +429,7 @@ WorkloadSpec read_workload(const YamlNode& document) {
   WorkloadSpec spec;
   document.foreign(kForeign);
   document.key("service").foreign(kForeignService);
-  name_foreign_rules(document);
+  add_foreign_key_hints(document);
   YamlKeys keys(document);
   workload_keys(spec, keys);
   complete_job(document, spec);

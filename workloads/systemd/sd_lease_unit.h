@@ -1,6 +1,7 @@
-// What do the lease keeper and systemd tell each other where it is muster-lease.service?
+// The lease keeper's interface to systemd when it runs as muster-lease.service: socket activation
+// and the service watchdog.
 //
-// A driver (libsystemd's sd-daemon); nothing waits.
+// A driver (libsystemd's sd-daemon); nothing blocks.
 #pragma once
 
 #include <chrono>
@@ -10,13 +11,13 @@
 
 namespace muster::workloads {
 
-// systemd's timers come up to so much late, that of WatchdogSec= too: sd_event_add_time(3).
+// systemd's timers, including WatchdogSec=, may fire this late: see sd_event_add_time(3).
 inline constexpr Duration kSystemdTimerSlack = std::chrono::milliseconds(250);
 
-// Of muster-lease.socket; none: systemd has handed none over.
+// Returns the socket of muster-lease.socket, or an invalid descriptor if systemd passed none.
 [[nodiscard]] Descriptor socket_from_systemd();
 
-// Unless this is said again within `time`, systemd kills this process.
-void promise_systemd(Duration time);
+// systemd kills this process unless this function is called again within `time`.
+void set_systemd_watchdog(Duration time);
 
 }  // namespace muster::workloads

@@ -14,7 +14,7 @@
 namespace muster::workloads {
 namespace {
 
-constexpr std::chrono::seconds kScopePatience{3};
+constexpr std::chrono::seconds kScopeTimeout{3};
 
 int append_scope(sd_bus_message* message, const std::string& name, const std::string& description,
                  Duration grace) {
@@ -22,7 +22,7 @@ int append_scope(sd_bus_message* message, const std::string& name, const std::st
   // clang-format off
   return sd_bus_message_append(message, "ssa(sv)a(sa(sv))", name.c_str(), "fail", 8,
       "Description", "s", description.c_str(),
-      "PIDs", "au", 1, 0U,  // whoever asks
+      "PIDs", "au", 1, 0U,  // 0 means the caller
       "Slice", "s", "system-muster.slice",
       "Before", "as", 1, "muster.service",
       "DelegateControllers", "as", 3, "cpu", "memory", "pids",
@@ -33,7 +33,7 @@ int append_scope(sd_bus_message* message, const std::string& name, const std::st
   // clang-format on
 }
 
-// Of the signal JobRemoved; empty: it is about another unit.
+// Parses a JobRemoved signal. Returns nothing if the signal is about another unit.
 std::optional<Status> outcome_of_job(sd_bus_message* removed, const std::string& name) {
   const char* unit = nullptr;
   const char* result = nullptr;
@@ -44,13 +44,13 @@ std::optional<Status> outcome_of_job(sd_bus_message* removed, const std::string&
 }
 
 Status await_outcome(SdbusSystemd& systemd, const std::optional<Status>& outcome) {
-  const auto up = std::chrono::steady_clock::now() + kScopePatience;
+  const auto deadline = std::chrono::steady_clock::now() + kScopeTimeout;
   while (!outcome) {
     const Result<bool> more = systemd.process();
     if (!more) return tl::unexpected(more.error());
     if (*more) continue;
     const auto left =
-        std::chrono::ceil<std::chrono::milliseconds>(up - std::chrono::steady_clock::now());
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     if (left.count() <= 0) return fail(Code::Timeout, "systemd has not made it in time");
     systemd.wait(left);
   }

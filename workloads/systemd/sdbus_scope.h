@@ -1,6 +1,6 @@
-// How does a process get a unit of systemd to itself?
+// Moves this process into its own systemd scope unit.
 //
-// A driver (sd-bus; systemd.scope(5)). Blocks, for three seconds at most.
+// A driver (sd-bus; systemd.scope(5)). Blocks for at most three seconds.
 #pragma once
 
 #include <string>

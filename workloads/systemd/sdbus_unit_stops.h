@@ -1,8 +1,8 @@
-// How is a unit killed so that its Restart= does not bring it back?
+// Kills systemd units in such a way that Restart= does not start them again.
 //
-// A driver (base/io/sdbus_systemd); one thread, and nothing waits. systemd restarts no unit that it
-// is told to stop, but would give it its TimeoutStopSec=: so it is told to stop it, then to kill
-// it.
+// A driver (base/io/sdbus_systemd); one thread, and nothing blocks. systemd does not restart a unit
+// after StopUnit, but would wait for its TimeoutStopSec=. StopUnit is therefore followed by
+// KillUnit.
 #pragma once
 
 #include <map>
@@ -17,19 +17,19 @@ namespace muster::workloads {
 
 class UnitStops {
  public:
-  // Goes on with these and with no others; again and again, until each is done().
-  void pursue(const std::set<std::string>& units);
-  // systemd has taken both orders, or knows no such unit.
+  // Makes progress on stopping `units`, and forgets all others. Call it until each unit is done().
+  void advance(const std::set<std::string>& units);
+  // True if systemd has accepted both requests, or does not know the unit.
   [[nodiscard]] bool done(const std::string& unit) const;
-  // Before the next pursue(): a descriptor or -1, and events of poll(2).
-  [[nodiscard]] std::pair<int, short> awaited() const;
+  // What to poll(2) for before the next advance(): a descriptor or -1, and the events.
+  [[nodiscard]] std::pair<int, short> poll_target() const;
 
  private:
-  enum class Told { Not, Asked, Refused, Done };
-  void ask(const std::string& unit);
+  enum class StopState { Pending, Requested, Refused, Done };
+  void request_stop(const std::string& unit);
 
-  std::map<std::string, Told> units_;
-  std::unique_ptr<SdbusSystemd> systemd_;  // null: there is no connection
+  std::map<std::string, StopState> units_;
+  std::unique_ptr<SdbusSystemd> systemd_;  // null while disconnected
   bool connected_ = false;
 };
 

@@ -8,7 +8,8 @@
 namespace muster::agent {
 namespace {
 
-// Keys, leases and posted alerts are written all the time, and silencing the alert changes no plan.
+// Keys, leases and posted alerts do not count, because they are written all the time. Silences do
+// not count, because silencing the alert changes no plan.
 bool is_operators_change(const Command& command) {
   const CommandKind& kind = kind_of(command.body);
   return command.by.somebody() && kind.role && !kind.leaves_plan &&
@@ -49,7 +50,7 @@ bool AbortBreaker::on_snapshot(std::uint64_t index, Instant now) {
   return suspended_ && resume_after(index, now);
 }
 
-// One more abort suspends the planner again, and a mere restart does not.
+// After this, one more abort suspends the planner again, but a plain restart does not.
 bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
   if (index <= history_.index) return false;  // the log is being replayed
   suspended_ = false;
@@ -58,7 +59,7 @@ bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
   return true;
 }
 
-// After the delay the count stays, so that the next abort has a longer one.
+// The count is kept when the delay is over, so that the next abort causes a longer delay.
 bool AbortBreaker::tick(Instant now) {
   if (now < deadline()) return false;
   since_ = now;

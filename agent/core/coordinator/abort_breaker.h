@@ -20,40 +20,42 @@ namespace muster::agent {
 inline constexpr std::uint32_t kAbortsUntilSuspended = 3;
 inline constexpr Duration kFirstPlannerRetry = std::chrono::minutes(1);
 inline constexpr Duration kLongestPlannerRetry = std::chrono::hours(1);
-// A coordinator that has planned for this long has ended the series of aborts.
+// A coordinator that has planned for this long without an abort resets the count.
 inline constexpr Duration kAbortsForgottenAfter = std::chrono::seconds(60);
 
-// The aborts in a row of this master while it coordinated, as found at its start.
+// The consecutive aborts of this master while it was the coordinator, as read at startup.
 struct AbortHistory {
   std::uint32_t count = 0;
-  std::uint64_t index = 0;  // the last command that was applied, or being applied, at the last one
-  std::string workload{};   // being planned at the last one that came in the planner; empty: none
+  std::uint64_t index = 0;  // the last command applied, or being applied, at the last abort
+  // The workload that was being planned at the last abort inside the planner; empty if none.
+  std::string workload{};
   bool operator==(const AbortHistory&) const = default;
 };
 
-// What the driver needs to record an abort. An abort leaves no time for an effect, so these are
-// called at once. They must not block. Each may be empty.
+// Callbacks that give the driver the data for recording an abort. An abort leaves no time for an
+// effect, so they are called immediately. They must not block. Each may be empty.
 struct AbortRecorder {
   std::function<void(bool coordinates)> set_coordinating{};
   std::function<void(std::uint64_t index)> set_index{};
-  std::function<void(std::string_view workload)> set_workload{};  // empty: none is being planned
-  std::function<void(std::uint32_t count)> set_count{};           // 0: the history is empty now
+  std::function<void(std::string_view workload)> set_workload{};  // empty if none is being planned
+  std::function<void(std::uint32_t count)> set_count{};           // 0 clears the history
 };
 
 class AbortBreaker {
  public:
   AbortBreaker(AbortHistory history, AbortRecorder recorder);
 
-  // Null: the planner may run.
+  // The aborts that have suspended the planner; null if the planner may run.
   [[nodiscard]] const AbortHistory* suspension() const { return suspended_ ? &history_ : nullptr; }
 
   void set_coordinating(bool coordinates, Instant now);
   void before_apply(std::uint64_t index) const;
-  // `command` was accepted and changed something. True: it has ended the suspension.
+  // Call when `command` was accepted and changed the state. Returns true if the suspension ends.
   bool on_accepted(const Command& command, std::uint64_t index, Instant now);
-  // Another master's snapshot was installed, which may hold an operator's change. True: likewise.
+  // Call when another master's snapshot was installed, which may contain an operator's change.
+  // Returns true if the suspension ends.
   bool on_snapshot(std::uint64_t index, Instant now);
-  [[nodiscard]] bool tick(Instant now);  // true: likewise
+  [[nodiscard]] bool tick(Instant now);  // true if the suspension ends
   [[nodiscard]] Instant deadline() const;
 
  private:
@@ -63,10 +65,10 @@ class AbortBreaker {
   AbortRecorder recorder_;
   bool suspended_;
   bool coordinates_ = false;
-  Instant since_{};  // it coordinates with its planner, or without
+  Instant since_{};  // when the coordinator role or the suspension last changed
 };
 
-// "master n1 aborted 3 times in a row while it coordinated, ...", with the remedy.
+// The message "master n1 aborted 3 times in a row ...", including the remedy.
 [[nodiscard]] std::string suspension_text(const NodeName& master, const AbortHistory& history);
 
 }  // namespace muster::agent

@@ -1,5 +1,5 @@
-// Tells all agents which node has each floating IP, so that they end connections to a former
-// holder.
+// Notifies all agents which node holds each floating IP, so that they close their connections to a
+// former holder.
 //
 // A core; owned by AgentUpdates for one term.
 #pragma once
@@ -15,11 +15,11 @@ namespace muster::agent {
 
 class AddressFeed {
  public:
-  // Pre: the references outlive it. `own`: the coordinator's floating IP, if it has one.
+  // Pre: the references outlive this object. `own` is the coordinator's floating IP, if any.
   AddressFeed(rpc::AddressHolder own, const AgentSessions& sessions, CoordinatorEffects& effects)
       : own_(std::move(own)), sessions_(sessions), effects_(effects) {}
 
-  void on_registered(StreamId stream) { ungreeted_.insert(stream); }
+  void on_registered(StreamId stream) { new_streams_.insert(stream); }
   void push(const ClusterState& state, Instant now);
 
  private:
@@ -36,7 +36,7 @@ class AddressFeed {
   CoordinatorEffects& effects_;
   CowMap<InstanceId, Placement> seen_;
   std::map<std::string, Holder> holders_;  // by IP
-  std::set<StreamId> ungreeted_;
+  std::set<StreamId> new_streams_;
 };
 
 }  // namespace muster::agent

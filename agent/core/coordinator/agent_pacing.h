@@ -1,6 +1,6 @@
-// How often do the agents of a large cluster send heartbeats, and how fast do they reconnect?
+// Computes how often the agents of a large cluster send heartbeats, and how fast they reconnect.
 //
-// Pure functions of the number of nodes. They apply to agents that are no masters and need no
+// Pure functions of the number of nodes. They apply to agents that are not masters and need no
 // lease.
 #pragma once
 
@@ -11,22 +11,23 @@
 
 namespace muster::agent {
 
-// How long the coordinator takes for one message of each agent, at 2,500 a second.
-[[nodiscard]] constexpr Duration time_to_hear(std::size_t nodes) {
+// The time that the coordinator needs to process one message from each agent, at 2,500 a second.
+[[nodiscard]] constexpr Duration time_to_read_all(std::size_t nodes) {
   return std::chrono::microseconds(400) * static_cast<Duration::rep>(nodes);
 }
 
-// HeartbeatAck::slack_ms: what such agents add to their interval.
+// HeartbeatAck::slack_ms: the time that these agents add to their heartbeat interval.
 [[nodiscard]] constexpr Duration heartbeat_slack(std::size_t nodes) {
-  return std::max(time_to_hear(nodes), rpc::kHeartbeatInterval) - rpc::kHeartbeatInterval;
+  return std::max(time_to_read_all(nodes), rpc::kHeartbeatInterval) - rpc::kHeartbeatInterval;
 }
 
-// HeartbeatAck::reconnect_ms. The TLS handshakes of up to 500 agents delay no lease renewal much.
+// HeartbeatAck::reconnect_ms. Zero for up to 500 agents, because that many TLS handshakes hardly
+// delay a lease renewal.
 [[nodiscard]] constexpr Duration reconnect_wait(std::size_t nodes) {
-  return nodes <= 500 ? Duration{0} : time_to_hear(nodes);
+  return nodes <= 500 ? Duration{0} : time_to_read_all(nodes);
 }
 
-// What a new coordinator allows beyond its usual timeouts until all of them have registered.
+// The time that a new coordinator adds to its usual timeouts, so that all agents can register.
 [[nodiscard]] constexpr Duration time_to_register(std::size_t nodes) {
   return 10 * reconnect_wait(nodes);
 }

@@ -9,7 +9,8 @@ namespace muster::agent {
 
 namespace {
 
-// An agent also names instances that are lost or have ended. One that names more is broken.
+// Twice a node's limit, because an agent also reports instances that are lost or have ended. An
+// agent that reports more is faulty.
 constexpr std::size_t kInstancesOfNodeMax = 2 * kNodeInstancesMax;
 constexpr std::size_t kStatusesPerCommand = 2'000;  // so that each command fits into the log
 
@@ -31,7 +32,7 @@ void AgentSessions::begin(std::uint64_t term, Instant now) {
   active_ = true;
   term_ = term;
   leader_ = self_;
-  leader_rpc_ = {};  // whoever asks is here already
+  leader_rpc_ = {};  // not needed: the agent is already connected to this master
   silence_check_ = now + options_.silence_max;
   reports_.clear();
   reply_all();
@@ -134,7 +135,7 @@ AgentSessions::Agents::iterator AgentSessions::forget(Agents::iterator agent) {
   if (agent->second.registered) registered_.erase(agent->second.node);
   masters_.erase(agent->first);
   contenders_.erase(agent->first);
-  parting_.erase(agent->first);
+  shutting_down_.erase(agent->first);
   to_admit_.erase(agent->first);
   listener_.on_closed(agent->first, agent->second.registered ? agent->second.node : NodeName());
   return agents_.erase(agent);
@@ -144,14 +145,14 @@ void AgentSessions::on_register(StreamId stream, const rpc::Register& registrati
   const auto found = agents_.find(stream);
   if (found == agents_.end() || !active_) return;
   const NodeName name = found->second.node;
-  // One stream a node. The same boot on a new stream is a reconnect; another boot at the same
-  // address is a restarted agent. Another address is another machine with a name that is taken, or
-  // an agent that has moved while its last stream hangs.
+  // Each node has one stream. A new stream with the same boot ID is a reconnect. Another boot ID at
+  // the same address is a restarted agent. Another address is either a second machine with the same
+  // name, or an agent that has moved while its old stream hangs.
   const auto holder = registered_as(name, stream);
   if (holder != agents_.end()) {
     const bool contest =
         holds_name(holder->second) && holder->second.info.rpc != registration.info.rpc;
-    if (contest && !is_the_one_seen(name, registration.info.rpc)) {
+    if (contest && !matches_sighting(name, registration.info.rpc)) {
       found->second.contends = registration;
       found->second.contends_since = now;
       contenders_.insert(stream);
@@ -165,7 +166,7 @@ void AgentSessions::on_register(StreamId stream, const rpc::Register& registrati
       forget(holder);
     }
   }
-  take(stream, found->second, registration, now);
+  accept(stream, found->second, registration, now);
 }
 
 AgentSessions::Agents::iterator AgentSessions::registered_as(const NodeName& name,
@@ -175,17 +176,18 @@ AgentSessions::Agents::iterator AgentSessions::registered_as(const NodeName& nam
 }
 
 void AgentSessions::refuse_name(Agents::iterator agent, const Address& holder) {
-  rpc::HelloReply no = reply();
-  no.refused = true;
-  no.why = "the name " + agent->second.node + " is in use by the agent at " + holder.text() +
-           ": give this one another node.name; if it was cloned from that machine, move its "
-           "data_dir away first, and `muster join` it under its own name if it is secured";
-  effects_.emplace_back(SendFrame{agent->first, no});
+  rpc::HelloReply refusal = reply();
+  refusal.refused = true;
+  refusal.why = "the name " + agent->second.node + " is in use by the agent at " + holder.text() +
+                ": give this one another node.name; if it was cloned from that machine, move its "
+                "data_dir away first, and `muster join` it under its own name if it is secured";
+  effects_.emplace_back(SendFrame{agent->first, refusal});
   effects_.emplace_back(CloseStream{agent->first, "refused"});
   forget(agent);
 }
 
-// The one that has the name lives: it was heard well after the others came for it.
+// Refuses the agents that claim the name of `holder`. The holder is alive, because it was heard
+// well after their claims arrived.
 void AgentSessions::refuse_contenders(const AgentSession& holder, Instant now) {
   for (const StreamId stream : std::set<StreamId>(contenders_)) {
     const auto found = agents_.find(stream);
@@ -194,22 +196,22 @@ void AgentSessions::refuse_contenders(const AgentSession& holder, Instant now) {
   }
 }
 
-// Those whose rival is gone, or is not the one that membership sees.
-void AgentSessions::take_contenders(Instant now) {
+// Registers each contender whose rival is gone, or is not the agent that membership sees.
+void AgentSessions::accept_contenders(Instant now) {
   for (const StreamId stream : std::set<StreamId>(contenders_)) {
     const auto found = agents_.find(stream);
     const rpc::Register registration = *found->second.contends;
     const auto holder = registered_as(found->second.node, stream);
     const bool held = holder != agents_.end() && holds_name(holder->second);
-    if (held && !is_the_one_seen(found->second.node, registration.info.rpc)) continue;
+    if (held && !matches_sighting(found->second.node, registration.info.rpc)) continue;
     contenders_.erase(stream);
     found->second.contends.reset();
     on_register(stream, registration, now);
   }
 }
 
-void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Register& registration,
-                         Instant now) {
+void AgentSessions::accept(StreamId stream, AgentSession& agent, const rpc::Register& registration,
+                           Instant now) {
   contenders_.erase(stream);
   agent.contends.reset();
   agent.registered = true;
@@ -217,35 +219,35 @@ void AgentSessions::take(StreamId stream, AgentSession& agent, const rpc::Regist
   agent.admitting = 0;
   agent.admitted = false;
   agent.last_heard = agent.registered_at = now;
-  if (registration_rate_.count(now)) input_delay_.on_crowd(now);
+  if (registration_rate_.count(now)) input_delay_.on_burst(now);
   agent.given_up = false;
   agent.info = registration.info;
   agent.master_id = registration.master_id;
-  agent.info.name = agent.node;  // of the Hello, which was checked; this could claim another's
+  agent.info.name = agent.node;  // the name in the Hello was verified; this one was not
   masters_.erase(stream);
   if (agent.info.master) masters_.insert(stream);
-  agent.said.clear();
+  agent.reported.clear();
   agent.beat.health.checked.clear();
-  agent.parting.reset();
-  parting_.erase(stream);
+  agent.shutdown_notice.reset();
+  shutting_down_.erase(stream);
   to_admit_.insert(stream);
-  reports_.erase(agent.node);  // what an older stream said is older than this
+  reports_.erase(agent.node);  // reports from an older stream are out of date
   agent.installed.reset();
-  agent.facts_told = facts_.revision;
+  agent.facts_sent = facts_.revision;
   effects_.emplace_back(SendFrame{stream, facts_});
   send_rules(stream, agent);
   agent.config = registration.config;
   listener_.on_registered(stream, agent.node, registration, now);
-  if (!hear(agent.said, registration.instances)) cut_boundless(stream);
+  if (!merge_statuses(agent.reported, registration.instances)) close_over_limit(stream);
 }
 
-// An agent that contends for a name with the one that membership sees is not taken in.
-bool AgentSessions::may_be_the_one_seen(const NodeName& node, const Address& rpc) const {
+// An agent is not admitted while membership sees another agent with the same name.
+bool AgentSessions::may_match_sighting(const NodeName& node, const Address& rpc) const {
   const Sighting* seen = seen_alive(sightings_, node);
   return seen != nullptr && (seen->rpc == Address{} || seen->rpc == rpc);
 }
 
-bool AgentSessions::is_the_one_seen(const NodeName& node, const Address& rpc) const {
+bool AgentSessions::matches_sighting(const NodeName& node, const Address& rpc) const {
   const Sighting* seen = seen_alive(sightings_, node);
   return seen != nullptr && seen->rpc == rpc;
 }
@@ -260,16 +262,16 @@ bool AgentSessions::on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, In
   return std::exchange(agent.given_up, false);
 }
 
-bool AgentSessions::hear(std::map<InstanceId, InstanceStatus>& said,
-                         const std::vector<InstanceStatus>& statuses) {
+bool AgentSessions::merge_statuses(std::map<InstanceId, InstanceStatus>& reported,
+                                   const std::vector<InstanceStatus>& statuses) {
   for (const InstanceStatus& status : statuses) {
-    said[status.instance] = status;
-    if (said.size() > kInstancesOfNodeMax) return false;
+    reported[status.instance] = status;
+    if (reported.size() > kInstancesOfNodeMax) return false;
   }
   return true;
 }
 
-void AgentSessions::cut_boundless(StreamId stream) {
+void AgentSessions::close_over_limit(StreamId stream) {
   const auto found = agents_.find(stream);
   effects_.emplace_back(CloseStream{stream, "agent " + found->second.node + " names more than " +
                                                 std::to_string(kInstancesOfNodeMax) +
@@ -282,17 +284,18 @@ void AgentSessions::on_status(StreamId stream, const rpc::StatusReport& report, 
   AgentSession& agent = agents_.at(stream);
   agent.last_heard = now;
   agent.given_up = false;
-  if (!hear(agent.said, report.statuses) || !hear(reports_[agent.node], report.statuses)) {
-    return cut_boundless(stream);
+  if (!merge_statuses(agent.reported, report.statuses) ||
+      !merge_statuses(reports_[agent.node], report.statuses)) {
+    return close_over_limit(stream);
   }
-  std::erase_if(agent.said, [](const auto& one) { return one.second.phase == Phase::Stopped; });
+  std::erase_if(agent.reported, [](const auto& one) { return one.second.phase == Phase::Stopped; });
 }
 
-void AgentSessions::on_parting(StreamId stream, const Parting& parting) {
+void AgentSessions::on_shutdown_notice(StreamId stream, const ShutdownNotice& shutdown_notice) {
   AgentSession& agent = agents_.at(stream);
-  agent.parting = parting;
-  agent.parting_known = false;
-  parting_.insert(stream);
+  agent.shutdown_notice = shutdown_notice;
+  agent.shutdown_confirmed = false;
+  shutting_down_.insert(stream);
 }
 
 void AgentSessions::give_up(const NodeName& node) {
@@ -309,18 +312,18 @@ void AgentSessions::disconnect(const NodeName& node, const std::string& why) {
 void AgentSessions::dismiss(const std::set<NodeName>& nodes) {
   if (nodes.empty()) return;
   for (auto& [stream, agent] : agents_) {
-    const bool hears = agent.registered && agent.info.state_version >= kRolloutsSince;
-    if (hears && nodes.contains(agent.node) && !std::exchange(agent.dismissed, true))
+    const bool understands = agent.registered && agent.info.state_version >= kRolloutsSince;
+    if (understands && nodes.contains(agent.node) && !std::exchange(agent.dismissed, true))
       effects_.emplace_back(SendFrame{stream, rpc::Dismissal{"an admin has removed this node"}});
   }
 }
 
 void AgentSessions::tick(Instant now) {
-  cut_silent(now);
-  take_contenders(now);
+  close_silent(now);
+  accept_contenders(now);
 }
 
-void AgentSessions::cut_silent(Instant now) {
+void AgentSessions::close_silent(Instant now) {
   if (now < silence_check_) return;
   silence_check_ = now + options_.silence_max / 2;
   for (auto it = agents_.begin(); it != agents_.end();) {
@@ -335,24 +338,26 @@ void AgentSessions::cut_silent(Instant now) {
   }
 }
 
-void AgentSessions::add_partings(CommandBatch& batch) {
-  std::vector<CommandBody> partings;
-  for (const StreamId stream : parting_) {
+void AgentSessions::add_shutdown_notices(CommandBatch& batch) {
+  std::vector<CommandBody> notices;
+  for (const StreamId stream : shutting_down_) {
     const AgentSession& agent = agents_.at(stream);
-    if (!agent.registered || !agent.parting) continue;
+    if (!agent.registered || !agent.shutdown_notice) continue;
     const auto record = batch.scratch().nodes.find(agent.node);
-    if (record == batch.scratch().nodes.end() || record->second.parting == agent.parting) continue;
-    partings.emplace_back(NodeParting{agent.node, *agent.parting});
+    if (record == batch.scratch().nodes.end() ||
+        record->second.shutdown_notice == agent.shutdown_notice)
+      continue;
+    notices.emplace_back(NodeShutdownNotice{agent.node, *agent.shutdown_notice});
   }
-  batch.add_all(std::move(partings));
+  batch.add_all(std::move(notices));
 }
 
 void AgentSessions::add_reports(CommandBatch& batch) {
   std::vector<InstanceStatus> statuses;
   for (const auto& [node, reports] : std::exchange(reports_, {})) {
-    std::vector<InstanceStatus> said;
-    for (const auto& [id, status] : reports) said.push_back(status);
-    for (InstanceStatus& status : failover::news(batch.scratch(), node, said)) {
+    std::vector<InstanceStatus> reported;
+    for (const auto& [id, status] : reports) reported.push_back(status);
+    for (InstanceStatus& status : failover::news(batch.scratch(), node, reported)) {
       statuses.push_back(std::move(status));
       if (statuses.size() == kStatusesPerCommand)
         batch.add(ReportInstances{std::exchange(statuses, {})});
@@ -361,19 +366,20 @@ void AgentSessions::add_reports(CommandBatch& batch) {
   if (!statuses.empty()) batch.add(ReportInstances{std::move(statuses)});
 }
 
-void AgentSessions::confirm_partings(const ClusterState& state) {
-  for (const StreamId stream : parting_) {
+void AgentSessions::confirm_shutdown_notices(const ClusterState& state) {
+  for (const StreamId stream : shutting_down_) {
     AgentSession& agent = agents_.at(stream);
-    if (!agent.parting || agent.parting_known) continue;
+    if (!agent.shutdown_notice || agent.shutdown_confirmed) continue;
     const auto record = state.nodes.find(agent.node);
-    if (record == state.nodes.end() || record->second.parting != agent.parting) continue;
-    agent.parting_known = true;
-    effects_.emplace_back(SendFrame{stream, *agent.parting});
+    if (record == state.nodes.end() || record->second.shutdown_notice != agent.shutdown_notice)
+      continue;
+    agent.shutdown_confirmed = true;
+    effects_.emplace_back(SendFrame{stream, *agent.shutdown_notice});
   }
 }
 
 void AgentSessions::prune_reports(StreamId stream, const ClusterState& state) {
-  std::erase_if(agents_.at(stream).said, [&](const auto& one) {
+  std::erase_if(agents_.at(stream).reported, [&](const auto& one) {
     const bool may_promise = one.second.follows != 0 && !has_ended(one.second);
     return !state.placements.contains(one.first) && !may_promise;
   });
@@ -386,8 +392,8 @@ bool AgentSessions::is_gone(const ClusterState& state, const NodeName& node,
   if (agent == nullptr || agent->admitting == 0 || record == state.nodes.end() ||
       record->second.state != NodeState::Alive)
     return false;
-  const auto said = agent->said.find(instance);
-  return said == agent->said.end() || has_ended(said->second);
+  const auto reported = agent->reported.find(instance);
+  return reported == agent->reported.end() || has_ended(reported->second);
 }
 
 AgentSession* AgentSessions::registered(StreamId stream) {
@@ -414,9 +420,9 @@ std::map<NodeName, Candidate> AgentSessions::candidates(std::uint32_t state_vers
   std::map<NodeName, Candidate> out;
   for (const StreamId stream : masters_) {
     const AgentSession& agent = agents_.at(stream);
-    if (agent.info.state_version < state_version) continue;  // it would stop at the first entry
-    const bool heeded = agent.installed && agent.installed->revision >= agent.facts_told;
-    out[agent.node] = {agent.info.rpc, agent.info.boot, agent.master_id, heeded};
+    if (agent.info.state_version < state_version) continue;  // it would stop at the first log entry
+    const bool has_facts = agent.installed && agent.installed->revision >= agent.facts_sent;
+    out[agent.node] = {agent.info.rpc, agent.info.boot, agent.master_id, has_facts};
   }
   return out;
 }
@@ -434,7 +440,7 @@ std::vector<ClockReading> AgentSessions::clocks(const WallAnchor& wall) const {
   std::vector<ClockReading> out;
   for (const auto& [stream, agent] : agents_) {
     if (!agent.registered || agent.node == self_ || agent.beat.clock == WallTime{}) continue;
-    // By the own clock as it is set now, if that was done since.
+    // Uses the local clock's current setting, in case the clock was set since the heartbeat.
     out.push_back(
         {agent.node, agent.info.master, agent.beat.clock, wall.wall_at(agent.last_heard)});
   }

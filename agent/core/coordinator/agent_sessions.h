@@ -1,7 +1,9 @@
-// The streams of agents to a master: who is registered under which name, and what each has said.
+// Tracks the streams from agents to a master: which agent is registered under which name, and what
+// each agent has reported.
 //
-// A core; owned by Coordinator. Every master answers agents and names the coordinator. Only the
-// coordinator registers them. When two agents claim one name, membership decides which one has it.
+// A core; owned by Coordinator. Every master answers agents with the name of the coordinator, but
+// only the coordinator registers them. When two agents claim the same name, membership decides
+// which one gets it.
 #pragma once
 
 #include <cstdint>
@@ -28,28 +30,30 @@ struct AgentSession {
   NodeName node;
   NodeInfo info;
   MasterId master_id = 0;
-  std::uint64_t admitting = 0;  // the batch that takes it in; 0: none yet
+  std::uint64_t admitting = 0;  // the batch that admits the agent; 0 if none yet
   Instant last_heard{};
   Instant registered_at{};
-  Instant progress_at{};     // a large frame was moving then
-  Instant receives_until{};  // it gets no further config sets before
-  // Its registration, while another agent is registered under its name at another address: it is
-  // taken when that one is gone, and refused when that one is heard again.
+  Instant progress_at{};     // when a large frame last made progress
+  Instant receives_until{};  // no further config sets are sent before this time
+  // The pending registration, while an agent at another address is registered under the same name.
+  // It is accepted when the other agent is gone, and refused when the other agent is heard again.
   std::optional<rpc::Register> contends;
   Instant contends_since{};
-  std::map<InstanceId, InstanceStatus> said;  // by its registration, kept up to date by reports
+  // The instance statuses from the registration, kept up to date by later reports.
+  std::map<InstanceId, InstanceStatus> reported;
   std::optional<rpc::FactsInstalled> installed;
-  std::uint64_t facts_told = 0;      // the revision of those that answered its registration
-  rpc::Heartbeat beat;               // the last one
-  Instant beat_at = Instant::min();  // when it came
+  std::uint64_t facts_sent = 0;      // revision of the facts sent in reply to the registration
+  rpc::Heartbeat beat;               // the latest heartbeat
+  Instant beat_at = Instant::min();  // when `beat` arrived
   AgentsReport config;
-  std::uint64_t rules_sent = 0;  // fnv1a64() of their text; 0: it runs none
+  std::uint64_t rules_sent = 0;  // fnv1a64() of the rules' text; 0 if the agent runs no rules
   rpc::IdleRules idle_rules;
-  std::optional<Parting> parting;  // that it has announced
-  bool parting_known = false;      // to the masters, and it was notified of that
+  std::optional<ShutdownNotice> shutdown_notice;  // set once the agent has announced its shutdown
+  // The masters have stored the shutdown notice, and the agent was sent the confirmation.
+  bool shutdown_confirmed = false;
   bool registered = false;
-  bool admitted = false;  // its batch is done: its assignments are the truth
-  bool given_up = false;  // membership ended the node, and this stream has said nothing since
+  bool admitted = false;  // the admitting batch is done, so the assignments are authoritative
+  bool given_up = false;  // the node has failed or left, and the stream was silent since
   bool dismissed = false;
 
   [[nodiscard]] Duration slack() const { return rpc::slack_of(beat.slack_ms); }
@@ -60,11 +64,11 @@ class AgentSessions {
   using Agents = std::map<StreamId, AgentSession>;
   struct Listener {
     std::function<void(StreamId, const NodeName&, const rpc::Register&, Instant)> on_registered;
-    // `node`: empty if the stream was not registered.
+    // `node` is empty if the stream was not registered.
     std::function<void(StreamId, const NodeName& node)> on_closed;
   };
 
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   AgentSessions(const CoordinatorOptions& options, NodeName self, const Sightings& sightings,
                 CoordinatorEffects& effects, Listener listener)
       : options_(options),
@@ -73,7 +77,7 @@ class AgentSessions {
         effects_(effects),
         listener_(std::move(listener)) {}
 
-  // --- the role ---
+  // --- the coordinator role ---
   void on_leader(const NodeName& leader, const Address& rpc, std::uint64_t term);
   void begin(std::uint64_t term, Instant now);
   void end();
@@ -81,81 +85,87 @@ class AgentSessions {
   [[nodiscard]] std::uint64_t term() const { return term_; }
   void set_facts(rpc::Facts facts);
   void set_alert_rules(const std::string& text);
-  // Rules select nodes by labels, and an agent does not know those of `muster node label`.
+  // Sends the alert rules again to nodes whose labels have changed. Rules select nodes by labels,
+  // and an agent does not know the labels that `muster node label` has set.
   void follow_labels(const ClusterState& state);
 
-  // --- what agents say ---
+  // --- messages from agents ---
   void on_agent(StreamId stream, const NodeName& node, Instant now);
-  NodeName on_closed(StreamId stream);  // the node whose registered stream it was; else empty
+  NodeName on_closed(StreamId stream);  // returns its node; empty if it was not registered
   void on_register(StreamId stream, const rpc::Register& registration, Instant now);
-  // True: membership had given its node up. Pre: it is registered.
+  // Returns true if the node had been marked as failed or left. Pre: the stream is registered.
   bool on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now);
-  void on_status(StreamId stream, const rpc::StatusReport& report, Instant now);  // Pre: likewise
-  void on_parting(StreamId stream, const Parting& parting);                       // Pre: likewise
-  void give_up(const NodeName& node);  // it was found to have failed or left
+  // Pre: the stream is registered.
+  void on_status(StreamId stream, const rpc::StatusReport& report, Instant now);
+  // Pre: the stream is registered.
+  void on_shutdown_notice(StreamId stream, const ShutdownNotice& shutdown_notice);
+  void give_up(const NodeName& node);  // the node has failed or left
   void disconnect(const NodeName& node, const std::string& why);
   void dismiss(const std::set<NodeName>& nodes);
 
   // --- for each step of the coordinator ---
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const { return silence_check_; }
-  // Returns the streams that batch `id` admits. After so many, the others wait for the next batch.
+  // add_registrations() returns the streams that batch `id` admits. Agents beyond this limit wait
+  // for the next batch.
   static constexpr std::size_t kAdmittedPerBatch = 200;
   std::vector<StreamId> add_registrations(CommandBatch& batch, std::uint64_t id);
-  void add_partings(CommandBatch& batch);
+  void add_shutdown_notices(CommandBatch& batch);
   void add_reports(CommandBatch& batch);
   void on_batch_done(std::uint64_t id, bool failed);
-  void confirm_partings(const ClusterState& state);
-  // What an agent said of instances that are forgotten by now is of no use any more, unless they
-  // may still give promises.
+  void confirm_shutdown_notices(const ClusterState& state);
+  // Drops the agent's reports of instances that are no longer in the state, except for instances
+  // that may still give failsafe promises.
   void prune_reports(StreamId stream, const ClusterState& state);
 
   [[nodiscard]] InputDelay& input_delay() { return input_delay_; }
   [[nodiscard]] const InputDelay& input_delay() const { return input_delay_; }
-  // Until then an agent that has not registered may only be waiting for its turn.
-  [[nodiscard]] Instant crowd_until() const { return registration_rate_.crowd_until(); }
-  // The last heartbeat of an agent that is no master.
+  // Until this time, an unregistered agent may just be waiting behind many other registrations.
+  [[nodiscard]] Instant burst_until() const { return registration_rate_.burst_until(); }
+  // When the last heartbeat from any worker arrived.
   [[nodiscard]] Instant workers_heard() const { return workers_heard_; }
   [[nodiscard]] const Agents& all() const { return agents_; }
-  [[nodiscard]] AgentSession* registered(StreamId stream);                // null: it is not
-  [[nodiscard]] const AgentSession* of_node(const NodeName& node) const;  // likewise
-  [[nodiscard]] NodeName registered_on(StreamId stream) const;            // empty: nobody is
-  [[nodiscard]] StreamId stream_of(const NodeName& node) const;  // a registered one; 0: none
-  // The agent of this node is admitted, and has said that it does not run the instance.
+  [[nodiscard]] AgentSession* registered(StreamId stream);                // null if not registered
+  [[nodiscard]] const AgentSession* of_node(const NodeName& node) const;  // null if not registered
+  [[nodiscard]] NodeName registered_on(StreamId stream) const;            // empty if not registered
+  [[nodiscard]] StreamId stream_of(const NodeName& node) const;           // 0 if not registered
+  // True if the node's agent is admitted and has reported that it does not run the instance.
   [[nodiscard]] bool is_gone(const ClusterState& state, const NodeName& node,
                              InstanceId instance) const;
-  // As Coordinator's. `state_version`: what a candidate must be able to read.
+  // See Coordinator::candidates(). A candidate must be able to read `state_version`.
   [[nodiscard]] std::map<NodeName, Candidate> candidates(std::uint32_t state_version) const;
   [[nodiscard]] std::map<NodeName, std::pair<Instant, rpc::Heartbeat>> vitals() const;
   [[nodiscard]] std::vector<ClockReading> clocks(const WallAnchor& wall) const;
-  // What the clocks of the other masters say now, by their last heartbeats.
+  // The current time on the other masters' clocks, extrapolated from their last heartbeats.
   [[nodiscard]] std::vector<WallTime> master_clocks(const ClusterState& state, Instant now) const;
   [[nodiscard]] std::map<NodeName, std::optional<rpc::FactsInstalled>> installed() const;
 
  private:
   Agents::iterator forget(Agents::iterator agent);
-  void take(StreamId stream, AgentSession& agent, const rpc::Register& registration, Instant now);
+  void accept(StreamId stream, AgentSession& agent, const rpc::Register& registration, Instant now);
   [[nodiscard]] Agents::iterator registered_as(const NodeName& name, StreamId except);
-  // A host that lost its power resets nothing: its stream stays, and holds no name.
+  // A host that loses power does not reset its connections. Its stream stays open, but must not
+  // keep the name.
   [[nodiscard]] static bool holds_name(const AgentSession& agent) { return !agent.given_up; }
   void refuse_name(Agents::iterator agent, const Address& holder);
   void refuse_contenders(const AgentSession& holder, Instant now);
-  void take_contenders(Instant now);
-  // Membership sees a node of this name alive, and the agent at this address is the one.
-  [[nodiscard]] bool is_the_one_seen(const NodeName& node, const Address& rpc) const;
-  [[nodiscard]] bool may_be_the_one_seen(const NodeName& node, const Address& rpc) const;
+  void accept_contenders(Instant now);
+  // True if membership sees a live node with this name at this RPC address.
+  [[nodiscard]] bool matches_sighting(const NodeName& node, const Address& rpc) const;
+  [[nodiscard]] bool may_match_sighting(const NodeName& node, const Address& rpc) const;
   [[nodiscard]] rpc::HelloReply reply() const;
   void reply_all();
   void send_rules(StreamId stream, AgentSession& agent);
-  void cut_silent(Instant now);
+  void close_silent(Instant now);
   enum class Admission { Done, Later, Now };
   [[nodiscard]] Admission admission_of(const AgentSession& agent, const ClusterState& state,
                                        std::uint32_t service_ips) const;
   void note_admissible(const CommandBatch& batch);
-  // What an agent says of its instances, the last word on each; false: of more than there can be.
-  [[nodiscard]] static bool hear(std::map<InstanceId, InstanceStatus>& said,
-                                 const std::vector<InstanceStatus>& statuses);
-  void cut_boundless(StreamId stream);
+  // Stores the latest status of each instance. Returns false if the agent reports more instances
+  // than a node can have.
+  [[nodiscard]] static bool merge_statuses(std::map<InstanceId, InstanceStatus>& reported,
+                                           const std::vector<InstanceStatus>& statuses);
+  void close_over_limit(StreamId stream);
 
   const CoordinatorOptions& options_;
   NodeName self_;
@@ -163,14 +173,14 @@ class AgentSessions {
   CoordinatorEffects& effects_;
   Listener listener_;
   Agents agents_;
-  std::map<NodeName, StreamId> registered_;  // of them; a name has one at most
-  std::set<StreamId> masters_;               // the registered of them that are set up as masters
-  std::set<StreamId> contenders_;            // those that contend
-  std::set<StreamId> parting_;               // those that have announced a parting
-  std::set<StreamId> to_admit_;              // those that may have to be admitted, or again
-  std::vector<StreamId> admitting_;          // by the batch in flight
-  CowMap<NodeName, NodeRecord> admitted_nodes_;  // as add_registrations() has last seen them
-  bool stores_service_ips_ = false;              // likewise
+  std::map<NodeName, StreamId> registered_;  // at most one stream for each name
+  std::set<StreamId> masters_;               // registered agents that are configured as masters
+  std::set<StreamId> contenders_;            // agents that claim a name that is in use
+  std::set<StreamId> shutting_down_;         // agents that have announced a shutdown
+  std::set<StreamId> to_admit_;              // agents that may need to be admitted or readmitted
+  std::vector<StreamId> admitting_;          // agents that the batch in flight admits
+  CowMap<NodeName, NodeRecord> admitted_nodes_;  // as of the last add_registrations()
+  bool stores_service_ips_ = false;              // as of the last add_registrations()
   std::map<NodeName, std::map<InstanceId, InstanceStatus>> reports_;  // not proposed yet
   NodeName leader_;
   Address leader_rpc_;
@@ -182,7 +192,7 @@ class AgentSessions {
   Instant workers_heard_ = Instant::min();
   rpc::Facts facts_;
   rpc::AlertRules rules_;
-  CowMap<NodeName, NodeRecord> nodes_;  // as follow_labels() has last seen them
+  CowMap<NodeName, NodeRecord> nodes_;  // as of the last follow_labels()
 };
 
 }  // namespace muster::agent

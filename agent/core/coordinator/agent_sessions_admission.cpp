@@ -1,4 +1,4 @@
-// The part of AgentSessions that takes registrations into the replicated state.
+// The part of AgentSessions that admits registered agents into the replicated state.
 #include <algorithm>
 #include <utility>
 
@@ -25,21 +25,22 @@ AgentSessions::Admission AgentSessions::admission_of(const AgentSession& agent,
   if (!agent.registered) return Admission::Done;
   const auto found = state.nodes.find(agent.node);
   const NodeRecord* record = found == state.nodes.end() ? nullptr : &found->second;
-  // A node that was failed or forgotten while its stream lived on is taken in again, with what it
-  // runs now.
+  // A node that was declared failed or was forgotten while its stream stayed open is admitted
+  // again, with the instances that it currently runs.
   const bool down =
       record == nullptr ? agent.admitted && !agent.dismissed : record->state != NodeState::Alive;
-  // The last master was upgraded since it was admitted.
+  // The last old master was upgraded after this agent was admitted.
   const bool outdated =
-      record != nullptr && !record->parting && record->info.service_ips < service_ips;
+      record != nullptr && !record->shutdown_notice && record->info.service_ips < service_ips;
   if (agent.admitting != 0 && !down && !(agent.admitted && outdated))
     return agent.admitted ? Admission::Done : Admission::Later;
-  if (agent.node != self_ && !may_be_the_one_seen(agent.node, agent.info.rpc))
+  if (agent.node != self_ && !may_match_sighting(agent.node, agent.info.rpc))
     return Admission::Later;
-  // What a stream has said before its node lost its power is not what runs there.
+  // Reports from before the node lost power do not describe what runs there.
   if (down) return agent.given_up ? Admission::Later : Admission::Now;
-  // Who is back from a restart stays expected until it has refuted: a verdict may be on its way.
-  const bool expected = record != nullptr && record->parting && agent.node != self_ &&
+  // A node that is back from an announced restart stays marked as restarting until it has refuted
+  // the suspicion, because a failure verdict may be on its way.
+  const bool expected = record != nullptr && record->shutdown_notice && agent.node != self_ &&
                         seen_alive(sightings_, agent.node)->state == gossip::MemberState::Suspect;
   return expected ? Admission::Later : Admission::Now;
 }
@@ -60,7 +61,7 @@ std::vector<StreamId> AgentSessions::add_registrations(CommandBatch& batch, std:
     agent.admitted = false;
     rpc::Register registration{agent.info, {}};
     registration.info.service_ips = service_ips;
-    for (const auto& [instance, status] : agent.said) registration.instances.push_back(status);
+    for (const auto& [instance, status] : agent.reported) registration.instances.push_back(status);
     batch.add_all(failover::admit(batch.scratch(), registration));
   }
   return admitting_;
@@ -69,7 +70,7 @@ std::vector<StreamId> AgentSessions::add_registrations(CommandBatch& batch, std:
 void AgentSessions::on_batch_done(std::uint64_t id, bool failed) {
   if (failed) {
     for (auto& [stream, agent] : agents_) {
-      agent.admitting = 0;  // its registration has every report that may be lost now
+      agent.admitting = 0;  // admit it again: that also repeats any report that was lost
       to_admit_.insert(stream);
     }
   }

@@ -8,7 +8,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kPrefetchChoicesAtOnce = 256;  // some milliseconds
+constexpr std::size_t kPrefetchChoicesAtOnce = 256;  // a few milliseconds of work
 constexpr Duration kPrefetchPause = std::chrono::milliseconds(20);
 
 }  // namespace
@@ -18,7 +18,7 @@ void AgentUpdates::on_registered(StreamId stream, const rpc::Register& registrat
   sent.assigned = false;
   sent.config.reset();
   sent.serves_https = registration.serves_https;
-  supplier_.on_registered(stream, registration.supplies);
+  distributor_.on_registered(stream, registration.config_items);
   services_.on_registered(stream, registration);
   addresses_.on_registered(stream);
 }
@@ -29,23 +29,23 @@ void AgentUpdates::on_admitting(StreamId stream) {
 }
 
 void AgentUpdates::on_heartbeat(StreamId stream) {
-  if (supplier_.owes(stream)) owed_.insert(stream);
+  if (distributor_.has_pending(stream)) owed_.insert(stream);
 }
 
 void AgentUpdates::on_readings(StreamId stream) {
-  // Another coordinator had asked for them.
+  // An earlier coordinator asked for these readings, so cancel that request.
   if (sent_[stream].samples.asks.empty()) ask_samples(stream, sessions_.all().at(stream), true);
 }
 
 void AgentUpdates::on_closed(StreamId stream) {
-  supplier_.on_closed(stream);
+  distributor_.on_closed(stream);
   services_.on_closed(stream);
   sent_.erase(stream);
   admitting_.erase(stream);
 }
 
 void AgentUpdates::push_assignments(const ClusterState& state) {
-  std::map<StreamId, failover::Assigning::Instances> due;
+  std::map<StreamId, failover::AssignmentTracker::Instances> due;
   for (auto& [node, instances] : assigning_.follow(state))
     due.emplace(sessions_.stream_of(node), std::move(instances));
   prefetcher_.follow(state);
@@ -75,7 +75,7 @@ void AgentUpdates::push_prefetches(const ClusterState& state, Instant now) {
 }
 
 void AgentUpdates::push_to(const ClusterState& state, StreamId stream,
-                           const failover::Assigning::Instances& changed) {
+                           const failover::AssignmentTracker::Instances& changed) {
   const AgentSession* agent = sessions_.registered(stream);
   if (agent == nullptr || !agent->admitted) return;
   Sent& sent = sent_[stream];
@@ -104,7 +104,7 @@ void AgentUpdates::note_needs(const failover::AssignmentChanges& changes, Sent& 
   }
 }
 
-// `changes`: the whole list, unless `sent.assigned`.
+// `changes` is the whole list of assignments, unless `sent.assigned` is set.
 void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
                                     const AgentSession& agent, Sent& sent,
                                     failover::AssignmentChanges changes) {
@@ -135,13 +135,13 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
                          partial,
                          std::move(changes.removed),
                          sent.certificates};
-  // What did not fit into the frame is tried again with the next change.
+  // Assignments that did not fit into the frame are sent again with the next change.
   sent.truncated = frame.items.size() != changes.items.size();
   sent.assigned = true;
-  configuration::Supplier::Parcel parcel = parcel_for(stream, state);
-  supply(stream, std::move(parcel.before));
+  configuration::ConfigDistributor::Updates items = items_for(stream, state);
+  send_items(stream, std::move(items.before));
   effects_.emplace_back(SendFrame{stream, std::move(frame)});
-  supply(stream, std::move(parcel.after));
+  send_items(stream, std::move(items.after));
 }
 
 void AgentUpdates::push_config(const ClusterState& state, StreamId stream,
@@ -157,44 +157,44 @@ void AgentUpdates::push_config(const ClusterState& state, StreamId stream,
                            configuration::agents_files(state, wanted.second), rollout.step_at}});
 }
 
-configuration::Supplier::Parcel AgentUpdates::parcel_for(StreamId stream,
-                                                         const ClusterState& state) {
+configuration::ConfigDistributor::Updates AgentUpdates::items_for(StreamId stream,
+                                                                  const ClusterState& state) {
   const Sent& sent = sent_.at(stream);
   Pins pins = sent.download_secrets;
   const auto add = [&](const Pins& more) { pins.insert(pins.end(), more.begin(), more.end()); };
   add(sent.certificates);
   for (const auto& [instance, needs] : sent.needs) add(needs.pins);
   if (const auto asked = preflights_.find(stream); asked != preflights_.end()) {
-    for (const rpc::Preflight& check : asked->second.items) add(check.pins);
+    for (const rpc::Preflight& preflight : asked->second.items) add(preflight.pins);
   }
-  return supplier_.assign(stream, pins, state);
+  return distributor_.assign(stream, pins, state);
 }
 
-void AgentUpdates::supply_again(StreamId stream, const ClusterState& state) {
+void AgentUpdates::resend_items(StreamId stream, const ClusterState& state) {
   const auto sent = sent_.find(stream);
   if (sent == sent_.end() || !sent->second.assigned) return;
-  configuration::Supplier::Parcel parcel = parcel_for(stream, state);
-  supply(stream, std::move(parcel.before));
-  supply(stream, std::move(parcel.after));
+  configuration::ConfigDistributor::Updates items = items_for(stream, state);
+  send_items(stream, std::move(items.before));
+  send_items(stream, std::move(items.after));
 }
 
-void AgentUpdates::supply(StreamId stream, ConfigUpdate news) {
-  if (news.changed.empty() && news.gone.empty()) return;
-  effects_.emplace_back(SendFrame{stream, std::move(news)});
+void AgentUpdates::send_items(StreamId stream, ConfigUpdate update) {
+  if (update.changed.empty() && update.gone.empty()) return;
+  effects_.emplace_back(SendFrame{stream, std::move(update)});
 }
 
-void AgentUpdates::push_supplies(const ClusterState& state, WallTime wall, Instant now) {
-  for (auto& [stream, news] : supplier_.take_keys(state, wall, now))
-    supply(stream, std::move(news));
-  for (const StreamId stream : std::exchange(owed_, {})) supply_again(stream, state);
+void AgentUpdates::push_config_items(const ClusterState& state, WallTime wall, Instant now) {
+  for (auto& [stream, update] : distributor_.take_keys(state, wall, now))
+    send_items(stream, std::move(update));
+  for (const StreamId stream : std::exchange(owed_, {})) resend_items(stream, state);
 }
 
 void AgentUpdates::push_samples_wanted() {
   for (const auto& [stream, agent] : sessions_.all()) ask_samples(stream, agent);
 }
 
-void AgentUpdates::push_start_checks(const ClusterState& state,
-                                     const std::map<NodeName, std::set<std::string>>& wanted) {
+void AgentUpdates::push_preflights(const ClusterState& state,
+                                   const std::map<NodeName, std::set<std::string>>& wanted) {
   auto before = std::exchange(preflights_, {});
   for (const auto& [node, workloads] : wanted) {
     const AgentSession* agent = sessions_.of_node(node);
@@ -212,13 +212,13 @@ void AgentUpdates::push_start_checks(const ClusterState& state,
       if (asked.items.size() == rpc::kPreflightsMax) break;
     }
     if (const auto sent = before.extract(stream); sent && sent.mapped() == asked) continue;
-    supply_again(stream, state);
+    resend_items(stream, state);
     effects_.emplace_back(SendFrame{stream, asked});
   }
   for (const auto& [stream, asked] : before) {
     if (sessions_.registered(stream) == nullptr) continue;
     effects_.emplace_back(SendFrame{stream, rpc::Preflights{}});
-    supply_again(stream, state);
+    resend_items(stream, state);
   }
 }
 
@@ -232,7 +232,7 @@ void AgentUpdates::ask_samples(StreamId stream, const AgentSession& agent, bool 
 }
 
 Instant AgentUpdates::deadline() const {
-  return std::min({services_.deadline(), supplier_.deadline(),
+  return std::min({services_.deadline(), distributor_.deadline(),
                    prefetcher_.has_more() ? prefetch_pacer_.deadline() : kNever});
 }
 

@@ -1,7 +1,8 @@
-// Sends each agent what it does not have yet: assignments, files, settings, services, sampling.
+// Sends each agent the data that it lacks: assignments, files, settings, services and requests for
+// samples.
 //
-// A core; owned by Coordinator for one term. An agent gets its whole list of assignments when it
-// is admitted, and after that only the changes.
+// A core; owned by Coordinator for one term. An agent gets its whole list of assignments when it is
+// admitted, and after that only the changes.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +17,8 @@
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/service_feed.h"
 #include "base/pacer.h"
-#include "configuration/supplier.h"
-#include "failover/assigning.h"
+#include "configuration/config_distributor.h"
+#include "failover/assignment_tracker.h"
 #include "failover/autoscale/sampling.h"
 #include "failover/placement/prefetch.h"
 #include "failover/placement/route_certificates.h"
@@ -26,13 +27,13 @@ namespace muster::agent {
 
 class AgentUpdates {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   AgentUpdates(const CoordinatorOptions& options, const NodeName& self, AgentSessions& sessions,
                const failover::Sampling& sampling, CoordinatorEffects& effects)
       : sessions_(sessions),
         sampling_(sampling),
         effects_(effects),
-        supplier_(options.sends_secrets ? &options.vault : nullptr),
+        distributor_(options.sends_secrets ? &options.vault : nullptr),
         services_(sessions, effects),
         addresses_({options.own_ip, self}, sessions, effects) {}
 
@@ -42,66 +43,68 @@ class AgentUpdates {
   void on_readings(StreamId stream);
   void on_closed(StreamId stream);
 
-  void push_assignments(
-      const ClusterState& state);  // and settings, to the agents that are admitted
-  void push_prefetches(const ClusterState& state, Instant now);  // that one call above left over
+  // Sends assignments and settings to the agents that are admitted.
+  void push_assignments(const ClusterState& state);
+  // Continues with the prefetches that push_assignments() has left over.
+  void push_prefetches(const ClusterState& state, Instant now);
   void push_services(const ClusterState& state, Instant now) {
     services_.push(state, now);
     addresses_.push(state, now);
   }
-  void push_supplies(const ClusterState& state, WallTime wall, Instant now);
+  void push_config_items(const ClusterState& state, WallTime wall, Instant now);
   void push_samples_wanted();
-  // `wanted`: as failover::Plan::start_checks.
-  void push_start_checks(const ClusterState& state,
-                         const std::map<NodeName, std::set<std::string>>& wanted);
+  // `wanted` is the plan's list of preflights: the workloads to prepare on each node.
+  void push_preflights(const ClusterState& state,
+                       const std::map<NodeName, std::set<std::string>>& wanted);
   [[nodiscard]] Instant deadline() const;
 
  private:
-  struct Needs {  // of one instance, beside its assignment
+  struct Needs {  // what an instance needs besides its assignment
     Pins pins;
     std::set<std::string> download_secrets;
   };
   struct Sent {
-    bool assigned = false;              // it has its assignments as `assigning_` has them
-    bool truncated = false;             // but for some that did not fit into the frame
-    std::map<InstanceId, Needs> needs;  // of the few of those that have any
-    failover::Prefetches prefetches;    // with them
-    Pins download_secrets;              // likewise
+    bool assigned = false;              // the agent has its assignments from `assigning_`
+    bool truncated = false;             // some assignments did not fit into the frame
+    std::map<InstanceId, Needs> needs;  // only instances that need something
+    failover::Prefetches prefetches;    // as sent with the assignments
+    Pins download_secrets;              // as sent with the assignments
     bool serves_https = false;
-    Pins certificates;  // likewise
+    Pins certificates;  // as sent with the assignments
     SamplesWanted samples;
     std::optional<std::pair<std::uint64_t, std::uint64_t>>
-        config;  // AgentsConfig: attempt, version
+        config;  // attempt and version of the AgentsConfig
   };
-  // `changed`: instances of the agent, as Assigning::follow() has just returned them.
+  // `changed` has the agent's instances that AssignmentTracker::follow() has just returned.
   void push_to(const ClusterState& state, StreamId stream,
-               const failover::Assigning::Instances& changed);
+               const failover::AssignmentTracker::Instances& changed);
   void push_assignments(const ClusterState& state, StreamId stream, const AgentSession& agent,
                         Sent& sent, failover::AssignmentChanges changes);
   static void note_needs(const failover::AssignmentChanges& changes, Sent& sent);
   void push_config(const ClusterState& state, StreamId stream, const AgentSession& agent,
                    Sent& sent);
   void ask_samples(StreamId stream, const AgentSession& agent, bool anyway = false);
-  // For its assignments, and for the starts that the agent is asked to prepare.
-  [[nodiscard]] configuration::Supplier::Parcel parcel_for(StreamId stream,
-                                                           const ClusterState& state);
-  void supply(StreamId stream, ConfigUpdate news);
-  void supply_again(StreamId stream, const ClusterState& state);
+  // The config items that the agent needs for its assignments and for its preflights.
+  [[nodiscard]] configuration::ConfigDistributor::Updates items_for(StreamId stream,
+                                                                    const ClusterState& state);
+  void send_items(StreamId stream, ConfigUpdate update);
+  void resend_items(StreamId stream, const ClusterState& state);
 
   AgentSessions& sessions_;
   const failover::Sampling& sampling_;
   CoordinatorEffects& effects_;
   std::map<StreamId, Sent> sent_;
-  failover::Assigning assigning_;  // of the state that agents were last sent
-  std::set<StreamId> admitting_;   // they get everything once they are admitted
+  failover::AssignmentTracker assigning_;  // follows the state that agents were last sent
+  std::set<StreamId> admitting_;           // these agents get everything once they are admitted
   failover::Prefetcher prefetcher_;
   Pacer prefetch_pacer_;
-  Rollout rollout_;                                    // of the same state
-  CowMap<std::string, SecretRecord> secrets_;          // of the same state
+  Rollout rollout_;                                 // from the state that agents were last sent
+  CowMap<std::string, SecretRecord> secrets_;       // from the state that agents were last sent
   std::map<StreamId, rpc::Preflights> preflights_;  // as sent
-  configuration::Supplier supplier_;
+  configuration::ConfigDistributor distributor_;
   failover::RouteCertificatePins certificates_;
-  std::set<StreamId> owed_;  // supplies, and heard since they got some
+  // Agents that still lack config items, and have sent a heartbeat since they last got some.
+  std::set<StreamId> owed_;
   ServiceFeed services_;
   AddressFeed addresses_;
 };

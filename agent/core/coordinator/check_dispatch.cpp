@@ -8,15 +8,16 @@
 namespace muster::agent {
 namespace {
 
-// Of one step: pairs of a check and a node that are weighed, some milliseconds of work.
+// The number of (check, node) pairs that one step scores: a few milliseconds of work.
 constexpr std::size_t kPairsAtOnce = 50'000;
-constexpr std::size_t kPairsPerCheck = 50;  // what a check costs beside its nodes
+constexpr std::size_t kPairsPerCheck = 50;  // fixed cost of a check, in addition to its nodes
 constexpr std::size_t kJudgedAtOnce = 4 * kChecksAtOnceMax;
 constexpr std::size_t kVotesAtOnce = 5'000;
 constexpr std::size_t kDeregisteredAtOnce = 64;
-constexpr Duration kAwaitKeptPings = std::chrono::seconds(15);  // until agents have found it
+// The time that agents need to find a new coordinator and deliver the pings that they have kept.
+constexpr Duration kAwaitKeptPings = std::chrono::seconds(15);
 constexpr std::chrono::seconds kRewordedEvery{10};
-constexpr std::chrono::milliseconds kRewordedEveryEach{10};  // pair of a check and a node
+constexpr std::chrono::milliseconds kRewordedEveryEach{10};  // for each (check, node) pair
 constexpr std::size_t kSecretBytesMax = std::size_t{64} << 10;
 
 template <class Entry>
@@ -30,7 +31,8 @@ std::optional<WallTime> deadline_of(const CheckRecord* record, const Zones& zone
                                  : deregistration_deadline(*record);
 }
 
-// 0: none. After a downgrade, the node's record says the newer version for a moment.
+// Returns 0 if the node has no agent that can run checks. The session's version decides, because
+// after a downgrade the node's record briefly has the newer version.
 StreamId checker_stream(const AgentSessions& sessions, const NodeName& node) {
   const StreamId stream = sessions.stream_of(node);
   return stream != 0 && sessions.all().at(stream).info.state_version >= kChecksSince ? stream : 0;
@@ -54,7 +56,7 @@ void CheckDispatch::follow(const ClusterState& state) {
     follow_check(record_in(was), record_in(is));
   });
   checks_ = state.checks;
-  // Most clusters have no checks, and their nodes need no second copy.
+  // Most clusters have no checks, and then `choice_` need not track the nodes.
   bool changed = !checks_.empty() && choice_.follow(state);
   state.secrets.changes_since(secrets_,
                               [&](const auto* /*was*/, const auto* /*is*/) { changed = true; });
@@ -89,7 +91,8 @@ CheckOrder CheckDispatch::order_of(const CheckSpec& spec) const {
   for (const std::string& name : secrets_of(spec.probe)) {
     const auto secret = secrets_.find(name);
     if (secret == secrets_.end() || !options_.sends_secrets) continue;
-    // One that is left out makes the check unknown, with a message that names it.
+    // If a secret is omitted, the check's state becomes unknown, with a message that names the
+    // secret.
     const Blob value =
         options_.vault.secret(name, secret->second.versions.back()).value_or(nullptr);
     if (value && value->size() <= kSecretBytesMax) order.secrets.emplace(name, *value);
@@ -99,7 +102,7 @@ CheckOrder CheckDispatch::order_of(const CheckSpec& spec) const {
 
 CheckOrders& CheckDispatch::outbox_of(StreamId stream) {
   CheckOrders& orders = outbox_[stream];
-  // An order may have 2,000 list elements and 2 MiB of secrets; a frame takes 200,000 and 64 MiB.
+  // An order may have 2,000 list elements and 2 MiB of secrets. A frame holds 200,000 and 64 MiB.
   constexpr std::size_t kOrdersAtOnce = 24;
   if (orders.run.size() == kOrdersAtOnce || orders.stop.size() == kChecksAtOnceMax)
     effects_.emplace_back(SendFrame{stream, std::exchange(orders, {})});
@@ -135,14 +138,16 @@ void CheckDispatch::assign(const std::string& name) {
     const StreamId stream = checker_stream(sessions_, node);
     if (stream == 0 || observations_.at(key).ordered_on == stream) continue;
     observations_.edit(key)->ordered_on = stream;
-    // A TTL check would forget its last update, and its client may not send one for a long time.
+    // A registered check is not stopped on an absent node: a TTL check would lose its last update,
+    // and its client may not send another for a long time.
     absent && !spec.registered ? outbox_of(stream).stop.push_back(name)
                                : outbox_of(stream).run.push_back(order_of(spec));
   }
   if (changed) to_judge_.insert(name);
 }
 
-// A message may differ with every run, so it is written at a rate that the whole cluster can bear.
+// A message may change with every run, so messages are written at a rate that is limited for the
+// whole cluster.
 void CheckDispatch::follow_message(const CheckRecord& record, const NodeName& node,
                                    CheckObservation& seen) {
   const CheckReport& report = seen.report;
@@ -160,7 +165,8 @@ void CheckDispatch::follow_message(const CheckRecord& record, const NodeName& no
 
 void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const CheckReports& reports) {
   for (const CheckReport& report : reports.items) {
-    // A new coordinator may hear of a check before it has come to it. It asks again then.
+    // A new coordinator may get a report before it has assigned the check. The assignment requests
+    // a new report.
     if (followed_ == 0 || to_assign_.contains(report.name)) continue;
     CheckObservation* seen = observations_.edit(observation_key(report.name, node));
     if (seen == nullptr) outbox_of(stream).stop.push_back(report.name);
@@ -209,7 +215,7 @@ void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) 
     std::string name = deadlines_.extract(deadlines_.begin()).value().second;
     (checks_.at(name).spec.registered ? overdue_ : to_judge_).insert(std::move(name));
   }
-  // The wall clock may be set meanwhile.
+  // Wait for at most a minute, because the wall clock may be set in the meantime.
   next_deadline_ = deadlines_.empty()
                        ? kNever
                        : now + std::min<WallTime::duration>(deadlines_.begin()->first - wall,
@@ -255,7 +261,7 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
     const std::string name = to_judge_.extract(to_judge_.begin()).value();
     const bool rewords = to_reword_.erase(name) != 0;
     const auto record = checks_.find(name);
-    // One that is not assigned yet has no observations, and is judged when it has.
+    // A check that is not assigned yet has no observations. It is evaluated when it has some.
     if (record == checks_.end() || to_assign_.contains(record->first)) continue;
     std::optional<CheckChange> change =
         health::judge_check(record->second, observations_, wall, rewords, options_.zones);
@@ -270,12 +276,13 @@ std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, 
       commands.emplace_back(std::exchange(changes, {}));
   }
   if (!changes.changes.empty()) commands.emplace_back(std::move(changes));
-  // After the changes: a check that has just recovered keeps its service.
+  // This comes after the state changes, so that a check that has just recovered keeps its service.
   for (std::size_t taken = 0; !overdue_.empty() && taken < kDeregisteredAtOnce; ++taken) {
     const auto record = checks_.find(overdue_.extract(overdue_.begin()).value());
     if (record == checks_.end() || !record->second.spec.registered) continue;
     const CheckRegistration& check = *record->second.spec.registered;
-    // It may have recovered while there was no coordinator. on_reports() brings it up again.
+    // The check may have recovered while there was no coordinator. If it has not, on_reports()
+    // schedules the deregistration again.
     const auto seen = observations_.find(observation_key(record->first, check.node));
     if (seen == observations_.end() || !seen->second.report.decided ||
         seen->second.report.state != CheckState::Failing)

@@ -1,8 +1,8 @@
-// The coordinator's part of checks: it gives each to its nodes, keeps what they report, and writes
-// the changes of state.
+// The coordinator's side of health checks: assigns each check to nodes, collects their reports, and
+// writes the changes of each check's state.
 //
-// A core; owned by Coordinator for one term. Nothing of it is replicated: after an election the
-// agents report again. With many checks or nodes its work is spread over several steps.
+// A core; owned by Coordinator for one term. Its data is not replicated: after an election the
+// agents report again. With many checks or nodes, the work is spread over several steps.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ namespace muster::agent {
 
 class CheckDispatch {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   CheckDispatch(const CoordinatorOptions& options, const AgentSessions& sessions,
                 CoordinatorEffects& effects)
       : options_(options), sessions_(sessions), effects_(effects) {}
@@ -34,7 +34,7 @@ class CheckDispatch {
   [[nodiscard]] bool may_have_changes() const {
     return !to_judge_.empty() || !workloads_to_sync_.empty() || !overdue_.empty();
   }
-  // `state` has what was decided before in the same batch.
+  // `state` includes the earlier commands of the same batch.
   [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state, WallTime wall);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] const CheckObservations& observations() const { return observations_; }
@@ -44,11 +44,11 @@ class CheckDispatch {
   void follow_check(const CheckRecord* was, const CheckRecord* is);
   void revisit_all() { to_revisit_ = checks_.size(); }
   void follow_message(const CheckRecord& record, const NodeName& node, CheckObservation& seen);
-  void assign(
-      const std::string& name);  // to the nodes that should run it now; to none if it is gone
+  // Assigns the check to the nodes that should run it, or to none if the check was deleted.
+  void assign(const std::string& name);
   [[nodiscard]] std::uint64_t stamp_of(const CheckSpec& spec) const;
   [[nodiscard]] CheckOrder order_of(const CheckSpec& spec) const;
-  // An agent may still hand over one that came while there was no coordinator.
+  // True if an agent may still deliver a ping that arrived while there was no coordinator.
   [[nodiscard]] bool may_have_kept_ping(const CheckRecord& record) const;
   CheckOrders& outbox_of(StreamId stream);
   void add_endpoint_checks(const ClusterState& state, const std::string& workload,
@@ -57,28 +57,30 @@ class CheckDispatch {
   const CoordinatorOptions& options_;
   const AgentSessions& sessions_;
   CoordinatorEffects& effects_;
-  // Of the state that was last followed.
+  // From the state that follow() saw last.
   CowMap<std::string, CheckRecord> checks_;
   CowMap<std::string, SecretRecord> secrets_;
   CowMap<std::string, WorkloadRecord> workloads_;
-  std::uint64_t followed_ = 0;  // its index
+  std::uint64_t followed_ = 0;  // log index of that state
   health::CheckerChoice choice_;
 
   CheckObservations observations_;
   std::set<std::string> to_assign_;
-  // So many more are assigned in turn, from this name on and around the end.
+  // This many checks remain to be assigned again, in name order from `revisit_from_`, wrapping
+  // around.
   std::size_t to_revisit_ = 0;
   std::string revisit_from_;
   std::set<std::string> to_judge_;
-  std::set<std::string> to_reword_;            // those of them whose new messages count too
+  // Checks in `to_judge_` for which a new message alone counts as a change.
+  std::set<std::string> to_reword_;
   std::set<std::string> workloads_to_sync_;    // their endpoint checks may be out of date
-  std::vector<std::string> workloads_synced_;  // by the last batch
-  // When a heartbeat check fails, or the service of a failing check is deregistered.
+  std::vector<std::string> workloads_synced_;  // workloads that the last batch synced
+  // The times at which a heartbeat check fails, or the service of a failing check is deregistered.
   std::set<std::pair<WallTime, std::string>> deadlines_;
   Instant next_deadline_ = kNever;
   std::set<std::string> overdue_;         // checks whose services are to be deregistered
-  WallTime began_{};                      // this term
-  Instant awaits_pings_until_ = kNever;   // kNever: not any more
+  WallTime began_{};                      // start of this term
+  Instant awaits_pings_until_ = kNever;   // kNever once the wait is over
   std::set<std::string> awaiting_pings_;  // overdue heartbeat checks
   std::map<StreamId, CheckOrders> outbox_;
   Pacer pacer_;

@@ -8,8 +8,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kStepEvery = std::chrono::milliseconds(250);  // at most
-constexpr Duration kTrafficLookEvery = std::chrono::seconds(1);
+constexpr Duration kStepEvery = std::chrono::milliseconds(250);  // minimum interval
+constexpr Duration kTrafficInterval = std::chrono::seconds(1);
 constexpr Duration kInformedAfter = std::chrono::seconds(10);
 
 bool is_being_replaced(const ClusterState& state, const Placement& instance) {
@@ -69,9 +69,9 @@ void ClientObservations::send(const NodeName& node, rpc::Frame frame) {
 }
 
 void ClientObservations::follow_reach(const ClusterState& state, Instant now) {
-  failover::ReachTargets::News news = targets_.follow(state);
-  for (auto& [observer, orders] : news.orders) send(observer, std::move(orders));
-  for (const std::string& workload : news.workloads) judge_.follow_workload(state, workload, now);
+  failover::ReachTargets::Changes update = targets_.follow(state);
+  for (auto& [observer, orders] : update.orders) send(observer, std::move(orders));
+  for (const std::string& workload : update.workloads) judge_.follow_workload(state, workload, now);
   const auto is_answering = [&](const Placement& instance, bool anywhere) {
     return traffic_.is_answering(instance, anywhere, now);
   };
@@ -92,7 +92,9 @@ std::map<InstanceId, Exclusion> ClientObservations::wanted_exclusions(const Clus
       const auto instance = state.placements.find(one.instance);
       if (instance == state.placements.end() || instance->second.node != node) continue;
       const auto again = wanted.find(one.instance);
-      // Another text would be a write of the masters. A trial would end a slow replacement.
+      // An exclusion keeps its text, because a new text would be a replicated write. An outlier
+      // stays excluded while it is being replaced: giving it traffic again would cancel a slow
+      // replacement.
       const bool stays = again != wanted.end()
                              ? again->second.kind == one.kind
                              : !is_informed(now) || (one.kind == Excluded::Outlier &&
@@ -130,8 +132,8 @@ bool ClientObservations::step(const ClusterState& state, Instant now) {
   is_due_ = false;
   bool has_failed_canary = false;
   if (now >= traffic_due_) {
-    traffic_due_ = now + kTrafficLookEvery;
-    traffic_.look(state, now);
+    traffic_due_ = now + kTrafficInterval;
+    traffic_.refresh(state, now);
     has_failed_canary = !traffic_.failed_canaries().empty();
   }
   // An older master would not keep InstanceStatus::excluded.

@@ -1,7 +1,8 @@
-// Collects what clients see of instances, and tells agents which instances count as not ready.
+// Collects how instances behave for their clients, and notifies agents which instances must count
+// as not ready.
 //
 // A core; owned by Coordinator for one term. The sources are the counters of load balancers and the
-// probes of other nodes (failover/traffic/).
+// probes from other nodes (failover/traffic/).
 #pragma once
 
 #include <map>
@@ -16,29 +17,29 @@ namespace muster::agent {
 
 class ClientObservations {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   ClientObservations(const AgentSessions& sessions, CoordinatorEffects& effects, Instant now)
       : sessions_(sessions), effects_(effects), began_(now) {}
 
   void on_registered(const NodeName& node, const rpc::Register& registration);
-  // These two ignore a stream that is not registered.
+  // on_traffic() and on_reach() ignore a stream that is not registered.
   void on_traffic(const ClusterState& state, StreamId stream, const TrafficReport& report,
                   Instant now);
   void on_reach(const ClusterState& state, StreamId stream, const ReachResults& results,
                 Instant now);
   void on_state(const ClusterState& state);
 
-  [[nodiscard]] bool step(const ClusterState& state, Instant now);  // true: a rollout has failed
+  [[nodiscard]] bool step(const ClusterState& state, Instant now);  // true if a canary has failed
   [[nodiscard]] Instant deadline() const;
 
   [[nodiscard]] const failover::TrafficTable& traffic() const { return traffic_; }
   [[nodiscard]] const failover::Unreachables& unreachable() const { return judge_.unreachable(); }
-  // A measure of MeasureKind::Traffic. `instance`: 0 for all together.
+  // Computes a measure of MeasureKind::Traffic. `instance` 0 means all instances together.
   [[nodiscard]] Result<double> measure(const std::string& workload, InstanceId instance,
                                        const Measure& measure, Instant now) const;
 
  private:
-  // All agents have had time to report to this coordinator.
+  // True once all agents have had time to report to this coordinator.
   [[nodiscard]] bool is_informed(Instant now) const;
   void send(const NodeName& node, rpc::Frame frame);
   void follow_reach(const ClusterState& state, Instant now);
@@ -52,9 +53,9 @@ class ClientObservations {
   failover::TrafficTable traffic_;
   failover::ReachTargets targets_;
   failover::ReachJudge judge_{targets_};
-  std::map<NodeName, Exclusions> sent_;  // what agents have; no entry is empty
-  std::set<NodeName> balancers_;         // that have registered
-  std::uint64_t index_ = 0;              // of the state at the last step
+  std::map<NodeName, Exclusions> sent_;  // as last sent to each agent; no entry is empty
+  std::set<NodeName> balancers_;         // registered nodes with a load balancer
+  std::uint64_t index_ = 0;              // log index of the state at the last step
   bool is_due_ = true;
   Instant stepped_at_ = Instant::min();
   Instant traffic_due_{};

@@ -1,7 +1,8 @@
-// What time is it for the coordinator's decisions, when its own clock may be the wrong one?
+// Provides the time for the coordinator's decisions, even if the coordinator's own clock is wrong.
 //
-// A core; owned by Coordinator. It goes by its own clock as long as most masters share that, and
-// otherwise by the time that most of them share. A leap that no majority shares is not followed.
+// A core; owned by Coordinator. It uses the local clock while a majority of the masters agree with
+// that clock, and otherwise the time on which a majority agree. It ignores a clock jump that no
+// majority shares.
 #pragma once
 
 #include <cstddef>
@@ -16,13 +17,15 @@ class ClusterClock {
  public:
   static constexpr std::chrono::seconds kSharedWithin{10};
 
-  // `others`: what the clocks of other masters say now. `masters`: how many there are in all.
+  // `others` has the current times of other masters' clocks. `masters` is the total number of
+  // masters.
   [[nodiscard]] WallTime follow(WallTime own, const std::vector<WallTime>& others,
                                 std::size_t masters, Instant now);
   [[nodiscard]] WallTime at(Instant now) const {
     return anchor_ ? anchor_->wall_at(now) : WallTime{};
   }
-  [[nodiscard]] bool is_confirmed() const { return confirmed_; }  // by a majority, at some time
+  // True if a majority of the masters have agreed on the time at least once.
+  [[nodiscard]] bool is_confirmed() const { return confirmed_; }
 
  private:
   std::optional<WallAnchor> anchor_;

@@ -20,17 +20,18 @@ void CommandBatch::add_all(std::vector<CommandBody> bodies) {
   for (CommandBody& body : bodies) add(std::move(body));
 }
 
-// An instance whose node has left in failsafe mode may still be ending under its last promises.
-Duration CommandBatch::rest_of_promises(const Placement& copy) const {
-  const auto node = scratch_.nodes.find(copy.node);
-  if (copy.status.newest_peer == 0 || node == scratch_.nodes.end()) return {};
+// Returns how long the instance's failsafe promises may still last. An instance whose node has left
+// in failsafe mode may still be stopping under those promises.
+Duration CommandBatch::rest_of_promises(const Placement& placement) const {
+  const auto node = scratch_.nodes.find(placement.node);
+  if (placement.status.newest_peer == 0 || node == scratch_.nodes.end()) return {};
   const NodeRecord& record = node->second;
   if (record.state != NodeState::Left || at_ < record.since) return {};
-  return failover::LeaseTimes{copy.lease}.wait() - (at_ - record.since);
+  return failover::LeaseTimes{placement.lease}.wait() - (at_ - record.since);
 }
 
-// An instance stays on record while it may have a lease, and an announced restart while it extends
-// one: the next coordinator goes by that.
+// An instance stays in the state while it may hold a lease. An announced restart stays in the state
+// while it extends a lease. The next coordinator relies on both.
 bool CommandBatch::is_too_early(const CommandBody& body) {
   if (const auto* failed = get_if<NodeFailed>(&body)) {
     const Instant extended = leases_.extended_until(failed->node);
@@ -39,15 +40,16 @@ bool CommandBatch::is_too_early(const CommandBody& body) {
   }
   const auto* forget = get_if<ForgetInstance>(&body);
   if (forget == nullptr) return false;
-  const auto copy = scratch().placements.find(forget->instance);
-  if (copy == scratch().placements.end()) return false;
+  const auto placement = scratch().placements.find(forget->instance);
+  if (placement == scratch().placements.end()) return false;
   const Instant until =
-      std::max(leases_.held_until(copy->second), now_ + rest_of_promises(copy->second));
+      std::max(leases_.held_until(placement->second), now_ + rest_of_promises(placement->second));
   if (until <= now_) return false;
   again_ = std::min(again_, until);
-  // An agent's registration is said once: the plan forgets what has ended.
-  InstanceStatus ended = copy->second.status;
-  if (copy->second.wanted == Wanted::Run) add(StopInstance{forget->instance, forget->reason});
+  // A registration is processed only once. So mark the instance as stopped, and a later plan
+  // forgets it.
+  InstanceStatus ended = placement->second.status;
+  if (placement->second.wanted == Wanted::Run) add(StopInstance{forget->instance, forget->reason});
   if (ended.phase == Phase::Stopped || ended.phase == Phase::Done) return true;
   ended.phase = Phase::Stopped;
   ended.standing = Standing::Standby;

@@ -1,7 +1,7 @@
 // The commands that the coordinator proposes together.
 //
-// A core; lives for one step. Each command is applied to a scratch copy of the state, and kept only
-// if it fits, so that later decisions see the earlier ones.
+// A core; lives for one step. Each command is applied to a scratch copy of the state, so that later
+// decisions see the earlier ones. A command that fails there is dropped.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace muster::agent {
 
 class CommandBatch {
  public:
-  // `written_for`: the version that all masters read. Pre: `leases` outlives it.
+  // `written_for` is the version that all masters can read. Pre: `leases` outlives this object.
   CommandBatch(const ClusterState& state, WallTime at, std::uint32_t written_for,
                const failover::LeaseTable& leases, Instant now)
       : scratch_(state), at_(at), written_for_(written_for), leases_(leases), now_(now) {}
@@ -27,11 +27,12 @@ class CommandBatch {
   [[nodiscard]] WallTime at() const { return at_; }
   [[nodiscard]] std::uint32_t written_for() const { return written_for_; }
   [[nodiscard]] std::vector<Command> take() { return std::move(commands_); }
-  [[nodiscard]] Instant again() const { return again_; }  // for what was too early
+  // When to retry the commands that were held back as too early.
+  [[nodiscard]] Instant again() const { return again_; }
 
  private:
   bool is_too_early(const CommandBody& body);
-  [[nodiscard]] Duration rest_of_promises(const Placement& copy) const;
+  [[nodiscard]] Duration rest_of_promises(const Placement& placement) const;
 
   ClusterState scratch_;
   WallTime at_;

@@ -121,7 +121,7 @@ void Coordinator::on_state(const ClusterState& state) {
   term_->clients.on_state(state);
   sessions_.follow_labels(state);
   push_assignments(state);
-  sessions_.confirm_partings(state);
+  sessions_.confirm_shutdown_notices(state);
   if (term_->granting) term_->granting->on_state(state);
 }
 
@@ -165,10 +165,10 @@ void Coordinator::grant_leases(const ClusterState& state, Instant now) {
   failover::LeaseGrantor& granting = *term_->granting;
   for (auto& [stream, answer] : granting.take_answers(state, now))
     effects_.emplace_back(SendFrame{stream, std::move(answer)});
-  if (granting.take_question()) effects_.emplace_back(ConfirmLead{});
+  if (granting.take_confirmation_request()) effects_.emplace_back(ConfirmLead{});
   // Its leased instances are paused or have ended, however well membership sees it: they go
   // elsewhere at once.
-  for (const NodeName& node : granting.take_lapsed(now, verdicts_.patient_until())) {
+  for (const NodeName& node : granting.take_lapsed(now, verdicts_.grace_until())) {
     sessions_.disconnect(node, "agent " + node + " renews no lease");
     verdicts_.on_lease_lapsed(node, now);
     dirty_ = true;
@@ -189,12 +189,12 @@ bool Coordinator::awaits_clocks(const ClusterState& state, Instant now) const {
          now < term_->began + kClocksHeardWithin;
 }
 
-void Coordinator::heed_clock(WallTime wall, Instant now) {
-  if (term_->timetable && std::chrono::abs(wall - term_->steady.wall_at(now)) < kClockSetMin)
+void Coordinator::follow_clock(WallTime wall, Instant now) {
+  if (term_->scheduler && std::chrono::abs(wall - term_->steady.wall_at(now)) < kClockSetMin)
     return;
-  term_->clock_set = term_->timetable.has_value();
+  term_->clock_set = term_->scheduler.has_value();
   term_->steady = {now, wall};
-  term_->timetable.emplace(options_.zones);
+  term_->scheduler.emplace(options_.zones);
   dirty_ = true;
 }
 
@@ -214,7 +214,8 @@ void Coordinator::sample(const ClusterState& state, Instant now) {
   const auto traffic = [&](const Placement& instance, const Measure& measure) {
     return term_->clients.measure(instance.workload, instance.instance, measure, now);
   };
-  std::optional<failover::Sampling::Look> look = term_->sampling.look(state, now, traffic);
+  std::optional<failover::Sampling::Evaluation> look =
+      term_->sampling.evaluate(state, now, traffic);
   if (!look) return;
   for (CommandBody& command : look->commands) note(std::move(command));
   dirty_ = dirty_ || look->gated;
@@ -227,7 +228,7 @@ failover::Plan Coordinator::timed_plan(const ClusterState& state, WallTime wall,
       !doubted ? ""
                : "no run begins: most masters do not confirm the clock of coordinator " + self_ +
                      "; set it, or `muster masters transfer`";
-  failover::Plan plan = term_->timetable->plan(state, wall, doubt);
+  failover::Plan plan = term_->scheduler->plan(state, wall, doubt);
   failover::Removals removals = failover::removals(state, wall);
   std::move(removals.commands.begin(), removals.commands.end(), std::back_inserter(plan.commands));
   plan.wake_at(removals.again);
@@ -244,11 +245,11 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
   const auto wall_at = [&](Instant time) { return batch.at() + failover::in_ms(time - now); };
   const auto lease_ends = [&](const Placement& copy) {
     return wall_at(
-        std::max({term_->granting->table().held_until(copy), verdicts_.patient_until(), now}));
+        std::max({term_->granting->table().held_until(copy), verdicts_.grace_until(), now}));
   };
   term_->silent = verdicts_.silent(now);
   term_->silent.insert(term_->witnesses.missed().begin(), term_->witnesses.missed().end());
-  const failover::Circumstances beside{
+  const failover::PlanContext beside{
       .brakes = options_.brakes,
       .suspected = verdicts_.suspected(),
       .version = written_for_,
@@ -269,9 +270,9 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
           [&](const NodeName& node, InstanceId instance) {
             return sessions_.is_gone(batch.scratch(), node, instance);
           },
-      .start_check =
+      .preflight =
           [&](const NodeName& node, const WorkloadRecord& record) {
-            return term_->fitness.start_check(node, record);
+            return term_->fitness.preflight_result(node, record);
           },
       .why_canary_failed =
           [&failed = term_->clients.traffic().failed_canaries()](const WorkloadRecord& record) {
@@ -297,7 +298,7 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
   }
   waits_ = std::make_shared<const Waits>(std::move(waits));
   dirty_ = dirty_ || plan.incomplete;
-  term_->updates.push_start_checks(batch.scratch(), plan.start_checks);
+  term_->updates.push_preflights(batch.scratch(), plan.preflights);
   plan_check_ = std::min(batch.again(), awaits ? term_->began + kClocksHeardWithin : kNever);
   if (plan.again <= batch.at()) return;
   // The wall clock may be set meanwhile.
@@ -322,10 +323,10 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     not_before_ = std::max(not_before_, now + options_.pause);
   }
   // A batch looks at every node, so while thousands register each batch shall take many of them.
-  if (now < sessions_.crowd_until() && !admitted.empty() &&
+  if (now < sessions_.burst_until() && !admitted.empty() &&
       admitted.size() < AgentSessions::kAdmittedPerBatch)
-    rest_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
-  sessions_.add_partings(batch);
+    pause_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
+  sessions_.add_shutdown_notices(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
   if (written_for_ >= kConditionsSince)
     batch.add_all(term_->fitness.take_changes(batch.scratch(), written_for_, wall));
@@ -356,16 +357,16 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   grant_leases(state, now);
   term.updates.push_services(state, now);
   term.drains.step(state, now);
-  term.updates.push_supplies(state, wall, now);
+  term.updates.push_config_items(state, wall, now);
   term.updates.push_prefetches(state, now);
   term.checks.step(state, wall, now);
   dirty_ = dirty_ || has_check_changes();
-  heed_clock(wall, now);
+  follow_clock(wall, now);
   dirty_ = term.clients.step(state, now) || dirty_;
   sample(state, now);
   if (term.commit && term.commit->last == 0)
     term.commit = NoteCommit{term.commit->first, state.next_event - 1, wall};
-  dirty_ = term.witnesses.step(state, verdicts_.patient_until(), now) || dirty_;
+  dirty_ = term.witnesses.step(state, verdicts_.grace_until(), now) || dirty_;
   dirty_ = verdicts_.tick(state, wall, now) || dirty_;
   if (now >= plan_check_) {
     plan_check_ = kNever;

@@ -66,7 +66,7 @@ class Coordinator {
   void on_check_reports(StreamId stream, const CheckReports& reports);
   void on_idle_rules(StreamId stream, const rpc::IdleRules& idle);
   // It is told so, too, when the masters know.
-  void on_parting(StreamId stream, const Parting& parting);
+  void on_shutdown_notice(StreamId stream, const ShutdownNotice& shutdown_notice);
 
   // True: it is a candidate, or a master.
   bool on_facts_installed(StreamId stream, const rpc::FactsInstalled& installed);
@@ -124,7 +124,7 @@ class Coordinator {
   [[nodiscard]] failover::TrafficSummaries traffic() const {
     return term_ ? term_->clients.traffic().summaries() : failover::TrafficSummaries();
   }
-  void rest_until(Instant until) { not_before_ = std::max(not_before_, until); }  // with batches
+  void pause_until(Instant until) { not_before_ = std::max(not_before_, until); }  // with batches
   // Proposes what is due. Pre: `state` is the applied state.
   void step(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -178,7 +178,7 @@ class Coordinator {
     ClusterClock clock;
     Instant began;
     std::optional<failover::LeaseGrantor> granting;  // from the first step(), and the next two
-    std::optional<failover::CronScheduler> timetable;
+    std::optional<failover::CronScheduler> scheduler;
     WallAnchor steady;  // since then its clock has not been set
     bool clock_set = false;
     std::set<NodeName> silent;  // to the last plan: a heartbeat of one of them calls for another
@@ -191,7 +191,7 @@ class Coordinator {
   void on_stream_closed(StreamId stream, const NodeName& node);
   void set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack, Instant now) const;
   void grant_leases(const ClusterState& state, Instant now);
-  void heed_clock(WallTime wall, Instant now);
+  void follow_clock(WallTime wall, Instant now);
   [[nodiscard]] bool is_clock_believed(const ClusterState& state, WallTime wall, Instant now) const;
   void sample(const ClusterState& state, Instant now);
   [[nodiscard]] std::vector<Command> decide(const ClusterState& state, WallTime wall, Instant now);

@@ -1,4 +1,4 @@
-// The settings of the coordinator, and what it asks of its master.
+// The settings of the coordinator, and the effects that it requests from its master.
 //
 // Plain values.
 #pragma once
@@ -20,47 +20,53 @@
 namespace muster::agent {
 
 struct CoordinatorOptions {
-  // A node on record that nobody has seen since the coordinator took over has failed after this.
+  // A node in the state fails after this time if no member has seen it since the coordinator took
+  // over.
   Duration unseen_max = std::chrono::seconds(10);
-  // Nor does a failure count for so long that this master saw while it had no quorum, and was
-  // perhaps cut off itself; of a node whose agent is registered, for unseen_max. Nor one of a node
-  // whose heartbeats go on.
+  // For this long, a failure is ignored that this master saw while it had no quorum, because the
+  // master itself may have been cut off. If the node's agent is registered, unseen_max applies
+  // instead. The failure of a node whose heartbeats continue is also ignored for up to this long.
   Duration doubt_max = std::chrono::seconds(5);
   // How long failures are ignored after this master was isolated from the other masters.
   Duration after_isolation = std::chrono::seconds(4);
-  // A registered agent that says nothing for this long is cut off; membership judges the node.
+  // The stream of a registered agent is closed after this much silence. Membership decides whether
+  // the node has failed.
   Duration silence_max = std::chrono::seconds(3);
-  // A node on record that lives is cut off when its agent has not been registered for this.
+  // A live node is marked as cut off when its agent has not been registered for this long.
   Duration unheard_max = std::chrono::seconds(10);
-  // Who has a name lives if it is heard so long after another came for it: more than is on the way.
+  // The holder of a name counts as alive if it is heard this long after another agent claimed the
+  // name. This is longer than a message is in transit.
   Duration contest_min = std::chrono::milliseconds(100);
-  // After a batch that consensus did not take (it is handing leadership over, its log is full).
+  // The delay after a batch that consensus refused, for example because it is transferring
+  // leadership or its log is full.
   Duration retry = std::chrono::milliseconds(100);
-  // A node that has been failed, or has left, for this long is taken off the record; 0: never.
+  // A node that has failed or left is removed from the state after this time; 0 means never.
   Duration forget_after = std::chrono::hours(72);
-  // After a batch with registrations: a thousand agents that come back at once are a few batches,
-  // not a thousand. Others wait for none: what agents report is told as it happens.
+  // The delay after a batch with registrations, so that a thousand agents that reconnect at once
+  // need only a few batches. Other batches have no delay: agents' reports are proposed immediately.
   Duration pause = std::chrono::milliseconds(10);
-  // Witnesses take as long as membership does in a small cluster: a probe and the shortest
-  // suspicion.
+  // With these two settings, witnesses take as long as membership does in a small cluster: one
+  // probe plus the shortest suspicion.
   Duration probe_interval = std::chrono::milliseconds(200);
   int witness_rounds = 4;
   Brakes brakes{};
   std::uint32_t decision_log_size = kDefaultDecisionLogSize;
-  Duration own_lease = kLeaseUsual;  // of the coordinator's address
-  std::string own_ip{};              // the coordinator's floating IP; empty: it has none
+  Duration own_lease = kDefaultLeaseDuration;  // lease of the coordinator's floating IP
+  std::string own_ip{};  // the coordinator's floating IP; empty if it has none
   configuration::Vault vault{};
-  bool sends_secrets = true;                // false: streams are plain, and others may listen
-  configuration::ReadLayers read_layers{};  // none: no version of kAgentsSet is taken
-  Zones zones{};                            // none: jobs know only UTC
+  bool sends_secrets = true;  // false if streams are unencrypted and could be overheard
+  configuration::ReadLayers read_layers{};  // if unset, no version of kAgentsSet is accepted
+  Zones zones{};                            // if unset, jobs can use only UTC
   AbortRecorder abort_recorder{};
 };
 
-struct ProposeBatch {  // answered by on_batch_done() once every command is applied or has failed
+struct ProposeBatch {  // Answered by on_batch_done() once every command is applied or has failed.
   std::uint64_t batch = 0;
   std::vector<Command> commands;
 };
-struct ConfirmLead {};  // by a quorum, from now on: answered by one on_confirmed()
+// Asks a quorum to confirm, after this moment, that this master leads. Answered by one
+// on_confirmed().
+struct ConfirmLead {};
 using CoordinatorEffect = std::variant<SendFrame, CloseStream, ProposeBatch, ConfirmLead>;
 using CoordinatorEffects = std::vector<CoordinatorEffect>;
 

@@ -1,4 +1,4 @@
-// Coordinator: takes what registered agents report.
+// The part of Coordinator that handles the reports of registered agents.
 #include <utility>
 
 #include "agent/core/coordinator/agent_pacing.h"
@@ -7,7 +7,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kProgressWithin = std::chrono::milliseconds(600);  // of a large frame
+// A large frame in transit reports progress within this time.
+constexpr Duration kProgressWithin = std::chrono::milliseconds(600);
 
 }  // namespace
 
@@ -45,7 +46,7 @@ void Coordinator::set_pace(const AgentSession& agent, rpc::HeartbeatAck& ack, In
 }
 
 void Coordinator::on_stream_closed(StreamId stream, const NodeName& node) {
-  dirty_ = true;  // somebody else may have its name now, or it is cut off
+  dirty_ = true;  // another agent may get the name, or the node may become cut off
   if (!term_) return;
   if (term_->granting) term_->granting->on_closed(stream);
   term_->updates.on_closed(stream);
@@ -98,9 +99,9 @@ void Coordinator::on_idle_rules(StreamId stream, const rpc::IdleRules& idle) {
   if (AgentSession* agent = sessions_.registered(stream)) agent->idle_rules = idle;
 }
 
-void Coordinator::on_parting(StreamId stream, const Parting& parting) {
+void Coordinator::on_shutdown_notice(StreamId stream, const ShutdownNotice& shutdown_notice) {
   if (sessions_.registered(stream) == nullptr) return;
-  sessions_.on_parting(stream, parting);
+  sessions_.on_shutdown_notice(stream, shutdown_notice);
   dirty_ = true;
 }
 

@@ -6,7 +6,7 @@
 namespace muster::agent {
 namespace {
 
-// A step looks at every sender, and may send each a frame.
+// Steps are rate-limited, because each one examines every sender and may send each a frame.
 constexpr Duration kDrainStepEvery = std::chrono::milliseconds(100);
 constexpr Duration kDrainPausePerSender = std::chrono::microseconds(200);
 
@@ -82,13 +82,13 @@ std::vector<const Drain*> DrainConfirmations::unconfirmed_by(const Sender& sende
   return drains;
 }
 
-// Questions that it has already stay valid, also if some are no longer needed.
+// Questions that the node has already received stay valid, even if some are no longer needed.
 void DrainConfirmations::ask(const NodeName& node, Sender& sender,
                              const std::vector<const Drain*>& drains) {
   const std::size_t count = std::min(drains.size(), kDrainsAtOnceMax);
   const std::uint64_t latest = count == 0 ? 0 : drains[count - 1]->id;
-  const bool has_news = count == 0 ? sender.asked != 0 : latest > sender.asked;
-  if (!has_news || sessions_.of_node(node) == nullptr) return;
+  const bool has_changed = count == 0 ? sender.asked != 0 : latest > sender.asked;
+  if (!has_changed || sessions_.of_node(node) == nullptr) return;
   sender.asked = latest;
   DrainQuestions questions;
   for (std::size_t i = 0; i < count; ++i) questions.items.push_back(*drains[i]);

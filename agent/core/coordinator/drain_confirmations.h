@@ -1,8 +1,9 @@
-// Confirms the drains of instances (base/model/service.h): asks every node that may send them
-// traffic, and tells their agents when none does any more.
+// Confirms the drains of instances (base/model/service.h). It asks every node that may send traffic
+// to a draining instance, and notifies the instance's agent when no node does any more.
 //
-// A core; owned by Coordinator for one term. A node that has failed or is cut off is not waited
-// for. One that is only not registered is, because its load balancer runs on.
+// A core; owned by Coordinator for one term. It does not wait for a node that has failed or is cut
+// off. It does wait for a node that is merely unregistered, because that node's load balancer keeps
+// running.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +17,14 @@ namespace muster::agent {
 
 class DrainConfirmations {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   DrainConfirmations(const AgentSessions& sessions, CoordinatorEffects& effects)
       : sessions_(sessions), effects_(effects) {}
 
-  // The agent has registered, or its stream has ended: it has to ask and answer again.
+  // Call when the node's agent registers or its stream closes. The agent must then repeat its
+  // requests and answers.
   void forget(const NodeName& node);
-  // These two ignore a stream that is not registered.
+  // on_requests() and on_answers() ignore a stream that is not registered.
   void on_requests(StreamId stream, const DrainRequests& requests);
   void on_answers(StreamId stream, const DrainAnswers& answers);
 
@@ -32,14 +34,14 @@ class DrainConfirmations {
  private:
   struct Pending {
     NodeName node;
-    std::uint64_t request = 0;  // the id that its agent has given it
-    Drain drain;                // with the id of its question
+    std::uint64_t request = 0;  // the ID that the instance's agent gave the drain
+    Drain drain;                // its ID is that of the question
   };
   struct Sender {
     bool has_router = false;
     bool has_service_ips = false;
-    std::uint64_t asked = 0;     // the latest question that it has; 0: it has none
-    std::uint64_t answered = 0;  // it has confirmed all up to this one, except `open`
+    std::uint64_t asked = 0;     // ID of the latest question sent to the node; 0 if none
+    std::uint64_t answered = 0;  // all questions up to this ID are confirmed, except `open`
     std::vector<DrainId> open{};
   };
   void follow_nodes(const ClusterState& state);
@@ -49,10 +51,11 @@ class DrainConfirmations {
 
   const AgentSessions& sessions_;
   CoordinatorEffects& effects_;
-  CowMap<NodeName, NodeRecord> nodes_;  // of which `senders_` is
+  CowMap<NodeName, NodeRecord> nodes_;  // the nodes from which `senders_` was derived
   std::map<NodeName, Sender> senders_;
-  std::map<std::uint64_t, Pending> pending_;  // by the id of the question
-  std::map<NodeName, std::map<std::uint64_t, std::uint64_t>> questions_of_;  // by request
+  std::map<std::uint64_t, Pending> pending_;  // by question ID
+  // For each node, the question ID by request ID.
+  std::map<NodeName, std::map<std::uint64_t, std::uint64_t>> questions_of_;
   std::uint64_t last_question_ = 0;
   bool is_due_ = false;
   Instant not_before_ = Instant::min();

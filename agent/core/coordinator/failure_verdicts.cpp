@@ -14,17 +14,19 @@ using gossip::MemberState;
 
 namespace {
 
-// More than lies between two heartbeats, and less than membership needs to find a death.
+// Longer than the heartbeat interval, and shorter than membership needs to detect a failure.
 constexpr Duration kBeatShowsLife = std::chrono::milliseconds(750);
-constexpr Duration kForgetEvery = std::chrono::minutes(1);  // a look at who is dead for long
-// More than two heartbeats. A node that went down with one that has failed by now is silent as
-// long.
+// How often to search for nodes that can be forgotten.
+constexpr Duration kForgetEvery = std::chrono::minutes(1);
+// More than two heartbeat intervals. If a node went down together with one that has been declared
+// failed, it has been silent for at least this long.
 constexpr Duration kSilentAfter = std::chrono::seconds(1);
 constexpr Duration kTimeToRegister = std::chrono::seconds(2);  // with a new coordinator
-// Failures, and likewise cut-offs: each concerns all instances of its node. The batch changes the
-// state, so another one follows.
+// The limit for failures, and separately for cut-offs, because each affects all instances of its
+// node. The batch changes the state, so another batch follows with the rest.
 constexpr std::size_t kVerdictsPerBatch = 250;
-constexpr std::uint32_t kLeaveAnnouncedSince = 11;  // kStateVersion: also by an idle agent
+// From this state version on, an idle agent also announces that it leaves.
+constexpr std::uint32_t kLeaveAnnouncedSince = 11;
 
 }  // namespace
 
@@ -38,7 +40,8 @@ void FailureVerdicts::on_sighting(const NodeName& node, const Sighting& sighting
   suspected_[node] = sighting.evidence;
 }
 
-// Nothing is to be decided about it until its record, its sighting or its stream changes.
+// True if no decision about the node is needed until its record, its sighting or its stream
+// changes.
 bool FailureVerdicts::is_settled(const ClusterState& state, const NodeName& node) const {
   const auto record = state.nodes.find(node);
   if (record == state.nodes.end() || record->second.state != NodeState::Alive) return true;
@@ -76,17 +79,20 @@ std::optional<std::string> FailureVerdicts::why_failed(const NodeRecord& record,
   return "no member has seen it since " + self_ + " became coordinator";
 }
 
-// A restarted agent counts incarnations from 0, so a member that was cut off may bring back the
-// news that its predecessor left. An agent that does leave announces it on its stream.
+// A restarted agent counts incarnations from 0, so a member that was cut off may spread the
+// outdated claim that the previous agent left. An agent that really leaves announces that on its
+// stream.
 bool FailureVerdicts::has_left(const NodeRecord& record, Instant now) {
   const AgentSession* agent = sessions_.of_node(record.info.name);
   if (agent == nullptr || record.leaves() || agent->info.state_version < kLeaveAnnouncedSince)
     return true;
-  return (agent->parting && agent->parting->for_good()) || !is_contradicted(record.info.name, now);
+  return (agent->shutdown_notice && agent->shutdown_notice->for_good()) ||
+         !is_contradicted(record.info.name, now);
 }
 
-// Other nodes are being missed too. If they went down at the same moment, their verdicts come
-// within a heartbeat interval. Then the brake sees them all, and no work is moved to one of them.
+// Waits briefly while witnesses miss other nodes too. If those went down at the same moment, their
+// verdicts arrive within a heartbeat interval. The mass-failure brake then sees all failures, and
+// no work is moved to one of those nodes.
 bool FailureVerdicts::waits_for_others(const std::vector<NodeFailed>& failures,
                                        const Witnesses& witnesses, Instant now) {
   failures_since_ = failures.empty() ? kNever : std::min(failures_since_, now);
@@ -106,7 +112,7 @@ std::vector<CommandBody> FailureVerdicts::take_verdicts(const ClusterState& stat
   for (const auto& [node, evidence] : std::exchange(suspected_, {})) {
     const auto record = state.nodes.find(node);
     const bool alive = record != state.nodes.end() && record->second.state == NodeState::Alive &&
-                       !record->second.parting;
+                       !record->second.shutdown_notice;
     if (alive) verdicts.emplace_back(NodeSuspected{node, evidence});
   }
   expected_check_ = kNever;
@@ -118,7 +124,8 @@ std::vector<CommandBody> FailureVerdicts::take_verdicts(const ClusterState& stat
       continue;
     const auto seen = sightings_.find(node);
     if (identity::is_revoked(state, node) && !has_stream(node)) {
-      // It may live, and be seen by membership, but can be told nothing any more.
+      // The node may be alive and visible to membership, but the coordinator cannot send it
+      // anything.
       verdicts.emplace_back(NodeFailed{node, "its certificate is revoked"});
     } else if (seen != sightings_.end() && seen->second.state == MemberState::Left) {
       if (has_left(record->second, now)) verdicts.emplace_back(NodeLeft{node});
@@ -140,7 +147,7 @@ void FailureVerdicts::on_quorum_back(Instant now) {
 }
 
 bool FailureVerdicts::is_doubted(const NodeName& node, Instant now) {
-  if (waits_until(patient_until_, now)) return true;
+  if (waits_until(grace_until_, now)) return true;
   if (!doubted_.contains(node)) return false;
   const Instant until =
       quorum_back_ + (has_stream(node) ? options_.unseen_max : options_.doubt_max);
@@ -148,14 +155,14 @@ bool FailureVerdicts::is_doubted(const NodeName& node, Instant now) {
 }
 
 bool FailureVerdicts::is_expected(const NodeRecord& record, Instant now) {
-  if (!record.parting || record.parting->for_good()) return false;
-  const auto wait = std::chrono::milliseconds(record.parting->return_within_ms);
+  if (!record.shutdown_notice || record.shutdown_notice->for_good()) return false;
+  const auto wait = std::chrono::milliseconds(record.shutdown_notice->return_within_ms);
   const Instant until = expected_.try_emplace(record.info.name, now + wait).first->second;
   return waits_until(until, now);
 }
 
-// Its agent's heartbeats go on: the refutation is probably on its way, and moving work costs more
-// than waiting for it.
+// True while the agent's heartbeats continue. The node will probably refute the verdict soon, and
+// moving its work costs more than waiting.
 bool FailureVerdicts::is_contradicted(const NodeName& node, Instant now) {
   const AgentSession* agent = sessions_.of_node(node);
   if (agent == nullptr) return false;
@@ -172,7 +179,8 @@ bool FailureVerdicts::waits_until(Instant until, Instant now) {
   return true;
 }
 
-// A node that lives and cannot be told anything: nothing new is placed there.
+// A node is cut off if it is alive but the coordinator cannot reach its agent. No new instances are
+// placed there.
 std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& state, Instant now) {
   cut_off_check_ = kNever;
   std::vector<CommandBody> changes;
@@ -182,14 +190,14 @@ std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& stat
     const bool alive = record != state.nodes.end() && record->second.state == NodeState::Alive;
     if (!alive || has_stream(node) || node == self_) {
       unheard_.erase(node);
-      // It may have been under another coordinator.
+      // An earlier coordinator may have marked the node as cut off.
       if (alive && record->second.cut_off) changes.emplace_back(NodeCutOff{node, false});
       continue;
     }
     const Instant first_due = std::max(now, all_registered_by) + options_.unheard_max;
     const Unheard& missing = unheard_.try_emplace(node, Unheard{first_due}).first->second;
     const Instant due =
-        missing.lease_lapsed ? missing.due : std::max(missing.due, sessions_.crowd_until());
+        missing.lease_lapsed ? missing.due : std::max(missing.due, sessions_.burst_until());
     if (record->second.cut_off) continue;
     if (now >= due) {
       changes.emplace_back(NodeCutOff{node, true});
@@ -202,7 +210,7 @@ std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& stat
   return changes;
 }
 
-// Only the masters have these, so a node that was forgotten would return without them.
+// Only the masters store these settings, so a node that was forgotten would return without them.
 static bool has_operator_settings(const ClusterState& state, const NodeRecord& node) {
   if (node.marks.removed) return false;
   const std::string prefix = registration_key(node.info.name, "");
@@ -264,10 +272,11 @@ Instant FailureVerdicts::deadline() const {
   return std::min({unseen_check_, forget_check_, cut_off_check_, expected_check_});
 }
 
-// What is sent to it may be what does not get through, from any master. Its instance is healed.
+// True if the node has not confirmed an assignment. The fault may be that no master can send to the
+// node, so a new coordinator would not help. The healing rule replaces the instance.
 static bool owes_confirmation(const ClusterState& state, const NodeName& node) {
-  return std::ranges::any_of(placements_on(state, node), [](const Placement* copy) {
-    return copy->status.phase == Phase::Pending && !copy->lost;
+  return std::ranges::any_of(placements_on(state, node), [](const Placement* placement) {
+    return placement->status.phase == Phase::Pending && !placement->lost;
   });
 }
 
@@ -275,11 +284,11 @@ bool FailureVerdicts::is_cut_from_workers(const ClusterState& state, Duration si
                                           bool also_cut_off, Instant now) const {
   const Instant heard = sessions_.workers_heard();
   const Instant since = heard >= began_ ? heard : began_ + kTimeToRegister;
-  if (now - since < silence || now < patient_until_) return false;
+  if (now - since < silence || now < grace_until_) return false;
   return std::any_of(state.nodes.begin(), state.nodes.end(), [&](const auto& entry) {
     const NodeRecord& record = entry.second;
     const auto seen = sightings_.find(entry.first);
-    return !record.info.master && record.state == NodeState::Alive && !record.parting &&
+    return !record.info.master && record.state == NodeState::Alive && !record.shutdown_notice &&
            (also_cut_off || !record.cut_off) && seen != sightings_.end() &&
            seen->second.state == MemberState::Alive && !owes_confirmation(state, entry.first);
   });

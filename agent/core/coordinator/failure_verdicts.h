@@ -1,7 +1,7 @@
 // Decides when a node has failed, is cut off, or is forgotten.
 //
-// A core; owned by Coordinator. The verdict of membership or of witnesses counts, unless the node
-// is expected back from a restart, the verdict was reached without a quorum, or the node's
+// A core; owned by Coordinator. It accepts the verdict of membership or of witnesses, unless the
+// node is expected back from a restart, the verdict was reached without a quorum, or the node's
 // heartbeats contradict it. Nodes that fail together are declared failed together.
 #pragma once
 
@@ -21,60 +21,67 @@ namespace muster::agent {
 
 class FailureVerdicts {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   FailureVerdicts(const CoordinatorOptions& options, NodeName self, const Sightings& sightings,
                   const AgentSessions& sessions)
       : options_(options), self_(std::move(self)), sightings_(sightings), sessions_(sessions) {}
 
   void on_sighting(const NodeName& node, const Sighting& sighting);
-  void on_closed(const NodeName& node) { watched_.insert(node); }  // its registered stream
+  void on_closed(const NodeName& node) { watched_.insert(node); }  // its registered stream closed
   void on_quorum_back(Instant now);
-  // This master has heard no other one for a while. The fault may have been everybody's.
-  void on_isolation_over(Instant now) { patient_until_ = now + options_.after_isolation; }
-  // Until then the agents have not had the time to come back, and no silence counts against them.
-  [[nodiscard]] Instant patient_until() const { return patient_until_; }
-  void on_lease_lapsed(const NodeName& node, Instant now);  // it is cut off at once
-  void begin(Instant now);                                  // a term as the coordinator
-  void schedule_forgetting(Instant now);  // CoordinatorOptions::forget_after has changed
+  // Call after this master has heard no other master for a while. The fault may have affected all
+  // nodes.
+  void on_isolation_over(Instant now) { grace_until_ = now + options_.after_isolation; }
+  // Until this time, agents have not had time to reconnect, and their silence does not count as a
+  // failure.
+  [[nodiscard]] Instant grace_until() const { return grace_until_; }
+  void on_lease_lapsed(const NodeName& node, Instant now);  // marks the node as cut off at once
+  void begin(Instant now);                                  // starts a term as the coordinator
+  void schedule_forgetting(Instant now);  // call when CoordinatorOptions::forget_after changes
 
-  // True: time alone may have changed a verdict.
+  // Returns true if the passing of time may have changed a verdict.
   [[nodiscard]] bool tick(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
-  void follow(const ClusterState& state);  // the applied state, before the next two
+  // Call with the applied state, before take_verdicts() and take_cut_offs().
+  void follow(const ClusterState& state);
   [[nodiscard]] std::vector<CommandBody> take_verdicts(const ClusterState& state,
                                                        const Witnesses& witnesses, Instant now);
   [[nodiscard]] std::vector<CommandBody> take_cut_offs(const ClusterState& state, Instant now);
-  // The dead nodes whose time is over.
+  // The nodes that have been dead for long enough to be forgotten.
   [[nodiscard]] std::vector<NodeName> forgettable(const ClusterState& state, WallTime wall) const;
 
-  // Membership sees workers alive, and none has been heard for `silence`. Those that are on record
-  // as cut off count only with `also_cut_off`.
+  // True if membership sees live workers, but no worker has been heard for `silence`. Workers that
+  // are marked as cut off count only with `also_cut_off`.
   [[nodiscard]] bool is_cut_from_workers(const ClusterState& state, Duration silence,
                                          bool also_cut_off, Instant now) const;
 
-  // For the planner.
+  // The next three are inputs for the planner.
   [[nodiscard]] const std::set<NodeName>& suspected() const { return suspects_; }
-  [[nodiscard]] std::set<NodeName> unheard() const;            // alive, without a registered agent
-  [[nodiscard]] std::set<NodeName> silent(Instant now) const;  // their heartbeats are overdue
-  [[nodiscard]] std::size_t watched() const { return watched_.size(); }  // each batch reads them
+  [[nodiscard]] std::set<NodeName> unheard() const;  // live nodes without a registered agent
+  [[nodiscard]] std::set<NodeName> silent(Instant now) const;  // nodes with overdue heartbeats
+  // The number of nodes that each batch examines.
+  [[nodiscard]] std::size_t watched() const { return watched_.size(); }
 
  private:
   struct Unheard {
-    Instant due{};              // it is cut off then
-    bool lease_lapsed = false;  // even if it may be waiting for its turn to register
+    Instant due{};              // when the node is marked as cut off
+    bool lease_lapsed = false;  // if set, a burst of registrations does not postpone `due`
   };
   [[nodiscard]] bool is_settled(const ClusterState& state, const NodeName& node) const;
-  // Why it has failed; nothing: it has not, or that does not count yet.
+  // Returns why the node has failed; nothing if it has not, or if the failure does not count yet.
   [[nodiscard]] std::optional<std::string> why_failed(const NodeRecord& record,
                                                       const Witnesses& witnesses, Instant now);
-  [[nodiscard]] bool has_left(const NodeRecord& record, Instant now);  // Pre: membership says so
+  // Pre: membership reports that the node has left.
+  [[nodiscard]] bool has_left(const NodeRecord& record, Instant now);
   [[nodiscard]] bool waits_for_others(const std::vector<NodeFailed>& failures,
                                       const Witnesses& witnesses, Instant now);
-  // Nobody sees it, and its agent has said that it would be back by now or later.
+  // True if no member sees the node, but its agent has announced a restart that is not overdue yet.
   [[nodiscard]] bool is_expected(const NodeRecord& record, Instant now);
-  [[nodiscard]] bool is_doubted(const NodeName& node, Instant now);       // that it has failed
-  [[nodiscard]] bool is_contradicted(const NodeName& node, Instant now);  // likewise
-  [[nodiscard]] bool waits_until(Instant until, Instant now);  // true: and looks again then
+  // These two return true while the node's failure verdict must wait.
+  [[nodiscard]] bool is_doubted(const NodeName& node, Instant now);
+  [[nodiscard]] bool is_contradicted(const NodeName& node, Instant now);
+  // Returns true, and schedules a wake-up, if `until` is in the future.
+  [[nodiscard]] bool waits_until(Instant until, Instant now);
   [[nodiscard]] bool has_stream(const NodeName& node) const {
     return sessions_.stream_of(node) != 0;
   }
@@ -84,17 +91,19 @@ class FailureVerdicts {
   const Sightings& sightings_;
   const AgentSessions& sessions_;
   Instant began_{};
-  CowMap<NodeName, NodeRecord> nodes_;  // as follow() has last seen them
-  std::set<NodeName> watched_;          // those of them that may need a verdict
-  std::set<NodeName> suspects_;         // of membership
-  Instant failures_since_ = kNever;     // some have been due without a break
+  CowMap<NodeName, NodeRecord> nodes_;  // as of the last follow()
+  std::set<NodeName> watched_;          // nodes that may need a verdict
+  std::set<NodeName> suspects_;         // nodes that membership suspects
+  Instant failures_since_ = kNever;     // since when failures have been pending without a break
   std::set<NodeName> doubted_;          // not seen alive since quorum_back_
   Instant quorum_back_{};
-  Instant patient_until_{};
-  std::map<NodeName, Instant> contradicted_;   // failed to membership and registered, since when
+  Instant grace_until_{};
+  // Since when a node is registered although membership considers it failed.
+  std::map<NodeName, Instant> contradicted_;
   std::map<NodeName, std::string> suspected_;  // suspicions not proposed yet, with evidence
   std::map<NodeName, Unheard> unheard_;        // nodes without a registered agent
-  std::map<NodeName, Instant> expected_;       // nodes that restart and are not seen, until when
+  // Restarting nodes that no member sees, with the time by which each must be back.
+  std::map<NodeName, Instant> expected_;
   Instant unseen_check_ = kNever;
   Instant forget_check_ = kNever;
   Instant cut_off_check_ = kNever;

@@ -7,7 +7,8 @@ namespace {
 
 // Heartbeats that waited in one socket are read together, ahead of older ones in other sockets.
 constexpr Duration kReadTogether = std::chrono::milliseconds(20);
-// The estimate gains this fraction of the time, so that it follows a network that became slower.
+// The estimated arrival time gains 1/kCatchUp of each interval, so that it adapts when the network
+// becomes slower.
 constexpr int kCatchUp = 16;
 
 }  // namespace

@@ -1,8 +1,8 @@
-// Whose heartbeat is overdue, and who was heard last?
+// Tracks which agents' heartbeats are overdue, and which agents were heard most recently.
 //
-// A core. A busy coordinator reads heartbeats late, so its own clock cannot tell. A heartbeat is
-// overdue when others have been read that arrived well after it was due. When each one arrived is
-// estimated from its sender's clock.
+// A core. A busy coordinator reads heartbeats late, so it cannot use its own clock for this.
+// Instead, a heartbeat is overdue once others have been read that arrived well after it was due.
+// Each arrival time is estimated from the sender's clock.
 #pragma once
 
 #include <map>
@@ -20,9 +20,9 @@ class HeartbeatOrder {
 
   void on_heartbeat(StreamId stream, const rpc::Heartbeat& beat, Instant now);
   void on_closed(StreamId stream);
-  // Each stream once, until its next heartbeat.
+  // Returns each overdue stream only once, until it sends another heartbeat.
   [[nodiscard]] std::vector<StreamId> take_overdue(Duration grace);
-  // The streams that are not overdue, by when their next heartbeat is due.
+  // The streams that are not overdue, sorted by when their next heartbeat is due.
   [[nodiscard]] const Due& due() const { return due_; }
 
  private:
@@ -34,7 +34,7 @@ class HeartbeatOrder {
   };
   std::map<StreamId, Last> last_;
   Due due_;
-  Instant read_up_to_{};  // what arrived before this has been read
+  Instant read_up_to_{};  // all heartbeats that arrived before this time have been read
 };
 
 }  // namespace muster::agent

@@ -1,4 +1,5 @@
-// How late a busy coordinator reads its agents, and how much less it asks of them for that.
+// Tracks how late a busy coordinator reads its agents' messages, and how much it lengthens their
+// heartbeat interval in response.
 //
 // A core; owned by AgentSessions. Masters and agents with leases are always read at once.
 #pragma once
@@ -15,32 +16,34 @@ class InputDelay {
  public:
   void set(Duration delay, Instant now) {
     delay_ = delay;
-    relieve(kReliefPerDelay * delay, now);
+    raise_slack(kSlackPerDelay * delay, now);
   }
-  // An agent's silence counts only beyond this.
+  // The current delay. An agent's silence counts only beyond it.
   [[nodiscard]] Duration now() const { return delay_; }
-  // Added to heartbeat_slack(). It fades slowly, and a small cluster gains nothing by it.
+  // The time to add to heartbeat_slack(). It decays slowly, and is zero in a small cluster.
   [[nodiscard]] Duration slack(std::size_t nodes, Instant now) const {
-    return std::min(relief(now), kReliefPerDelay * heartbeat_slack(nodes) + reconnect_wait(nodes));
+    return std::min(extra_slack(now),
+                    kSlackPerDelay * heartbeat_slack(nodes) + reconnect_wait(nodes));
   }
-  void on_crowd(Instant now) { relieve(kReliefForCrowd, now); }  // of registrations
+  // Call during a burst of registrations.
+  void on_burst(Instant now) { raise_slack(kSlackForBurst, now); }
 
  private:
-  static constexpr Duration kReliefForCrowd = std::chrono::seconds(2);
-  static constexpr int kReliefPerDelay = 4;
-  static constexpr Duration kReliefMax = std::chrono::seconds(4);
-  static constexpr int kFadesWithin = 5;  // times its length
+  static constexpr Duration kSlackForBurst = std::chrono::seconds(2);
+  static constexpr int kSlackPerDelay = 4;
+  static constexpr Duration kExtraSlackMax = std::chrono::seconds(4);
+  static constexpr int kFadesWithin = 5;  // the extra slack decays in this many times its length
 
-  void relieve(Duration wanted, Instant now) {
-    relief_ = std::max(relief(now), std::min(wanted, kReliefMax));
+  void raise_slack(Duration wanted, Instant now) {
+    extra_slack_ = std::max(extra_slack(now), std::min(wanted, kExtraSlackMax));
     set_at_ = now;
   }
-  [[nodiscard]] Duration relief(Instant now) const {
-    return std::max(Duration{0}, relief_ - (now - set_at_) / kFadesWithin);
+  [[nodiscard]] Duration extra_slack(Instant now) const {
+    return std::max(Duration{0}, extra_slack_ - (now - set_at_) / kFadesWithin);
   }
 
   Duration delay_{0};
-  Duration relief_{0};
+  Duration extra_slack_{0};
   Instant set_at_{};
 };
 

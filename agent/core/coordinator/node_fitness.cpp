@@ -5,18 +5,19 @@
 
 #include "base/model/fitness.h"
 #include "base/quantity.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 
 namespace muster::agent {
 namespace {
 
-constexpr std::chrono::seconds kClockWrong{60};  // and right again at half of that
-constexpr Duration kLookEvery = std::chrono::seconds(1);
+// A clock counts as wrong above this offset, and as right again at half of it.
+constexpr std::chrono::seconds kClockWrong{60};
+constexpr Duration kScanInterval = std::chrono::seconds(1);
 constexpr Duration kHeardWithin = std::chrono::seconds(2);
 
 bool is_clock(const NodeCondition& one) { return one.kind == ConditionKind::Clock; }
 
-// A restart of the agent is no recovery: a fault stays until its component is known to work.
+// A restart of the agent is not a recovery: a fault stays until its component is known to work.
 ComponentFaults faults_of(const ComponentFaults& known, const rpc::NodeHealth& health,
                           WallTime now) {
   std::map<std::string_view, ComponentFault> all;
@@ -38,28 +39,28 @@ ComponentFaults faults_of(const ComponentFaults& known, const rpc::NodeHealth& h
 
 bool NodeFitness::on_heartbeat(const AgentSession& agent, const rpc::Heartbeat& beat,
                                std::optional<WallTime> time) {
-  bool news = agent.beat_at == Instant::min() ||
-              beat.health.conditions != agent.beat.health.conditions ||
-              beat.health.downloads != agent.beat.health.downloads ||
-              beat.health.components != agent.beat.health.components ||
-              beat.health.is_starting != agent.beat.health.is_starting;
+  bool has_changed = agent.beat_at == Instant::min() ||
+                     beat.health.conditions != agent.beat.health.conditions ||
+                     beat.health.downloads != agent.beat.health.downloads ||
+                     beat.health.components != agent.beat.health.components ||
+                     beat.health.is_starting != agent.beat.health.is_starting;
   if (time && beat.clock != WallTime{}) {
     const auto [entry, first] = wrong_clocks_.try_emplace(agent.node);
     std::string& text = entry->second;
     const auto off = std::chrono::round<std::chrono::seconds>(beat.clock - *time);
     const bool wrong = std::chrono::abs(off) > (text.empty() ? kClockWrong : kClockWrong / 2);
     if (wrong == text.empty()) {
-      news = true;
+      has_changed = true;
       text = !wrong ? ""
                     : "its clock was found to be " +
                           duration_text(std::min<std::chrono::seconds>(std::chrono::abs(off),
                                                                        std::chrono::years(100))) +
                           (off.count() > 0 ? " ahead of" : " behind") + " that of the masters";
     }
-    news = news || first;
+    has_changed = has_changed || first;
   }
-  if (news) changed_.insert(agent.node);
-  return news || beat.health.checked != agent.beat.health.checked;
+  if (has_changed) changed_.insert(agent.node);
+  return has_changed || beat.health.checked != agent.beat.health.checked;
 }
 
 void NodeFitness::on_batch_failed() {
@@ -96,12 +97,12 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, st
   return changes;
 }
 
-std::optional<rpc::PreflightResult> NodeFitness::start_check(const NodeName& node,
-                                                          const WorkloadRecord& record) const {
+std::optional<rpc::PreflightResult> NodeFitness::preflight_result(
+    const NodeName& node, const WorkloadRecord& record) const {
   const AgentSession* agent = sessions_.of_node(node);
   if (agent == nullptr) return std::nullopt;
   if (agent->info.state_version < kConditionsSince)
-    return rpc::PreflightResult();  // it cannot be asked
+    return rpc::PreflightResult();  // the agent is too old for preflights
   for (const rpc::PreflightResult& one : agent->beat.health.checked) {
     if (one.workload == record.spec.name && one.revision == record.revision) return one;
   }
@@ -113,9 +114,9 @@ UnreachableNodes NodeFitness::find_blocked(const ClusterState& state, WallTime t
   UnreachableNodes found;
   for (const auto& [name, seen] : sightings_) {
     if (seen.state != gossip::MemberState::Alive || sessions_.stream_of(name) != 0) continue;
-    if (now < sessions_.crowd_until() && !told_.contains(name)) continue;
+    if (now < sessions_.burst_until() && !logged_.contains(name)) continue;
     const auto node = state.nodes.find(name);
-    if (node != state.nodes.end() && node->second.parting) continue;
+    if (node != state.nodes.end() && node->second.shutdown_notice) continue;
     const auto certificate = state.certificates.find(name);
     if (certificate != state.certificates.end() && certificate->second.expires <= time) {
       found[name] = {"its certificate expired at " + utc_text(certificate->second.expires) + ": " +
@@ -143,21 +144,21 @@ UnreachableNodes NodeFitness::find_blocked(const ClusterState& state, WallTime t
 
 std::map<NodeName, std::string> NodeFitness::lasting() const {
   std::map<NodeName, std::string> nodes;
-  for (const NodeName& name : told_) nodes.emplace(name, unreachable_.at(name).why);
+  for (const NodeName& name : logged_) nodes.emplace(name, unreachable_.at(name).why);
   return nodes;
 }
 
-std::vector<Notice> NodeFitness::look_for_blocked(const ClusterState& state, WallTime time,
-                                                  Instant now) {
-  if (now < next_look_) return {};
-  next_look_ = now + kLookEvery;
+std::vector<Notice> NodeFitness::update_unreachable(const ClusterState& state, WallTime time,
+                                                    Instant now) {
+  if (now < next_scan_) return {};
+  next_scan_ = now + kScanInterval;
   const UnreachableNodes before = std::exchange(unreachable_, find_blocked(state, time, now));
-  std::erase_if(told_, [&](const NodeName& name) { return !unreachable_.contains(name); });
+  std::erase_if(logged_, [&](const NodeName& name) { return !unreachable_.contains(name); });
   std::vector<Notice> notices;
   for (auto& [name, one] : unreachable_) {
     const auto known = before.find(name);
     one.since = known == before.end() ? time : std::min(time, known->second.since);
-    if (time - one.since >= kUnreachableFor && told_.insert(name).second) {
+    if (time - one.since >= kUnreachableFor && logged_.insert(name).second) {
       notices.push_back({Level::Warning,
                          "node " + name + " is unreachable: " + one.why +
                              (one.has_expired ? "" : "; check the firewall"),

@@ -1,7 +1,7 @@
-// What does the coordinator know of each node's fitness: conditions, and blocked ports?
+// Tracks the health of each node for the coordinator: its conditions and its blocked ports.
 //
-// A core; owned by Coordinator for one term. Agents report most of it. It adds wrong clocks, and
-// agents that are heard on one port and not on another.
+// A core; owned by Coordinator for one term. Agents report most of the data. This class also
+// detects wrong clocks, and agents that are reachable on one port but not on another.
 #pragma once
 
 #include <map>
@@ -18,28 +18,31 @@ namespace muster::agent {
 
 class NodeFitness {
  public:
-  // Pre: both outlive it.
+  // Pre: both references outlive this object.
   NodeFitness(const AgentSessions& sessions, const Sightings& sightings)
       : sessions_(sessions), sightings_(sightings) {}
 
-  // Before `agent` has taken it. `time`: of the cluster; nothing: it is not confirmed. True: the
-  // next plan may be another.
+  // Call before `beat` is stored in `agent`. `time` is the cluster time, or nothing if that is not
+  // confirmed. Returns true if the next plan may differ.
   bool on_heartbeat(const AgentSession& agent, const rpc::Heartbeat& beat,
                     std::optional<WallTime> time);
   void on_admitting(const NodeName& node) { changed_.insert(node); }
   void on_batch_failed();
-  // `version`: the state version that all masters can read.
+  // `version` is the state version that all masters can read.
   [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& state,
                                                       std::uint32_t version, WallTime now);
-  // As failover::Circumstances::start_check.
-  [[nodiscard]] std::optional<rpc::PreflightResult> start_check(const NodeName& node,
-                                                             const WorkloadRecord& record) const;
+  // The result of the node's preflight for the workload's current revision; nothing if there is
+  // none yet.
+  [[nodiscard]] std::optional<rpc::PreflightResult> preflight_result(
+      const NodeName& node, const WorkloadRecord& record) const;
 
-  // Cheap: it looks again only once a second. Returns what the journal is to say.
-  [[nodiscard]] std::vector<Notice> look_for_blocked(const ClusterState& state, WallTime time,
-                                                     Instant now);
+  // Finds the unreachable nodes, at most once a second, so it is cheap to call. Returns the
+  // messages for the log.
+  [[nodiscard]] std::vector<Notice> update_unreachable(const ClusterState& state, WallTime time,
+                                                       Instant now);
   [[nodiscard]] const UnreachableNodes& unreachable() const { return unreachable_; }
-  [[nodiscard]] std::map<NodeName, std::string> lasting() const;  // of those, with the reason
+  // The nodes that have been unreachable for long enough to be logged, with the reason.
+  [[nodiscard]] std::map<NodeName, std::string> lasting() const;
 
  private:
   [[nodiscard]] UnreachableNodes find_blocked(const ClusterState& state, WallTime time,
@@ -47,12 +50,13 @@ class NodeFitness {
 
   const AgentSessions& sessions_;
   const Sightings& sightings_;
-  std::map<NodeName, std::string> wrong_clocks_;  // of every node that was judged; empty: right
+  // Has every node whose clock was compared. The text is empty if the clock is right.
+  std::map<NodeName, std::string> wrong_clocks_;
   std::set<NodeName> changed_;
-  std::uint32_t version_ = 0;  // of the last take_changes()
+  std::uint32_t version_ = 0;  // from the last take_changes()
   UnreachableNodes unreachable_;
-  std::set<NodeName> told_;  // of those, to the journal
-  Instant next_look_{};
+  std::set<NodeName> logged_;  // unreachable nodes that have been logged
+  Instant next_scan_{};
 };
 
 }  // namespace muster::agent

@@ -5,7 +5,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::chrono::seconds kClockDifferenceMin{2};  // less may be the delay of a heartbeat
+// A smaller difference may just be the delay of a heartbeat.
+constexpr std::chrono::seconds kClockDifferenceMin{2};
 constexpr std::uint64_t kAgoMillisecondsMax = std::uint64_t{365} * 86'400'000;
 
 }  // namespace

@@ -1,6 +1,6 @@
-// What a coordinator knows about when nodes fell silent, and about their clocks.
+// Records when nodes fell silent and how their clocks differ, as input for OutageFinder.
 //
-// A core; it outlives the terms of its master.
+// A core; kept across the terms of its master.
 #pragma once
 
 #include <map>
@@ -15,15 +15,16 @@ class OutageEvidence {
   void on_silent_since(const NodeName& node, Instant since);
   void on_registered(const NodeName& node, const std::vector<rpc::LastSeen>& seen,
                      const Sightings& sightings, Instant now);
-  // Until then the last coordinator would have noticed a node that failed.
+  // Until this time, the previous coordinator would have noticed a node failure.
   void set_watched_until(Instant until) { watched_until_ = until; }
-  // Valid for as long as this object and `sessions` are.
+  // The result is valid for as long as this object and `sessions` exist.
   [[nodiscard]] OutageFinder::Evidence at(const WallAnchor& clock, Instant term_began,
                                           const AgentSessions& sessions) const;
 
  private:
   std::map<NodeName, Instant> silent_since_;
-  std::map<NodeName, std::map<InstanceId, Instant>> stopped_serving_;  // before a reboot
+  // When each instance stopped serving before its node rebooted.
+  std::map<NodeName, std::map<InstanceId, Instant>> stopped_serving_;
   Instant watched_until_{};
 };
 

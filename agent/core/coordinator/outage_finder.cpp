@@ -11,8 +11,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kInstancesReadAtOnce = 10'000;  // some milliseconds
-constexpr std::size_t kCostOfWorkload = 10;           // in instances
+constexpr std::size_t kInstancesReadAtOnce = 10'000;  // a few milliseconds of work
+constexpr std::size_t kCostOfWorkload = 10;           // measured in instances
 constexpr WallTime kOngoing = WallTime::max();
 
 const Outage* open_outage(const ClusterState& state, const std::string& workload) {
@@ -42,7 +42,8 @@ bool is_served_now(const ClusterState& state, const WorkloadSpec& spec) {
   });
 }
 
-// Of a workload that was down when it was scaled to 0 or unmanaged, and is wanted again.
+// Returns a new outage for a workload that was down when it was scaled to 0 or became unmanaged,
+// and that should run again.
 std::optional<Outage> resumed_outage(const ClusterState& state, const WorkloadRecord& record,
                                      WallTime now) {
   const std::string& name = record.spec.name;
@@ -57,7 +58,7 @@ std::optional<Outage> resumed_outage(const ClusterState& state, const WorkloadRe
 
 }  // namespace
 
-// When one instance has served, by the coordinator's clock.
+// The periods in which one instance served, by the coordinator's clock.
 class OutageFinder::Timeline {
  public:
   Timeline(const WorkloadSpec& spec, const Placement& instance, const Evidence& evidence)
@@ -67,7 +68,7 @@ class OutageFinder::Timeline {
         ahead_(evidence.clock_ahead(instance.node)) {
     const InstanceStatus& status = instance.status;
     const bool serves = is_serving(spec, status);
-    if (status.first_served_at == WallTime{}) {  // or its agent is too old to say
+    if (status.first_served_at == WallTime{}) {  // it never served, or its agent is too old
       if (serves) periods_.push_back({std::min(instance.ready_at, evidence.now)});
       return;
     }
@@ -84,7 +85,7 @@ class OutageFinder::Timeline {
     return std::min(std::max(by_agent - ahead_, instance_.placed_at), evidence_.now);
   }
 
-  // Returns the new end; kOngoing: no period was ongoing.
+  // Ends the ongoing period and returns its end, or kOngoing if no period was ongoing.
   WallTime end_ongoing(WallTime at, std::string cause) {
     if (periods_.empty() || periods_.back().until != kOngoing) return kOngoing;
     Period& last = periods_.back();
@@ -92,10 +93,10 @@ class OutageFinder::Timeline {
     return last.until;
   }
 
-  // The same for an agent that has forgotten the past. Without a coordinator, the instance may have
-  // been paused long before its node went down.
+  // Like end_ongoing(), for an instance whose agent has lost its history. Without a coordinator,
+  // the instance may have been paused long before its node went down.
   WallTime end_with_node(WallTime at, std::string cause) {
-    // It may have served again since its agent said so.
+    // The instance may have served again since its agent reported the stop.
     const WallTime stopped = evidence_.stopped_serving(instance_);
     if (stopped < at && !periods_.empty() && stopped > periods_.back().from)
       return end_ongoing(stopped,
@@ -108,7 +109,8 @@ class OutageFinder::Timeline {
                        "no coordinator renewed its lease; then " + cause);
   }
 
-  // Like end_ongoing(). `not_after`: what is known of the end already.
+  // Like end_ongoing(), if the instance is unreachable. `not_after` is a known upper bound of the
+  // end.
   WallTime end_if_unreachable(const ClusterState& state, WallTime not_after) {
     if (is_reachable(state, spec_, instance_)) return kOngoing;
     const NodeName& name = instance_.node;
@@ -120,13 +122,14 @@ class OutageFinder::Timeline {
       return end_with_node(std::min(silent, not_after),
                            "node " + name + (has_left ? " was shut down" : " failed"));
     }
-    if (const NodeCondition* link = link_trouble(found->second, spec_))
+    if (const NodeCondition* link = link_condition(found->second, spec_))
       return end_ongoing(not_after, shortened("node " + name + ": " + link->text));
     return end_ongoing(std::min(silent + lease_time(), not_after),
                        "node " + name + " was cut off from the coordinator");
   }
 
-  // Whatever its agent says, it served nobody while its node or its link was down.
+  // Removes the time in which the instance's node or link was down. The instance served no client
+  // then, whatever its agent reports.
   void exclude_absence(const ClusterState& state, WallTime down_from) {
     const auto node = state.nodes.find(instance_.node);
     if (node == state.nodes.end() || node->second.state != NodeState::Alive) return;
@@ -180,7 +183,7 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
   }
   if (was == nullptr) return;
   const WallTime first = was->status.first_served_at;
-  // Its agent has restarted and does not know the past, or is too old to keep it.
+  // The agent has restarted and lost the instance's history, or is too old to store it.
   const bool is_replaced =
       is != nullptr && first != WallTime{} && first != is->status.first_served_at;
   if (is != nullptr && !is_replaced && !(has_stopped && first == WallTime{})) return;
@@ -297,7 +300,7 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     const OutageLog before = known != next.outages.end() ? known->second : OutageLog{};
     OutageLog after = before;
     after.merge(found, kOutagesMax);
-    // The first record of a workload starts the count of its uptime.
+    // The first record of a workload starts the measurement of its uptime.
     const bool is_first = known == next.outages.end() && is_served_now(next, record->second.spec);
     if (after != before || is_first)
       command.found.push_back({std::move(entry.key()), std::move(found)});

@@ -1,8 +1,8 @@
 // Finds the periods in which no instance of a workload served.
 //
-// A core; one for each term of a coordinator. It goes from one state to the next at the cost of
-// what has changed. Agents report when each instance served, also afterwards for a time without a
-// quorum. An outage is the time that none of those periods covers.
+// A core; one for each term of a coordinator. Its cost is proportional to the changes between two
+// states. Agents report the periods in which each instance served, including past periods without a
+// quorum. An outage is a time that none of those periods covers.
 #pragma once
 
 #include <functional>
@@ -20,17 +20,19 @@ class OutageFinder {
  public:
   struct Evidence {
     WallTime now{};
-    std::function<WallTime(const NodeName&)> silent_since;  // its last sign of life
-    std::function<WallTime(const NodeName&)> absent_since;  // the last before its present session
-    // If it fell silent while there was no coordinator: since when there was none. Else the
-    // maximum.
+    std::function<WallTime(const NodeName&)> silent_since;  // the node's last sign of life
+    // The node's last sign of life before its current session.
+    std::function<WallTime(const NodeName&)> absent_since;
+    // If the node fell silent while there was no coordinator, the start of that time without a
+    // coordinator. Otherwise WallTime::max().
     std::function<WallTime(const NodeName&)> unattended_since;
-    std::function<WallTime::duration(const NodeName&)> clock_ahead;  // 0: not known
-    // When its node's previous agent saw that without a coordinator. Else the maximum.
+    std::function<WallTime::duration(const NodeName&)> clock_ahead;  // 0 if unknown
+    // When the node's previous agent, without a coordinator, saw the instance stop serving.
+    // Otherwise WallTime::max().
     std::function<WallTime(const Placement&)> stopped_serving;
   };
 
-  // `applied`: what the masters have. `next`: that with the coordinator's next commands.
+  // `applied` is the replicated state. `next` also includes the coordinator's next commands.
   [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& applied,
                                                       const ClusterState& next,
                                                       const Evidence& evidence);
@@ -39,14 +41,14 @@ class OutageFinder {
 
  private:
   class Timeline;
-  struct Period {  // in which an instance served
+  struct Period {  // a period in which an instance served
     WallTime from{};
     WallTime until = WallTime::max();
     std::string ended_by{};
   };
   struct Pending {
-    WallTime from = WallTime::max();  // an outage may have begun then
-    std::vector<Period> former{};     // of records that were replaced or removed
+    WallTime from = WallTime::max();  // the earliest time at which an outage may have begun
+    std::vector<Period> former{};     // from instance records that were replaced or removed
   };
 
   void follow(const ClusterState& state, const Evidence& evidence);
@@ -56,9 +58,9 @@ class OutageFinder {
                                                const WorkloadRecord& record, Pending pending,
                                                const Evidence& evidence);
 
-  std::optional<ClusterState> before_;  // its nodes, workloads and placements
+  std::optional<ClusterState> before_;  // the previous state: only nodes, workloads and placements
   std::map<std::string, Pending> pending_;
-  // By workload: instances that are no longer on record have served until then.
+  // For each workload, the time until which instances served that are no longer in the state.
   std::map<std::string, WallTime> covered_until_;
 };
 

@@ -8,17 +8,18 @@ RuleWarnings find_idle_rules(const AgentSessions& sessions,
   if (rules.empty()) return found;
   std::size_t nodes = 0;
   std::vector<std::pair<std::size_t, const rpc::IdleRule*>> idle(
-      rules.size());  // on how many, and why
+      rules.size());  // For each rule, the number of nodes on which it is idle, and the reason.
   for (const auto& [stream, agent] : sessions.all()) {
     if (agent.rules_sent == 0) continue;
-    if (agent.info.state_version < kChecksSince) return {};  // it does not say
+    if (agent.info.state_version < kChecksSince) return {};  // too old to report idle rules
     if (agent.idle_rules.rules != agent.rules_sent) return {.pending = true};
     ++nodes;
     for (const rpc::IdleRule& one : agent.idle_rules.items) {
       if (one.index >= idle.size()) continue;
       auto& [count, why] = idle[one.index];
       ++count;
-      // The node that came furthest with a rule knows the cause: another may just lack the metric.
+      // Take the reason from the node that got furthest with the rule. Other nodes may just lack
+      // the metric.
       if (why == nullptr || one.stage > why->stage) why = &one;
     }
   }

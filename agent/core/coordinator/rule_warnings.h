@@ -1,6 +1,6 @@
 // Finds the rules of the alerting configuration that no node can evaluate.
 //
-// Pure; for the coordinator, from what each agent has said of its own rules.
+// Pure. The coordinator calls it with what each agent has reported about its own rules.
 #pragma once
 
 #include "agent/api/view.h"

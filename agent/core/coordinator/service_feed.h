@@ -1,4 +1,5 @@
-// Sends agents the list of services, and the list of nodes to those that serve Consul's API.
+// Sends the list of services to all agents, and the list of nodes to agents that serve Consul's
+// API.
 //
 // A core; owned by AgentUpdates for one term.
 #pragma once
@@ -15,7 +16,7 @@ namespace muster::agent {
 
 class ServiceFeed {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   ServiceFeed(const AgentSessions& sessions, CoordinatorEffects& effects)
       : sessions_(sessions), effects_(effects) {}
 
@@ -25,7 +26,7 @@ class ServiceFeed {
   [[nodiscard]] Instant deadline() const { return publisher_ ? publisher_->deadline() : kNever; }
 
  private:
-  struct Digests {  // as in rpc::Register
+  struct Digests {  // digests of the agent's lists, from rpc::Register
     std::uint64_t services = 0;
     std::uint64_t nodes = 0;
   };
@@ -33,16 +34,17 @@ class ServiceFeed {
     Services services;
     ListedNodes nodes;
   };
-  void greet();
+  void send_initial_lists();
   void push_ahead();
   void send(StreamId stream, const std::vector<NodeUpdate>& frames);
 
   const AgentSessions& sessions_;
   CoordinatorEffects& effects_;
-  std::optional<discovery::ServicePublisher> publisher_;  // from the first push()
-  std::map<StreamId, Digests> ungreeted_;
-  std::map<StreamId, bool> greeted_;  // true: it also gets the nodes
-  std::map<StreamId, Lists> ahead_;   // what these have, instead of what all others have
+  std::optional<discovery::ServicePublisher> publisher_;  // created by the first push()
+  std::map<StreamId, Digests> new_streams_;
+  std::map<StreamId, bool> subscribers_;  // true if the agent also gets the list of nodes
+  // The lists of the agents that have received changes ahead of the others.
+  std::map<StreamId, Lists> ahead_;
 };
 
 }  // namespace muster::agent

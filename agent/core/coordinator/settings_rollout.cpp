@@ -9,30 +9,30 @@ namespace muster::agent {
 
 namespace {
 
-using configuration::Taker;
+using configuration::RolloutTarget;
 
-std::vector<Taker> takers(const ClusterState& state, const AgentSessions& sessions) {
+std::vector<RolloutTarget> rollout_nodes(const ClusterState& state, const AgentSessions& sessions) {
   std::map<std::string_view, const AgentsReport*> reports;
   for (const auto& [stream, agent] : sessions.all()) {
     if (agent.registered && agent.config.attempt == state.rollout.attempt)
       reports[agent.node] = &agent.config;
   }
-  std::vector<Taker> all;
+  std::vector<RolloutTarget> all;
   for (const auto& [name, node] : state.nodes) {
-    Taker& one = all.emplace_back(Taker{.name = name, .since = node.since});
+    RolloutTarget& one = all.emplace_back(RolloutTarget{.name = name, .since = node.since});
     const auto report = reports.find(name);
     const Verdict verdict = report == reports.end() ? Verdict::Trying : report->second->verdict;
     if (verdict == Verdict::Failed) {
-      one = {name, Taker::State::Failed, report->second->why};
+      one = {name, RolloutTarget::State::Failed, report->second->why};
     } else if (node.state == NodeState::Failed) {
-      one.state = Taker::State::Lost;
+      one.state = RolloutTarget::State::Lost;
     } else if (node.state == NodeState::Left || node.cut_off) {
-      one.state = Taker::State::Away;
+      one.state = RolloutTarget::State::Away;
     } else if (node.info.state_version < kConfigSince && state.rollout.under_way()) {
-      one = {name, Taker::State::Failed,
+      one = {name, RolloutTarget::State::Failed,
              "runs muster " + node.info.version + ", which is too old for it"};
     } else if (verdict == Verdict::Good) {
-      one.state = Taker::State::Good;
+      one.state = RolloutTarget::State::Good;
     }
   }
   return all;
@@ -40,7 +40,8 @@ std::vector<Taker> takers(const ClusterState& state, const AgentSessions& sessio
 
 }  // namespace
 
-// First those to whom it says something new, or they would prove nothing; masters last.
+// Nodes whose settings change come first, because the others would not test the new version. Within
+// each group, masters come last.
 std::optional<StepConfig> next_settings_step(const ClusterState& state,
                                              const AgentSessions& sessions,
                                              const configuration::ReadLayers& read_layers,
@@ -51,7 +52,8 @@ std::optional<StepConfig> next_settings_step(const ClusterState& state,
   const auto layers_of = [&](std::uint64_t version) -> const std::vector<configuration::Layer>& {
     const auto [known, fresh] = layers.try_emplace(version);
     if (fresh && read_layers) {
-      // What this master cannot read, agents may: then all are alike to it.
+      // Agents may understand a version that this master cannot read. This master then treats all
+      // nodes alike.
       known->second =
           read_layers(configuration::agents_files(state, version)).value_or(known->second);
     }
@@ -59,11 +61,11 @@ std::optional<StepConfig> next_settings_step(const ClusterState& state,
   };
   const auto rank = [&](const NodeName& name) {
     const NodeInfo& node = state.nodes.at(name).info;
-    const bool news =
+    const bool differs =
         configuration::differ_for(layers_of(rollout.before), layers_of(rollout.version), node);
-    return (news ? 0 : 3) + (name == coordinator ? 2 : node.master ? 1 : 0);
+    return (differs ? 0 : 3) + (name == coordinator ? 2 : node.master ? 1 : 0);
   };
-  auto step = configuration::next_step(rollout, takers(state, sessions), rank, wall);
+  auto step = configuration::next_step(rollout, rollout_nodes(state, sessions), rank, wall);
   if (!step) return std::nullopt;
   return StepConfig{rollout.attempt, step->stage, std::move(step->added), std::move(step->why)};
 }

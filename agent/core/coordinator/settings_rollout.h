@@ -1,4 +1,4 @@
-// The next step of a rollout of the agents' own settings.
+// Computes the next step in a rollout of agent settings.
 //
 // A pure function; configuration/steps.h has the rules.
 #pragma once

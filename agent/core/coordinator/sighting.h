@@ -12,16 +12,16 @@
 
 namespace muster::agent {
 
-// What membership knows of a node, with what it can say about why.
+// The state of a node according to membership, with the evidence for that state.
 struct Sighting {
   gossip::MemberState state = gossip::MemberState::Alive;
   std::string evidence;
-  Address rpc{};           // of the agent that was seen; empty: not known
-  Instant silent_since{};  // of one that is not alive; an estimate
+  Address rpc{};           // RPC address of the agent that was seen; empty if unknown
+  Instant silent_since{};  // an estimate; only for a node that is not alive
 };
 using Sightings = std::map<NodeName, Sighting>;
 
-// Null: it is not seen, or neither alive nor suspected.
+// Returns null if the node is unknown to membership, or is neither alive nor suspected.
 [[nodiscard]] inline const Sighting* seen_alive(const Sightings& sightings, const NodeName& node) {
   const auto found = sightings.find(node);
   if (found == sightings.end()) return nullptr;

@@ -9,11 +9,12 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kGatherFor = std::chrono::milliseconds(5);  // so that cases share requests
-constexpr std::size_t kCandidatesMax = 32;  // among which different zones are looked for
-constexpr int kAsksMax = 3;                 // in one round: witnesses may be dead or busy too
-// For the last of them, in probe intervals. An overloaded witness waits for up to eight.
+constexpr std::size_t kCandidatesMax = 32;  // agents to search for witnesses in different zones
+constexpr int kAsksMax = 3;                 // per round, because witnesses may be dead or busy too
+// The timeout of a round's last request, in probe intervals. An overloaded witness waits for up to
+// eight.
 constexpr int kLastAskIntervals = 10;
-constexpr Duration kVerdictKept = std::chrono::seconds(5);  // an older one may be wrong by now
+constexpr Duration kVerdictKept = std::chrono::seconds(5);  // an older verdict may be wrong
 constexpr std::size_t kWitnessesNamedMax = 4;
 
 bool can_be_asked(const AgentSession& agent) {
@@ -46,13 +47,15 @@ void Witnesses::on_closed(StreamId stream, const NodeName& node) {
   to_open_.emplace(node, 0);
 }
 
-// An older agent can show its life only by its next heartbeat, so that must be overdue first.
+// An older agent can prove that it is alive only with its next heartbeat, so its case opens only
+// when that heartbeat is overdue.
 void Witnesses::on_suspected(const NodeName& node) {
   const AgentSession* agent = sessions_.of_node(node);
   if (agent == nullptr || can_be_asked(*agent)) to_open_.emplace(node, 1);
 }
 
-// Gossip may be older than the node's death, and no stream is left that could open another case.
+// A node without a stream gets a new case: the gossip may predate the node's death, and no stream
+// is left whose closing could open another case.
 void Witnesses::on_alive(const NodeName& node) {
   const bool was_open = to_open_.erase(node) != 0 || cases_.contains(node);
   close(node);
@@ -66,7 +69,7 @@ void Witnesses::close(const NodeName& node) {
 }
 
 void Witnesses::reopen(const NodeName& node) {
-  close(to_open_.emplace(node, 0).first->first);  // `node` may be the key of its case
+  close(to_open_.emplace(node, 0).first->first);  // `node` may refer to the erased case's key
 }
 
 void Witnesses::on_report(const NodeName& witness, const rpc::WitnessReport& report, Instant now) {
@@ -85,7 +88,7 @@ void Witnesses::on_report(const NodeName& witness, const rpc::WitnessReport& rep
   }
 }
 
-// A round is over.
+// Ends a round in which enough witnesses have missed the node.
 void Witnesses::on_missed(const NodeName& node, Case& open, Instant now) {
   changed_ = missed_.insert(node).second || changed_;
   open.all_missed_by.merge(std::exchange(open.missed_by, {}));
@@ -93,22 +96,22 @@ void Witnesses::on_missed(const NodeName& node, Case& open, Instant now) {
   if (++open.rounds_missed < options_.witness_rounds) {
     open.asks = 0;
     open.due = now;
-    return look_soon(now);
+    return schedule_run(now);
   }
   open.asks = kAsksMax;
   open.due = now + kVerdictKept;
   failed_.emplace(node, evidence_of(open.all_missed_by, now - open.opened));
-  sessions_.give_up(node);  // or its silent stream would have it admitted again
+  sessions_.give_up(node);  // otherwise its silent stream would get it admitted again
   changed_ = true;
 }
 
-void Witnesses::look_soon(Instant now) {
-  next_look_ = std::min(next_look_, std::max(now, last_look_ + kGatherFor));
+void Witnesses::schedule_run(Instant now) {
+  next_run_ = std::min(next_run_, std::max(now, last_run_ + kGatherFor));
 }
 
 void Witnesses::follow(const ClusterState& state) {
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    if (is == nullptr || is->second.state != NodeState::Alive || is->second.parting)
+    if (is == nullptr || is->second.state != NodeState::Alive || is->second.shutdown_notice)
       close((is != nullptr ? is : was)->first);
   });
   nodes_ = state.nodes;
@@ -119,9 +122,9 @@ void Witnesses::open(const ClusterState& state, Instant now) {
     const auto found = state.nodes.find(node);
     if (found == state.nodes.end() || node == self_) continue;
     const NodeRecord& record = found->second;
-    if (record.state != NodeState::Alive || record.parting) continue;
+    if (record.state != NodeState::Alive || record.shutdown_notice) continue;
     const Case fresh{record.info.gossip, now, rounds_missed, last_request_ + 1, {}, now};
-    if (cases_.emplace(node, fresh).second) look_soon(now);
+    if (cases_.emplace(node, fresh).second) schedule_run(now);
   }
 }
 
@@ -133,17 +136,17 @@ bool Witnesses::step(const ClusterState& state, Instant not_before, Instant now)
   if (small || now < not_before) {
     while (!cases_.empty()) reopen(cases_.begin()->first);
     if (small) to_open_.clear();
-    next_look_ = to_open_.empty() ? kNever : not_before;
+    next_run_ = to_open_.empty() ? kNever : not_before;
     return std::exchange(changed_, false);
   }
   if (!state.nodes.shares_all_with(nodes_)) follow(state);
   open(state, now);
-  if (now >= next_look_) look(now);
+  if (now >= next_run_) run_cases(now);
   return std::exchange(changed_, false);
 }
 
-void Witnesses::look(Instant now) {
-  last_look_ = now;
+void Witnesses::run_cases(Instant now) {
+  last_run_ = now;
   std::vector<NodeName> expired;
   std::vector<Cases::value_type*> due;
   auto from = heartbeats_.due().rbegin();
@@ -153,13 +156,13 @@ void Witnesses::look(Instant now) {
     if (due.size() == rpc::kWitnessTargetsMax) ask(std::exchange(due, {}), from, now);
   }
   if (!due.empty()) ask(due, from, now);
-  // Nothing else would open the case of a node whose stream is gone.
+  // Nothing else would open a new case for a node whose stream is gone.
   for (const NodeName& node : expired) reopen(node);
-  next_look_ = expired.empty() ? kNever : now + kGatherFor;
-  for (const auto& [node, open] : cases_) next_look_ = std::min(next_look_, open.due);
+  next_run_ = expired.empty() ? kNever : now + kGatherFor;
+  for (const auto& [node, open] : cases_) next_run_ = std::min(next_run_, open.due);
 }
 
-// The first round is over UDP alone: most cases end there, and it costs little.
+// The first round uses only UDP, because that is cheap and most cases end there.
 void Witnesses::ask(const std::vector<Cases::value_type*>& about, Cursor& from, Instant now) {
   const std::vector<StreamId> witnesses = choose(from);
   rpc::WitnessRequest request{++last_request_};
@@ -172,7 +175,7 @@ void Witnesses::ask(const std::vector<Cases::value_type*>& about, Cursor& from, 
     for (const StreamId witness : witnesses) open.asked.insert(sessions_.registered_on(witness));
     const bool last_round = open.rounds_missed + 1 >= options_.witness_rounds;
     request.targets.push_back({node, open.gossip, open.rounds_missed != 0 || last_round});
-    // Its next heartbeat may not be due before the verdict, so the node itself is asked too.
+    // The node's next heartbeat may not be due before the verdict, so the node itself is asked too.
     const AgentSession* agent = sessions_.of_node(node);
     if (begins_round && open.rounds_missed == 1 && agent != nullptr && can_be_asked(*agent))
       effects_.emplace_back(SendFrame{sessions_.stream_of(node), rpc::WitnessRequest{request.id}});
@@ -182,12 +185,13 @@ void Witnesses::ask(const std::vector<Cases::value_type*>& about, Cursor& from, 
 
 bool Witnesses::can_witness(const AgentSession& agent) const {
   const Sighting* seen = seen_alive(sightings_, agent.node);
-  return can_be_asked(agent) && agent.node != self_ && !agent.parting &&
+  return can_be_asked(agent) && agent.node != self_ && !agent.shutdown_notice &&
          !cases_.contains(agent.node) && seen != nullptr &&
          seen->state == gossip::MemberState::Alive;
 }
 
-// Those that were heard last have outlived whatever happened, and they change all the time.
+// Prefers the agents that were heard most recently. They have survived whatever happened, and the
+// choice changes all the time.
 std::vector<StreamId> Witnesses::choose(Cursor& from) const {
   const HeartbeatOrder::Due& all = heartbeats_.due();
   std::vector<StreamId> chosen;

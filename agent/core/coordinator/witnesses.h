@@ -1,10 +1,10 @@
-// Finds dead nodes in a time that does not grow with the cluster, by asking other agents.
+// Detects dead nodes in a time that does not grow with the cluster, by asking other agents.
 //
 // A core; owned by Coordinator for one term. When a node's stream breaks, its heartbeat is overdue
-// or membership suspects it, agents in different zones ping it, in several rounds. It has failed if
-// they miss it in every round. One sign of life ends the case and leaves the node to membership.
-// The model is the detector of Rapid (Suresh and others, USENIX ATC 2018). docs/dev/membership.md
-// has the reasons.
+// or membership suspects it, this class opens a case: agents in different zones (the witnesses)
+// ping the node in several rounds. The node has failed if they get no answer in any round. One sign
+// of life closes the case and leaves the decision to membership. The model is the detector of Rapid
+// (Suresh and others, USENIX ATC 2018). docs/dev/membership.md has the reasons.
 #pragma once
 
 #include <cstdint>
@@ -20,12 +20,12 @@ namespace muster::agent {
 
 class Witnesses {
  public:
-  // Up to this size a suspicion of membership is as short as it can be, and nobody is asked.
+  // Up to this cluster size, membership uses its shortest suspicion, so no witnesses are asked.
   static constexpr std::size_t kSmallCluster = 10;
-  static constexpr std::size_t kAsked = 4;   // in one round
-  static constexpr std::size_t kNeeded = 3;  // of them must miss the node
+  static constexpr std::size_t kAsked = 4;   // witnesses asked in one round
+  static constexpr std::size_t kNeeded = 3;  // witnesses that must miss the node in a round
 
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   Witnesses(const CoordinatorOptions& options, NodeName self, const Sightings& sightings,
             AgentSessions& sessions, CoordinatorEffects& effects)
       : options_(options),
@@ -34,21 +34,21 @@ class Witnesses {
         sessions_(sessions),
         effects_(effects) {}
 
-  // --- of registered agents ---
+  // --- events from registered agents ---
   void on_heartbeat(StreamId stream, const NodeName& node, const rpc::Heartbeat& beat, Instant now);
   void on_report(const NodeName& witness, const rpc::WitnessReport& report, Instant now);
   void on_closed(StreamId stream, const NodeName& node);
 
-  void on_alive(const NodeName& node);  // it has registered, or has refuted a suspicion
+  void on_alive(const NodeName& node);  // the node has registered or refuted a suspicion
   void on_suspected(const NodeName& node);
 
-  // Before `not_before`, silence says nothing. True: failed() or missed() has changed.
+  // Silence before `not_before` does not count. Returns true if failed() or missed() has changed.
   [[nodiscard]] bool step(const ClusterState& state, Instant not_before, Instant now);
-  [[nodiscard]] Instant deadline() const { return next_look_; }
+  [[nodiscard]] Instant deadline() const { return next_run_; }
 
   // The nodes that were missed in every round, with the evidence.
   [[nodiscard]] const std::map<NodeName, std::string>& failed() const { return failed_; }
-  // Those that were missed in some round and reached in none, with the failed ones.
+  // The nodes that were missed in some round and reached in none, including the failed nodes.
   [[nodiscard]] const std::set<NodeName>& missed() const { return missed_; }
 
  private:
@@ -58,9 +58,9 @@ class Witnesses {
     int rounds_missed = 0;
     std::uint64_t first_request = 0;
     std::set<NodeName> all_missed_by{};
-    Instant due{};  // more witnesses are asked, or the case starts over
-    // Of the current round:
-    std::uint64_t round_request = 0;  // its first
+    Instant due{};  // when more witnesses are asked, or the case starts over
+    // The current round:
+    std::uint64_t round_request = 0;  // ID of the round's first request
     int asks = 0;
     std::set<NodeName> asked{};
     std::set<NodeName> missed_by{};
@@ -71,10 +71,10 @@ class Witnesses {
   void follow(const ClusterState& state);
   void open(const ClusterState& state, Instant now);
   void close(const NodeName& node);
-  void reopen(const NodeName& node);  // from the first round
+  void reopen(const NodeName& node);  // starts again from the first round
   void on_missed(const NodeName& node, Case& open, Instant now);
-  void look(Instant now);
-  void look_soon(Instant now);
+  void run_cases(Instant now);
+  void schedule_run(Instant now);
   void ask(const std::vector<Cases::value_type*>& about, Cursor& from, Instant now);
   [[nodiscard]] std::vector<StreamId> choose(Cursor& from) const;
   [[nodiscard]] bool can_witness(const AgentSession& agent) const;
@@ -86,13 +86,13 @@ class Witnesses {
   CoordinatorEffects& effects_;
   HeartbeatOrder heartbeats_;
   CowMap<NodeName, NodeRecord> nodes_;
-  std::map<NodeName, int> to_open_;  // with the rounds that count as missed already
+  std::map<NodeName, int> to_open_;  // with the number of rounds that already count as missed
   Cases cases_;
   std::map<NodeName, std::string> failed_;
   std::set<NodeName> missed_;
   std::uint64_t last_request_ = 0;
-  Instant last_look_{};
-  Instant next_look_ = kNever;
+  Instant last_run_{};
+  Instant next_run_ = kNever;
   bool changed_ = false;
 };
 

@@ -5,7 +5,8 @@ namespace {
 
 constexpr Duration kAddressHookTimeout = std::chrono::seconds(30);
 constexpr Duration kAcquireRetry = std::chrono::seconds(5);
-constexpr std::uint64_t kAddressHookIds = std::uint64_t{1} << 32;  // above the instance's others
+// Above the IDs of the instance's other hooks.
+constexpr std::uint64_t kAddressHookIds = std::uint64_t{1} << 32;
 
 }  // namespace
 
@@ -20,7 +21,8 @@ void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLe
   if (now >= hooks_.deadline()) on_ended(hooks_.kill_overdue(), "it did not end in time", now);
   if (!std::exchange(was_promoted_, promoted) && promoted) owes_release_ = true;
   if (!lease.held(now)) {
-    // A pause ends only if nobody else has had the address.
+    // No release is needed: a paused instance resumes only if no other instance has had the
+    // address.
     if (lease.paused() && acquired()) return hooks_.drop();
     if (!is_idle() || owes_release_) run(Hook::LateRelease, now);
     return;
@@ -31,9 +33,10 @@ void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLe
     run(Hook::Acquire, now);
     state_ = State::Acquired;
   }
-  // Also after an onAcquire that failed: it may have done a part.
+  // onRelease also runs after a failed onAcquire, which may have done part of its work.
   if (wanted || releasing() || (is_idle() && (promoted || !owes_release_))) return;
-  // After a takeover, a ReleaseNotice repairs the route. Here the other holder may be unknown.
+  // After a takeover, a ReleaseNotice repairs the route. In failsafe mode another holder may be
+  // unknown, so onRelease then runs without network access.
   const WorkloadSpec& spec = assignment_.spec;
   const bool may_have_rival = spec.without_quorum == WithoutQuorum::Stay && !lease.is_proven(spec);
   run(may_have_rival ? Hook::LateRelease : Hook::Release, now);

@@ -1,8 +1,9 @@
-// Runs onAcquire before an instance gets its floating IPs, and onRelease when it gives them up.
+// Runs the onAcquire hook before an instance gets its floating IPs, and the onRelease hook when it
+// gives them up.
 //
-// A core; owned by InstanceLease. Both run under the lease. After the lease is lost, onRelease
-// could take the address from the next holder, so it runs as Hook::LateRelease, without the
-// network.
+// A core; owned by InstanceLease. Both hooks run while the lease is held. After the lease is lost,
+// onRelease could take the address from the next holder, so it then runs as Hook::LateRelease,
+// without network access.
 #pragma once
 
 #include <functional>
@@ -17,44 +18,47 @@ namespace muster::agent {
 class AddressHooks {
  public:
   using Environment = std::function<std::map<std::string, std::string>()>;
-  // Pre: both outlive it.
+  // Pre: both references outlive this object.
   AddressHooks(InstanceContext& context, const rpc::Assignment& assignment,
                Environment environment);
 
   void adopt() { state_ = State::Acquired; }  // an earlier agent has run onAcquire
-  // Another node may have run a hook since onAcquire began here. The address stays.
+  // Runs onAcquire again, because another node may have run a hook since onAcquire began here. The
+  // instance keeps the address meanwhile.
   void acquire_again() { is_stale_ = true; }
   void cancel_late_release();
-  // `wanted`: the instance is to have the addresses now. `promoted`: its `promote` has begun, and
-  // it has not stepped back. What that hook has set up is for onRelease to undo too.
+  // `wanted` is true if the instance should have the addresses. `promoted` is true from the start
+  // of its `promote` hook until it is a standby again. onRelease must also undo what `promote` has
+  // set up.
   void follow(bool wanted, bool promoted, const failover::WorkloadLease& lease, Instant now);
-  [[nodiscard]] bool on(const HookEnded& event, Instant now);  // false: it is another hook
+  [[nodiscard]] bool on(const HookEnded& event, Instant now);  // false for another hook
   [[nodiscard]] Instant deadline() const;
 
-  // onAcquire has not begun since the addresses were given up.
+  // True if onAcquire has not begun since the addresses were given up.
   [[nodiscard]] bool is_idle() const { return state_ == State::Idle || is_late(); }
   [[nodiscard]] bool acquired() const { return state_ == State::Acquired; }
-  [[nodiscard]] bool running() const { return hooks_.any() && !is_late(); }  // under the lease
+  // True while a hook runs under the lease.
+  [[nodiscard]] bool running() const { return hooks_.any() && !is_late(); }
   [[nodiscard]] bool releasing() const { return state_ == State::Releasing; }
   [[nodiscard]] bool is_late() const { return state_ == State::ReleasingLate; }
   [[nodiscard]] const std::string& acquire_failure() const { return acquire_failure_; }
   [[nodiscard]] std::string take_release_failure() { return std::exchange(release_failure_, {}); }
-  // A late onRelease has succeeded since the last call.
+  // True if a late onRelease has succeeded since the last call.
   [[nodiscard]] bool take_late_release() { return std::exchange(released_late_, false); }
 
  private:
   enum class State { Idle, Acquiring, Failed, Acquired, Releasing, ReleasingLate };
-  void run(Hook hook, Instant now);  // in place of the one that runs
+  void run(Hook hook, Instant now);  // replaces the running hook
   void on_ended(Hook hook, const std::string& failure, Instant now);
 
   const rpc::Assignment& assignment_;
   InstanceHooks hooks_;
   Environment environment_;
   State state_ = State::Idle;
-  Instant retry_at_{};  // of State::Failed
+  Instant retry_at_{};  // used in State::Failed
   bool is_stale_ = false;
   bool was_promoted_ = false;
-  bool owes_release_ = false;  // although onAcquire has not begun
+  bool owes_release_ = false;  // onRelease must run although onAcquire has not begun
   bool released_late_ = false;
   std::string acquire_failure_;
   std::string release_failure_;

@@ -17,7 +17,8 @@ constexpr Duration kReadAfterMax = std::chrono::minutes(10);
 constexpr std::size_t kLinesShown = 3;
 constexpr std::size_t kShownLineBytesMax = 160;
 
-// As a terminal shows it: without colours, and of a progress bar only the last state.
+// Returns the line as a terminal shows it: without colours, and with only the last state of a
+// progress bar.
 std::string as_printed(std::string_view line) {
   while (line.ends_with('\r')) line.remove_suffix(1);
   line.remove_prefix(line.rfind('\r') + 1);  // npos + 1 is 0
@@ -32,7 +33,7 @@ std::string as_printed(std::string_view line) {
   return shortened(workloads::last_line(plain), kShownLineBytesMax);
 }
 
-// A crash loop prints the same lines again and again, so each is kept once.
+// A crash loop prints the same lines again and again, so duplicates are dropped.
 std::string last_lines_of(std::string_view text) {
   std::vector<std::string> lines;  // newest first
   while (!text.empty() && lines.size() < kLinesShown) {
@@ -47,7 +48,8 @@ std::string last_lines_of(std::string_view text) {
   return joined;
 }
 
-// The start of an HTML page says nothing.
+// Returns the response body as one line. HTML is dropped, because the start of a page is not
+// useful.
 std::string answer_in(std::string_view body) {
   std::string line;
   for (const char c : body) {
@@ -102,7 +104,7 @@ bool FailureRecord::follow(const WorkloadSpec& spec, Instant lease_ends, Instant
   if (serves) {
     close_gap(now);
   } else {
-    open_gap(std::min(lease_ends, now), now);  // an agent that was stalled learns of it late
+    open_gap(std::min(lease_ends, now), now);  // a stalled agent notices the expiry late
     gap_awaits_output_ = has_failed;
   }
   return true;
@@ -152,7 +154,7 @@ bool FailureRecord::on_output(const std::string& tail) {
   const bool is_new = std::exchange(all.output, output) != output;
   if (explains_gap) {
     std::string& cause = all.gaps.back().cause;
-    cause = shortened(cause.append(": ").append(all.last_words()));
+    cause = shortened(cause.append(": ").append(all.last_message()));
   }
   return is_new || explains_gap;
 }

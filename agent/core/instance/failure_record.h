@@ -1,7 +1,8 @@
-// Keeps InstanceStatus::first_served_at and InstanceStatus::failures of one instance.
+// Maintains InstanceStatus::first_served_at and InstanceStatus::failures for one instance.
 //
-// A core; owned by Instance. The masters compute a workload's outages from the gaps of its
-// instances, so a gap is kept until a coordinator has had time to hear of it.
+// A core; owned by Instance. A gap is a period in which the instance did not serve. The masters
+// compute a workload's outages from the gaps of its instances, so a gap is kept until a coordinator
+// has had time to receive it.
 #pragma once
 
 #include <string>
@@ -12,20 +13,22 @@ namespace muster::agent {
 
 class FailureRecord {
  public:
-  // Pre: the references outlive it.
+  // Pre: the references outlive this object.
   FailureRecord(InstanceContext& context, InstanceStatus& status)
       : context_(context), status_(status) {}
 
-  // Its process ran under an earlier agent, and may have served since it was started.
+  // Call if the process ran under an earlier agent. It may have served since it was started.
   void adopt(Instant started_at) { adopted_from_ = started_at; }
 
-  // Each returns true if the status has changed.
-  // To be called after every change of the status. `lease_ends`: the past if it has run out.
+  // The next three return true if the status has changed.
+  //
+  // Call follow() after every change of the status. `lease_ends` is in the past if the lease has
+  // expired.
   bool follow(const WorkloadSpec& spec, Instant lease_ends, Instant now);
-  // Pre for these two: secrets are hidden in the text.
+  // Pre for the next two: secrets have been hidden in the text.
   bool on_failed_probe(const std::string& body, Instant now);
   bool on_output(const std::string& tail);
-  [[nodiscard]] WallTime gap_since() const;  // of the one that is open; 0: none is
+  [[nodiscard]] WallTime gap_since() const;  // start of the open gap; 0 if there is none
 
  private:
   void note_failure();
@@ -39,7 +42,8 @@ class FailureRecord {
   bool serves_ = false;
   Phase phase_ = Phase::Pending;
   Instant adopted_from_ = kNever;
-  // While probes fail, output and answer are read at growing intervals: each change is a write.
+  // While probes fail, the instance's output and the probe's response are recorded at growing
+  // intervals, because each change is a replicated write.
   Instant read_at_{};
   Duration read_after_{};
   bool gap_awaits_output_ = false;

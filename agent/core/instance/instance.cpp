@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/model/ladder.h"
 #include "base/model/legacy_texts.h"
+#include "base/model/restart_escalation.h"
 
 namespace muster::agent {
 namespace {
@@ -79,8 +79,8 @@ std::map<std::string, std::string> Instance::environment() const {
   env["MUSTER_TOKEN"] = std::to_string(assignment_.token);  // its older name
   env["MUSTER_FENCING_TOKEN"] = std::to_string(assignment_.token);
   for (const std::string& name : spec().uses) {
-    const auto used = context_.stock.services.services.find(name);
-    if (used == context_.stock.services.services.end())
+    const auto used = context_.cache.services.services.find(name);
+    if (used == context_.cache.services.services.end())
       continue;  // no longer: of a hook or a probe
     env[discovery::variable_of(name)] =
         discovery::reached_at(name, used->second.terms, context_.naming);
@@ -308,7 +308,7 @@ void Instance::stop(Instant now) {
   }
   if (is_paused() && needs().processes) fence(now);
   const auto* ending = std::get_if<Ending>(&stage_);
-  if (over() || (ending != nullptr && ending->doom.empty())) return;
+  if (over() || (ending != nullptr && ending->kill_reason.empty())) return;
   probes_.drop_fatal();  // their failures no longer count
   if (!runs()) return enter(Over{}, Phase::Stopped, "", now);
   if (ending != nullptr && ending->fenced)
@@ -344,9 +344,9 @@ void Instance::on(const ProcessExited& event, Instant now) {
   }
   if (ending == nullptr) return ended(event.failed, event.how, now);
   const std::string remark = ending->remark.empty() ? "" : "; " + ending->remark;
-  if (ending->doom.empty()) return enter(Over{}, Phase::Stopped, event.how + remark, now);
-  if (!ending->fenced && !ending->planned) return ended(true, ending->doom + remark, now);
-  enter(Awaiting{}, Phase::Starting, ending->doom, now);
+  if (ending->kill_reason.empty()) return enter(Over{}, Phase::Stopped, event.how + remark, now);
+  if (!ending->fenced && !ending->planned) return ended(true, ending->kill_reason + remark, now);
+  enter(Awaiting{}, Phase::Starting, ending->kill_reason, now);
   launch(now);
 }
 
@@ -369,13 +369,13 @@ void Instance::go_on(const workloads::AfterExit& next, const std::string& why, I
       now);
 }
 
-// What follows is the coordinator's: base/model/ladder.h.
+// What follows is the coordinator's: base/model/restart_escalation.h.
 void Instance::give_up(const std::string& why, Instant now) {
   status_.failed = true;
   enter(Over{}, Phase::Done, "given up " + why, now);
 }
 
-void Instance::doom(Duration grace, const std::string& why, Instant now) {
+void Instance::kill_for_restart(Duration grace, const std::string& why, Instant now) {
   enter(Ending{now + grace, why}, Phase::Running, why, now);
   terminate(now + grace, now);
 }

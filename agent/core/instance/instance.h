@@ -58,13 +58,13 @@ class Instance {
   // Takes what may change of its assignment.
   void reassign(const rpc::Assignment& assignment, Instant now);
   // Does what its lease asks for now. Before and after everything else that it is told.
-  void heed_lease(Instant now);
+  void handle_lease(Instant now);
   void on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void doubt_lease(Instant now);          // as WorkloadLease::doubt()
   void end_lease_extension(Instant now);  // as WorkloadLease::end_extension()
-  // InstanceContext::stock may have changed, by something that happened `at`.
-  void on_stock(WallTime at, Instant now);
-  void heed_files(Instant now);  // does what they ask for now; after everything that it is told
+  // InstanceContext::cache may have changed, by something that happened `at`.
+  void on_cache_changed(WallTime at, Instant now);
+  void handle_files(Instant now);  // does what they ask for now; after everything that it is told
   void on(const FilesWritten& event, Instant now);
   void record_failures(Instant now);  // last of all, after everything that it is told
   void on(const OutputRead& event, Instant now);
@@ -122,12 +122,12 @@ class Instance {
   struct Up {};    // it runs, or its driver sees to that
   struct Ending {  // its process was told to end
     Instant kill_at;
-    std::string doom;       // what it failed: it is started again; empty: it was stopped for good
-    std::string remark{};   // what went wrong with its preStop
-    bool fenced = false;    // its lease has run out: that is no failure of its own
-    bool planned = false;   // to make it a standby: nor is that
-    bool draining = false;  // it is not told yet: clients may still come
-    Duration grace{};       // from the end of `draining` to `kill_at`
+    std::string kill_reason;  // what it failed: it is started again; empty: it was stopped for good
+    std::string remark{};     // what went wrong with its preStop
+    bool fenced = false;      // its lease has run out: that is no failure of its own
+    bool planned = false;     // to make it a standby: nor is that
+    bool draining = false;    // it is not told yet: clients may still come
+    Duration grace{};         // from the end of `draining` to `kill_at`
     BoxedOptional<Drain> drain{};  // awaited_drain()
     Instant drain_by{};            // it is awaited no longer
   };
@@ -141,7 +141,7 @@ class Instance {
   [[nodiscard]] bool is_up() const { return std::holds_alternative<Up>(stage_); }
   [[nodiscard]] Phase phase_up() const;  // of a process that runs, before any answer
   void follow(Progress progress, const std::string& why, Instant now);
-  void doom(Duration grace, const std::string& why, Instant now);
+  void kill_for_restart(Duration grace, const std::string& why, Instant now);
   void save();
   void launch(Instant now);
   void signal(Signal signal);
@@ -182,7 +182,7 @@ class Instance {
 
   // instance_stops.cpp
   void note_listed(Instant now);  // its phase or standing may have changed
-  // Of a stop that is planned, as opposed to one for a failure. `why`: as Ending::doom.
+  // Of a stop that is planned, as opposed to one for a failure. `why`: as Ending::kill_reason.
   void begin_planned_stop(const std::string& why, Instant now);
   [[nodiscard]] BoxedOptional<Drain> make_drain();
   [[nodiscard]] Instant drain_ends(const Ending& ending) const;
@@ -191,7 +191,7 @@ class Instance {
   // drain puts `kill_at` off. Pre: it is Ending.
   void terminate(Instant kill_at, Instant now);
 
-  // instance_turns.cpp
+  // instance_failover.cpp
   [[nodiscard]] std::string why_not_yet(Instant now) const;  // it may be started; empty: it may
   [[nodiscard]] std::string why_no_lease() const;
   [[nodiscard]] failover::WorkloadLease::Needs needs() const;
@@ -210,7 +210,7 @@ class Instance {
   void resume(Instant now);
   void end_pause();  // nothing that ran under the lease goes on
   void fence(Instant now, const std::string& why = "its lease has run out");
-  void heed_turn(Instant now);  // whether it shall be the active one
+  void follow_role(Instant now);  // whether it shall be the active one
   void promote(Instant now);
   void start_promote_hook(const Status& saved, Instant now);  // if one waits for that save
   void demote(Instant now);

@@ -13,11 +13,14 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kWriteRetry = std::chrono::seconds(2);
-// A validation may also fail for a name that does not resolve, or a file that comes later.
+// A validation is repeated, because it may fail for a host name that does not resolve or a file
+// that appears later.
 constexpr Duration kValidateAgain = std::chrono::seconds(10);
-// A program needs a moment before it can hear a signal, and to die of what it has read.
-constexpr Duration kTakesFiles = std::chrono::seconds(1);
-// In one turn, for one that is not ready: what mends it may have come.
+// The time that a program needs before it can handle a signal, and to crash on files that it has
+// read.
+constexpr Duration kFileLoadTime = std::chrono::seconds(1);
+// The minimum time between restarts of an unready instance within one turn. Newer files may contain
+// the fix.
 constexpr Duration kRestartAgain = std::chrono::seconds(10);
 constexpr std::size_t kNamedMax = 8;
 
@@ -28,8 +31,9 @@ std::string names_text(const std::vector<std::string>& names) {
   return names.size() > kNamedMax ? text + " and more" : text;
 }
 
-// systemd writes a value that is not into its journal, and podman's JSON cannot carry it. The first
-// also refuses Unicode's noncharacters: U+FDD0 to U+FDEF, and the last two of each plane.
+// If a variable is not text, systemd writes its value to the journal, and podman's JSON cannot
+// carry it. systemd also refuses Unicode's noncharacters: U+FDD0 to U+FDEF, and the last two of
+// each plane.
 bool is_text(std::string_view value) {
   for (std::size_t i = 0; i + 2 < value.size(); ++i) {
     const auto at = [&](std::size_t later) { return static_cast<unsigned char>(value[i + later]); };
@@ -51,7 +55,7 @@ void InstanceFiles::begin(Instant now) {
   const bool has_run = std::exchange(assignment_.files_seen, 0) != 0 || status_.restarts != 0;
   log_may_hold_unknown_secret_ = has_run && has_changed_secret();
   gathering_.on_change(now);
-  stamp_ = configuration::stamp_of(context_.stock, pins());
+  stamp_ = configuration::stamp_of(context_.cache, pins());
 }
 
 bool InstanceFiles::has_changed_secret() const {
@@ -68,19 +72,19 @@ void InstanceFiles::adopt(Instant started_at) {
   touched_ = true;
   digest_ = assignment_.files_seen;
   taken_at_ = started_at;
-  told_ = status_.files;
+  reported_ = status_.files;
 }
 
 std::string InstanceFiles::why_not_ready() const {
   for (const std::string& secret : env_secrets_of(spec())) {
-    if (configuration::supply_of(context_.stock, pins(), FileSource::Secret, secret) != nullptr)
+    if (configuration::pinned_item(context_.cache, pins(), FileSource::Secret, secret) != nullptr)
       continue;
     const Pin* pin = find_pin(pins(), FileSource::Secret, secret);
     return "waits for secret " + secret +
            (pin != nullptr && pin->version != 0 ? "" : ": there is none");
   }
   for (const auto& [variable, value] :
-       configuration::secret_variables(spec(), context_.stock, pins())) {
+       configuration::secret_variables(spec(), context_.cache, pins())) {
     const auto whole = spec().secret_env.find(variable);
     std::string waits = "waits for secret " +
                         (whole != spec().secret_env.end()
@@ -99,7 +103,7 @@ std::string InstanceFiles::why_not_ready() const {
 }
 
 void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const {
-  for (auto& [variable, value] : configuration::secret_variables(spec(), context_.stock, pins())) {
+  for (auto& [variable, value] : configuration::secret_variables(spec(), context_.cache, pins())) {
     if (value) env[variable] = std::move(*value);
   }
   if (spec().files.empty()) return;
@@ -111,12 +115,13 @@ void InstanceFiles::remember_secrets() {
   constexpr std::size_t kEarlierValuesMax = 8;
   for (const Pin& pin : pins()) {
     if (pin.source != FileSource::Secret) continue;
-    const Supply* supply = configuration::supply_of(context_.stock, pins(), pin.source, pin.name);
-    if (supply == nullptr) continue;
+    const ConfigItem* item =
+        configuration::pinned_item(context_.cache, pins(), pin.source, pin.name);
+    if (item == nullptr) continue;
     std::vector<Blob>& values = secrets_[pin.name];
-    if (values.empty() || (values.back() != supply->bytes && *values.back() != *supply->bytes)) {
+    if (values.empty() || (values.back() != item->bytes && *values.back() != *item->bytes)) {
       if (!values.empty()) earlier_secrets_.push_back(values.back());
-      values.push_back(supply->bytes);
+      values.push_back(item->bytes);
     }
     if (values.size() > kValuesMax) values.erase(values.begin() + 1);
     if (earlier_secrets_.size() <= kEarlierValuesMax) continue;
@@ -135,7 +140,7 @@ std::string InstanceFiles::filter(const std::string& output) {
     for (const Blob& value : values) all.emplace_back(*value);
   }
   for (const Blob& value : earlier_secrets_) all.emplace_back(*value);
-  std::vector<std::string> encoded;  // as a program may print its database URL
+  std::vector<std::string> encoded;  // URL-encoded, because a program may print its database URL
   if (!spec().template_env.empty())
     std::ranges::transform(all, std::back_inserter(encoded), url_component);
   all.insert(all.end(), encoded.begin(), encoded.end());
@@ -150,10 +155,11 @@ std::string InstanceFiles::quotable(const std::string& output) {
   return lacks_one || log_may_hold_unknown_secret_ ? "" : filter(output);
 }
 
-void InstanceFiles::on_stock(WallTime at, Instant now) {
+void InstanceFiles::on_cache_changed(WallTime at, Instant now) {
   remember_secrets();
-  const std::uint64_t stamp = configuration::stamp_of(context_.stock, pins());
-  // What an agent has found at its start may be older than the files.
+  const std::uint64_t stamp = configuration::stamp_of(context_.cache, pins());
+  // The first stamp is not a change: the cache that an agent finds at its start may be older than
+  // the files.
   if (std::exchange(stamp_, stamp).value_or(stamp) != stamp) {
     gathering_.on_change(now);
     if (caused_at_ == WallTime{}) caused_at_ = at;
@@ -166,28 +172,28 @@ bool InstanceFiles::take_pins(const rpc::Assignment& assignment, Instant now) {
   if (assignment_.pins == assignment.pins) return false;
   assignment_.pins = assignment.pins;
   const auto before = stamp_;
-  on_stock(context_.wall.wall_at(now), now);
+  on_cache_changed(context_.wall.wall_at(now), now);
   renewed_ = renewed_ || stamp_ != before;
   return true;
 }
 
 void InstanceFiles::on(const FilesWritten& event, bool runs, Instant now) {
-  const configuration::Written& written = event.written;
+  const configuration::WriteResult& written = event.written;
   writing_ = false;
   written_ = true;
   complete_ = written.complete;
   digest_ = written.digest;
   auto shown =
-      shown_ && !written.whole ? *shown_ : ShownFiles{{}, variables_of(context_, assignment_)};
+      shown_ && !written.status ? *shown_ : ShownFiles{{}, variables_of(context_, assignment_)};
   for (const auto& [name, text] : written.shown) shown.texts[name] = text;
   shown_ = std::make_shared<const ShownFiles>(std::move(shown));
-  // The same refusal with another timestamp in it is no news.
+  // A repeated rejection is not reported again, because its text may differ only in a timestamp.
   const bool repeats = retrying_ && written.rejected && status_.files.rejected != 0;
-  if (!repeats) status_.files.kept = written.whole ? "" : written.whole.error().text;
+  if (!repeats) status_.files.kept = written.status ? "" : written.status.error().text;
   status_.files.rejected = written.rejected ? writing_pins_ : 0;
   if (written.rejected) retry_at_ = now + kValidateAgain;
-  if (!written.whole) failure_ = written.whole.error().code;
-  if (!written.whole && failure_ == Code::Internal) retry_at_ = now + kWriteRetry;
+  if (!written.status) failure_ = written.status.error().code;
+  if (!written.status && failure_ == Code::Internal) retry_at_ = now + kWriteRetry;
   if (!written.changed.empty() && runs) {
     status_.files.changed = names_text(written.changed);
     status_.files.changed_at = context_.wall.wall_at(now);
@@ -197,11 +203,12 @@ void InstanceFiles::on(const FilesWritten& event, bool runs, Instant now) {
 }
 
 bool InstanceFiles::has_come(Instant moment, Instant now) {
-  if (now < moment) look_at_ = std::min(look_at_, moment);
+  if (now < moment) wake_at_ = std::min(wake_at_, moment);
   return now >= moment;
 }
 
-// Else an agent that dies as it starts the process would have the next one restart it again.
+// The digest is stored before the start. Otherwise, if the agent died while it started the process,
+// the next agent would restart the process needlessly.
 bool InstanceFiles::on_start(Instant now) {
   const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
   remember_secrets();
@@ -220,9 +227,9 @@ void InstanceFiles::write(Instant now) {
   writing_pins_ = digest_of(pins());
   retrying_ = gathering_.due() == kNever;
   retry_at_ = kNever;
-  if (written_) gathering_.on_passed(now);
-  if (!written_) gathering_ = {};  // the first change is still to come
-  WriteFiles order{status_.instance, spec(), pins(), context_.stock,
+  if (written_) gathering_.on_forwarded(now);
+  if (!written_) gathering_ = {};  // the first write does not count as a change
+  WriteFiles order{status_.instance, spec(), pins(), context_.cache,
                    variables_of(context_, assignment_)};
   if (!spec().validate_files.empty()) {
     order.env = spec().env;
@@ -233,10 +240,10 @@ void InstanceFiles::write(Instant now) {
 }
 
 InstanceFiles::Action InstanceFiles::step(const Process& process, Instant now) {
-  look_at_ = kNever;
-  const bool puts_right = touched_ && !writing_ && process.awaits_start;
-  if (puts_right) touched_ = false;
-  if (puts_right || (!writing_ && now >= deadline())) write(now);
+  wake_at_ = kNever;
+  const bool restores = touched_ && !writing_ && process.awaits_start;
+  if (restores) touched_ = false;
+  if (restores || (!writing_ && now >= deadline())) write(now);
   return react(process, now);
 }
 
@@ -244,7 +251,7 @@ InstanceFiles::Action InstanceFiles::react(const Process& process, Instant now) 
   status_.files.stale = false;
   if (!complete_ || writing_ || digest_ == assignment_.files_seen) return Action::None;
   const bool in_turn = assignment_.turn != status_.files.turn;
-  if (process.awaits_restart && has_come(taken_at_ + kTakesFiles, now)) return Action::StartNow;
+  if (process.awaits_restart && has_come(taken_at_ + kFileLoadTime, now)) return Action::StartNow;
   if (!process.up) return Action::None;
   const Reaction reaction = failover::reaction_of(spec());
   if (reaction == Reaction::Restart) {
@@ -258,10 +265,11 @@ InstanceFiles::Action InstanceFiles::react(const Process& process, Instant now) 
   }
   const bool signals = reaction == Reaction::Signal;
   if (signals &&
-      (!process.settled || process.starting || !has_come(process.started_at + kTakesFiles, now)))
+      (!process.settled || process.starting || !has_come(process.started_at + kFileLoadTime, now)))
     return Action::None;
   assignment_.files_seen = digest_;
-  // Under steady change a turn would never end.
+  // Within a turn, only new pins restart the wait. Otherwise continuous changes would keep the turn
+  // from ending.
   if (!in_turn || std::exchange(renewed_, false)) taken_at_ = now;
   return signals ? Action::Signal : Action::Store;
 }
@@ -275,9 +283,10 @@ bool InstanceFiles::end_turn(const Process& process, Instant now) {
     const bool taken = !writing_ && gathering_.due() == kNever && digest_ == assignment_.files_seen;
     if (!status_.files.kept.empty() || (renewed_ && !taken)) return false;
   }
-  const Instant proven_at = std::max(taken_at_, process.started_at) + kTakesFiles;
+  const Instant proven_at = std::max(taken_at_, process.started_at) + kFileLoadTime;
   if (!has_come(proven_at, now)) return false;
-  // Its process has stayed, and so has its being ready, until its probe is asked again.
+  // A process that loaded the files while running still has its earlier readiness, so wait for a
+  // new probe.
   if (process.ready_at && taken_at_ > process.started_at && *process.ready_at < proven_at)
     return false;
   status_.files.turn = assignment_.turn;
@@ -285,15 +294,16 @@ bool InstanceFiles::end_turn(const Process& process, Instant now) {
 }
 
 void InstanceFiles::report() {
-  if (told_ == status_.files) return;
-  FilesTold told{status_, spec().name, std::exchange(told_, status_.files), failure_};
-  if (told.before.changed_at != status_.files.changed_at)
-    told.caused_at = std::exchange(caused_at_, {});
-  context_.effects.emplace_back(std::move(told));
+  if (reported_ == status_.files) return;
+  FilesStatusChanged change{status_, spec().name, std::exchange(reported_, status_.files),
+                            failure_};
+  if (change.before.changed_at != status_.files.changed_at)
+    change.caused_at = std::exchange(caused_at_, {});
+  context_.effects.emplace_back(std::move(change));
 }
 
 Instant InstanceFiles::deadline() const {
-  return writing_ ? look_at_ : std::min({look_at_, gathering_.due(), retry_at_});
+  return writing_ ? wake_at_ : std::min({wake_at_, gathering_.due(), retry_at_});
 }
 
 }  // namespace muster::agent

@@ -1,8 +1,10 @@
-// The config files and secrets of one instance: has them written, and its process take them.
+// Manages the config files and secrets of one instance: requests that they are written, and makes
+// the process load them.
 //
-// A core; owned by Instance. What the process has seen is a digest, which is stored: whenever that
-// differs from the files', the process is notified. No change is missed because it came at a bad
-// moment, and none is notified twice.
+// A core; owned by Instance. The digest of the files that the process has loaded is stored on disk.
+// Whenever it differs from the digest of the current files, the process is notified. So no change
+// is missed because of its timing, and no change is notified twice. In a rollout of files, the
+// coordinator gives each instance a turn to load them (failover/rollout/file_turns.h).
 #pragma once
 
 #include <cstdint>
@@ -14,58 +16,62 @@
 
 #include "agent/api/view.h"
 #include "agent/core/instance_effects.h"
-#include "configuration/gathering.h"
+#include "configuration/debouncer.h"
 
 namespace muster::agent {
 
 class InstanceFiles {
  public:
-  // What it has to know of the instance's process.
+  // The state of the instance's process, as far as this class needs it.
   struct Process {
-    bool awaits_start = false;    // for its files, among other things
+    bool awaits_start = false;    // waits to start, possibly for its files
     bool awaits_restart = false;  // in backoff
-    bool up = false;              // it runs, and is not being ended
-    bool starting = false;        // as its startup probe sees it
-    bool settled = false;         // as its driver sees it
+    bool up = false;              // runs, and is not being stopped
+    bool starting = false;        // its startup probe has not passed yet
+    bool settled = false;         // its driver reports it as up
     Instant started_at{};
     std::optional<Instant> ready_at{};  // InstanceProbes::ready_at(), if it has a readiness probe
   };
   enum class Action {
     None,
-    StartNow,  // without its backoff: the files may fix it
+    StartNow,  // skip the backoff, because the new files may fix the failure
     Restart,
-    Signal,  // and store the instance
+    Signal,  // signal the process, and store the instance
     Store,
   };
 
-  // It keeps the turn, pins and digest in `assignment`, and reports in `status.files`. Pre: the
-  // references outlive it. One of the next two follows.
+  // Keeps the turn, the pins and the digest in `assignment`, and reports in `status.files`. Pre:
+  // the references outlive this object. Call begin() or adopt() next.
   InstanceFiles(InstanceContext& context, rpc::Assignment& assignment, InstanceStatus& status)
       : context_(context), assignment_(assignment), status_(status) {}
-  void begin(Instant now);         // of a new instance
-  void adopt(Instant started_at);  // of a process that ran before this agent did
+  void begin(Instant now);         // for a new instance
+  void adopt(Instant started_at);  // for a process that was started by an earlier agent
 
-  void on_stock(WallTime at, Instant now);
-  [[nodiscard]] bool take_pins(const rpc::Assignment& assignment, Instant now);  // true: other ones
+  void on_cache_changed(WallTime at, Instant now);
+  // Returns true if the pins have changed.
+  [[nodiscard]] bool take_pins(const rpc::Assignment& assignment, Instant now);
   void on(const FilesWritten& event, bool runs, Instant now);
 
-  [[nodiscard]] std::string why_not_ready() const;  // for a start; empty: they are
+  [[nodiscard]] std::string why_not_ready() const;  // empty if the files are ready for a start
   void add_variables(std::map<std::string, std::string>& env) const;
-  // What its programs have printed, without the secrets that they were given.
+  // Returns the output of the instance's programs with their secrets hidden.
   [[nodiscard]] std::string filter(const std::string& output);
-  // The same for the end of its log, or the answer to a probe. Empty if that may contain a secret
-  // that this agent does not know.
+  // Like filter(), for the end of the instance's log or the response to a probe. Returns an empty
+  // text if the output may contain a secret that this agent does not know.
   [[nodiscard]] std::string quotable(const std::string& output);
-  // validateFiles has refused the newest files, and there are no earlier ones to start with.
+  // True if validateFiles has rejected the newest files, and there are no earlier files to start
+  // with.
   [[nodiscard]] bool is_rejected() const { return status_.files.rejected != 0 && !complete_; }
-  // The process is about to start with these files. True: the instance is to be stored first.
+  // Call just before the process starts with these files. Returns true if the instance must be
+  // stored first.
   [[nodiscard]] bool on_start(Instant now);
   [[nodiscard]] bool is_storing() const { return storing_; }
   void on_stored() { storing_ = false; }
 
-  // After everything that the instance is told, in this order.
+  // Call step(), end_turn() and report() in this order, after every event for the instance.
   [[nodiscard]] Action step(const Process& process, Instant now);
-  [[nodiscard]] bool end_turn(const Process& process, Instant now);  // true: store the instance
+  // Returns true if the instance must be stored.
+  [[nodiscard]] bool end_turn(const Process& process, Instant now);
   void report();
 
   [[nodiscard]] Instant deadline() const;
@@ -79,33 +85,36 @@ class InstanceFiles {
   [[nodiscard]] bool has_changed_secret() const;
   void write(Instant now);
   [[nodiscard]] Action react(const Process& process, Instant now);
-  [[nodiscard]] bool has_come(Instant moment, Instant now);  // else it looks again then
+  // Returns true if `moment` has been reached, and otherwise schedules a wake-up for it.
+  [[nodiscard]] bool has_come(Instant moment, Instant now);
 
   InstanceContext& context_;
   rpc::Assignment& assignment_;
   InstanceStatus& status_;
-  configuration::Gathering gathering_{};
-  std::optional<std::uint64_t> stamp_;  // configuration::stamp_of() what is, or will be, written
+  configuration::Debouncer gathering_{};
+  // configuration::stamp_of() the files that are written, or are about to be.
+  std::optional<std::uint64_t> stamp_;
   bool writing_ = false;
-  bool written_ = false;                      // by this agent
-  bool complete_ = false;                     // all are there
-  bool touched_ = false;                      // a process has had them, and may have changed them
-  bool storing_ = false;                      // a start waits for the saves that are not answered
-  bool restarted_ = false;                    // in this turn
-  bool renewed_ = false;                      // it has other pins than at its last start
-  bool may_hold_unknown_secret_ = false;      // its process is older than this agent
+  bool written_ = false;                  // this agent has written the files
+  bool complete_ = false;                 // all files exist
+  bool touched_ = false;                  // a process has had the files and may have changed them
+  bool storing_ = false;                  // the start waits until pending saves are answered
+  bool restarted_ = false;                // the process was restarted in this turn
+  bool renewed_ = false;                  // the pins have changed since the last start
+  bool may_hold_unknown_secret_ = false;  // the process was started by an earlier agent
   bool log_may_hold_unknown_secret_ = false;  // from an earlier process of this instance
-  std::vector<Blob> earlier_secrets_;         // of those processes
+  std::vector<Blob> earlier_secrets_;         // secrets of those earlier processes
   Code failure_ = Code::Internal;
   std::uint64_t digest_ = 0;
-  std::uint64_t writing_pins_ = 0;  // digest_of() those of the last WriteFiles
-  bool retrying_ = false;           // nothing has changed since the WriteFiles before it
+  std::uint64_t writing_pins_ = 0;  // digest_of() the pins in the last WriteFiles
+  bool retrying_ = false;           // nothing has changed since the previous WriteFiles
   Instant retry_at_ = kNever;
-  Instant look_at_ = kNever;  // time alone lets it go on
-  Instant taken_at_{};        // by its process: at its start, or later
+  Instant wake_at_ = kNever;  // the wake-up that has_come() has scheduled
+  Instant taken_at_{};        // when the process loaded the files: at its start, or later
   WallTime caused_at_{};
-  FilesStatus told_{};
-  // By secret: its value when the process started, and the last two that the process got since.
+  FilesStatus reported_{};
+  // For each secret, its value when the process started, and the last two values that the process
+  // got since.
   std::map<std::string, std::vector<Blob>> secrets_;
   std::shared_ptr<const ShownFiles> shown_;
 };

@@ -6,8 +6,9 @@ namespace muster::agent {
 
 namespace {
 
-// Its driver keeps the time, and knows what the program said last.
-constexpr Duration kDriverOwes = std::chrono::milliseconds(500);
+// Extra time for the driver's answer. The driver enforces the timeout, and knows the program's last
+// output.
+constexpr Duration kDriverAnswerSlack = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -15,7 +16,7 @@ void InstanceHooks::begin(Hook hook, std::map<std::string, std::string> env, Ins
                           Instant now) {
   if (hook == Hook::Promote) env["MUSTER_ROLE"] = "standby";
   if (hook == Hook::LateRelease) env["MUSTER_ADDRESS_LOST"] = "1";
-  running_ = Running{hook, ++last_, by + kDriverOwes};
+  running_ = Running{hook, ++last_, by + kDriverAnswerSlack};
   context_.effects.emplace_back(
       RunHook{assignment_.instance, last_, hook, by - now, assignment_.spec, std::move(env)});
 }

@@ -32,10 +32,10 @@ void InstanceLease::adopt(const std::optional<failover::ResumedGuard>& guard) {
   if (!guard) return;
   lease_.resume(*guard);
   if (may_use_failsafe(assignment_.spec))
-    status_.newest_peer = 1;  // it may have, and knows no peer
+    status_.newest_peer = 1;  // it may be in failsafe mode, but knows no peer yet
 }
 
-// With a new token, another instance was chosen in between, and may have run its hooks.
+// A new token means that another instance held the lease in between, and may have run its hooks.
 void InstanceLease::on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   const std::uint64_t before = lease_.token();
   lease_.on_answer(answer, sent_at, now);
@@ -51,31 +51,31 @@ void InstanceLease::on(const gossip::LeaseMessage& message, bool promoted, Insta
   switch (message.kind) {
     case gossip::LeaseMessageKind::Request:
       if (promoted || shall_be_active() || takeover_ || status_.phase == Phase::Stopping) return;
-      if (auto promise = failsafe_.promise(message, now)) tell({std::move(*promise)});
+      if (auto promise = failsafe_.promise(message, now)) send({std::move(*promise)});
       return;
     case gossip::LeaseMessageKind::Promise: return failsafe_.on_promise(message, lease_, now);
     case gossip::LeaseMessageKind::Advertisement:
       if (takeover_) takeover_->on_advertisement(message, lease_, now);
       return;
     case gossip::LeaseMessageKind::GaveUp:
-      if (notice_.is_news(message)) hooks_.acquire_again();
+      if (notice_.is_new_notice(message)) hooks_.acquire_again();
       return;
   }
 }
 
-void InstanceLease::keep_up(bool serves, Instant now) {
+void InstanceLease::renew_locally(bool serves, Instant now) {
   if (takeover_) {
     const bool ready =
         serves && status_.phase == Phase::Ready && status_.standing != Standing::Unfit;
-    return tell(takeover_->step({ready, assignment_.active, context_.alone_since},
+    return send(takeover_->step({ready, assignment_.active, context_.alone_since},
                                 assignment_.peers, lease_, now));
   }
   const bool active = serves && assignment_.active && status_.newest_peer != 0;
-  tell(failsafe_.request(active, lease_, now));
+  send(failsafe_.request(active, lease_, now));
 }
 
-void InstanceLease::tell(std::vector<TellPeer> messages) {
-  for (TellPeer& message : messages) {
+void InstanceLease::send(std::vector<SendLeaseMessage> messages) {
+  for (SendLeaseMessage& message : messages) {
     if (!message.to.host.empty()) context_.effects.emplace_back(std::move(message));
   }
 }
@@ -85,7 +85,7 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   const std::ptrdiff_t first = std::ssize(effects);
   const bool has_hook = !assignment_.spec.on_acquire.empty();
   const bool is_proven = lease_.is_proven(assignment_.spec);
-  // onAcquire would take the route from a holder that is well.
+  // Probe the address first, because onAcquire would take the route from a healthy holder.
   const bool probes_first = needs.address && has_hook && !is_proven && hooks_.is_idle() &&
                             !lease_.is_address(AddressChanged::State::Free);
   const bool runs_promote =
@@ -102,7 +102,8 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   for (failover::LeaseEffect& effect : lease_.align(needs, assignment_.spec, now)) {
     std::visit([&](auto& what) { effects.emplace_back(std::move(what)); }, effect);
   }
-  // A hook begins when the lease keeper knows of the instance, and its addresses are gone.
+  // Move the hook effects to the end. A hook must start only after the lease keeper knows of the
+  // instance, and after dropped addresses are removed.
   std::rotate(effects.begin() + first, effects.begin() + after_hooks, effects.end());
   announce_release(now);
   report(promoted, now);
@@ -113,7 +114,7 @@ void InstanceLease::announce_release(Instant now) {
   if (takeover_ && takeover_->has_given_up(has, lease_)) notice_.begin(now);
   if (hooks_.take_late_release()) notice_.begin(now);
   if (has) notice_.cancel();
-  tell(notice_.step(assignment_.peers, context_.alone_since != kNever, now));
+  send(notice_.step(assignment_.peers, context_.alone_since != kNever, now));
 }
 
 void InstanceLease::report(bool promoted, Instant now) {
@@ -121,7 +122,7 @@ void InstanceLease::report(bool promoted, Instant now) {
     return std::tuple(status_.newest_peer, status_.peer_list, status_.follows, status_.took_over,
                       status_.paused, status_.address_conflict);
   };
-  const auto told = reported();
+  const auto before = reported();
   const bool failsafe = promoted && may_use_failsafe(assignment_.spec);
   status_.newest_peer = failsafe ? failsafe_.newest_peer(status_.newest_peer, lease_) : 0;
   status_.peer_list = failsafe ? failsafe_.peer_list(status_.peer_list, lease_) : 0;
@@ -133,11 +134,11 @@ void InstanceLease::report(bool promoted, Instant now) {
   if (!failure.empty()) status_.why = failure;
   const bool alone = lease_.held(now) && !lease_.rests_on_coordinator() && lease_.token() != 0 &&
                      context_.alone_since != kNever && context_.alone_since != context_.started;
-  const bool says = alone ? status_.why.empty() : status_.why == kAloneText;
-  if (says) status_.why = alone ? kAloneText : "";
-  if (says || !failure.empty() || told != reported())
+  const bool updates_why = alone ? status_.why.empty() : status_.why == kAloneText;
+  if (updates_why) status_.why = alone ? kAloneText : "";
+  if (updates_why || !failure.empty() || before != reported())
     context_.effects.emplace_back(
-        StatusChanged{status_, assignment_.spec.name, failure.empty() && !says});
+        StatusChanged{status_, assignment_.spec.name, failure.empty() && !updates_why});
 }
 
 std::optional<AddressChanged> InstanceLease::address() const {

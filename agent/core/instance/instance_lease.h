@@ -1,7 +1,7 @@
-// The lease of one instance, with everything that keeps it up or hangs on it: failsafe mode, the
-// takeover of its address, and the hooks for that address.
+// Manages the lease of one instance, and everything that extends the lease or depends on it:
+// failsafe mode, the takeover of the floating IP, and the hooks for that address.
 //
-// A core; owned by Instance, which says what it needs and pauses or ends its processes.
+// A core; owned by Instance, which states what it needs, and pauses or stops its own processes.
 #pragma once
 
 #include <optional>
@@ -18,23 +18,24 @@ namespace muster::agent {
 
 class InstanceLease {
  public:
-  // Pre: the references outlive it, and lease_of() the spec is not 0.
+  // Pre: the references outlive this object, and lease_of() the spec is not 0.
   InstanceLease(InstanceContext& context, const rpc::Assignment& assignment, InstanceStatus& status,
                 AddressHooks::Environment environment);
 
-  // Its instance was active, or ran as an exclusive one, under an earlier agent.
+  // Call if the instance was active, or ran as an exclusive instance, under an earlier agent.
   void adopt(const std::optional<failover::ResumedGuard>& guard);
-  void owe_release() { hooks_.adopt(); }  // it had its addresses before this node restarted
+  // Call if the instance had its floating IPs before this node restarted.
+  void owe_release() { hooks_.adopt(); }
   void cancel_late_release() { hooks_.cancel_late_release(); }
   void on_answer(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now);
   void on_assignment(const rpc::Assignment& assignment);  // from a coordinator
   void on(const gossip::LeaseMessage& message, bool promoted, Instant now);
   [[nodiscard]] bool on(const HookEnded& event, Instant now) { return hooks_.on(event, now); }
 
-  // Renews the lease without the coordinator, where that is allowed and due. `serves`: the process
-  // runs, and is not being ended.
-  void keep_up(bool serves, Instant now);
-  // As WorkloadLease::align(). `promoted`: it is the active one, or may be.
+  // Renews the lease without the coordinator, if that is allowed and due. `serves` is true if the
+  // process runs and is not being stopped.
+  void renew_locally(bool serves, Instant now);
+  // See WorkloadLease::align(). `promoted` is true if the instance is active, or may be.
   void align(failover::WorkloadLease::Needs needs, bool promoted, Instant now);
   [[nodiscard]] Instant deadline() const;
 
@@ -43,12 +44,12 @@ class InstanceLease {
   [[nodiscard]] bool shall_be_active() const {
     return takeover_ ? takeover_->shall_be_active(assignment_.active) : assignment_.active;
   }
-  [[nodiscard]] std::optional<AddressChanged> address() const;  // as WorkloadLease's
+  [[nodiscard]] std::optional<AddressChanged> address() const;  // see WorkloadLease::address()
   [[nodiscard]] bool runs_hook() const { return hooks_.running(); }
   [[nodiscard]] bool is_releasing() const { return hooks_.releasing() || hooks_.is_late(); }
 
  private:
-  void tell(std::vector<TellPeer> messages);
+  void send(std::vector<SendLeaseMessage> messages);
   void announce_release(Instant now);
   void report(bool promoted, Instant now);
 

@@ -9,11 +9,12 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kTellFirst = std::chrono::seconds(1);  // a start of less than that is no news
-constexpr Duration kTellGapMax = std::chrono::seconds(64);
+// Probe failures during a start that is shorter than this are not reported.
+constexpr Duration kFirstReportAfter = std::chrono::seconds(1);
+constexpr Duration kReportIntervalMax = std::chrono::seconds(64);
 constexpr Duration kBlindAfter = std::chrono::minutes(1);
 
-// group.check stands for one.
+// Returns the readiness probe. If `group.check` is set, it serves as that probe.
 BoxedOptional<ProbeSpec> readiness_of(const WorkloadSpec& spec) {
   if (!spec.group || spec.group->check.empty()) return spec.readiness;
   ProbeSpec probe;
@@ -29,14 +30,15 @@ using health::ProbeRole;
 
 }  // namespace
 
-std::optional<InstanceProbes::Probe>& InstanceProbes::check_of(ProbeRole role) {
+std::optional<InstanceProbes::Probe>& InstanceProbes::probe_of(ProbeRole role) {
   return role == ProbeRole::Startup    ? startup_
          : role == ProbeRole::Liveness ? liveness_
                                        : readiness_;
 }
 
-// Pre: it has such a probe.
-void InstanceProbes::make_check(const ProbeSpec& spec, ProbeRole role, Instant since, bool spread) {
+// Pre: the workload has a probe for this role.
+void InstanceProbes::create_probe(const ProbeSpec& spec, ProbeRole role, Instant since,
+                                  bool spread) {
   ProbeSpec resolved = spec;
   const bool asks_own_resolver = spec.kind == ProbeKind::Dns && assignment_.spec.port == 0;
   const bool asks_other_server = spec.kind == ProbeKind::Dns && !spec.host.empty();
@@ -44,7 +46,7 @@ void InstanceProbes::make_check(const ProbeSpec& spec, ProbeRole role, Instant s
   if (resolved.host.empty() && !asks_own_resolver) {
     resolved.host = workloads::served_at(assignment_.spec, resolved.port, context_.address);
   }
-  check_of(role).emplace(
+  probe_of(role).emplace(
       Probe{health::Probe(resolved, role, since, context_.rng, spread), resolved});
 }
 
@@ -61,25 +63,27 @@ void InstanceProbes::drop() {
 void InstanceProbes::begin(Instant since, bool adopted, bool started, Instant now) {
   drop();
   if (assignment_.unmanaged) return;
-  tell_gap_ = kTellFirst;
-  tell_not_before_ = now + kTellFirst;
+  report_interval_ = kFirstReportAfter;
+  report_not_before_ = now + kFirstReportAfter;
   const BoxedOptional<ProbeSpec>& startup = assignment_.spec.startup;
-  // What runs for longer than a start may take has started: else it would have been ended.
+  // An adopted process that has run for longer than a start may take has passed its startup probe.
+  // Otherwise it would have been killed.
   if (startup && (!adopted || (!started && now - since <= longest_start(*startup)))) {
-    return make_check(*startup, ProbeRole::Startup, since);
+    return create_probe(*startup, ProbeRole::Startup, since);
   }
   begin_after_startup(adopted ? now : since, adopted);
 }
 
 void InstanceProbes::begin_after_startup(Instant since, bool adopted) {
   const WorkloadSpec& spec = assignment_.spec;
-  // It ran before this agent did, so it may be ready; but it may have begun just before, so it is
-  // not killed. There may be thousands, and they are not asked all at once.
-  if (spec.liveness) make_check(*spec.liveness, ProbeRole::Liveness, since, adopted);
+  // An adopted process may already be ready, so readiness has no initial delay. It may also have
+  // just started, so liveness keeps its delay. There may be thousands of adopted processes, so
+  // their first probes are spread out.
+  if (spec.liveness) create_probe(*spec.liveness, ProbeRole::Liveness, since, adopted);
   BoxedOptional<ProbeSpec> readiness = readiness_of(spec);
   if (!readiness) return;
   if (adopted) readiness->initial_delay = Duration::zero();
-  make_check(*readiness, ProbeRole::Readiness, since, adopted);
+  create_probe(*readiness, ProbeRole::Readiness, since, adopted);
 }
 
 void InstanceProbes::assume_ready() {
@@ -87,30 +91,30 @@ void InstanceProbes::assume_ready() {
 }
 
 bool InstanceProbes::on(const ProbeEnded& event, bool late, Instant now) {
-  std::optional<Probe>& check = check_of(event.role);
-  if (!check || check->asked != event.id) return false;
+  std::optional<Probe>& entry = probe_of(event.role);
+  if (!entry || entry->asked != event.id) return false;
   const CheckResult result = late ? CheckResult::NotMade : event.result;
   if (!late) {
-    const bool may_warn = check->resolved.kind != ProbeKind::Exec;
-    check->answer = result != CheckResult::Passed || may_warn ? event.text : "";
-    check->result = result;
+    const bool may_warn = entry->resolved.kind != ProbeKind::Exec;
+    entry->answer = result != CheckResult::Passed || may_warn ? event.text : "";
+    entry->result = result;
   }
   if (result != CheckResult::NotMade) {
-    check->unmade_since = kNever;
-    check->blind.clear();
-    check->answered = check->asked_at;
-    check->probed = {now - check->asked_at, result == CheckResult::Failed, event.certificate_ends};
+    entry->not_run_since = kNever;
+    entry->blind.clear();
+    entry->answered = entry->asked_at;
+    entry->probed = {now - entry->asked_at, result == CheckResult::Failed, event.certificate_ends};
   }
   if (result == CheckResult::NotMade && !late) {
-    check->unmade_since = std::min(check->unmade_since, now);
-    if (now - check->unmade_since >= kBlindAfter && check->blind.empty())
-      check->blind = std::string(to_text(event.role)) + " probe: " + event.text;
+    entry->not_run_since = std::min(entry->not_run_since, now);
+    if (now - entry->not_run_since >= kBlindAfter && entry->blind.empty())
+      entry->blind = std::string(to_text(event.role)) + " probe: " + event.text;
   }
   context_.effects.emplace_back(
-      ProbeCounted{assignment_.spec.name, event.role, result, now - check->asked_at});
-  const std::string_view excuse = context_.busy.excuse(check->asked_at);
-  check->probe.on_result(check->running, result, now, !excuse.empty());
-  check->excuse = check->probe.held() ? excuse : "";
+      ProbeCounted{assignment_.spec.name, event.role, result, now - entry->asked_at});
+  const std::string_view excuse = context_.busy.excuse(entry->asked_at);
+  entry->probe.on_result(entry->running, result, now, !excuse.empty());
+  entry->excuse = entry->probe.held() ? excuse : "";
   return true;
 }
 
@@ -123,17 +127,17 @@ std::optional<Probed> InstanceProbes::probed() const {
   return worst;
 }
 
-std::string InstanceProbes::unready(const InstanceStatus& status, bool up) const {
+std::string InstanceProbes::why_unready(const InstanceStatus& status, bool up) const {
   if (status.phase != Phase::Running) return "";
   if (status.excluded != Excluded::No) return exclusion_.why;
   if (starting()) {
-    const bool said = !startup_->answer.empty() && up;
-    return said ? "startup probe: " + startup_->answer : "";
+    const bool has_answer = !startup_->answer.empty() && up;
+    return has_answer ? "startup probe: " + startup_->answer : "";
   }
   return readiness_ ? readiness_->answer : "";
 }
 
-std::string InstanceProbes::unasked() const {
+std::string InstanceProbes::probe_remark() const {
   for (const std::optional<Probe>* one : {&startup_, &liveness_}) {
     if (!*one || (*one)->excuse.empty()) continue;
     const std::string_view role =
@@ -159,57 +163,57 @@ std::string InstanceProbes::blind() const {
 
 void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
   status.blind = blind();
-  status.probe = unready(status, up);
-  unasked_.clear();
-  tell_at_ = kNever;
+  status.probe = why_unready(status, up);
+  reported_remark_.clear();
+  report_at_ = kNever;
 }
 
 bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
-  const std::string dark = unasked();
-  tell_at_ = kNever;
-  const bool sight_changed = status.blind != blind();
+  const std::string remark = probe_remark();
+  report_at_ = kNever;
+  const bool blind_changed = status.blind != blind();
   status.blind = blind();
-  if (unready(status, up) == status.probe && dark == unasked_) return sight_changed;
-  if (now < tell_not_before_) {
-    tell_at_ = tell_not_before_;
-    return sight_changed;
+  if (why_unready(status, up) == status.probe && remark == reported_remark_) return blind_changed;
+  if (now < report_not_before_) {
+    report_at_ = report_not_before_;
+    return blind_changed;
   }
-  tell_gap_ = std::min(2 * tell_gap_, kTellGapMax);
-  tell_not_before_ = now + tell_gap_;
-  status.probe = unready(status, up);
-  if (status.why == unasked_) status.why = dark;
-  unasked_ = dark;
+  report_interval_ = std::min(2 * report_interval_, kReportIntervalMax);
+  report_not_before_ = now + report_interval_;
+  status.probe = why_unready(status, up);
+  if (status.why == reported_remark_) status.why = remark;
+  reported_remark_ = remark;
   return true;
 }
 
 std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role, Instant now) {
-  Probe& check = *check_of(role);
+  Probe& entry = *probe_of(role);
   std::vector<Action> actions;
-  for (const health::ProbeEffect& effect : check.probe.take_effects()) {
+  for (const health::ProbeEffect& effect : entry.probe.take_effects()) {
     if (const auto* verdict = std::get_if<health::VerdictChanged>(&effect)) {
       actions.emplace_back(
-          Verdict{role, verdict->passing, check.answer, check.resolved.termination_grace});
+          Verdict{role, verdict->passing, entry.answer, entry.resolved.termination_grace});
       continue;
     }
     const auto& start = std::get<health::StartCheck>(effect);
-    check.running = start.id;
-    check.asked = ++last_check_;
-    check.asked_at = now;
+    entry.running = start.id;
+    entry.asked = ++last_run_;
+    entry.asked_at = now;
     actions.emplace_back(RunProbe{
-        assignment_.instance, role, check.asked, start.give_up_at - now, check.resolved, {}, {}});
+        assignment_.instance, role, entry.asked, start.give_up_at - now, entry.resolved, {}, {}});
   }
   return actions;
 }
 
 std::vector<InstanceProbes::Action> InstanceProbes::tick(ProbeRole role, Instant now) {
-  std::optional<Probe>& check = check_of(role);
-  if (!check || now < check->probe.deadline()) return {};
-  check->probe.tick(now);
+  std::optional<Probe>& entry = probe_of(role);
+  if (!entry || now < entry->probe.deadline()) return {};
+  entry->probe.tick(now);
   return take_actions(role, now);
 }
 
 Instant InstanceProbes::deadline(bool ending) const {
-  Instant next = tell_at_;
+  Instant next = report_at_;
   if (startup_ && !ending) next = std::min(next, startup_->probe.deadline());
   if (liveness_ && !ending) next = std::min(next, liveness_->probe.deadline());
   if (readiness_) next = std::min(next, readiness_->probe.deadline());

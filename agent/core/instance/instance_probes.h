@@ -1,7 +1,7 @@
-// The startup, liveness and readiness probes of one instance.
+// Runs the startup, liveness and readiness probes of one instance.
 //
-// A core; owned by Instance, which acts on the verdicts. Liveness and readiness begin when the
-// startup probe has passed.
+// A core; owned by Instance, which acts on the verdicts. The liveness and readiness probes begin
+// when the startup probe has passed.
 #pragma once
 
 #include <cstdint>
@@ -23,67 +23,73 @@ class InstanceProbes {
     health::ProbeRole role;
     bool passing;
     std::string answer;
-    Duration termination_grace;  // of that probe; 0: the workload's
+    Duration termination_grace;  // the probe's own setting; 0 means the workload's
   };
-  using Action = std::variant<RunProbe, Verdict>;  // an exec probe's still lacks spec and env
+  // For an exec probe, the caller must still fill in the spec and env of the RunProbe.
+  using Action = std::variant<RunProbe, Verdict>;
 
-  // Pre: both outlive it.
+  // Pre: both references outlive this object.
   InstanceProbes(InstanceContext& context, const rpc::Assignment& assignment)
       : context_(context), assignment_(assignment) {}
 
-  // For a process that runs `since`. `adopted`: it ran before these probes. `started`: it has
-  // passed its startup probe before.
+  // Starts the probes for a process that has run `since`. `adopted` is true if the process ran
+  // before these probes. `started` is true if it has already passed its startup probe.
   void begin(Instant since, bool adopted, bool started, Instant now);
   void begin_after_startup(Instant since, bool adopted);
-  void assume_ready();  // until the readiness probe says otherwise
-  void drop_fatal();    // startup and liveness
+  void assume_ready();  // until the readiness probe fails
+  void drop_fatal();    // drops the startup and liveness probes
   void drop();
-  // What clients see, by the coordinator's verdict. It outlasts the process.
+  // The coordinator's verdict that the instance fails its clients. It persists across restarts of
+  // the process.
   void set_exclusion(Exclusion exclusion) { exclusion_ = std::move(exclusion); }
   [[nodiscard]] const Exclusion& exclusion() const { return exclusion_; }
 
-  // False: it is the answer to an older check. `late`: this agent was stalled.
+  // Returns false for the result of an outdated run. `late` is true if this agent was stalled.
   [[nodiscard]] bool on(const ProbeEnded& event, bool late, Instant now);
   [[nodiscard]] std::vector<Action> tick(health::ProbeRole role, Instant now);
   [[nodiscard]] std::vector<Action> take_actions(health::ProbeRole role, Instant now);
-  [[nodiscard]] Instant deadline(bool ending) const;  // `ending`: only readiness is still asked
+  // If `ending` is true, only the readiness probe still runs.
+  [[nodiscard]] Instant deadline(bool ending) const;
 
   [[nodiscard]] bool starting() const { return startup_ && !startup_->probe.passing(); }
   [[nodiscard]] bool has_readiness() const { return readiness_.has_value(); }
   [[nodiscard]] bool was_alive() const { return !liveness_ || liveness_->probe.has_passed(); }
-  // When the readiness check was asked that answered last, if it passed; else Instant::min().
+  // When the last completed readiness probe was started, if it passed; otherwise Instant::min().
   [[nodiscard]] Instant ready_at() const;
-  [[nodiscard]] std::optional<Probed> probed() const;  // nothing: no probe has had an answer
+  [[nodiscard]] std::optional<Probed> probed() const;  // nothing if no probe has a result yet
 
-  // What probes say is replicated: when it changes, and less and less often while it keeps
-  // changing. `up`: the process runs, and is not being ended.
+  // These three copy probe results into the replicated status. A change is reported at once, but
+  // less and less often while the result keeps changing. `up` is true if the process runs and is
+  // not being stopped.
   void on_phase(InstanceStatus& status, bool up);
-  [[nodiscard]] bool is_report_due(Instant now) const { return now >= tell_at_; }
-  [[nodiscard]] bool update(InstanceStatus& status, bool up, Instant now);  // true: it has changed
+  [[nodiscard]] bool is_report_due(Instant now) const { return now >= report_at_; }
+  // Returns true if `status` has changed.
+  [[nodiscard]] bool update(InstanceStatus& status, bool up, Instant now);
 
  private:
   struct Probe {
     health::Probe probe;
     ProbeSpec resolved;
-    std::uint64_t running = 0;  // the last check started, by the probe's count
-    std::uint64_t asked = 0;    // ... and by this instance's
+    std::uint64_t running = 0;  // ID of the last run, as health::Probe counts
+    std::uint64_t asked = 0;    // ID of the last run, as this instance counts
     Instant asked_at{};
-    Instant answered{};    // when the last one that has an answer was asked
-    std::string answer{};  // the last one, for people; empty: it passed, without a warning
-    health::CheckResult result = health::CheckResult::Passed;  // the last one
-    std::string_view excuse{};       // why its failure does not count; empty: it does
-    std::optional<Probed> probed{};  // by the last one that was made
-    Instant unmade_since = kNever;   // no check could be made
-    std::string blind{};             // why, once that has lasted for a minute
+    Instant answered{};    // when the last run with a result was started
+    std::string answer{};  // the last result, for people; empty if it passed without a warning
+    health::CheckResult result = health::CheckResult::Passed;  // the last result
+    std::string_view excuse{};       // why the failure does not count; empty if it counts
+    std::optional<Probed> probed{};  // from the last run that could be carried out
+    Instant not_run_since = kNever;  // since when the probe could not be run
+    std::string blind{};             // why the probe cannot run, once that has lasted for a minute
   };
 
-  [[nodiscard]] std::optional<Probe>& check_of(health::ProbeRole role);
-  void make_check(const ProbeSpec& spec, health::ProbeRole role, Instant since,
-                  bool spread = false);
-  [[nodiscard]] std::string unready(const InstanceStatus& status,
-                                    bool up) const;  // what keeps it from being ready
-  // Why nobody knows whether it is alive, or why its failures do not count.
-  [[nodiscard]] std::string unasked() const;
+  [[nodiscard]] std::optional<Probe>& probe_of(health::ProbeRole role);
+  void create_probe(const ProbeSpec& spec, health::ProbeRole role, Instant since,
+                    bool spread = false);
+  [[nodiscard]] std::string why_unready(const InstanceStatus& status,
+                                        bool up) const;  // Returns why the instance is not ready.
+  // Returns why the instance's liveness is unknown, why its failures do not count, or a probe's
+  // warning.
+  [[nodiscard]] std::string probe_remark() const;
   [[nodiscard]] std::string blind() const;  // InstanceStatus::blind
 
   InstanceContext& context_;
@@ -92,11 +98,12 @@ class InstanceProbes {
   std::optional<Probe> liveness_;
   std::optional<Probe> readiness_;
   Exclusion exclusion_;
-  std::uint64_t last_check_ = 0;  // over all its processes: an answer about an old one is known
-  std::string unasked_;           // as the status says it
-  Instant tell_at_ = kNever;      // something has changed and waits to be reported
-  Instant tell_not_before_{};
-  Duration tell_gap_{};
+  // Counts across restarts of the process, so that a result for an earlier process is recognized.
+  std::uint64_t last_run_ = 0;
+  std::string reported_remark_;  // as last written to the status
+  Instant report_at_ = kNever;   // when to report a pending change
+  Instant report_not_before_{};
+  Duration report_interval_{};
 };
 
 }  // namespace muster::agent

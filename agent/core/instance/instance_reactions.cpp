@@ -1,4 +1,4 @@
-// Instance: acts on what its probes, hooks and files report.
+// The part of Instance that reacts to the results of its probes, hooks and files.
 #include <algorithm>
 #include <utility>
 
@@ -33,7 +33,7 @@ void Instance::on(const OutputRead& event, Instant /*now*/) {
   if (failures_.on_output(quotable(event.text))) report_failures();
 }
 
-// An instance that ended while no agent ran has no `files_`, and so nothing to hide secrets with.
+// An instance that ended while no agent ran has no `files_`, so its secrets cannot be hidden.
 std::string Instance::quotable(const std::string& output) {
   if (files_) return files_->quotable(output);
   return is_configured(spec()) ? "" : output;
@@ -43,12 +43,14 @@ void Instance::record_failures(Instant now) {
   const Instant lease_ends = lease_ ? lease_->term().ends() : Instant::min();
   if (failures_.follow(spec(), lease_ends == Instant::min() ? kNever : lease_ends, now))
     report_failures();
-  // If this node goes down before a coordinator is back, the next agent can still tell.
+  // Store the time, so that the next agent can report it if this node goes down before a
+  // coordinator is back.
   const WallTime since = context_.alone_since == kNever ? WallTime{} : failures_.gap_since();
   if (std::exchange(assignment_.stopped_serving_at, since) != since && !over()) save();
 }
 
-// Usually the change of phase that caused it is still in the queue.
+// Updates the instance's queued StatusChanged if there is one. The phase change that caused the
+// failure is usually still in the queue.
 void Instance::report_failures() {
   constexpr std::ptrdiff_t kEffectsSearched = 16;
   std::vector<InstanceEffect>& effects = context_.effects;
@@ -94,8 +96,8 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
   }
   if (!passing && runs()) {
     served_ = served_ && probes_.was_alive();
-    return doom(grace != Duration{0} ? grace : spec().stop_grace,
-                std::string(to_text(role)) + " probe failed: " + answer, now);
+    return kill_for_restart(grace != Duration{0} ? grace : spec().stop_grace,
+                            std::string(to_text(role)) + " probe failed: " + answer, now);
   }
   if (role != health::ProbeRole::Startup || !is_up()) return;
   started_ = true;
@@ -104,7 +106,7 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
   if (!probes_.has_readiness()) enter(Up{}, Phase::Ready, "", now);
 }
 
-// --- hooks, and the end of its process ---
+// --- hooks ---
 
 void Instance::on(const HookEnded& event, Instant now) {
   if (lease_ && lease_->on(event, now)) return;
@@ -128,7 +130,7 @@ void Instance::on_hook_ended(Hook hook, const std::string& failure, Instant now)
     if (auto* ending = std::get_if<Ending>(&stage_)) ending->remark = failure;
     return signal(Signal::Terminate);
   }
-  if (!failure.empty()) return doom(spec().stop_grace, failure, now);
+  if (!failure.empty()) return kill_for_restart(spec().stop_grace, failure, now);
   post_start_due_ = false;
   save();
   serve(now);
@@ -146,18 +148,18 @@ InstanceFiles::Process Instance::process() const {
           .ready_at = probes_.has_readiness() ? std::optional(probes_.ready_at()) : std::nullopt};
 }
 
-void Instance::on_stock(WallTime at, Instant now) {
-  if (files_) files_->on_stock(at, now);
+void Instance::on_cache_changed(WallTime at, Instant now) {
+  if (files_) files_->on_cache_changed(at, now);
   follow_dependencies(now);
-  const bool needs_stock = !spec().uses.empty() || !download_secrets_of(spec()).empty();
-  if (std::holds_alternative<Awaiting>(stage_) && needs_stock) launch(now);
+  const bool needs_cache = !spec().uses.empty() || !download_secrets_of(spec()).empty();
+  if (std::holds_alternative<Awaiting>(stage_) && needs_cache) launch(now);
 }
 
 void Instance::on(const FilesWritten& event, Instant now) {
   if (!files_ || over()) return;
   files_->on(event, runs(), now);
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
-  const Status& whole = event.written.whole;
+  const Status& whole = event.written.status;
   if (std::holds_alternative<Awaiting>(stage_) && !whole && whole.error().code == Code::Internal)
     blame_node();
 }
@@ -168,7 +170,7 @@ bool Instance::begin_with_files(Instant now) {
   return !files_->is_storing();
 }
 
-void Instance::heed_files(Instant now) {
+void Instance::handle_files(Instant now) {
   using Action = InstanceFiles::Action;
   if (!follows_files()) return;
   const Action action = files_->step(process(), now);
@@ -178,8 +180,8 @@ void Instance::heed_files(Instant now) {
   } else if (action == Action::Restart) {
     begin_planned_stop("restarts for files that have changed", now);
   } else if (action == Action::Signal) {
-    context_.effects.emplace_back(
-        NudgeProcess{status_.instance, status_.pid, start_time_, spec().on_file_change.signal});
+    context_.effects.emplace_back(SignalMainProcess{status_.instance, status_.pid, start_time_,
+                                                    spec().on_file_change.signal});
   }
   if (action == Action::Signal || action == Action::Store) save();
   if (files_->end_turn(process(), now)) save();

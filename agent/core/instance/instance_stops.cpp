@@ -1,5 +1,5 @@
-// Instance: the stop sequence. It leaves its service, waits until nobody sends it traffic, runs its
-// hooks, and is signalled.
+// The part of Instance that implements the stop sequence. The instance leaves its service, waits
+// until no node sends it traffic, runs its hooks, and is signalled.
 #include <algorithm>
 #include <utility>
 
@@ -9,11 +9,13 @@
 namespace muster::agent {
 namespace {
 
-// Longer than an election. After that, no confirmation is likely to come.
+// Longer than an election. After this time without a coordinator, a confirmation is unlikely to
+// come.
 constexpr Duration kDrainWithoutCoordinator = std::chrono::seconds(5);
 
-// What a program is left with when its preStop does not end: time to hear SIGTERM.
-Duration last_words(Duration grace) {
+// The part of the grace period that is reserved for handling SIGTERM, in case preStop does not
+// finish.
+Duration sigterm_reserve(Duration grace) {
   return std::min<Duration>(grace / 2, std::chrono::seconds(2));
 }
 
@@ -21,7 +23,7 @@ Duration last_words(Duration grace) {
 
 Duration drain_of(const WorkloadSpec& spec) {
   const bool drains = spec.service && spec.service->drain > Duration{0};
-  return drains ? kServiceNewsEvery + spec.service->drain : Duration{0};
+  return drains ? kServiceUpdateInterval + spec.service->drain : Duration{0};
 }
 
 void Instance::note_listed(Instant now) {
@@ -30,7 +32,7 @@ void Instance::note_listed(Instant now) {
   if (std::exchange(listed_, serves)) drained_at_ = now + drain_of(spec());
 }
 
-// An instance under a lease that is not ready must not keep its successor waiting.
+// An unready instance with a lease is not drained, so that its successor does not have to wait.
 BoxedOptional<Drain> Instance::make_drain() {
   const bool may_have_requests = listed_ || (served_ && !lease_);
   const bool has_had_coordinator = context_.registered_at != Instant{};
@@ -44,9 +46,9 @@ BoxedOptional<Drain> Instance::make_drain() {
     drain.via_router = !own->routes.empty() || own->listen != 0;
     drain.via_service_ip = own->address;
   }
-  // Another workload of its service may have the routes.
-  if (const Service* listed = context_.stock.services.find(drain.service)) {
-    const ServiceTerms& terms = listed->terms;
+  // Another workload of the same service may define the routes.
+  if (const Service* listed = context_.cache.services.find(drain.service)) {
+    const ServiceSettings& terms = listed->terms;
     drain.via_router = drain.via_router || !terms.routes.empty() || terms.listen != 0;
     drain.via_service_ip = drain.via_service_ip || terms.address_number != 0;
   }
@@ -56,14 +58,14 @@ BoxedOptional<Drain> Instance::make_drain() {
 }
 
 void Instance::begin_planned_stop(const std::string& why, Instant now) {
-  Ending next{.kill_at = now + spec().stop_grace, .doom = why, .planned = !why.empty()};
+  Ending next{.kill_at = now + spec().stop_grace, .kill_reason = why, .planned = !why.empty()};
   const auto* before = std::get_if<Ending>(&stage_);
-  const bool is_told = before != nullptr && !before->draining && !hooks_.any();
+  const bool is_signalled = before != nullptr && !before->draining && !hooks_.any();
   next.drain = before == nullptr ? make_drain() : before->drain;
   next.drain_by = before == nullptr ? next.kill_at : before->drain_by;
   const Instant kill_at = next.kill_at;
   enter(std::move(next), why.empty() ? Phase::Stopping : Phase::Running, why, now);
-  is_told ? signal(Signal::Terminate) : terminate(kill_at, now);
+  is_signalled ? signal(Signal::Terminate) : terminate(kill_at, now);
 }
 
 const Drain* Instance::awaited_drain() const {
@@ -99,8 +101,8 @@ void Instance::tick_drain(Instant now) {
 
 void Instance::terminate(Instant kill_at, Instant now) {
   if (assignment_.released) return signal(Signal::Release);
-  if (hooks_.is(Hook::PreStop)) return;  // SIGTERM follows it
-  if (hooks_.is(Hook::Demote)) return;   // likewise
+  if (hooks_.is(Hook::PreStop)) return;  // SIGTERM follows the hook
+  if (hooks_.is(Hook::Demote)) return;   // SIGTERM follows the hook
   hooks_.drop();
   if (auto* ending = std::get_if<Ending>(&stage_); ending != nullptr && now < drain_ends(*ending)) {
     if (std::exchange(ending->draining, true)) return;
@@ -108,7 +110,7 @@ void Instance::terminate(Instant kill_at, Instant now) {
     ending->kill_at = std::max(drained_at_, ending->drain ? ending->drain_by : now) + ending->grace;
     return;
   }
-  const Instant by = kill_at - last_words(kill_at - now);
+  const Instant by = kill_at - sigterm_reserve(kill_at - now);
   const bool in_order = status_.phase == Phase::Stopping && status_.standing == Standing::Active;
   if (in_order && by > now && !command_of(spec(), Hook::Demote).empty()) {
     stand(Standing::Demoting, "");

@@ -1,4 +1,5 @@
-// Instance: ends the waits that would otherwise last too long, for its own end and in a back-off.
+// The part of Instance that cuts long waits short: the wait for a killed process to exit, and a
+// restart backoff after a dependency has recovered.
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +11,8 @@ namespace {
 constexpr Duration kStuckAfter = std::chrono::seconds(2);
 constexpr Duration kEndGivenUpAfter = std::chrono::seconds(30);
 
-// Nothing: it has no endpoint of that workload. An empty `workload` stands for any.
+// Returns whether the service has a ready endpoint of `workload`; nothing if it has no endpoint of
+// that workload. An empty `workload` matches any.
 std::optional<bool> is_served(const discovery::ServiceList& list, const Service& service,
                               const std::string& workload) {
   std::optional<bool> served;
@@ -22,7 +24,7 @@ std::optional<bool> is_served(const discovery::ServiceList& list, const Service&
   return served;
 }
 
-// `searches`: also the services with other names, which costs more.
+// With `searches`, services with other names are examined too, which costs more.
 bool is_workload_down(const discovery::ServiceList& list, const std::string& workload,
                       bool searches) {
   if (const Service* service = list.find(workload))
@@ -46,10 +48,10 @@ void Instance::end_awaited() {
   if (lease_) lease_->term().let_lapse(false);
 }
 
-// Another driver may still have something to clean up.
+// Only with the process driver, because other drivers may still have something to clean up.
 bool Instance::may_give_up_end() const {
   const auto* ending = std::get_if<Ending>(&stage_);
-  return ending != nullptr && ending->doom.empty() && spec().driver == "process" &&
+  return ending != nullptr && ending->kill_reason.empty() && spec().driver == "process" &&
          !(lease_ && lease_->term().ends() != Instant::min());
 }
 
@@ -73,7 +75,7 @@ void Instance::tick_end(Instant now) {
 }
 
 void Instance::follow_dependencies(Instant now) {
-  const discovery::ServiceList& list = context_.stock.services;
+  const discovery::ServiceList& list = context_.cache.services;
   auto* waiting = status_.phase == Phase::Backoff ? std::get_if<Waiting>(&stage_) : nullptr;
   const bool lacks =
       std::ranges::any_of(spec().uses,

@@ -9,7 +9,7 @@ namespace {
 // Later than this, what did not answer in time may have had no chance to.
 constexpr Duration kLate = std::chrono::milliseconds(500);
 // More than an election takes, so that a cluster which boots as a whole starts nothing twice.
-constexpr Duration kCoordinatorPatience = std::chrono::seconds(10);
+constexpr Duration kCoordinatorWait = std::chrono::seconds(10);
 
 // A service that may run twice. A member of a group starts as a standby.
 bool starts_without_quorum(const rpc::Assignment& assignment) {
@@ -51,8 +51,7 @@ Supervisor::Supervisor(std::string cluster, NodeName node, std::string address,
       instances_.try_emplace(id, context_, found.stored, Instance::Ended{}, now);
     } else {
       remembered_[id] = found.stored;
-      if (starts_without_quorum(found.stored.assignment))
-        start_alone_at_ = now + kCoordinatorPatience;
+      if (starts_without_quorum(found.stored.assignment)) start_alone_at_ = now + kCoordinatorWait;
     }
   }
   for (auto& [id, instance] : instances_) changed(instance, now);
@@ -70,7 +69,7 @@ void Supervisor::on_assignments(const rpc::Assignments& assignments, Instant now
     listed_.insert(item.instance);
     const auto found = instances_.find(item.instance);
     if (found != instances_.end()) {
-      found->second.heed_lease(now);
+      found->second.handle_lease(now);
       found->second.reassign(item, now);
       if (stranded_.erase(item.instance) != 0) found->second.stop(now);
       const Phase phase = found->second.status().phase;
@@ -123,42 +122,43 @@ void Supervisor::on_exclusions(const Exclusions& exclusions, Instant now) {
   }
 }
 
-void Supervisor::begin(configuration::ConfigCache stock, const discovery::Naming& naming, Instant now) {
-  context_.stock = std::move(stock);
+void Supervisor::begin(configuration::ConfigCache cache, const discovery::Naming& naming,
+                       Instant now) {
+  context_.cache = std::move(cache);
   context_.naming = naming;
-  tell_stock({}, now);
+  notify_cache_changed({}, now);
 }
 
 void Supervisor::on_services(const discovery::ServiceList& services, Instant now) {
-  context_.stock.services = services;
-  tell_stock(context_.wall.wall_at(now), now);
+  context_.cache.services = services;
+  notify_cache_changed(context_.wall.wall_at(now), now);
 }
 
-void Supervisor::on_supplies(const ConfigUpdate& news, Instant now) {
-  for (const auto& [name, supply] : news.changed) context_.stock.supplies.put(name, supply);
-  for (const std::string& name : news.gone) context_.stock.supplies.erase(name);
-  tell_stock(news.at, now);
+void Supervisor::on_config_update(const ConfigUpdate& news, Instant now) {
+  for (const auto& [name, supply] : news.changed) context_.cache.items.put(name, supply);
+  for (const std::string& name : news.gone) context_.cache.items.erase(name);
+  notify_cache_changed(news.at, now);
 }
 
 void Supervisor::await_download_secrets(const Pins& pins, Instant now) {
   std::set<std::string> missing;
   for (const Pin& pin : pins) {
-    if (configuration::supply_of(context_.stock, pins, pin.source, pin.name) == nullptr)
+    if (configuration::pinned_item(context_.cache, pins, pin.source, pin.name) == nullptr)
       missing.insert(pin.name);
   }
-  if (std::exchange(context_.secrets_to_come, missing) == missing) return;
+  if (std::exchange(context_.awaited_secrets, missing) == missing) return;
   for (auto& [id, instance] : instances_) {
     if (download_secrets_of(instance.spec()).empty()) continue;
-    instance.on_stock(context_.wall.wall_at(now), now);
+    instance.on_cache_changed(context_.wall.wall_at(now), now);
     changed(instance, now);
   }
 }
 
-void Supervisor::tell_stock(WallTime at, Instant now) {
+void Supervisor::notify_cache_changed(WallTime at, Instant now) {
   for (auto& [id, instance] : instances_) {
     const WorkloadSpec& spec = instance.spec();
     if (spec.uses.empty() && spec.after.empty() && !is_configured(spec)) continue;
-    instance.on_stock(at, now);
+    instance.on_cache_changed(at, now);
     changed(instance, now);
   }
 }
@@ -202,7 +202,7 @@ void Supervisor::on_drains_done(const DrainsDone& done, Instant now) {
     const auto drain = drains_.find(one.id);
     if (drain == drains_.end()) continue;
     Instance& instance = instances_.at(drain->second.instance);
-    instance.heed_lease(now);
+    instance.handle_lease(now);
     instance.on_drained(now);
     changed(instance, now);
   }
@@ -219,8 +219,8 @@ void Supervisor::note_drain(const Instance& instance) {
 }
 
 void Supervisor::changed(Instance& instance, Instant now) {
-  instance.heed_files(now);
-  instance.heed_lease(now);
+  instance.handle_files(now);
+  instance.handle_lease(now);
   instance.record_failures(now);
   note_drain(instance);
   const InstanceId id = instance.status().instance;
@@ -237,7 +237,7 @@ template <class Event, class... More>
 void Supervisor::tell(const Event& event, Instant now, More... more) {
   const auto found = instances_.find(event.instance);
   if (found == instances_.end()) return;
-  found->second.heed_lease(now);
+  found->second.handle_lease(now);
   found->second.on(event, more..., now);
   changed(found->second, now);
   if (found->second.over()) sweep(now);
@@ -272,7 +272,7 @@ void Supervisor::on(const PauseFailed& event, Instant now) { tell(event, now); }
 void Supervisor::on(const gossip::LeaseMessage& message, Instant now) {
   const auto found = instances_.find(message.to);
   if (found == instances_.end()) return;
-  found->second.heed_lease(now);
+  found->second.handle_lease(now);
   found->second.on(message, now);
   changed(found->second, now);
 }
@@ -292,7 +292,7 @@ void Supervisor::on_registering(Instant now) {
 
 void Supervisor::on_coordinator_lost(Instant last_heard, Instant now) {
   context_.alone_since = last_heard;
-  if (!heard_ && !remembered_.empty()) start_alone_at_ = now + kCoordinatorPatience;
+  if (!heard_ && !remembered_.empty()) start_alone_at_ = now + kCoordinatorWait;
   for (auto& [id, instance] : instances_) changed(instance, now);
 }
 
@@ -322,7 +322,7 @@ void Supervisor::start_alone(Instant now) {
 void Supervisor::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
   const auto found = instances_.find(answer.instance);
   if (found == instances_.end()) return;
-  found->second.heed_lease(now);
+  found->second.handle_lease(now);
   const bool had_lease = found->second.has_lease(now);
   found->second.on_lease(answer, sent_at, now);
   if (!had_lease && found->second.has_lease(now)) {
@@ -363,7 +363,7 @@ void Supervisor::tick(Instant now) {
   }
   for (const InstanceId id : due) {
     Instance& instance = instances_.at(id);
-    instance.heed_lease(now);
+    instance.handle_lease(now);
     instance.tick(now);
     changed(instance, now);
   }

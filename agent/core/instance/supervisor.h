@@ -40,12 +40,12 @@ class Supervisor {
   void on_assignments(const rpc::Assignments& assignments, Instant now);
   void on_exclusions(const Exclusions& exclusions, Instant now);
   // What its agent has found; before all else.
-  void begin(configuration::ConfigCache stock, const discovery::Naming& naming, Instant now);
+  void begin(configuration::ConfigCache cache, const discovery::Naming& naming, Instant now);
   // What copies are told of those that they use, and wait for.
   void on_services(const discovery::ServiceList& services, Instant now);
-  void on_supplies(const ConfigUpdate& news, Instant now);
-  void await_download_secrets(const Pins& pins, Instant now);  // those that the stock lacks
-  [[nodiscard]] const configuration::ConfigCache& stock() const { return context_.stock; }
+  void on_config_update(const ConfigUpdate& news, Instant now);
+  void await_download_secrets(const Pins& pins, Instant now);  // those that the cache lacks
+  [[nodiscard]] const configuration::ConfigCache& cache() const { return context_.cache; }
   // Ends everything: this node leaves. Returns when the last one is killed, if it must be.
   Instant stop_all(Instant now);
   // What its instances wait for before they are signalled, by Drain::id.
@@ -61,7 +61,7 @@ class Supervisor {
   void on(const ProcessExited& event, Instant now);
   void on(const ProbeEnded& event, Instant now);
   void set_busy_percent(std::uint32_t percent) { context_.busy.set_percent(percent); }
-  void on(const Strained& event, Instant now) { context_.busy.on_strain(event.strain, now); }
+  void on(const Strained& event, Instant now) { context_.busy.on_pressure(event.strain, now); }
   void on(const HookEnded& event, Instant now);
   void on(const OutputRead& event, Instant now);
   void on(const FilesWritten& event, Instant now);
@@ -100,7 +100,7 @@ class Supervisor {
   // Every event that can quote a program passes here before an instance sees it.
   template <class Event>
   [[nodiscard]] Event filtered(Event event);
-  void tell_stock(WallTime at, Instant now);
+  void notify_cache_changed(WallTime at, Instant now);
   void start_alone(Instant now);
   void sweep(Instant now);  // drops what is over and no longer asked for, or starts it again
   // A deadline passed long ago: this agent was stalled.

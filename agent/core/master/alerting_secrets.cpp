@@ -8,7 +8,7 @@ namespace {
 
 using SecretNames = std::set<std::string>;
 
-// Of all versions that are kept, because each can be rolled back to.
+// Includes the secrets of all stored versions, because a rollback can return to any of them.
 SecretNames alerting_secrets(const ClusterState& state) {
   SecretNames names;
   const auto alerts = state.sets.find(kAlertsSet);
@@ -49,7 +49,8 @@ SecretNames secrets_named_by(const CommandBody& body, const ClusterState& after)
   if (const auto* put = get_if<PutWorkload>(&body))
     return secrets_of_workload(after, put->spec.name);
   if (const auto* put = get_if<PutConfig>(&body)) return secrets_of_set(after, put->name);
-  if (const auto* steer = get_if<SteerRollout>(&body); steer && steer->order == RollOrder::Revert)
+  if (const auto* steer = get_if<SteerRollout>(&body);
+      steer && steer->order == RolloutOrder::Revert)
     return secrets_of_workload(after, steer->workload);
   SecretNames names;
   if (const auto* manifest = get_if<ApplyManifest>(&body)) {
@@ -63,7 +64,7 @@ SecretNames secrets_named_by(const CommandBody& body, const ClusterState& after)
   return names;
 }
 
-// An operator may have named the secret before it existed.
+// An operator may have referenced the secret before it existed.
 Status check_unshared(const ClusterState& state, const SecretNames& added) {
   const auto check = [&](const SecretNames& used, const std::string& user) -> Status {
     for (const std::string& name : used) {

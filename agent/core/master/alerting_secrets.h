@@ -1,4 +1,4 @@
-// Keeps the secrets of the alerting configuration apart from what operators control.
+// Keeps the secrets of the alerting configuration out of the reach of operators.
 //
 // Pure. Such a secret may be a receiver's key or URL, and only admins configure receivers.
 #pragma once
@@ -9,9 +9,9 @@
 
 namespace muster::agent {
 
-// `after`: the state if the command is applied. PermissionDenied: somebody who is not an admin
-// changes or names such a secret. Conflict: a new alerting configuration names a secret that a
-// workload or a check already receives.
+// `after` is the state with the command applied. Fails with PermissionDenied if a user who is not
+// an admin changes or references such a secret. Fails with Conflict if a new alerting configuration
+// references a secret that a workload or a check already receives.
 [[nodiscard]] Status check_alerting_secrets(const ClusterState& before, const ClusterState& after,
                                             const Command& command);
 

@@ -14,15 +14,20 @@ constexpr const char* kUnreachable = "EndpointUnreachable";
 constexpr const char* kErrors = "ServiceErrors";
 
 constexpr std::size_t kNamedMax = 3;
-constexpr Duration kKeptAfterElection = 40s;  // more than it takes to find each of them again
-// An instance that was replaced has not recovered, and its node may still have the fault.
+constexpr Duration kKeptAfterElection = 40s;  // longer than it takes to detect each problem again
+// An alert keeps firing after its instance was replaced: that is not a recovery, and the node may
+// still have the fault.
 constexpr Duration kKeptAfterReplacement = 1min;
-constexpr std::uint32_t kFailedConnectionsTold = 3;  // times; a node's death is known by then
+// Failed connections raise an alert only after this many occurrences. A dead node has been detected
+// by then.
+constexpr std::uint32_t kFailedConnectionsMin = 3;
 constexpr double kErrorShare = 0.1;
 constexpr double kErrorsPerSecondMin = 0.2;
 constexpr Duration kErrorsFor = 15s;
 constexpr Duration kOverdueFor = 90s;
-constexpr double kRewordedAt = 0.2;  // each new text is a write of the masters
+// The text changes only when the share of failures grows by this much, because each new text is a
+// replicated write.
+constexpr double kRewordedAt = 0.2;
 
 }  // namespace
 
@@ -54,7 +59,7 @@ void ClientAlerts::find_outliers(const std::string& workload,
                                  Instant now) {
   std::map<std::uint64_t, std::pair<const Outlier*, std::vector<std::string>>> by_endpoint;
   for (const auto& [balancer, outlier] : summary.outliers) {
-    if (outlier.cannot_connect && outlier.times < kFailedConnectionsTold) continue;
+    if (outlier.cannot_connect && outlier.times < kFailedConnectionsMin) continue;
     by_endpoint.try_emplace(outlier.endpoint, &outlier, std::vector<std::string>())
         .first->second.second.push_back(balancer);
   }
@@ -69,7 +74,7 @@ void ClientAlerts::find_outliers(const std::string& workload,
   }
   Firing& firing = fire(kTakenOut, "warning", workload, wall, now);
   const std::uint64_t first = by_endpoint.begin()->first;
-  firing.instance = (first & kNoCopy) == 0 ? first : 0;
+  firing.instance = (first & kNotAnInstance) == 0 ? first : 0;
   firing.alert.annotations = {
       {"summary", "workload " + workload + ": " + alerting::first_of(named, kNamedMax, ", ") +
                       (named.size() == 1 ? " is" : " are") + " taken out"},
@@ -80,16 +85,17 @@ void ClientAlerts::find_errors(const std::string& workload, const failover::Traf
                                WallTime wall, Instant now) {
   const RequestTally& total = summary.total;
   const double share = total.failure_share();
-  const double ease = firing_.contains({kErrors, workload}) ? 0.5 : 1;
-  if (share < ease * kErrorShare || total.failures() < ease * kErrorsPerSecondMin)
+  const double threshold_factor = firing_.contains({kErrors, workload}) ? 0.5 : 1;
+  if (share < threshold_factor * kErrorShare ||
+      total.failures() < threshold_factor * kErrorsPerSecondMin)
     return void(failing_since_.erase(workload));
   const Instant since = failing_since_.try_emplace(workload, now).first->second;
   // Long polls count as overdue until the first ones have been answered.
   const bool may_be_polls = total.overdue < total.answers &&
                             total.failures() - total.overdue < kErrorShare * total.requests();
-  if (ease == 1 && now < since + (may_be_polls ? kOverdueFor : kErrorsFor)) return;
+  if (threshold_factor == 1 && now < since + (may_be_polls ? kOverdueFor : kErrorsFor)) return;
   Firing& firing = fire(kErrors, "critical", workload, wall, now);
-  // While it recovers, the text stays.
+  // The text does not change while the workload recovers.
   if (firing.failure_share != 0 && share < firing.failure_share + kRewordedAt) return;
   firing.failure_share = share;
   const double most = std::max({total.errors, total.failed_connections, total.overdue});

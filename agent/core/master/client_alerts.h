@@ -1,5 +1,5 @@
-// The built-in alerts about what clients see: InstanceTakenOut, EndpointUnreachable and
-// ServiceErrors.
+// Evaluates the built-in alerts about failures that clients see: InstanceTakenOut,
+// EndpointUnreachable and ServiceErrors.
 //
 // A core; one for each term of a coordinator.
 #pragma once
@@ -18,15 +18,15 @@ class ClientAlerts {
  public:
   explicit ClientAlerts(std::string cluster) : cluster_(std::move(cluster)) {}
 
-  // Adds those that fire. To be called about once a second.
+  // Appends the firing alerts to `alerts`. Call it about once a second.
   void evaluate(const ClusterState& state, const ClientObservations& seen, WallTime wall,
                 Instant now, std::vector<alerting::Alert>& alerts);
 
  private:
   struct Firing {
     alerting::Alert alert;
-    InstanceId instance = 0;  // that it names
-    Instant until{};          // unless it is found again
+    InstanceId instance = 0;  // the instance that the alert names
+    Instant until{};  // the alert resolves after this time, unless the problem is found again
     double failure_share = 0;
   };
   using Key = std::pair<std::string, std::string>;  // the alert's name, and the workload

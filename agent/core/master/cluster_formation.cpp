@@ -7,14 +7,14 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kGreetEvery = std::chrono::milliseconds(100);
-constexpr Duration kHearTheRest = std::chrono::seconds(1);
+constexpr Duration kWaitForOtherFounders = std::chrono::seconds(1);
 
 }  // namespace
 
-// A master whose disk is empty may be new, or may have lost a log in which it promised things. Who
-// has no word of any cluster either can begin one with it, once together they are enough. As soon
-// as somebody has, only a coordinator knows: whether this one is among those that it leads, and
-// whether it ever had a log. (That all who are left have lost theirs, nobody can know.)
+// A master with an empty disk may be new, or may have lost its log. It may form a cluster with
+// founders that know of no cluster either, once they are a majority. As soon as one founder knows
+// of a cluster, only a coordinator can decide whether this master belongs to it, and whether it
+// ever had a log. (It cannot be detected that all remaining masters have lost their logs.)
 ClusterFormation::Verdict ClusterFormation::tick(Instant now) {
   if (now >= greet_at_) {
     greet_at_ = now + kGreetEvery;
@@ -25,8 +25,9 @@ ClusterFormation::Verdict ClusterFormation::tick(Instant now) {
     found_at_ = kNever;
     return Verdict::Wait;
   }
-  // The one that is missing may be all that is left of a cluster: if it is there, it says so.
-  found_at_ = std::min(found_at_, now + kHearTheRest);
+  // Wait briefly for the missing founders: one of them may have the last log of an existing
+  // cluster.
+  found_at_ = std::min(found_at_, now + kWaitForOtherFounders);
   return blank == founders_ || now >= found_at_ ? Verdict::Found : Verdict::Wait;
 }
 
@@ -41,7 +42,7 @@ ClusterFormation::Verdict ClusterFormation::on(const LinkAnswered& answered, Ins
     return Verdict::Wait;
   }
   if (reply.here) return is_without_us(reply) ? Verdict::Join : Verdict::Found;
-  heed_log(master, reply);
+  note_log(master, reply);
   if (reply.blank && cluster_id_.empty() && reply.cluster_id.empty()) {
     blank_.insert(master);
     return tick(now);
@@ -53,7 +54,7 @@ ClusterFormation::Verdict ClusterFormation::on(const LinkAnswered& answered, Ins
 
 ClusterFormation::Verdict ClusterFormation::on(const LinkRefused& refused) {
   if (refused.reply.here && is_without_us(refused.reply)) return Verdict::Join;
-  heed_log(refused.master, refused.reply);
+  note_log(refused.master, refused.reply);
   return Verdict::Wait;
 }
 
@@ -68,14 +69,15 @@ void ClusterFormation::explain_waiting(const NodeName& master, const rpc::HelloR
             "snapshot restore`), or begin again with empty data directories"});
     return;
   }
-  emit_(Notice{Level::Warning,
-               "this data directory is empty, and master " + master +
-                   " has a log of this cluster: only a coordinator can tell whether this master "
-                   "had one too; waiting for one, start the other masters"});
+  emit_(
+      Notice{Level::Warning,
+             "this data directory is empty, and master " + master +
+                 " has a log of this cluster: only a coordinator can determine whether this master "
+                 "had one too; waiting for one, start the other masters"});
 }
 
-// As soon as one has been heard that has a log, no cluster begins without a coordinator's word.
-void ClusterFormation::heed_log(const NodeName& master, const rpc::HelloReply& reply) {
+// Once a master with a log has answered, no cluster is formed without a coordinator's decision.
+void ClusterFormation::note_log(const NodeName& master, const rpc::HelloReply& reply) {
   if (reply.blank) {
     logs_.erase(master);
   } else {
@@ -83,7 +85,7 @@ void ClusterFormation::heed_log(const NodeName& master, const rpc::HelloReply& r
   }
 }
 
-// The cluster was formed, and this master is not in it, or not any more.
+// True if the cluster exists, and this master is not, or no longer, one of its masters.
 bool ClusterFormation::is_without_us(const rpc::HelloReply& reply) const {
   return !reply.cluster_id.empty() && !reply.masters.empty() &&
          std::none_of(reply.masters.begin(), reply.masters.end(),

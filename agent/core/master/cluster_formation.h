@@ -1,7 +1,8 @@
-// Decides whether a founding master with an empty disk starts a new cluster or joins one.
+// Decides whether a founding master with an empty disk forms a new cluster or joins an existing
+// one.
 //
-// A core; owned by Master until it has decided. Such a master may be new, or may have lost a log in
-// which it promised things. It asks the other founders first.
+// A core; owned by Master until it has decided. Such a master may be new, or may have lost a log
+// with its votes and acknowledged entries. So it asks the other founders first.
 #pragma once
 
 #include <cstddef>
@@ -18,11 +19,11 @@ class ClusterFormation {
  public:
   enum class Verdict {
     Wait,
-    Found,  // it starts its engine as one of the founders
-    Join,   // the cluster goes on without it: it becomes a master as any later one
+    Found,  // start the Raft engine as one of the founders
+    Join,   // the cluster exists without this master, which joins like any later master
   };
 
-  // `founders`: with this one. `cluster_id`: that its data directory knows; may be empty.
+  // `founders` includes this master. `cluster_id` is from the data directory, and may be empty.
   ClusterFormation(NodeName self, std::size_t founders, std::string cluster_id, MasterLinks& links,
                    Emit emit)
       : self_(std::move(self)),
@@ -37,7 +38,7 @@ class ClusterFormation {
   [[nodiscard]] Instant deadline() const { return greet_at_; }
 
  private:
-  void heed_log(const NodeName& master, const rpc::HelloReply& reply);
+  void note_log(const NodeName& master, const rpc::HelloReply& reply);
   [[nodiscard]] bool is_without_us(const rpc::HelloReply& reply) const;
   void explain_waiting(const NodeName& master, const rpc::HelloReply& reply);
 
@@ -46,11 +47,11 @@ class ClusterFormation {
   std::string cluster_id_;
   MasterLinks& links_;
   Emit emit_;
-  std::set<NodeName> blank_;  // whose logs have no word of a cluster either
-  std::set<NodeName> logs_;   // those that have one
+  std::set<NodeName> blank_;  // founders that know of no cluster either
+  std::set<NodeName> logs_;   // founders that have a log
   bool waits_for_coordinator_ = false;
   Instant greet_at_{};
-  Instant found_at_ = kNever;  // with those that there are then
+  Instant found_at_ = kNever;  // when to form the cluster without the missing founders
 };
 
 }  // namespace muster::agent

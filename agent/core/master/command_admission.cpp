@@ -17,7 +17,7 @@ Status check_token_deletion(const ClusterState& state, const Command& command) {
   };
   const auto token = state.tokens.find(deletion->id);
   if (token == state.tokens.end() || !is_admins_at(token->second, command.at)) return {};
-  // One that is about to expire is no substitute for one that is not.
+  // A token that is about to expire cannot replace one that lasts longer.
   const WallTime soon = command.at + std::chrono::minutes(30);
   const WallTime needed_at = expired(token->second, soon) ? command.at : soon;
   if (std::any_of(state.tokens.begin(), state.tokens.end(), [&](const auto& other) {
@@ -42,12 +42,12 @@ Status admit_command(const ClusterState& state, const Command& command, std::uin
                      std::size_t pending) {
   if (Status ok = check_token_deletion(state, command); !ok) return ok;
   if (kind_of(command.body).leaves_plan) return {};
-  // A bug in apply() then aborts this master once, and not every master at each replay of its log.
-  // A refusal means nothing here: the pending commands come first.
+  // With this dry run, a bug in apply() aborts this master once, and not every master at each
+  // replay of its log. A refusal is ignored here, because the pending commands are applied first.
   ClusterState scratch = state;
   static_cast<void>(failover::apply(scratch, scratch.index + 1, command));
   if (Status ok = check_alerting_secrets(state, scratch, command); !ok) return ok;
-  // An older agent cannot read a service list that is much longer than that, either.
+  // The limits also apply while an older agent runs, which cannot read a much longer service list.
   Status fits = failover::check_limits_of_older_masters(state, command.body, pending);
   if (fits || std::max(version, state.version) < kLimitsSince || has_older_node(state)) return fits;
   return {};

@@ -1,6 +1,7 @@
-// The coordinator's last checks of a client's command, against the state, before it is proposed.
+// The coordinator's final validation of a client's command against the state, before the command is
+// proposed.
 //
-// Pure. These are the checks that apply() cannot make: they must also hold while an older master
+// Pure. apply() cannot enforce these rules, because they must also hold while an older master
 // replays the same log by its own rules.
 #pragma once
 
@@ -13,9 +14,10 @@
 
 namespace muster::agent {
 
-// `version`: of the commands that all masters read. `pending`: proposed, and not applied yet.
-// Fails as check_alerting_secrets() does. Conflict: it would delete the last admin token.
-// Exhausted: an older master could not load the resulting state.
+// `version` is the command version that all masters can read. `pending` counts the commands that
+// are proposed but not applied yet. Fails like check_alerting_secrets(), with Conflict if the
+// command would delete the last admin token, and with Exhausted if an older master could not load
+// the resulting state.
 [[nodiscard]] Status admit_command(const ClusterState& state, const Command& command,
                                    std::uint32_t version, std::size_t pending);
 

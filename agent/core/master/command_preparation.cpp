@@ -16,20 +16,22 @@ namespace muster::agent {
 
 namespace {
 
-// The instance that is replaced first would end for one that cannot start.
+// Refuses a template that a ready instance uses, if it needs a missing key or secret. Otherwise the
+// rollout would stop an instance for a replacement that cannot start.
 Status check_needs(const ClusterState& state, const std::string& file,
                    const configuration::Scan& scan) {
   const auto missing = std::find_if(scan.needed.begin(), scan.needed.end(), [&](const auto& one) {
-    const std::string name(one.about);
-    return one.word == "key" ? !state.kv.contains(name) : !state.secrets.contains(name);
+    const std::string name(one.argument);
+    return one.keyword == "key" ? !state.kv.contains(name) : !state.secrets.contains(name);
   });
   if (missing == scan.needed.end() || !scan.names.flaw.empty()) return {};
-  for (const auto& [id, copy] : state.placements) {
-    if (copy.status.phase != Phase::Ready || !find_pin(copy.pins, FileSource::Template, file))
+  for (const auto& [id, placement] : state.placements) {
+    if (placement.status.phase != Phase::Ready ||
+        !find_pin(placement.pins, FileSource::Template, file))
       continue;
-    return fail(Code::Conflict, "workload " + copy.workload + " runs with " + file +
-                                    ", and there is no " + std::string(missing->word) + " " +
-                                    std::string(missing->about) + ": put that first");
+    return fail(Code::Conflict, "workload " + placement.workload + " runs with " + file +
+                                    ", and there is no " + std::string(missing->keyword) + " " +
+                                    std::string(missing->argument) + ": put that first");
   }
   return {};
 }
@@ -66,7 +68,7 @@ Status check_check_spec(const CheckSpec& spec) {
   return wrong.empty() ? Status() : tl::unexpected(to_error(wrong.front()));
 }
 
-// Agents validate what they are given; whoever speaks their protocol need not have.
+// Agents validate their input, but another client of the agents' protocol may not have.
 Status check_check_command(const CommandBody& body) {
   const auto* erase = get_if<DeleteCheck>(&body);
   if (const std::size_t at = erase != nullptr ? erase->name.find('@') : std::string::npos;
@@ -85,7 +87,7 @@ Status check_check_command(const CommandBody& body) {
   return wrong.empty() ? Status() : tl::unexpected(to_error(wrong.front()));
 }
 
-// `what` is something that an older agent would ignore or fail on.
+// `what` names a feature that an older agent would ignore or fail on.
 Status check_all_nodes_know(const ClusterState& state, std::uint32_t version,
                             const std::string& what) {
   for (const auto& [name, node] : state.nodes) {
@@ -98,15 +100,15 @@ Status check_all_nodes_know(const ClusterState& state, std::uint32_t version,
 
 using SharedDocument = std::shared_ptr<const alerting::Document>;
 
-// An older agent or master would refuse the whole document.
+// An older agent or master would refuse the whole alerting configuration.
 Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument document) {
-  for (const auto& [name, node] : state.nodes) {  // any of them may become a master
-    if (document->novelty.empty() || node.state == NodeState::Left ||
+  for (const auto& [name, node] : state.nodes) {  // any node may become a master
+    if (document->first_new_feature.empty() || node.state == NodeState::Left ||
         node.info.state_version >= alerting::kGoTemplatesSince) {
       continue;
     }
-    return fail(Code::Conflict,
-                "node " + name + " is too old for " + document->novelty + ": upgrade it first");
+    return fail(Code::Conflict, "node " + name + " is too old for " + document->first_new_feature +
+                                    ": upgrade it first");
   }
   NodeName old;
   for (const auto& [name, node] : state.nodes) {
@@ -154,15 +156,16 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
                 revoke->node + " is a master, and needs its certificate: `muster masters remove " +
                     revoke->node + "` first");
   }
-  // One clock decides what has expired, and one version what is meant.
+  // The coordinator's clock alone decides what has expired, and one version decides what the
+  // command means.
   const WallTime asked_at = std::exchange(command.at, now);
   if (auto* put = get_if<PutToken>(&command.body)) {
-    // The agent that was asked counted by its own clock, and the coordinator's decides.
+    // The agent computed the expiry by its own clock. Convert it to the coordinator's clock.
     const bool ends = put->token.expires != WallTime{} && asked_at != WallTime{};
     if (ends) put->token.expires += now - asked_at;
   }
   if (Status ok = check_readable(command.body, common); !ok) return ok;
-  // An older master would drop it, and its state would then differ.
+  // An older master would drop these fields, and its state would then differ.
   if (auto* put = get_if<PutWorkload>(&command.body); put && common.version < kHealingSince)
     put->spec.restart.immediate = Switch::Default;
   if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kMonitoringSince)
@@ -173,7 +176,7 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   return {};
 }
 
-// Agents check what they are given; whoever speaks their protocol need not have.
+// Agents validate their input, but another client of the agents' protocol may not have.
 Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
   const std::vector<Problem> wrong = workloads::problems(spec);
   if (!wrong.empty()) return tl::unexpected(to_error(wrong.front()));
@@ -232,20 +235,20 @@ Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
 
 Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t version) const {
   if (version < kConfigSince) return {};
-  if (const auto* alerts = get_if<PutAlertDocument>(&command.body);
+  if (const auto* alerts = get_if<PutAlertingConfig>(&command.body);
       alerts && !alerts->text.empty()) {
     command.body = alerts_as_set(context_.state, alerts->text);
   }
   if (auto* set = get_if<PutConfig>(&command.body)) {
     // An older master would drop the modes, and its state would then differ.
-    const bool keeps_modes = version >= kSitesSince && !is_own_set(set->name);
+    const bool keeps_modes = version >= kSitesSince && !is_builtin_set(set->name);
     for (PutFile& file : set->files) {
       if (!keeps_modes || file.mode == kDefaultFileMode) file.mode = 0;
     }
     return prepare_set(*set);
   }
   if (auto* secret = get_if<PutSecret>(&command.body)) {
-    command.asked = 0;  // a digest by which its value could be guessed
+    command.asked = 0;  // this digest would allow guessing the secret's value
     Status ok = prepare_secret(secret->name, secret->value, secret->equals);
     for (SecretValue& one : secret->more) {
       if (ok) ok = prepare_secret(one.name, one.value, one.equals);
@@ -253,21 +256,22 @@ Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t
     return ok;
   }
   auto* authority = get_if<PutAuthority>(&command.body);
-  return authority != nullptr ? vault().seal(authority->authority) : Status();
+  return authority != nullptr ? vault().encrypt(authority->authority) : Status();
 }
 
 Status CommandPreparation::prepare_set(PutConfig& put) const {
   put.shown.clear();
   put.secrets.clear();
   if (!put.canary.empty() && put.name != kAgentsSet) {
-    return fail(Code::InvalidArgument,
-                "only the set agents has a canary: others are rolled out one instance at a time");
+    return fail(
+        Code::InvalidArgument,
+        "only the config set agents has a canary: others are rolled out one instance at a time");
   }
   if (put.like) put.files.clear();
   if (put.like) return {};
   if (Status ok = check_files(put.files); !ok) return ok;
   if (!are_small(put.files)) {
-    if (is_own_set(put.name)) {
+    if (is_builtin_set(put.name)) {
       return fail(
           Code::InvalidArgument,
           "the config set " + put.name + " has at most 1 MiB, and a file in it at most 512 KiB");
@@ -288,11 +292,12 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
     return context_.options.coordinator.read_layers(texts).map([](const auto& /*layers*/) {});
   }
   if (put.name != kAlertsSet) return {};
-  if (put.files.size() != 1) return fail(Code::InvalidArgument, "the set alerts is one file");
+  if (put.files.size() != 1)
+    return fail(Code::InvalidArgument, "the config set alerts is one file");
   if (!context_.options.read_document)
     return fail(Code::Internal, "this master cannot read an alerting configuration");
   return context_.options
-      .read_document(put.files.front().bytes, alerting::reading_for(context_.state))
+      .read_document(put.files.front().bytes, alerting::read_options_for(context_.state))
       .and_then(
           [&](SharedDocument read) { return readable_by_all(context_.state, std::move(read)); })
       .and_then([&](const SharedDocument& document) {
@@ -302,13 +307,14 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
       });
 }
 
-Status CommandPreparation::prepare_secret(const std::string& name, Sealed& value,
+Status CommandPreparation::prepare_secret(const std::string& name, EncryptedValue& value,
                                           std::uint64_t& equals) const {
   const Blob clear = value.bytes;
   if (!clear || clear->empty() || clear->size() > kSecretBytesMax) {
     return fail(Code::InvalidArgument, "a secret has 1 byte to 512 KiB");
   }
-  if (!context_.options.coordinator.sends_secrets) return tl::unexpected(no_secrets_here());
+  if (!context_.options.coordinator.sends_secrets)
+    return tl::unexpected(plain_cluster_secret_error());
   if (!context_.lacks_keys.empty()) {
     return fail(Code::Unavailable, context_.lacks_keys + ": nothing was changed");
   }
@@ -318,7 +324,7 @@ Status CommandPreparation::prepare_secret(const std::string& name, Sealed& value
     const SecretVersion& newest = known->second.versions.back();
     if (same_bytes(vault().secret(name, newest).value_or(nullptr), clear)) equals = newest.version;
   }
-  return vault().seal("secret " + name, clear).map([&](Sealed sealed) {
+  return vault().encrypt("secret " + name, clear).map([&](EncryptedValue sealed) {
     value = std::move(sealed);
   });
 }
@@ -330,7 +336,7 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
       if (alert.ends_at != WallTime{}) continue;
       alert.ends_at = command.at + lasts;
       if (alert.starts_at > alert.ends_at)
-        alert.starts_at = command.at;  // by a clock that is ahead
+        alert.starts_at = command.at;  // the sender's clock is ahead
     }
   }
   if (auto* silence = get_if<PutSilence>(&command.body)) {
@@ -344,14 +350,14 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
                   "counts in {}, and fewer Unicode classes");
     }
   }
-  const auto* put = get_if<PutAlertDocument>(&command.body);
+  const auto* put = get_if<PutAlertingConfig>(&command.body);
   if (put == nullptr || put->text.empty()) return {};
   if (!context_.options.read_document)
     return fail(Code::Internal, "this master cannot read an alerting configuration");
-  const auto read = context_.options.read_document(put->text, alerting::reading_for(context_.state))
-                        .and_then([&](SharedDocument one) {
-                          return readable_by_all(context_.state, std::move(one));
-                        });
+  const auto read =
+      context_.options.read_document(put->text, alerting::read_options_for(context_.state))
+          .and_then(
+              [&](SharedDocument one) { return readable_by_all(context_.state, std::move(one)); });
   if (!read) return tl::unexpected(read.error());
   if ((*read)->secrets.empty()) return {};
   return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");

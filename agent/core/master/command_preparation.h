@@ -1,7 +1,7 @@
-// Checks and completes a client's command before the coordinator proposes it.
+// Validates and completes a client's command before the coordinator proposes it.
 //
-// A core; lives for one command. It dates the command, checks specs and files, seals secrets, and
-// chooses the version in which the command is written.
+// A core; lives for one command. It timestamps the command, validates specs and files, encrypts
+// secrets, and chooses the version in which the command is written.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +19,12 @@ class CommandPreparation {
     const MasterOptions& options;
     const ClusterState& state;
     const Electorate& electorate;
-    const alerting::Document& alerting;  // in force
-    std::string lacks_keys;              // "coordinator n1 lacks ..."; empty: it has all
+    const alerting::Document& alerting;  // the current alerting configuration
+    std::string lacks_keys;              // "coordinator n1 lacks ..."; empty if it has all keys
   };
   explicit CommandPreparation(Context context) : context_(std::move(context)) {}
 
-  // `common`: what all masters read.
+  // `common` is the version that all masters can read.
   [[nodiscard]] Status prepare(Command& command, const CommonVersion& common, WallTime now) const;
 
  private:
@@ -35,9 +35,10 @@ class CommandPreparation {
   [[nodiscard]] Status check_lease(const WorkloadSpec& spec) const;
   [[nodiscard]] Status prepare_configuration(Command& command, std::uint32_t version) const;
   [[nodiscard]] Status prepare_set(PutConfig& put) const;
-  [[nodiscard]] Status prepare_secret(const std::string& name, Sealed& value,
+  [[nodiscard]] Status prepare_secret(const std::string& name, EncryptedValue& value,
                                       std::uint64_t& equals) const;
-  // Refuses an alerting configuration that cannot be read, and gives posted alerts their end.
+  // Refuses an alerting configuration that cannot be parsed, and sets the end time of posted
+  // alerts.
   [[nodiscard]] Status prepare_alerts(Command& command) const;
   [[nodiscard]] const configuration::Vault& vault() const {
     return context_.options.coordinator.vault;
@@ -46,7 +47,7 @@ class CommandPreparation {
   Context context_;
 };
 
-// The alerting configuration as the next version of its config set.
+// Wraps the alerting configuration as the next version of its config set.
 [[nodiscard]] PutConfig alerts_as_set(const ClusterState& state, const std::string& text);
 
 }  // namespace muster::agent

@@ -6,12 +6,12 @@ namespace muster::agent {
 
 namespace {
 
-constexpr Duration kDisksEvery =
-    std::chrono::milliseconds(100);  // writes make thousands of ticks a second
+// Rate-limited, because writes cause thousands of ticks a second.
+constexpr Duration kDisksEvery = std::chrono::milliseconds(100);
 
 }  // namespace
 
-void DiskQuorum::look(const std::vector<ServerView>& servers, Instant now) {
+void DiskQuorum::update(const std::vector<ServerView>& servers, Instant now) {
   due_ = now + kDisksEvery;
   std::size_t voters = 0;
   failing_.clear();
@@ -38,8 +38,8 @@ std::string DiskQuorum::why() const {
   text += " cannot be written";
   if (!own_error_.empty()) text += " (" + own_error_ + ")";
   return text +
-         ", and without it no majority of the masters keeps what is agreed on: make room there, or "
-         "repair it; then writing goes on by itself";
+         ", and without it no majority of the masters can store changes: make room there, or "
+         "repair it; writes then resume automatically";
 }
 
 }  // namespace muster::agent

@@ -1,7 +1,8 @@
-// Whether a majority of the masters can write their logs.
+// Tracks whether a majority of the masters can write their logs.
 //
-// A core; owned by Master, which asks it while it coordinates. A coordinator whose own disk fails
-// hands over. Where too few disks work nobody could take over, and writes are refused at once.
+// A core; owned by Master, which uses it while it is the coordinator. A coordinator whose own disk
+// fails transfers leadership. If too few disks work, no master could take over, and writes are
+// refused at once.
 #pragma once
 
 #include <string>
@@ -16,18 +17,18 @@ namespace muster::agent {
 class DiskQuorum {
  public:
   [[nodiscard]] bool is_due(Instant now) const { return now >= due_; }
-  void look(const std::vector<ServerView>& servers, Instant now);
-  void on_own_error(std::string why) { own_error_ = std::move(why); }  // empty: it works
+  void update(const std::vector<ServerView>& servers, Instant now);
+  void on_own_error(std::string why) { own_error_ = std::move(why); }  // empty if the disk works
   void end_term();
 
   [[nodiscard]] bool is_lost() const { return lost_since_ != kNever; }
   [[nodiscard]] bool is_lost_for(Duration time, Instant now) const {
     return is_lost() && now - lost_since_ >= time;
   }
-  [[nodiscard]] std::string why() const;  // for a client whose write is refused
+  [[nodiscard]] std::string why() const;  // the error text for a client whose write is refused
 
  private:
-  std::vector<NodeName> failing_;  // voters
+  std::vector<NodeName> failing_;  // voters whose disks fail
   Instant lost_since_ = kNever;
   Instant due_{};
   std::string own_error_;

@@ -13,7 +13,7 @@ constexpr Duration kClocksEvery = std::chrono::seconds(5);  // there may be thou
 Result<CommandBody> KeyRotation::begin(const ClusterState& state, rpc::Rotation rotation,
                                        const NodeName& self, Instant now) {
   if (rotation == rpc::Rotation::Authority) {
-    look_at_clocks(now);
+    compare_clocks(now);
     if (clocks_.own_is_wrong()) {
       return fail(Code::Unavailable,
                   "a new CA would not be valid: the clock of coordinator " + self + " says " +
@@ -27,11 +27,12 @@ Result<CommandBody> KeyRotation::begin(const ClusterState& state, rpc::Rotation 
 
 std::optional<CommandBody> KeyRotation::step(const ClusterState& state, Instant now) {
   if (!std::exchange(due_, false) || under_way_ || !sessions_.active()) return std::nullopt;
-  // Looked at each second: what thousands of agents have is collected only while something changes.
+  // This runs every second, so the data of thousands of agents is collected only during a rotation.
   rotations_ = {};
   if (!Issuing::rotating(state)) return std::nullopt;
   rotations_ = issuing_.rotations(state, sessions_.installed(), wall_.wall_at(now));
-  // A node whose certificate has ended is not waited for: not by a clock that is wrong.
+  // A rotation does not wait for nodes whose certificates have expired. A wrong clock must not
+  // decide that.
   if (clocks_.own_is_wrong()) rotations_.authority.command.reset();
   auto command =
       rotations_.gossip_key.command ? rotations_.gossip_key.command : rotations_.authority.command;
@@ -41,14 +42,14 @@ std::optional<CommandBody> KeyRotation::step(const ClusterState& state, Instant 
 
 void KeyRotation::on_done(bool applied) {
   under_way_ = false;
-  due_ = applied;  // else the next second's look tries again
+  due_ = applied;  // after a failure, the periodic call tries again in a second
 }
 
 void KeyRotation::watch_clocks(Instant now) {
-  if (now >= clocks_due_) look_at_clocks(now);
+  if (now >= clocks_due_) compare_clocks(now);
 }
 
-void KeyRotation::look_at_clocks(Instant now) {
+void KeyRotation::compare_clocks(Instant now) {
   clocks_due_ = now + kClocksEvery;
   for (Notice& notice : clocks_.look(sessions_.clocks(wall_))) emit_(std::move(notice));
 }

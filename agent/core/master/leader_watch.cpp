@@ -7,9 +7,10 @@ namespace muster::agent {
 
 namespace {
 
-constexpr Duration kKnockEvery = std::chrono::milliseconds(10);
-constexpr Duration kKnockFor = std::chrono::milliseconds(200);  // then silence alone counts
-constexpr Duration kGiveWayEvery = std::chrono::seconds(30);
+constexpr Duration kReconnectEvery = std::chrono::milliseconds(10);
+// After this time, only the leader's silence counts.
+constexpr Duration kReconnectFor = std::chrono::milliseconds(200);
+constexpr Duration kHandOverInterval = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -37,42 +38,43 @@ bool LeaderWatch::on_named(const NodeName& name) {
 bool LeaderWatch::on_stream_lost(const NodeName& node, Instant now) {
   if (node != name_ || lost_at_) return false;
   lost_at_ = now;
-  knock_at_ = now;
-  knock_until_ = now + kKnockFor;
+  reconnect_at_ = now;
+  reconnect_until_ = now + kReconnectFor;
   return true;
 }
 
-bool LeaderWatch::take_knock(Instant now) {
-  if (now < knock_at_) return false;
-  const bool over = !lost_at_ || name_ == self_ || now >= knock_until_;
-  knock_at_ = over ? kNever : now + kKnockEvery;
+bool LeaderWatch::take_reconnect(Instant now) {
+  if (now < reconnect_at_) return false;
+  const bool over = !lost_at_ || name_ == self_ || now >= reconnect_until_;
+  reconnect_at_ = over ? kNever : now + kReconnectEvery;
   return !over;
 }
 
 bool LeaderWatch::on_nobody_listens(const NodeName& node) {
   if (node.empty() || node != name_ || node == self_) return false;
-  knock_at_ = kNever;
+  reconnect_at_ = kNever;
   return true;
 }
 
-bool LeaderWatch::take_turn_to_give_way(Instant now) {
-  if (gave_way_ && now - *gave_way_ < kGiveWayEvery) return false;
-  gave_way_ = now;
+bool LeaderWatch::try_hand_over(Instant now) {
+  if (handed_over_at_ && now - *handed_over_at_ < kHandOverInterval) return false;
+  handed_over_at_ = now;
   return true;
 }
 
-bool LeaderWatch::has_rested(Instant now) const {
-  return !gave_way_ || now - *gave_way_ >= std::chrono::hours(1);
+bool LeaderWatch::has_no_recent_hand_over(Instant now) const {
+  return !handed_over_at_ || now - *handed_over_at_ >= std::chrono::hours(1);
 }
 
-bool LeaderWatch::look(bool belongs, Instant now) {
-  if (!belongs) watched_since_ = now;  // nobody leads a spare
+bool LeaderWatch::update(bool belongs, Instant now) {
+  if (!belongs) watched_since_ = now;  // a spare master has no leader
   const bool lost = name_.empty() && now - watched_since_ >= timeout_;
   return std::exchange(quorum_lost_, lost) != lost;
 }
 
 Instant LeaderWatch::deadline() const {
-  return std::min(knock_at_, name_.empty() && !quorum_lost_ ? watched_since_ + timeout_ : kNever);
+  return std::min(reconnect_at_,
+                  name_.empty() && !quorum_lost_ ? watched_since_ + timeout_ : kNever);
 }
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// Which master leads, since when none does, and whether the quorum counts as lost.
+// Tracks which master leads, since when there is no leader, and whether the quorum counts as lost.
 //
 // A core; owned by Master.
 #pragma once
@@ -15,47 +15,51 @@ namespace muster::agent {
 
 class LeaderWatch {
  public:
-  // `timeout`: without a leader for so long, the quorum is lost. `before`: as
+  // The quorum counts as lost after `timeout` without a leader. `before` is
   // MasterOptions::leaderless.
   LeaderWatch(NodeName self, Duration timeout, const std::optional<Leaderless>& before,
               WallTime wall, Instant now);
 
-  [[nodiscard]] MasterId id() const { return id_; }  // 0: none is known
-  [[nodiscard]] const NodeName& name() const {
-    return name_;
-  }  // likewise empty; may be is_unnamed()
-  // Agents go by names: one that is not known yet helps them no more than none.
+  [[nodiscard]] MasterId id() const { return id_; }  // 0 if no leader is known
+  // Empty if no leader is known. May be is_unnamed().
+  [[nodiscard]] const NodeName& name() const { return name_; }
+  // Empty while the leader's name is unknown, because agents find the coordinator by name.
   [[nodiscard]] NodeName known_name() const { return is_unnamed(name_) ? NodeName() : name_; }
-  // Both true: name() has changed.
+  // on_leader() and on_named() return true if name() has changed.
   bool on_leader(MasterId id, const NodeName& name, WallTime wall, Instant now);
-  bool on_named(const NodeName& name);  // its name may come later than its office
+  bool on_named(const NodeName& name);  // the leader's name may become known after its ID
 
-  // When the last leader was lost, until the next one serves.
+  // When the last leader was lost; set until the next leader serves.
   [[nodiscard]] std::optional<Instant> lost_at() const { return lost_at_; }
   void on_election_over() { lost_at_.reset(); }
 
-  // A process that dies closes its sockets one after the other, and may seem to listen yet after
-  // its streams broke. So the master connects again and again, until it is clear.
-  [[nodiscard]] bool on_stream_lost(const NodeName& node, Instant now);  // true: that begins now
-  [[nodiscard]] bool take_knock(Instant now);                  // true: connect to name() now
-  [[nodiscard]] bool on_nobody_listens(const NodeName& node);  // true: the leader's process is gone
+  // A dying process closes its sockets one by one, and may still accept connections after its
+  // streams broke. So the master connects to the leader repeatedly, until the outcome is clear.
+  // Returns true if those connection attempts begin.
+  [[nodiscard]] bool on_stream_lost(const NodeName& node, Instant now);
+  [[nodiscard]] bool take_reconnect(Instant now);  // true if it is time to connect to name()
+  // true if the leader's process is gone
+  [[nodiscard]] bool on_nobody_listens(const NodeName& node);
 
-  // A consensus message has come. Returns for how long none had.
+  // Call for each consensus message. Returns the time since the previous one.
   [[nodiscard]] Duration on_master_heard(Instant now) {
     return now - std::exchange(master_heard_, now).value_or(now);
   }
-  // Returns how long ago this master last ran.
+  // Call in each turn of the control loop. Returns the time since the previous call.
   [[nodiscard]] Duration on_turn(Instant now) {
     return now - std::exchange(turn_, now).value_or(now);
   }
-  // True once in a while at most: where no master reaches the workers, the lead must come to rest.
-  [[nodiscard]] bool take_turn_to_give_way(Instant now);
-  [[nodiscard]] bool has_rested(Instant now) const;  // it has not given way for a long time
+  // Returns true if this master may hand over leadership. This is rate-limited, so that leadership
+  // does not keep moving when no master reaches the workers.
+  [[nodiscard]] bool try_hand_over(Instant now);
+  // True if this master has not handed over leadership for an hour.
+  [[nodiscard]] bool has_no_recent_hand_over(Instant now) const;
 
-  // `belongs`: this master is no spare. True: is_quorum_lost() has changed.
-  [[nodiscard]] bool look(bool belongs, Instant now);
+  // `belongs` is false on a spare master. Returns true if is_quorum_lost() has changed.
+  [[nodiscard]] bool update(bool belongs, Instant now);
   [[nodiscard]] bool is_quorum_lost() const { return quorum_lost_; }
-  // For people, over restarts. To a second: what the history keeps of it is exact then.
+  // For display; kept across restarts. Rounded down to a second, so that the history stores it
+  // exactly.
   [[nodiscard]] WallTime leaderless_since() const { return leaderless_at_; }
   [[nodiscard]] Instant deadline() const;
 
@@ -65,14 +69,14 @@ class LeaderWatch {
   MasterId id_ = 0;
   NodeName name_;
   std::optional<Instant> lost_at_;
-  Instant knock_at_ = kNever;
-  Instant knock_until_{};
-  Instant watched_since_;  // without a leader
+  Instant reconnect_at_ = kNever;
+  Instant reconnect_until_{};
+  Instant watched_since_;  // start of the time without a leader
   WallTime leaderless_at_;
   bool quorum_lost_ = false;
   std::optional<Instant> master_heard_;
   std::optional<Instant> turn_;
-  std::optional<Instant> gave_way_;
+  std::optional<Instant> handed_over_at_;
 };
 
 }  // namespace muster::agent

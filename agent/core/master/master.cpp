@@ -84,7 +84,7 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     rpc::Register believed = *registration;
     believed.info.master = believed.info.master && vouched;
     coordinator_.on_register(stream, believed, now);
-    if (believed.info.master) voters_.look_again();
+    if (believed.info.master) voters_.mark_due();
     const NodeName node = coordinator_.sessions().registered_on(stream);
     for (Effect& again : reads_.relays().on_registered(node, stream)) emit(std::move(again));
   } else if (const auto* beat = get_if<rpc::Heartbeat>(&frame)) {
@@ -121,11 +121,11 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     if (auto answer = reads_.relays().on_reply(stream, *reply)) emit(std::move(*answer));
   } else if (const auto* change = get_if<rpc::ChangeMasters>(&frame)) {
     change_from(stream, *change, vouched, now);
-  } else if (const auto* parting = get_if<Parting>(&frame)) {
-    coordinator_.on_parting(stream, *parting);
+  } else if (const auto* notice = get_if<ShutdownNotice>(&frame)) {
+    coordinator_.on_shutdown_notice(stream, *notice);
   } else if (const auto* installed = get_if<rpc::FactsInstalled>(&frame)) {
-    if (coordinator_.on_facts_installed(stream, *installed)) voters_.look_again();
-    rotation_.look_again();
+    if (coordinator_.on_facts_installed(stream, *installed)) voters_.mark_due();
+    rotation_.mark_due();
   } else if (const auto* join = get_if<rpc::Join>(&frame)) {
     join_from(stream, *join, vouched, now);
   } else if (const auto* rotate = get_if<rpc::Rotate>(&frame)) {
@@ -142,7 +142,7 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
 void Master::hint(const NodeName& node, Instant now) {
   if (node.empty() || node == self_.name || is_unnamed(node)) return;
   effects_.emplace_back(MasterHint{node});
-  if (leader_.on_stream_lost(node, now) && leader_.take_knock(now)) links_.knock(node, now);
+  if (leader_.on_stream_lost(node, now) && leader_.take_reconnect(now)) links_.knock(node, now);
 }
 
 // The kernel of a host that runs says that the process is gone: no need to wait for its silence.
@@ -179,7 +179,8 @@ void Master::on(const StreamProgress& event, Instant now) {
 }
 
 void Master::on(const LongTurn& event, Instant now) {
-  rest_until(rests_.on_long_turn(event.took, coordinator_.sessions().input_delay().now(), now));
+  pause_until(
+      work_pauses_.on_long_turn(event.took, coordinator_.sessions().input_delay().now(), now));
 }
 
 void Master::on(const SnapshotEncoded& event, Instant now) {
@@ -228,11 +229,11 @@ void Master::on_sighting(const NodeName& node, const Sighting& sighting) {
 void Master::tick(Instant now) {
   propose(proposals_.take_gathered(), now);
   engine_->tick(now);
-  if (leader_.take_knock(now)) links_.knock(leader_.name(), now);
+  if (leader_.take_reconnect(now)) links_.knock(leader_.name(), now);
   if (formation_ && now >= formation_->deadline()) follow(formation_->tick(now), now);
   watch_disk(now);
   if (breaker_.tick(now)) resume_planner();
-  if (coordinating_ && disks_.is_due(now)) disks_.look(servers_view(), now);
+  if (coordinating_ && disks_.is_due(now)) disks_.update(servers_view(), now);
   watch_leader(now);
   watch_workers(now);
   if (alerts_.is_evaluation_due(now)) evaluate_alerts(now);
@@ -248,7 +249,8 @@ void Master::watch_disk(Instant now) {
   // Renewals need no disk, but votes do: without a majority of working disks nobody would lead.
   if (disk_.hangs() ? !engine_->is_behind() : disks_.is_lost()) return;
   // Its writer may only lack CPU time. The other disks are a quorum meanwhile.
-  if (disk_.hangs() && rests_.is_slow(now) && is_large_cluster(state(), coordinator_.members()))
+  if (disk_.hangs() && work_pauses_.is_slow(now) &&
+      is_large_cluster(state(), coordinator_.members()))
     return;
   if (engine_->transfer(0, now)) {
     emit(Notice{Level::Warning, "handing leadership over: this disk fails"});
@@ -256,7 +258,7 @@ void Master::watch_disk(Instant now) {
 }
 
 void Master::watch_leader(Instant now) {
-  if (!leader_.look(belongs(), now)) return;
+  if (!leader_.update(belongs(), now)) return;
   const bool lost = leader_.is_quorum_lost();
   if (!lost) coordinator_.on_quorum_back(now);
   emit(Notice{

@@ -27,9 +27,9 @@
 #include "agent/core/master/proposals.h"
 #include "agent/core/master/quorum_reads.h"
 #include "agent/core/master/replica.h"
-#include "agent/core/master/rests.h"
 #include "agent/core/master/secret_upkeep.h"
 #include "agent/core/master/voter_changes.h"
+#include "agent/core/master/work_pauses.h"
 #include "alerting/recurring_silences.h"
 #include "failover/consensus/raft_engine.h"
 #include "failover/leases/named_leases.h"
@@ -163,7 +163,7 @@ class Master {
   void evaluate_alerts(Instant now);
   [[nodiscard]] std::uint32_t alerts_version() const;
   bool step_alerts(Instant now);  // false: nothing was proposed
-  void rest_until(Instant until);
+  void pause_until(Instant until);
   void submit_own_commands(Instant now);
   void on(const failover::Applied& applied, Instant now);
   void on(const failover::Restore& restore, Instant now);
@@ -258,7 +258,7 @@ class Master {
   SecretUpkeep upkeep_;
   MasterAlerts alerts_;
   RuleWarnings rule_warnings_;
-  Rests rests_;
+  WorkPauses work_pauses_;
   bool facts_due_ = false;
 };
 

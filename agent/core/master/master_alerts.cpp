@@ -9,8 +9,8 @@ namespace muster::agent {
 
 namespace {
 
-constexpr std::size_t kAlertsPerPause = 20;      // of a millisecond
-constexpr std::size_t kNodesPerAlertPause = 25;  // likewise
+constexpr std::size_t kAlertsPerPause = 20;      // per millisecond of pause between evaluations
+constexpr std::size_t kNodesPerAlertPause = 25;  // per millisecond of pause between evaluations
 constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
 
 alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
@@ -43,7 +43,7 @@ MasterAlerts::MasterAlerts(const MasterOptions& options, NodeName self, Emit emi
       in_force_(alerting_of(options)) {}
 
 bool MasterAlerts::follow_configuration(const ClusterState& state) {
-  const AlertDocument& kept = state.alerting;
+  const StoredAlertingConfig& kept = state.alerting;
   const std::pair which(kept.revision, kept.applied_at);
   if (std::exchange(revision_, which) == which) return false;
   const std::shared_ptr<const alerting::Document> before = in_force_.document;
@@ -52,11 +52,11 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
   if (!kept.text.empty() && options_.read_document) {
     const auto read = options_.read_document(kept.text, {.stored = true});
     in_force_.document = read ? with_secrets(state, options_.coordinator.vault, *read) : before;
-    // Not what is wrong with it: that may quote a secret.
+    // The parser's error is not logged, because it may quote a secret.
     if (!read)
       emit_(
           Notice{Level::Error,
-                 "this master cannot read the alerting configuration, and goes by the one before"});
+                 "this master cannot read the alerting configuration, and keeps the previous one"});
     for (const std::string& warning : in_force_.document->warnings)
       emit_(Notice{Level::Error, warning});
   }
@@ -96,7 +96,7 @@ void MasterAlerts::deliver_own(WallTime wall, Instant now) {
 }
 
 void MasterAlerts::on_delivery(const DeliveryEnded& event, WallTime wall, Instant now) {
-  quorum_lost_.on_delivery(event.id, event.outcome, wall, now);  // each knows its own
+  quorum_lost_.on_delivery(event.id, event.outcome, wall, now);  // each ignores unknown IDs
   if (role_) role_->dispatcher->on_delivery(event.id, event.outcome, wall, now);
 }
 
@@ -136,7 +136,7 @@ std::vector<std::string> MasterAlerts::workload_rule_warnings() const {
 }
 
 void MasterAlerts::evaluate_cluster(const ClusterState& state, Coordinator& coordinator,
-                                    const alerting::Surroundings& around,
+                                    const alerting::AvailabilityContext& around,
                                     const AbortHistory* aborts, WallTime wall, Instant now) {
   if (now < role_->evaluates_from) return;
   alerting::RuleOptions rules = options_.rules;
@@ -173,11 +173,11 @@ MasterAlerts::Step MasterAlerts::step(const ClusterState& state, std::uint32_t v
     dispatcher.on_written(*std::exchange(role.written, std::nullopt), now);
   if (const auto leads = std::exchange(role.confirmed, std::nullopt))
     dispatcher.on_confirmed(*leads, now);
-  if (unwritable) dispatcher.go_on_unwritten(wall, now);
+  if (unwritable) dispatcher.continue_without_writes(wall, now);
   role.version = std::max(role.version, version);
   dispatcher.step(state, role.version, wall, now);
   for (alerting::Deliver& order : dispatcher.take_deliveries()) emit_(std::move(order));
-  Step next{dispatcher.take_question(now), {}, role.term};
+  Step next{dispatcher.take_leadership_query(now), {}, role.term};
   for (CommandBody& body : dispatcher.take_commands(now)) {
     Command& command = next.commands.emplace_back(Command{std::move(body), wall});
     command.version = version_for(command.body, role.version);

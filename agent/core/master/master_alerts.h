@@ -1,7 +1,7 @@
-// The alerting of a master: the configuration in force, QuorumLost, and the coordinator's
-// dispatcher.
+// Runs alerting on a master: the current alerting configuration, the QuorumLost alert, and the
+// coordinator's dispatcher.
 //
-// A core; owned by Master, which proposes the dispatcher's commands and reports how they ended.
+// A core; owned by Master, which proposes the dispatcher's commands and reports their results.
 #pragma once
 
 #include <algorithm>
@@ -18,33 +18,34 @@
 #include "alerting/availability_rules.h"
 #include "alerting/check_alerts.h"
 #include "alerting/dispatcher.h"
-#include "alerting/lone_alert.h"
 #include "alerting/node/workload_rules.h"
 #include "alerting/problems/component_alerts.h"
 #include "alerting/problems/incidents.h"
+#include "alerting/quorum_alert_sender.h"
 #include "alerting/rules.h"
 
 namespace muster::agent {
 
 class MasterAlerts {
  public:
-  // Pre: `options` outlives it.
+  // Pre: `options` outlives this object.
   MasterAlerts(const MasterOptions& options, NodeName self, Emit emit);
 
   // --- the configuration ---
-  bool follow_configuration(const ClusterState& state);  // true: it has changed
+  bool follow_configuration(const ClusterState& state);  // true if it has changed
   void on_secrets_changed();
   void on_settings(const alerting::DeliveryOptions& configured, const ClusterState& state);
   [[nodiscard]] const alerting::DeliveryOptions& in_force() const { return in_force_; }
 
   // --- on every master ---
   [[nodiscard]] bool is_evaluation_due(Instant now) const { return now >= next_evaluation_; }
-  // True: evaluate now. With many alerts that is put off a little, so that changes share one.
+  // Returns true if the alerts should be evaluated now. With many alerts the evaluation is delayed
+  // a little, so that it covers several changes.
   [[nodiscard]] bool on_state_changed(Instant now) {
     if (now < not_before_) next_evaluation_ = std::min(next_evaluation_, not_before_);
     return now >= not_before_;
   }
-  void rest_until(Instant until) {
+  void pause_until(Instant until) {
     not_before_ = std::max(not_before_, until);
     next_evaluation_ = std::max(next_evaluation_, until);
   }
@@ -54,48 +55,49 @@ class MasterAlerts {
   void on_delivery(const DeliveryEnded& event, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
 
-  // --- while it coordinates; `version`: in which all masters read alerts ---
+  // --- on the coordinator; `version` is the alert format that all masters can read ---
   void begin(raft::Term term, const ClusterState& state, std::uint32_t version, WallTime wall,
              Instant now);
   void end() { role_.reset(); }
-  // `aborts`: why the planner is suspended; null: it is not. Pre: begin().
+  // `aborts` is why the planner is suspended, or null if it is not. Pre: begin() was called.
   void evaluate_cluster(const ClusterState& state, Coordinator& coordinator,
-                        const alerting::Surroundings& around, const AbortHistory* aborts,
+                        const alerting::AvailabilityContext& around, const AbortHistory* aborts,
                         WallTime wall, Instant now);
-  // About rules on workloads that have nothing to evaluate.
+  // Warnings about workload rules that have no data to evaluate.
   [[nodiscard]] std::vector<std::string> workload_rule_warnings() const;
   void on_node_alerts(const NodeName& node, const rpc::NodeAlerts& alerts);
   void on_own_rules_evaluated();
 
   struct Step {
-    bool asks_quorum = false;  // whether it still leads: on_confirmed() follows
+    bool asks_quorum = false;  // asks whether this master still leads; on_confirmed() must follow
     std::vector<Command>
-        commands;  // to be proposed for `term`: on_proposed() follows if there are any
+        commands;  // To be proposed for `term`. If there are any, on_proposed() must follow.
     raft::Term term = 0;
   };
-  // `unwritable`: nothing can be recorded, and it notifies all the same. Pre: begin().
+  // If `unwritable` is true, nothing can be recorded, but notifications are still sent. Pre for the
+  // next three: begin() was called.
   [[nodiscard]] Step step(const ClusterState& state, std::uint32_t version, bool unwritable,
                           WallTime wall, Instant now);
-  void on_confirmed(bool leads) { role_->confirmed = leads; }   // Pre: likewise
-  void on_proposed(std::size_t count) { role_->open = count; }  // Pre: likewise
-  void on_written(raft::Term term, bool done);                  // one of them
+  void on_confirmed(bool leads) { role_->confirmed = leads; }
+  void on_proposed(std::size_t count) { role_->open = count; }
+  void on_written(raft::Term term, bool done);  // one proposed command has finished
 
  private:
   struct Role {
     std::unique_ptr<alerting::Dispatcher> dispatcher;  // never null
     raft::Term term = 0;
-    std::uint32_t version = 0;  // in which alerts are recorded; it never falls
+    std::uint32_t version = 0;  // the version in which alerts are recorded; never decreases
     WallTime since{};
     Instant evaluates_from{};
-    std::size_t open = 0;             // of its commands that are proposed
-    std::optional<bool> written{};    // all of those that are done
-    std::optional<bool> confirmed{};  // the answer to its question
-    alerting::Notables notables{};
+    std::size_t open = 0;             // the dispatcher's commands that are in flight
+    std::optional<bool> written{};    // whether all finished commands have succeeded
+    std::optional<bool> confirmed{};  // whether a quorum has confirmed the leadership
+    alerting::RuleCandidates notables{};
     alerting::AvailabilityRules availability{};
     alerting::CheckAlerts checks{};
     alerting::ComponentAlerts components{};
     alerting::Incidents incidents{};
-    std::optional<ClientAlerts> clients{};  // these two are always there
+    std::optional<ClientAlerts> clients{};  // this and `workload_rules` are always set
     std::optional<alerting::WorkloadRules> workload_rules{};
   };
   void evaluate_workloads(const ClusterState& state, Coordinator& coordinator, WallTime wall,
@@ -104,14 +106,16 @@ class MasterAlerts {
   const MasterOptions& options_;
   NodeName self_;
   Emit emit_;
-  alerting::DeliveryOptions configured_;  // by muster.yaml
+  alerting::DeliveryOptions configured_;  // from muster.yaml
   alerting::DeliveryOptions in_force_;
-  // AlertDocument::revision and applied_at of that. Nothing: it is to be read again.
+  // StoredAlertingConfig::revision and applied_at of `in_force_`. Empty if the configuration must
+  // be read again.
   std::optional<std::pair<std::uint64_t, WallTime>> revision_;
-  alerting::LoneAlert quorum_lost_{in_force_};
-  std::optional<std::vector<std::string>> stopping_;  // workloads, while there is no quorum
+  alerting::QuorumAlertSender quorum_lost_{in_force_};
+  // The workloads that need a quorum; set while there is none.
+  std::optional<std::vector<std::string>> stopping_;
   Instant next_evaluation_ = kNever;
-  Instant not_before_{};  // for a change of the state
+  Instant not_before_{};  // earliest evaluation for a change of the state
   std::optional<Role> role_;
 };
 

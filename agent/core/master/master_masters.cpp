@@ -95,7 +95,7 @@ void Master::refresh_electorate() {
   if (electorate_.changed()) hello_.masters = 0;
   links_.set_hello(hello_);
   facts_due_ = true;
-  voters_.look_again();
+  voters_.mark_due();
 }
 
 void Master::learn_leader() {
@@ -184,11 +184,12 @@ MasterId Master::successor(Instant now, bool in_turn) const {
     if (!server.voter || server.name == self_.name || node == state.nodes.end()) continue;
     const bool heard =
         server.last_contact != kNever && now - server.last_contact < options_.raft.election_timeout;
-    const bool stays =
-        node->second.state == NodeState::Alive && !node->second.vacates() && !node->second.parting;
-    const std::tuple rank(configuration::lack_of(state, node->second.info.secret_keys).empty(),
-                          link_trouble(node->second, options_.own_interface) == nullptr,
-                          in_turn ? 0 : server.match);
+    const bool stays = node->second.state == NodeState::Alive && !node->second.vacates() &&
+                       !node->second.shutdown_notice;
+    const std::tuple rank(
+        configuration::keyring_problem(state, node->second.info.secret_keys).empty(),
+        link_condition(node->second, options_.own_interface) == nullptr,
+        in_turn ? 0 : server.match);
     if (!heard || !stays || server.disk_failing || rank < furthest) continue;
     best = electorate_.id_of(server.name);
     furthest = rank;
@@ -199,11 +200,12 @@ MasterId Master::successor(Instant now, bool in_turn) const {
 // Early enough for the next coordinator to renew their leases.
 void Master::watch_workers(Instant now) {
   const Duration silence = std::max<Duration>(std::chrono::milliseconds(1200), options_.lease_min);
-  const bool first = leader_.has_rested(now);  // a worker may be cut off from all, and for good
+  const bool first =
+      leader_.has_no_recent_hand_over(now);  // a worker may be cut off from all, and for good
   if (!coordinating_ || !coordinator_.verdicts().is_cut_from_workers(state(), silence, first, now))
     return;
   const MasterId next = successor(now, true);
-  if (next == 0 || !leader_.take_turn_to_give_way(now) || !engine_->transfer(next, now)) return;
+  if (next == 0 || !leader_.try_hand_over(now) || !engine_->transfer(next, now)) return;
   emit(Notice{Level::Warning,
               "handing leadership over to " + electorate_.name_of(next) +
                   ": no worker reaches this node, although membership sees them alive"});
@@ -216,7 +218,7 @@ void Master::yield_lead(Instant now) {
   // An agent before this one may have been leaving.
   if (own == state.nodes.end() || own->second.info.boot != self_.boot) return;
   const bool vacates = own->second.vacates();
-  const NodeCondition* link = link_trouble(own->second, options_.own_interface);
+  const NodeCondition* link = link_condition(own->second, options_.own_interface);
   const std::string why = vacates                         ? "is being vacated"
                           : !upkeep_.lacks_keys().empty() ? upkeep_.lacks_keys()
                           : link != nullptr
@@ -227,10 +229,11 @@ void Master::yield_lead(Instant now) {
   const NodeName name = electorate_.name_of(next);
   const NodeRecord& other = state.nodes.at(name);
   // It would hand back at once; a node that leaves is gone by then.
-  if (!own->second.leaves() && !configuration::lack_of(state, other.info.secret_keys).empty())
+  if (!own->second.leaves() &&
+      !configuration::keyring_problem(state, other.info.secret_keys).empty())
     return;
   if (!vacates && upkeep_.lacks_keys().empty() &&
-      link_trouble(other, options_.own_interface) != nullptr)
+      link_condition(other, options_.own_interface) != nullptr)
     return;
   if (!engine_->transfer(next, now)) return;
   coordinating_->yield_not_before = now + kYieldEvery;

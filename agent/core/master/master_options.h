@@ -22,37 +22,40 @@ namespace muster::agent {
 struct MasterOptions {
   failover::RaftOptions raft;
   CoordinatorOptions coordinator;
-  alerting::DeliveryOptions alerts;        // its document: of muster.yaml, until one is applied
-  alerting::ReadDocument read_document{};  // none: none can be
+  // Has the alerting configuration from muster.yaml, which is used until another is applied.
+  alerting::DeliveryOptions alerts;
+  alerting::ReadDocument read_document{};  // if unset, no configuration can be parsed
   alerting::RuleOptions rules;
-  // All with which the cluster begins, with this one. Without this one: it joins a cluster that
-  // there is already, and these are masters of it.
+  // The founding masters, including this one. If this master is not listed, it joins an existing
+  // cluster that has these masters.
   std::map<NodeName, Address> masters;
   bool secured = false;
   Sha256 sha256;
   alerting::WholeMatch
-      whole_match{};  // for silences and routes; none: no regular expression matches
+      whole_match{};  // For silences and routes. If unset, no regular expression matches.
   // As alerting::EvaluatorOptions::render, for rules on workloads.
   std::function<std::string(const std::string& text, const alerting::Labels& names)>
       render_annotation{};
-  // Writes that come at the same moment are proposed together, by the tick that deadline() then
-  // asks for: one entry's cost of messages and of disk for all of them.
+  // If true, writes that arrive together are proposed together, at the next tick. They then share
+  // the network and disk cost of one entry.
   bool gather = false;
   IssuingOptions issuing;
-  // A leader whose disk fails for so long asks another master to lead.
+  // A leader whose disk fails for this long transfers leadership to another master.
   Duration disk_patience = std::chrono::seconds(1);
-  // Without a known leader for so long, a master says that the quorum is lost.
+  // After this long without a known leader, a master reports that the quorum is lost.
   Duration quorum_patience = std::chrono::seconds(3);
-  // It knew no leader when it ran last; nothing: it knew one, or what it knew is not known.
+  // Set if this master knew no leader when it last ran. Empty if it knew one, or if that is
+  // unknown.
   std::optional<Leaderless> leaderless{};
-  WallTime last_ran{};   // the last sign of this node's previous agent; 0: none is known
-  Duration lease_min{};  // membership needs as long to notice a death: shorter leases are refused
-  std::optional<IpAddress> own_address{};  // that the coordinator has: no workload gets it
-  std::string own_interface{};             // of that
+  WallTime last_ran{};  // the last sign of life of this node's previous agent; 0 if unknown
+  // Shorter leases are refused, because membership needs this long to detect a failure.
+  Duration lease_min{};
+  std::optional<IpAddress> own_address{};  // the coordinator's floating IP; no workload may use it
+  std::string own_interface{};             // the interface of `own_address`
   AbortHistory aborts{};
 };
 
-// Adds an effect to those of the master, in the order of the calls.
+// Appends an effect to the master's effects, in the order of the calls.
 using Emit = std::function<void(Effect)>;
 
 }  // namespace muster::agent

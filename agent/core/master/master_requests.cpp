@@ -1,4 +1,4 @@
-// Master: the requests of clients and of other agents, from their arrival to their answer.
+// The part of Master that handles requests from clients and other agents, from arrival to reply.
 #include <algorithm>
 #include <utility>
 
@@ -9,12 +9,12 @@
 #include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
 #include "base/overloaded.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 
 namespace muster::agent {
 
-// A token is looked at even if the peer is believed: it may not have heard that the token was
-// deleted.
+// A token is verified even if the peer is trusted, because the peer may not know yet that the token
+// was deleted.
 Result<std::optional<Actor>> Master::authorize(std::string_view authorization, bool vouched,
                                                Role role, Instant now,
                                                std::string_view pinged) const {
@@ -60,7 +60,8 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   if (Status ok = admit_command(state(), proposal->command, common.version, proposals_.pending());
       !ok)
     return finish(origin, tl::unexpected(ok.error()));
-  // Only clients' writes: nothing depends on their order among others.
+  // Only clients' writes are split into pieces, because nothing depends on their order among other
+  // commands.
   const bool is_write =
       holds_alternative<LocalWrite>(origin) || holds_alternative<RemoteWrite>(origin);
   if (is_write && proposal->bytes.size() > failover::kCommandPieceBytes &&
@@ -103,8 +104,9 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                    reply.ok = result.has_value();
                    if (result) reply.outcome = *result;
                    if (!result) reply.error = result.error();
+                   // the limit of a frame
                    for (std::string* text : {&reply.outcome.text, &reply.error.text})
-                     text->resize(std::min(text->size(), kEventTextBytesMax));  // as a frame takes
+                     text->resize(std::min(text->size(), kEventTextBytesMax));
                    emit(SendFrame{remote.stream, std::move(reply)});
                  },
                  [&](const InBatch& part) {
@@ -114,9 +116,9 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                  },
                  [&](const OwnStep&) { voters_.on_own_step_done(result.has_value()); },
                  [&](const OwnRotation&) { rotation_.on_done(result.has_value()); },
-                 // One that was lost is due again after a while; one that was renewed lives on.
+                 // A lost expiry becomes due again after a while, and a renewed lease stays valid.
                  [](const OwnExpiry&) {},
-                 [](const OwnRecord&) {},  // it is tried again when the node asks for a renewal
+                 [](const OwnRecord&) {},  // retried when the node asks for a renewal
                  [&](const OwnUpkeep&) { upkeep_.on_done(result.has_value()); },
                  [&](const OwnAlerting& own) { alerts_.on_written(own.term, result.has_value()); },
                  [&](const Issued& issued) {
@@ -153,7 +155,7 @@ void Master::on(const failover::ReadReady& ready, Instant now) {
   const NodeName node = node_asked(asked->read.path);
   if (node.empty() || node == self_.name) return emit(std::move(*asked));
   emit(
-      reads_.relays().pass_on(*asked, node, coordinator_.sessions().stream_of(node), state(), now));
+      reads_.relays().forward(*asked, node, coordinator_.sessions().stream_of(node), state(), now));
 }
 
 void Master::on(const failover::ReadFailed& failed) {
@@ -186,7 +188,8 @@ void Master::change_from(StreamId stream, const rpc::ChangeMasters& change, bool
 
 // --- certificates and keys ---
 
-// Only the coordinator signs, so that one state decides who gets what of whom.
+// Only the coordinator signs, so that a single state decides which CA issues which certificate to
+// whom.
 void Master::issue(const Asker& asker, Result<Issuing::Signed> made, const Actor& by, Instant now) {
   if (!made) return tell(asker, tl::unexpected<Error>(made.error()));
   Command command{std::move(made->command), wall_.wall_at(now)};
@@ -204,17 +207,17 @@ void Master::join(std::uint64_t request, const rpc::Join& join, Instant now) {
   settle(now);
 }
 
-// A token is shown to masters; an agent that has one took it from somebody.
+// Join tokens are presented only to masters. A worker that has one has taken it from another node.
 void Master::join_from(StreamId stream, const rpc::Join& join, bool vouched, Instant now) {
   const Asker asker = RemoteWrite{stream, join.id};
   if (!vouched) {
-    return tell(asker, fail(Code::PermissionDenied, "only masters pass on who wants to join"));
+    return tell(asker, fail(Code::PermissionDenied, "only masters may forward a request to join"));
   }
   this->join(asker, join, now);
 }
 
 void Master::on_certificate_shown(const PeerIdentity& peer, Instant now) {
-  auto record = active() ? identity::record_shown(state(), peer) : std::nullopt;
+  auto record = active() ? identity::record_presented_certificate(state(), peer) : std::nullopt;
   if (!record) return;
   submit(OwnRecord{}, Command{std::move(*record), wall_.wall_at(now)}, now);
   settle(now);
@@ -251,7 +254,7 @@ void Master::begin_rotation(const Origin& origin, rpc::Rotation rotation, Instan
   auto command = rotation_.begin(state(), rotation, self_.name, now);
   if (!command) return finish(origin, tl::unexpected<Error>(command.error()));
   submit(origin, Command{std::move(*command), wall_.wall_at(now)}, now);
-  rotation_.look_again();
+  rotation_.mark_due();
 }
 
 void Master::rotate(std::uint64_t request, rpc::Rotation rotation, Instant now) {

@@ -9,7 +9,7 @@
 #include "agent/core/master/master.h"
 #include "agent/core/state_size.h"
 #include "base/overloaded.h"
-#include "failover/consensus/state_check.h"
+#include "failover/consensus/state_validation.h"
 
 namespace muster::agent {
 namespace {
@@ -57,9 +57,9 @@ void Master::settle(Instant now) {
   drain_links(now);
 }
 
-void Master::rest_until(Instant until) {
-  coordinator_.rest_until(until);
-  alerts_.rest_until(until);
+void Master::pause_until(Instant until) {
+  coordinator_.pause_until(until);
+  alerts_.pause_until(until);
 }
 
 // Not a part of the coordinator's batches: none of them changes a plan.
@@ -96,8 +96,8 @@ void Master::look_for_idle_rules() {
 
 // Once a second at least, which also paces whatever else is looked at again.
 void Master::evaluate_alerts(Instant now) {
-  voters_.look_again();
-  rotation_.look_again();
+  voters_.mark_due();
+  rotation_.mark_due();
   const WallTime wall = cluster_time(now);
   alerts_.evaluate_own(
       leader_.is_quorum_lost() ? std::optional(leader_.leaderless_since()) : std::nullopt, state(),
@@ -110,10 +110,10 @@ void Master::evaluate_alerts(Instant now) {
   coordinating_->alerts_await_clocks = coordinator_.awaits_clocks(state(), now);
   if (coordinating_->alerts_await_clocks) return;
   NodeFitness& fitness = *coordinator_.fitness();
-  for (Notice& notice : fitness.look_for_blocked(state(), wall, now)) emit(std::move(notice));
-  alerting::Surroundings around{.waits = coordinator_.waits().get(),
-                                .unreachable = &fitness.unreachable(),
-                                .own_interface = options_.own_interface};
+  for (Notice& notice : fitness.update_unreachable(state(), wall, now)) emit(std::move(notice));
+  alerting::AvailabilityContext around{.waits = coordinator_.waits().get(),
+                                       .unreachable = &fitness.unreachable(),
+                                       .own_interface = options_.own_interface};
   around.serial_in_use = [&sessions = coordinator_.sessions()](const NodeName& node) {
     const auto agent = sessions.all().find(sessions.stream_of(node));
     const bool known = agent != sessions.all().end() && agent->second.installed;
@@ -123,9 +123,9 @@ void Master::evaluate_alerts(Instant now) {
     if (server.voter) around.voters.push_back(server.name);
   }
   alerts_.evaluate_cluster(state(), coordinator_, around, breaker_.suspension(), wall, now);
-  const Instant until = rests_.after_work(now);
-  coordinator_.rest_until(until);
-  alerts_.rest_until(until + kPlanningTurnWithin);
+  const Instant until = work_pauses_.after_work(now);
+  coordinator_.pause_until(until);
+  alerts_.pause_until(until + kPlanningTurnWithin);
 }
 
 // A master that is new to the record counts as an old one for a moment. But none that is too old
@@ -250,7 +250,7 @@ void Master::on(const failover::Applied& applied, Instant now) {
     facts_due_ = true;
     refresh_electorate();
   }
-  if (own && holds_alternative<InBatch>(own->origin)) rest_until(rests_.after_work(now));
+  if (own && holds_alternative<InBatch>(own->origin)) pause_until(work_pauses_.after_work(now));
   if (own) finish(own->origin, result);
 }
 
@@ -280,7 +280,7 @@ void Master::on(const failover::Restore& restore, Instant now) {
   replica_.restore(std::move(*loaded));
   breaker_.before_apply(restore.index);
   if (!from_own_disk && breaker_.on_snapshot(restore.index, now)) resume_planner();
-  upkeep_.look_again();
+  upkeep_.mark_due();
   alerts_.on_secrets_changed();
   facts_due_ = true;
   refresh_electorate();
@@ -360,10 +360,10 @@ void Master::take_over(raft::Term term, Instant now) {
     coordinator_.note(ClusterFormed{id});
   }
   bring_founding();
-  upkeep_.look_again();
-  rotation_.look_again();
+  upkeep_.mark_due();
+  rotation_.mark_due();
   replica_.mark_changed();
-  voters_.look_again();
+  voters_.mark_due();
   facts_due_ = true;
 }
 
@@ -372,7 +372,7 @@ void Master::bring_founding() {
     // The only master that there is reads what is sealed.
     auto* put = get_if<PutAuthority>(&body);
     if (const Status sealed =
-            put != nullptr ? options_.coordinator.vault.seal(put->authority) : Status();
+            put != nullptr ? options_.coordinator.vault.encrypt(put->authority) : Status();
         !sealed) {
       return emit(Halt{78, sealed.error().text});
     }

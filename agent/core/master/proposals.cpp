@@ -8,11 +8,12 @@ namespace muster::agent {
 
 namespace {
 
-constexpr std::size_t kCommandBytesMax = rpc::kFrameBytesMax / 2;  // it travels with others
+// It shares a frame with other commands.
+constexpr std::size_t kCommandBytesMax = rpc::kFrameBytesMax / 2;
 
 }  // namespace
 
-// What cannot be read back must never get into the log: it would stop every master.
+// A command that cannot be decoded must never get into the log, because it would stop every master.
 Result<Proposal> Proposals::make(const Origin& origin, const Command& command) const {
   std::string bytes = codec_.encode_command(command);
   if (bytes.size() > kCommandBytesMax) {

@@ -1,6 +1,6 @@
-// The commands that a master has proposed, and who waits for each.
+// Tracks the commands that a master has proposed, and the origin that waits for each result.
 //
-// A core; owned by Master. Writes that come at the same moment are gathered and proposed together.
+// A core; owned by Master. Writes that arrive together are gathered and proposed together.
 #pragma once
 
 #include <cstdint>
@@ -19,23 +19,23 @@
 
 namespace muster::agent {
 
-struct LocalWrite {  // a client of this node
+struct LocalWrite {  // a write from a client of this node
   std::uint64_t request;
 };
-struct RemoteWrite {  // another agent
+struct RemoteWrite {  // a write that another agent has forwarded
   StreamId stream;
   std::uint64_t id;
 };
 using Asker = std::variant<LocalWrite, RemoteWrite>;
-struct InBatch {  // of the coordinator
+struct InBatch {  // a command in a batch of the coordinator
   std::uint64_t batch;
 };
-struct OwnStep {};      // towards the masters that there should be
-struct OwnRotation {};  // the next step of one
-struct OwnExpiry {};    // of a named lease
-struct OwnRecord {};    // of a certificate that a node has shown
-struct OwnUpkeep {};    // of secrets and sets
-struct OwnAlerting {    // one of the commands of the dispatcher of this term
+struct OwnStep {};      // a step towards the desired set of masters
+struct OwnRotation {};  // the next step of a key rotation
+struct OwnExpiry {};    // the expiry of a named lease
+struct OwnRecord {};    // records a certificate that a node has presented
+struct OwnUpkeep {};    // maintenance of secrets and config sets
+struct OwnAlerting {    // a command of this term's alert dispatcher
   raft::Term term;
 };
 struct Issued {  // records a certificate that was signed
@@ -47,8 +47,8 @@ using Origin = std::variant<LocalWrite, RemoteWrite, InBatch, OwnStep, OwnRotati
 
 struct Proposal {
   Origin origin;
-  std::string bytes;  // until the engine has them
-  Command command;    // as every master will read them
+  std::string bytes;  // the encoded command, until the engine takes it
+  Command command;    // decoded from `bytes`, as every master will read it
 };
 
 class Proposals {
@@ -59,31 +59,31 @@ class Proposals {
   explicit Proposals(Codec codec) : codec_(std::move(codec)) {}
   [[nodiscard]] const Codec& codec() const { return codec_; }
 
-  // InvalidArgument: it is too large, or could not be read back.
+  // Fails with InvalidArgument if the command is too large, or cannot be decoded again.
   [[nodiscard]] Result<Proposal> make(const Origin& origin, const Command& command) const;
-  // True: so many are gathered that they are to be proposed now.
+  // Returns true if so many proposals are gathered that they must be proposed now.
   [[nodiscard]] bool gather(Proposal proposal, Instant now);
   [[nodiscard]] std::vector<Proposal> take_gathered();
   [[nodiscard]] Instant deadline() const { return gathered_at_; }
 
-  // From here on they are in flight, until take().
+  // Marks the proposals as in flight, until take().
   [[nodiscard]] Numbered begin(std::vector<Proposal> proposals);
   [[nodiscard]] Numbered::value_type begin(Proposal proposal);
   [[nodiscard]] std::optional<Proposal> take(
-      std::uint64_t number);  // nothing: it is another master's
+      std::uint64_t number);  // Returns nothing for a proposal of another master.
   [[nodiscard]] std::size_t pending() const { return gathered_.size() + in_flight_.size(); }
 
-  // One command of this batch has ended. True: it was the last.
+  // Call when a command of this batch has finished. Returns true if it was the last.
   [[nodiscard]] bool count_done(std::uint64_t batch);
   void forget_batches() { batches_.clear(); }
 
  private:
   Codec codec_;
   std::vector<Proposal> gathered_;
-  Instant gathered_at_ = kNever;  // the first of them
+  Instant gathered_at_ = kNever;  // when the first of `gathered_` arrived
   std::map<std::uint64_t, Proposal> in_flight_;
   std::uint64_t last_ = 0;
-  std::map<std::uint64_t, std::size_t> batches_;  // with the number of their commands in flight
+  std::map<std::uint64_t, std::size_t> batches_;  // number of commands in flight, by batch
 };
 
 }  // namespace muster::agent

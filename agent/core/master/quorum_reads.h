@@ -1,7 +1,7 @@
-// The linearizable reads that wait for a quorum, and whom each is for.
+// Tracks the linearizable reads that wait for a quorum, and the requester of each.
 //
-// A core; owned by Master. Leases and alerts read nothing: to them the answer means that a quorum
-// has confirmed this leader since they asked.
+// A core; owned by Master. Leases and alerts use such a read without reading anything: its
+// completion proves that a quorum has confirmed this leader since the request.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ class QuorumReads {
  public:
   enum class Confirmation { Leases, Alerts };
 
-  // Both return the number for RaftEngine::read(). Only the last confirmation of a kind counts.
+  // Both overloads return the number for RaftEngine::read(). Only the last confirmation of each
+  // kind counts.
   [[nodiscard]] std::uint64_t add(AnswerRead read) {
     read.read.authorization.clear();
     reads_.emplace(++last_, std::move(read));
@@ -39,7 +40,7 @@ class QuorumReads {
     return std::move(found.mapped());
   }
 
-  // Those that were confirmed, and are passed on to another node.
+  // The reads that were confirmed and then forwarded to another node.
   [[nodiscard]] Relays& relays() { return relays_; }
   [[nodiscard]] Instant deadline() const { return relays_.deadline(); }
 

@@ -28,7 +28,7 @@ Effect reply_to(const AnswerRead& asked, std::int32_t status, std::string body) 
   return SendFrame{asked.stream, rpc::ReadReply{asked.read.id, status, std::move(body)}};
 }
 
-Effect Relays::pass_on(const AnswerRead& asked, const NodeName& node, StreamId to,
+Effect Relays::forward(const AnswerRead& asked, const NodeName& node, StreamId to,
                        const ClusterState& state, Instant now) {
   if (to == 0 && !state.nodes.contains(node)) {
     return refusal_to(asked, {Code::NotFound, "no node is named " + in_quotes(node)},
@@ -44,27 +44,27 @@ Effect Relays::pass_on(const AnswerRead& asked, const NodeName& node, StreamId t
     return refusal_to(asked, {Code::Unavailable, "too many reads wait for other nodes"},
                       "try again in a second");
   }
-  open_.emplace(++last_, Open{asked, node, to, now, now + kPatience});
-  deadline_ = std::min(deadline_, now + kPatience);
+  open_.emplace(++last_, Open{asked, node, to, now, now + kTimeout});
+  deadline_ = std::min(deadline_, now + kTimeout);
   return read_for(to, last_, asked);
 }
 
 std::optional<Effect> Relays::on_reply(StreamId from, const rpc::ReadReply& reply) {
   const auto open = open_.find(reply.id);
   if (open == open_.end() || open->second.to != from) return std::nullopt;
-  // A node says what it has measured or printed, not how a browser is to take it.
-  ApiResponse said = unpacked(reply.status, reply.body);
-  if (said.content_type != kJsonType && said.content_type != kProblemType)
-    said.content_type = kTextType;
-  std::erase_if(said.headers, [](const auto& one) { return one.first != kLogPositionHeader; });
-  Effect answer = reply_to(open->second.asked, reply.status, packed(said));
+  // A node provides only data. It must not control how a browser interprets the data.
+  ApiResponse response = unpacked(reply.status, reply.body);
+  if (response.content_type != kJsonType && response.content_type != kProblemType)
+    response.content_type = kTextType;
+  std::erase_if(response.headers, [](const auto& one) { return one.first != kLogPositionHeader; });
+  Effect answer = reply_to(open->second.asked, reply.status, packed(response));
   open_.erase(open);
   return answer;
 }
 
 void Relays::on_progress(StreamId stream, Instant now) {
   for (auto& [id, open] : open_) {
-    if (open.to == stream) open.until = std::min(now + kPatience, open.since + kSlowAnswerMax);
+    if (open.to == stream) open.until = std::min(now + kTimeout, open.since + kSlowAnswerMax);
   }
 }
 

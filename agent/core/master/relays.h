@@ -1,7 +1,7 @@
-// Which reads has the coordinator passed on to the node that they are about, and who waits for
-// each?
+// Tracks the reads that the coordinator has forwarded to the node that has the data, and the
+// requester of each.
 //
-// A core; owned by Master. Every read ends in one answer: the node's, or one that says why not.
+// A core; owned by Master. Every read gets exactly one answer: the node's reply, or an error.
 #pragma once
 
 #include <cstddef>
@@ -19,16 +19,18 @@ namespace muster::agent {
 
 class Relays {
  public:
-  static constexpr Duration kPatience = std::chrono::seconds(3);  // less than Questions'
+  // Shorter than the timeout in Questions, which the requesting agent uses.
+  static constexpr Duration kTimeout = std::chrono::seconds(3);
   static constexpr std::size_t kOpenMax = 256;
 
-  // `to`: the registered stream of `node`; 0: it has none.
-  [[nodiscard]] Effect pass_on(const AnswerRead& asked, const NodeName& node, StreamId to,
+  // `to` is the registered stream of `node`, or 0 if it has none.
+  [[nodiscard]] Effect forward(const AnswerRead& asked, const NodeName& node, StreamId to,
                                const ClusterState& state, Instant now);
-  // Nothing: that stream was not asked this, or is too late.
+  // Returns nothing if this read was not sent on that stream, or if the reply is too late.
   [[nodiscard]] std::optional<Effect> on_reply(StreamId from, const rpc::ReadReply& reply);
-  void on_progress(StreamId stream, Instant now);  // its answers may only be slow
-  // Asks again for what the node's last stream had not delivered, so that the answer continues.
+  void on_progress(StreamId stream, Instant now);  // extends the timeouts of a slow stream
+  // Repeats the reads that the node's previous stream did not answer, so that their transfer
+  // continues.
   [[nodiscard]] std::vector<Effect> on_registered(const NodeName& node, StreamId stream);
   [[nodiscard]] std::vector<Effect> tick(Instant now);
   [[nodiscard]] Instant deadline() const { return open_.empty() ? kNever : deadline_; }
@@ -41,12 +43,13 @@ class Relays {
     Instant since{};
     Instant until{};
   };
-  std::map<std::uint64_t, Open> open_;  // by id
+  std::map<std::uint64_t, Open> open_;  // by ID
   std::uint64_t last_ = 0;
-  Instant deadline_ = kNever;  // no `until` is earlier
+  Instant deadline_ = kNever;  // no later than any `until`
 };
 
-// For whoever has asked that. `body`: as packed() makes it; empty: no coordinator answers.
+// Builds the reply to the requester of `asked`. `body` comes from packed(); an empty body means
+// that no coordinator answers.
 [[nodiscard]] Effect reply_to(const AnswerRead& asked, std::int32_t status, std::string body);
 
 }  // namespace muster::agent

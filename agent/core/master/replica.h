@@ -1,7 +1,7 @@
-// A master's instance of the replicated state.
+// Holds a master's replica of the cluster state.
 //
-// A core; owned by Master. Readers keep what they were given: a state that somebody holds is copied
-// before it changes.
+// A core; owned by Master. A state that was shared with a reader never changes: it is copied before
+// the next write.
 #pragma once
 
 #include <array>
@@ -17,7 +17,8 @@ namespace muster::agent {
 
 class Replica {
  public:
-  [[nodiscard]] const ClusterState& state() const { return *state_; }  // until the next change
+  // valid until the next change
+  [[nodiscard]] const ClusterState& state() const { return *state_; }
   [[nodiscard]] std::shared_ptr<const ClusterState> share() const { return state_; }
   // The number of applied commands, by kind.
   [[nodiscard]] const std::array<std::uint64_t, kCommandKinds>& commands() const {
@@ -34,7 +35,7 @@ class Replica {
     changed_ = true;
   }
 
-  // The coordinator and the alerts have to look at the state again.
+  // Makes the coordinator and the alerts examine the state again.
   void mark_changed() { changed_ = true; }
   [[nodiscard]] bool is_changed() const { return changed_; }
   [[nodiscard]] bool take_changed() { return std::exchange(changed_, false); }

@@ -11,19 +11,19 @@ void SecretUpkeep::on_applied(const CommandBody& body) {
   const auto is = [&]<class... Kinds>() { return (holds_alternative<Kinds>(body) || ...); };
   const auto* up = get_if<NodeUp>(&body);
   due_ = due_ || (up != nullptr && up->info.master) ||
-         is.operator()<PutSecret, DeleteSecret, Reseal, PutAuthority, RetireAuthority,
-                       PutAlertDocument>();
+         is.operator()<PutSecret, DeleteSecret, Reencrypt, PutAuthority, RetireAuthority,
+                       PutAlertingConfig>();
 }
 
 std::optional<CommandBody> SecretUpkeep::step(const ClusterState& state,
                                               const Electorate& electorate, bool coordinates) {
   if (!std::exchange(due_, false)) return std::nullopt;
-  const std::string lacks = configuration::lack_of(state, vault_.keys);
+  const std::string lacks = configuration::keyring_problem(state, vault_.keys);
   if (std::exchange(lacks_keys_, lacks) != lacks && !lacks.empty()) {
     emit_(Notice{Level::Error, "this master " + lacks + ": it leads only while no other can"});
   }
   if (!coordinates || under_way_) return std::nullopt;
-  // A master that is not on record counts as an old one.
+  // A master that is not in the state counts as too old.
   if (common_version(state, electorate.masters()).version < kConfigSince) return std::nullopt;
   std::optional<CommandBody> next = next_upkeep(state, electorate);
   under_way_ = next.has_value();
@@ -32,11 +32,11 @@ std::optional<CommandBody> SecretUpkeep::step(const ClusterState& state,
 
 void SecretUpkeep::on_done(bool applied) {
   under_way_ = false;
-  due_ = applied;  // else with the next change of keys or masters
+  due_ = applied;  // after a failure, try again when keys or masters change
 }
 
-// What is not under the key that seals now, once every master has that; and a document for alerts
-// from before there were sets.
+// Re-encrypts a secret or CA key with the current key, once every master has that key. Also
+// converts an alerting configuration that predates config sets into a config set.
 std::optional<CommandBody> SecretUpkeep::next_upkeep(const ClusterState& state,
                                                      const Electorate& electorate) const {
   if (!state.alerting.text.empty() && !state.sets.contains(kAlertsSet))
@@ -47,19 +47,19 @@ std::optional<CommandBody> SecretUpkeep::next_upkeep(const ClusterState& state,
     const auto& keys = state.nodes.at(name).info.secret_keys;
     if (std::find(keys.begin(), keys.end(), first) == keys.end()) return std::nullopt;
   }
-  const auto anew = [&](const std::string& of, const Result<Blob>& clear) {
-    return clear.and_then([&](const Blob& bytes) { return vault_.seal(of, bytes); });
+  const auto reencrypt = [&](const std::string& of, const Result<Blob>& clear) {
+    return clear.and_then([&](const Blob& bytes) { return vault_.encrypt(of, bytes); });
   };
   for (const auto& [id, one] : state.authorities) {
     if (one.sealed_by == first) continue;
-    if (auto sealed = anew("authority " + id, vault_.key_of(one)))
-      return Reseal{id, 0, {}, *sealed};
+    if (auto sealed = reencrypt("authority " + id, vault_.key_of(one)))
+      return Reencrypt{id, 0, {}, *sealed};
   }
   for (const auto& [name, secret] : state.secrets) {
     for (const SecretVersion& one : secret.versions) {
       if (one.value.key == first) continue;
-      if (auto sealed = anew("secret " + name, vault_.secret(name, one)))
-        return Reseal{name, one.version, one.at, *sealed};
+      if (auto sealed = reencrypt("secret " + name, vault_.secret(name, one)))
+        return Reencrypt{name, one.version, one.at, *sealed};
     }
   }
   return std::nullopt;

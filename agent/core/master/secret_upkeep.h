@@ -1,4 +1,4 @@
-// Keeps the secrets encrypted with the current key, and knows whether this master lacks a key.
+// Keeps the secrets encrypted with the current key, and detects when this master lacks a key.
 //
 // A core; owned by Master. It proposes one command at a time.
 #pragma once
@@ -15,19 +15,18 @@ namespace muster::agent {
 
 class SecretUpkeep {
  public:
-  // Pre: `vault` outlives it.
+  // Pre: `vault` outlives this object.
   SecretUpkeep(const configuration::Vault& vault, Emit emit)
       : vault_(vault), emit_(std::move(emit)) {}
 
-  void look_again() { due_ = true; }
+  void mark_due() { due_ = true; }
   void on_applied(const CommandBody& body);
-  // The next command, if one is due and this master `coordinates`. on_done() follows it.
+  // Returns the next command, if one is due and this master `coordinates`. on_done() must follow.
   [[nodiscard]] std::optional<CommandBody> step(const ClusterState& state,
                                                 const Electorate& electorate, bool coordinates);
   void on_done(bool applied);
-  [[nodiscard]] const std::string& lacks_keys() const {
-    return lacks_keys_;
-  }  // configuration::lack_of()
+  // The result of configuration::keyring_problem().
+  [[nodiscard]] const std::string& lacks_keys() const { return lacks_keys_; }
 
  private:
   [[nodiscard]] std::optional<CommandBody> next_upkeep(const ClusterState& state,

@@ -8,7 +8,7 @@ namespace muster::agent {
 
 namespace {
 
-Notice said_of(const NodeName& master, const raft::Change& step) {
+Notice change_notice(const NodeName& master, const raft::Change& step) {
   switch (step.kind) {
     case raft::ChangeKind::Add:
       return {Level::Info,
@@ -130,14 +130,14 @@ std::optional<CommandBody> VoterChanges::step(const Context& context, WallTime w
   changing_ = OwnStep{};
   if (const auto* command = std::get_if<CommandBody>(&*next)) return *command;
   const auto& [name, change] = std::get<ServerStep>(*next);
-  emit_(said_of(name, change));
-  if (!context.engine.change(change, now)) changing_.reset();  // tried again at the next look
+  emit_(change_notice(name, change));
+  if (!context.engine.change(change, now)) changing_.reset();  // retried at the next step
   return std::nullopt;
 }
 
 void VoterChanges::on_own_step_done(bool applied) {
   changing_.reset();
-  due_ = applied;  // else the next second's look tries again
+  due_ = applied;  // after a failure, the periodic call tries again in a second
 }
 
 void VoterChanges::on_change_done() {
@@ -151,14 +151,14 @@ void VoterChanges::on_change_failed(Error error, bool leads) {
   if (!origin) return;
   if (std::holds_alternative<OwnStep>(*origin))
     emit_(Notice{Level::Warning, "the masters were not changed: " + error.text});
-  // Only another coordinator can remove this master: it is asked next.
+  // Only another coordinator can remove this master, so the request must be repeated there.
   if (!leads) error.code = Code::Unknown;
   finish_(*origin, tl::unexpected(std::move(error)));
 }
 
 void VoterChanges::on_transfer_ended(const Result<NodeName>& leader) {
   const auto asked = std::exchange(handing_over_, std::nullopt);
-  if (!asked) return;  // it was this master's own idea
+  if (!asked) return;  // no client requested this transfer
   finish_(asked->first,
           leader.and_then([&](const NodeName& name) { return handed_over(name, asked->second); }));
 }

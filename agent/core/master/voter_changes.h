@@ -1,7 +1,7 @@
-// Adds and removes masters, and hands leadership over: as an admin asks, or as the Electorate
-// wants.
+// Adds and removes masters and transfers leadership, at the request of an admin or as the
+// Electorate decides.
 //
-// A core; owned by Master. One change is under way at a time.
+// A core; owned by Master. One change is in progress at a time.
 #pragma once
 
 #include <optional>
@@ -24,26 +24,27 @@ class VoterChanges {
   };
   using Finish = std::function<void(const Origin&, const Result<Outcome>&)>;
 
-  // Pre: `electorate` outlives it.
+  // Pre: `electorate` outlives this object.
   VoterChanges(NodeName self, Electorate& electorate, Emit emit, Finish finish)
       : self_(std::move(self)),
         electorate_(electorate),
         emit_(std::move(emit)),
         finish_(std::move(finish)) {}
 
-  // It is finished once, now or later.
+  // The Finish callback is called exactly once for each request, immediately or later.
   void request(const Context& context, const Origin& origin, rpc::MasterChange change,
                const NodeName& name, Instant now);
-  void look_again() { due_ = true; }
-  // Takes the next step that is due. A command is to be proposed as OwnStep; on_own_step_done()
-  // follows.
+  void mark_due() { due_ = true; }
+  // Takes the next step that is due. The caller must propose a returned command as OwnStep, and
+  // then call on_own_step_done().
   [[nodiscard]] std::optional<CommandBody> step(const Context& context, WallTime wall, Instant now);
   void on_own_step_done(bool applied);
 
-  // --- what the engine reports ---
+  // --- events from the Raft engine ---
   void on_change_done();
   void on_change_failed(Error error, bool leads);
-  [[nodiscard]] bool is_handing_over() const { return handing_over_.has_value(); }  // on request
+  // True during a transfer that a client has requested.
+  [[nodiscard]] bool is_handing_over() const { return handing_over_.has_value(); }
   void on_transfer_ended(const Result<NodeName>& leader);
 
  private:
@@ -57,9 +58,11 @@ class VoterChanges {
   Emit emit_;
   Finish finish_;
   bool due_ = false;
-  std::optional<Origin> changing_;                      // who waits for the step that is under way
-  std::optional<std::pair<Origin, NodeName>> removal_;  // waits for a step of its own to end
-  std::optional<std::pair<Origin, NodeName>> handing_over_;  // no name: to whoever is furthest
+  std::optional<Origin> changing_;  // the origin that waits for the current change
+  // a removal that waits for an OwnStep to finish
+  std::optional<std::pair<Origin, NodeName>> removal_;
+  // An empty name means the master whose log is furthest ahead.
+  std::optional<std::pair<Origin, NodeName>> handing_over_;
 };
 
 [[nodiscard]] tl::unexpected<Error> not_coordinator();

@@ -6,9 +6,9 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::seconds(5);
+constexpr Duration kUpdateInterval = std::chrono::seconds(5);
 constexpr Duration kBlockedAfter = std::chrono::seconds(10);
-constexpr int kLooksWithoutUdpMin = 3;
+constexpr int kRoundsWithoutUdpMin = 3;
 
 bool sees(const health::Swim& swim, const NodeName& name) {
   const health::Member* member = swim.members().find(name);
@@ -34,22 +34,23 @@ std::string BlockedPorts::of_gossip(const Session& session, const health::Swim& 
          " (UDP and TCP), although its RPC port answers";
 }
 
-// A probe that gets no datagram back is repeated over TCP.
+// A probe that gets no UDP reply is repeated over TCP, so many TCP replies mean that UDP is
+// blocked.
 void BlockedPorts::count_datagrams(const health::SwimCounters& counters) {
   const health::SwimCounters before = std::exchange(counted_, counters);
   const std::uint64_t by_tcp = counters.stream_acks - before.stream_acks;
   const bool without = by_tcp != 0 && 2 * by_tcp > counters.probes - before.probes;
-  looks_without_udp_ = without ? std::min(looks_without_udp_ + 1, kLooksWithoutUdpMin) : 0;
+  rounds_without_udp_ = without ? std::min(rounds_without_udp_ + 1, kRoundsWithoutUdpMin) : 0;
 }
 
-bool BlockedPorts::look(const Session& session, const health::Swim& swim, Instant now) {
-  if (now < next_look_ && (text_.empty() || session.registered() == registered_)) return false;
+bool BlockedPorts::update(const Session& session, const health::Swim& swim, Instant now) {
+  if (now < next_update_ && (text_.empty() || session.registered() == registered_)) return false;
   registered_ = session.registered();
-  if (now >= next_look_) count_datagrams(swim.counters());
-  next_look_ = now + kLookEvery;
+  if (now >= next_update_) count_datagrams(swim.counters());
+  next_update_ = now + kUpdateInterval;
   std::string text = of_gossip(session, swim, now);
   if (text.empty()) text = of_rpc(session, swim, now);
-  if (text.empty() && looks_without_udp_ == kLooksWithoutUdpMin)
+  if (text.empty() && rounds_without_udp_ == kRoundsWithoutUdpMin)
     text = "UDP does not get through to or from its gossip port; only TCP does";
   return std::exchange(text_, text) != text;
 }

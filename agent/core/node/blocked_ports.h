@@ -1,6 +1,7 @@
-// Does a firewall keep one of this agent's ports or protocols from working?
+// Detects a firewall that blocks one of this agent's ports or protocols.
 //
-// A core; owned by Node. It says so when one way to another agent works and another does not.
+// A core; owned by Node. It reports a problem when another agent is reachable by one port or
+// protocol, but not by another.
 #pragma once
 
 #include <string>
@@ -12,9 +13,11 @@ namespace muster::agent {
 
 class BlockedPorts {
  public:
-  // Cheap: it looks again only every few seconds. True: text() has changed.
-  [[nodiscard]] bool look(const Session& session, const health::Swim& swim, Instant now);
-  [[nodiscard]] const std::string& text() const { return text_; }  // for people; empty: none is
+  // Does its work only every few seconds, so it is cheap to call. Returns true if text() has
+  // changed.
+  [[nodiscard]] bool update(const Session& session, const health::Swim& swim, Instant now);
+  // The problem, for people; empty if nothing is blocked.
+  [[nodiscard]] const std::string& text() const { return text_; }
 
  private:
   [[nodiscard]] static std::string of_rpc(const Session& session, const health::Swim& swim,
@@ -23,11 +26,12 @@ class BlockedPorts {
                                       Instant now);
   void count_datagrams(const health::SwimCounters& counters);
 
-  Instant next_look_{};
+  Instant next_update_{};
   bool registered_ = false;
-  Instant unseen_since_ = kNever;  // the coordinator, by gossip, while this agent is registered
+  // Since when gossip has not seen the coordinator, although this agent is registered.
+  Instant unseen_since_ = kNever;
   health::SwimCounters counted_;
-  int looks_without_udp_ = 0;
+  int rounds_without_udp_ = 0;
   std::string text_;
 };
 

@@ -1,7 +1,7 @@
-// The last signs of life that an agent reports when it registers.
+// Lists when silent members were last heard, for an agent's registration.
 //
-// Pure. A new coordinator may have been off or cut off when a node failed, so others tell it when
-// that was.
+// Pure. A new coordinator may have been down or cut off when a node failed, so it learns the time
+// from other agents.
 #pragma once
 
 #include <vector>
@@ -11,7 +11,7 @@
 
 namespace muster::agent {
 
-// Of the members that are suspected or have failed: those that were heard most recently.
+// Returns the suspected and failed members that were heard most recently.
 [[nodiscard]] std::vector<rpc::LastSeen> last_seen_of(const health::MemberTable& members,
                                                       Instant now);
 

@@ -65,7 +65,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
       supervisor_(options_.cluster, options_.info.name, options_.info.rpc.host, wall_, rng_,
                   recovered.instances, now, options_.files_dir),
       directory_(recovered.services, wall),
-      trial_(std::move(recovered.trial)),
+      probation_(std::move(recovered.trial)),
       begun_(now) {
   options_.master.last_ran = recovered.last_ran;
   if (options_.info.master) {
@@ -95,7 +95,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   session_.set_wall(wall_);
   session_.on_masters(masters_);
   swim_.belong_to(gossip::cluster_number(cluster_id()), now);
-  supervisor_.begin({std::move(recovered.supplies), directory_.list()}, options_.naming, now);
+  supervisor_.begin({std::move(recovered.config_items), directory_.list()}, options_.naming, now);
   conditions_.follow(supervisor_.instances(), now);
   join_masters(now);
   settle(now);
@@ -155,7 +155,7 @@ void Node::on(const InstanceSaved& event, Instant now) {
     const auto found = supervisor_.instances().find(event.instance);
     const bool known = found != supervisor_.instances().end();
     Subject about{known ? found->second.spec().name : "", event.instance, {}};
-    std::string text = copy_text(about) + " cannot be saved, nothing new is started: ";
+    std::string text = instance_label(about) + " cannot be saved, nothing new is started: ";
     emit(Notice{Level::Error, text + event.saved.error().text, std::move(about)});
   }
   conditions_.on(event, now);
@@ -165,7 +165,7 @@ void Node::on(const InstanceSaved& event, Instant now) {
 void Node::on(const WallRead& event, Instant now) {
   const bool set = identity::clocks_differ(wall_.wall_at(now), event.wall);
   // A virtual machine that was paused sees no more of that than a wall clock that leaps ahead.
-  if (event.wall - wall_.wall_at(now) > kLeaseUsual / 4) {
+  if (event.wall - wall_.wall_at(now) > kDefaultLeaseDuration / 4) {
     supervisor_.doubt_leases(now);
     if (own_address_) own_address_->doubt(now);
     session_.beat_now(now);
@@ -192,18 +192,18 @@ void Node::on(const SettingsChanged& event, Instant now) {
   options_.info.history_keep = event.history_keep.value_or(before.history_keep);
   if (options_.info == before) return;
   if (options_.info.history_keep == Duration{0}) alerts_.on_evaluated({});  // no rule runs
-  register_anew(now);
+  register_again(now);
 }
 
 void Node::on(const DriverChanged& event, Instant now) {
   std::vector<std::string>& drivers = options_.info.drivers;
   std::erase(drivers, event.driver);
   if (event.there) drivers.push_back(event.driver);
-  register_anew(now);
+  register_again(now);
 }
 
 void Node::on(const FencersChanged& event, Instant now) {
-  if (std::exchange(options_.info.fencers, event.fencers) != event.fencers) register_anew(now);
+  if (std::exchange(options_.info.fencers, event.fencers) != event.fencers) register_again(now);
 }
 
 void Node::on(const AddressChanged& event, Instant now) {
@@ -229,11 +229,11 @@ void Node::on(const RulesEvaluated& event, Instant now) {
   if (master_) master_->on_own_rules_evaluated(now);
 }
 
-void Node::register_anew(Instant now) {
+void Node::register_again(Instant now) {
   if (!session_.registered()) return;  // the next registration says it
   reports_.clear();                    // the registration says everything
   send_register(now);
-  if (going_) say_parting();
+  if (shutdown_) send_shutdown_notice();
 }
 
 void Node::on(const Tick& /*event*/, Instant now) {
@@ -244,7 +244,7 @@ void Node::on(const Tick& /*event*/, Instant now) {
   supervisor_.tick(now);
   checks_.tick(now);
   directory_.tick(wall_.wall_at(now), now);
-  trial_.tick(now);
+  probation_.tick(now);
   if (master_) master_->tick(now);
   for (Effect& effect : questions_.tick(now)) emit(std::move(effect));
   for (Effect& effect : hand_overs_.tick(now)) emit(std::move(effect));
@@ -262,14 +262,14 @@ void Node::emit(Effect effect) {
 Instant Node::deadline() const {
   Instant next = std::min({swim_.deadline(), witness_.deadline(), session_.deadline(),
                            supervisor_.deadline(), leave_by_});
-  next =
-      std::min({next, renewing_.deadline(), take_again_, directory_.deadline(), trial_.deadline()});
+  next = std::min(
+      {next, renewing_.deadline(), take_again_, directory_.deadline(), probation_.deadline()});
   if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
   next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
                    preflights_.deadline(), checks_.deadline(can_report_checks()),
                    reports_.deadline(), reach_.deadline()});
-  if (going_) next = std::min({next, going_->by, going_->alone_by, going_->lead_by});
+  if (shutdown_) next = std::min({next, shutdown_->by, shutdown_->alone_by, shutdown_->lead_by});
   if (own_address_) next = std::min(next, own_address_->deadline());
   if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);
   return next;
@@ -344,8 +344,8 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->services_stale_since = directory_.stale_since();
   view->naming = options_.naming;
   view->components = components_.all();
-  view->config_version = trial_.version();
-  view->config = trial_.report();
+  view->config_version = probation_.version();
+  view->config = probation_.report();
   const bool spare = master_ && !master_->belongs() && session_.registered();
   if (master_ && !spare) view->master = std::make_shared<const MasterView>(master_->view());
   return view;

@@ -27,9 +27,9 @@
 #include "agent/core/node/own_components.h"
 #include "agent/core/node/own_conditions.h"
 #include "agent/core/node/own_drains.h"
+#include "agent/core/node/preflights.h"
 #include "agent/core/node/questions.h"
 #include "agent/core/node/session.h"
-#include "agent/core/node/preflights.h"
 #include "agent/core/node/status_reports.h"
 #include "agent/core/node/trust.h"
 #include "agent/core/node/witness.h"
@@ -60,7 +60,7 @@ struct NodeOptions {
   std::optional<OwnCertificate> certificate;  // none: a plain cluster
   // For which the others wait for this agent when it restarts, before they replace its workloads.
   Duration return_within = std::chrono::seconds(10);
-  std::uint32_t busy_percent = 80;  // health::Busy
+  std::uint32_t busy_percent = 80;  // health::BusyDetector
   std::string log_dir;              // where output files are, for views
   std::uint64_t seed = 0;
   std::optional<FloatingAddress> coordinator_address{};  // masters: the coordinator has it
@@ -78,8 +78,8 @@ struct Recovered {
   std::vector<rpc::MasterAddress> masters;  // that were last known
   std::optional<Leaderless> leaderless;     // MasterOptions::leaderless, out of the history
   std::optional<discovery::StoredServices> services{};
-  Supplies supplies{};
-  configuration::KeepTrial trial{};
+  ConfigItems config_items{};
+  configuration::SaveProbation trial{};
   std::vector<StoredCheck> checks{};
   WallTime last_ran{};  // MasterOptions::last_ran
 };
@@ -105,7 +105,7 @@ class Node {
   [[nodiscard]] const health::Swim& swim() const { return swim_; }
   [[nodiscard]] static gossip::Meta card_meta(const NodeInfo& info);  // what others see of it
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
-  [[nodiscard]] std::uint64_t config_version() const { return trial_.version(); }  // in use
+  [[nodiscard]] std::uint64_t config_version() const { return probation_.version(); }  // in use
   [[nodiscard]] const discovery::ServiceList& services() const { return directory_.list(); }
   [[nodiscard]] const health::CheckRunner& checks() const { return checks_; }
   [[nodiscard]] const Master* master() const { return master_.get(); }  // null: is no master
@@ -185,7 +185,7 @@ class Node {
   void on_facts(const rpc::Facts& facts, Instant now);
   void learn_cluster(const std::string& id, Instant now);
   void learn_masters(const std::vector<rpc::MasterAddress>& masters);
-  [[nodiscard]] bool is_news(const NodeName& peer, const std::string& why, Instant now);
+  [[nodiscard]] bool should_log_refusal(const NodeName& peer, const std::string& why, Instant now);
   void heed_masters(const rpc::Facts& facts, Instant now);
   void revoke(std::set<std::string> serials, Instant now);
   void end_stream(StreamId stream, const std::string& why, Instant now);
@@ -208,7 +208,7 @@ class Node {
   void on(const StateDirectoryChecked& event, Instant /*now*/) { conditions_.on(event); }
   void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
   void on(const PreflightEnded& event, Instant now) { preflights_.on_ended(event.result, now); }
-  void on(const PartChanged& event, Instant now);
+  void on(const ComponentChanged& event, Instant now);
   void on(const OutputRead& event, Instant now);
   void report_health(Instant now);
   void on(const RequestsCounted& event, Instant now);
@@ -225,29 +225,29 @@ class Node {
 
   // node_services.cpp
   void on(const MastersAnnounced& event, Instant now);
-  void on_services(const ServiceUpdate& news, Instant now);
+  void on_services(const ServiceUpdate& update, Instant now);
   void on_address_holders(const rpc::AddressHolders& holders);
   bool request_drains(Instant now);  // true: instances were told that none will be confirmed
   void on_drain_questions(const DrainQuestions& questions);
   void on(const DrainsInspected& event, Instant now);
   void note_takeover(const InstanceStatus& status);
-  void heed_in_services(const health::MemberChanged& change, Instant now);
+  void update_directory(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
 
   // node_configuration.cpp
   void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
   void on(const AgentsConfigUsed& event, Instant now);
-  void on_supplies(const ConfigUpdate& news, Instant now);
+  void on_config_update(const ConfigUpdate& update, Instant now);
   void set_downloads(std::vector<Prefetch> prefetches, Instant now);
   void set_certificates();
-  void tell_files(const FilesTold& told, Instant now);
+  void report_files(const FilesStatusChanged& change, Instant now);
   void measure_propagation(WallTime caused_at, Instant now);
-  bool drain_trial();
+  bool drain_probation();
 
   // node_shutdown.cpp
-  bool say_parting();  // false: nobody can be told
-  void on_parting_known(const Parting& parting, Instant now);
-  bool part(Instant now);  // false: nothing is to be done now
+  bool send_shutdown_notice();  // false: nobody can be told
+  void on_shutdown_confirmed(const ShutdownNotice& notice, Instant now);
+  bool step_shutdown(Instant now);  // false: nothing is to be done now
   void leave(Instant now);
   void finish_leaving(Instant now);
 
@@ -256,16 +256,16 @@ class Node {
   bool drain_swim(Instant now);
   bool drain_session(Instant now);
   bool drain_supervisor(Instant now);
-  void tell_peer(TellPeer order);
+  void send_to_peer(SendLeaseMessage order);
   bool hold_own_address(Instant now);  // false: there was nothing to do
   void on_leases(const LeasesAnswered& answered, Instant now);
   bool drain_master(Instant now);
   void on_member_changed(const health::MemberChanged& change, Instant now);
-  void say_outsider(const health::Outsider& outsider);
+  void log_outsider(const health::Outsider& outsider);
   [[nodiscard]] std::vector<rpc::MasterAddress> masters_heard() const;
   void rejoin_gossip(const NodeName& coordinator, Instant now);
   void send_register(Instant now);
-  void register_anew(Instant now);  // NodeInfo has changed
+  void register_again(Instant now);  // NodeInfo has changed
   void send_reports(Instant now);
   void send_alerts();
   [[nodiscard]] std::shared_ptr<const MemberViews> member_views() const;
@@ -298,7 +298,7 @@ class Node {
   BlockedPorts blocked_;
   discovery::Directory directory_;
   std::map<IpAddress, NodeName> address_holders_;  // of floating IPs, as last heard
-  configuration::ConfigProbation trial_;
+  configuration::ConfigProbation probation_;
   Instant last_heard_{};  // of any other member, by gossip
   discovery::Announcements announcements_;
   bool tried_announced_ = false;                        // since it was last registered
@@ -332,15 +332,15 @@ class Node {
     std::size_t size = 0;
   };
   mutable MembersShown shown_;
-  struct Going {  // what comes before it leaves, or restarts
-    Parting parting;
+  struct PendingShutdown {  // what comes before it leaves, or restarts
+    ShutdownNotice notice;
     bool known = false;                // to the masters
     Instant by{};                      // nobody is waited for any longer
     Instant alone_by{};                // ... without a coordinator
     Instant lead_by = kNever;          // ... to take this one's office over
     Instant extension_asked = kNever;  // heartbeats from then on extend its leases for a restart
   };
-  std::optional<Going> going_;
+  std::optional<PendingShutdown> shutdown_;
   std::optional<Instant> begun_;  // when this agent did; nothing once a coordinator took it
   Instant coordinator_lost_at_ = Instant::min();
   bool leaving_ = false;

@@ -1,4 +1,4 @@
-// The part of Node that tells the coordinator how fit this node is.
+// The part of Node that reports this node's health to the coordinator.
 #include <utility>
 
 #include "agent/core/node/node.h"
@@ -19,13 +19,13 @@ void Node::on(const ProcessNotStarted& event, Instant now) {
   supervisor_.on(event, now);
 }
 
-void Node::on(const PartChanged& event, Instant now) {
-  const bool is_first = !components_.all().contains(event.part);
+void Node::on(const ComponentChanged& event, Instant now) {
+  const bool is_first = !components_.all().contains(event.component);
   if (!components_.on(event, wall_.wall_at(now))) return;
   if (!event.trouble.empty())
-    return emit(Notice{Level::Warning, event.part + ": " + event.trouble});
-  if (!is_first || alerting::component_named(event.part).is_for_services)
-    emit(Notice{Level::Info, event.part + " works"});
+    return emit(Notice{Level::Warning, event.component + ": " + event.trouble});
+  if (!is_first || alerting::component_named(event.component).is_for_services)
+    emit(Notice{Level::Info, event.component + " works"});
 }
 
 void Node::on(const OutputRead& event, Instant now) {
@@ -33,7 +33,7 @@ void Node::on(const OutputRead& event, Instant now) {
   supervisor_.on(event, now);
 }
 
-// An older coordinator would cut the stream.
+// An older coordinator would close the stream.
 void Node::on(const RequestsCounted& event, Instant /*now*/) {
   if (session_.registered() && session_.peer_reads() >= kTrafficSince) session_.send(event.report);
 }
@@ -41,9 +41,9 @@ void Node::on(const RequestsCounted& event, Instant /*now*/) {
 void Node::report_health(Instant now) {
   conditions_.tick(now);
   if (std::optional<WatchLinks> watch = conditions_.take_watch()) emit(std::move(*watch));
-  for (RunPreflight& check : preflights_.take_due(supervisor_.stock(), options_.info, now))
-    emit(std::move(check));
-  if (blocked_.look(session_, swim_, now)) {
+  for (RunPreflight& preflight : preflights_.take_due(supervisor_.cache(), options_.info, now))
+    emit(std::move(preflight));
+  if (blocked_.update(session_, swim_, now)) {
     emit(blocked_.text().empty()
              ? Notice{Level::Info, "this agent reaches the others again"}
              : Notice{Level::Warning, blocked_.text() + "; check the firewall"});

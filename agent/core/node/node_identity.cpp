@@ -141,7 +141,7 @@ void Node::watch_clock() {
 void Node::on(const FactsStored& event, Instant now) {
   if (!event.stored) {
     emit(Notice{Level::Error,
-                "what the coordinator told cannot be installed: " + event.stored.error().text});
+                "cannot install the coordinator's identity update: " + event.stored.error().text});
     return;
   }
   if (event.outdated) renewing_.demand();

@@ -1,4 +1,4 @@
-// The part of Node that keeps the list of services, and tries masters that are announced.
+// The part of Node that maintains the list of services, and tries masters that announce themselves.
 #include <algorithm>
 #include <utility>
 
@@ -7,8 +7,8 @@
 
 namespace muster::agent {
 
-void Node::on_services(const ServiceUpdate& news, Instant now) {
-  directory_.on_news(news, wall_.wall_at(now));
+void Node::on_services(const ServiceUpdate& update, Instant now) {
+  directory_.on_services(update, wall_.wall_at(now));
   supervisor_.on_services(directory_.list(), now);
 }
 
@@ -31,7 +31,7 @@ bool Node::request_drains(Instant now) {
     session_.send(std::move(*requests));
     return false;
   }
-  DrainsDone unconfirmed;  // an older coordinator would cut the stream
+  DrainsDone unconfirmed;  // an older coordinator would close the stream
   for (const Drain& drain : requests->items) unconfirmed.items.push_back({drain.id});
   supervisor_.on_drains_done(unconfirmed, now);
   return true;
@@ -46,7 +46,7 @@ void Node::on(const DrainsInspected& event, Instant /*now*/) {
     session_.send(std::move(*answers));
 }
 
-// No coordinator tells of a takeover.
+// The coordinator does not report a takeover, so this node records its own.
 void Node::note_takeover(const InstanceStatus& status) {
   const auto instance = supervisor_.instances().find(status.instance);
   if (instance == supervisor_.instances().end()) return;
@@ -60,15 +60,16 @@ void Node::note_takeover(const InstanceStatus& status) {
   }
 }
 
-void Node::heed_in_services(const health::MemberChanged& change, Instant now) {
+void Node::update_directory(const health::MemberChanged& change, Instant now) {
   const health::Member& member = change.now;
-  discovery::MemberNews news{member.name(), member.state, change.before && is_live(*change.before)};
+  discovery::MemberUpdate update{member.name(), member.state,
+                                 change.before && is_live(*change.before)};
   if (member.state == gossip::MemberState::Failed) {
     const health::MemberTable& table = swim_.members();
-    for (const health::Member& one : table) news.live += is_live(one) ? 1U : 0U;
-    news.in_silence = last_heard_ < change.evidence.suspected_at;
+    for (const health::Member& one : table) update.live += is_live(one) ? 1U : 0U;
+    update.in_silence = last_heard_ < change.evidence.suspected_at;
   }
-  directory_.on_member(news, wall_.wall_at(now), now);
+  directory_.on_member(update, wall_.wall_at(now), now);
 }
 
 void Node::on(const MastersAnnounced& event, Instant now) {
@@ -80,7 +81,8 @@ void Node::on(const MastersAnnounced& event, Instant now) {
   }
 }
 
-// As Config::seeds() has it of those in the configuration, all of which may be gone.
+// Like Config::seeds(), but with the last known masters, because all configured masters may be
+// gone.
 void Node::join_masters(Instant now) {
   std::vector<Address> seeds = options_.join;
   for (const rpc::MasterAddress& master : masters_) {

@@ -7,7 +7,7 @@
 #include "agent/core/node/node.h"
 #include "agent/core/node/status_notice.h"
 #include "base/overloaded.h"
-#include "discovery/news.h"
+#include "discovery/updates.h"
 
 namespace muster::agent {
 // Until nobody has anything left to say. Membership first: it feeds the master's decisions.
@@ -17,16 +17,16 @@ void Node::settle(Instant now) {
   bool busy = true;
   while (busy) {
     busy = drain_swim(now);
-    if (supervisor_.stock().services.index != directory_.list().index) {
+    if (supervisor_.cache().services.index != directory_.list().index) {
       supervisor_.on_services(directory_.list(), now);
     }
     busy = drain_supervisor(now) || busy;
-    busy = drain_trial() || busy;
+    busy = drain_probation() || busy;
     busy = drain_session(now) || busy;
     busy = request_drains(now) || busy;
     busy = drain_master(now) || busy;
     busy = hold_own_address(now) || busy;
-    busy = part(now) || busy;
+    busy = step_shutdown(now) || busy;
   }
   if (session_.registered() && master_ && !master_->forming() && registered_id_ != master_->id()) {
     reports_.clear();    // the registration says everything
@@ -69,7 +69,7 @@ bool Node::drain_swim(Instant now) {
                                                 ": this agent joins them when nothing answers "
                                                 "there any more"});
               },
-              [&](health::OutsiderMet& met) { say_outsider(met.outsider); },
+              [&](health::OutsiderMet& met) { log_outsider(met.outsider); },
               [&](health::Conflict& conflict) {
                 std::string text = "two agents are named " + conflict.name + ": " +
                                    conflict.known.text() + " stays, ";
@@ -86,7 +86,7 @@ bool Node::drain_swim(Instant now) {
   return !effects.empty();
 }
 
-void Node::say_outsider(const health::Outsider& outsider) {
+void Node::log_outsider(const health::Outsider& outsider) {
   std::string text = outsider.name + (outsider.at.host.empty() ? "" : " at " + outsider.at.host);
   text += " belongs to another cluster";
   if (outsider.cluster == fnv1a64(options_.cluster)) {
@@ -117,7 +117,7 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   history_.record(change, now);
   const bool moved = !change.before || change.before->state != member.state;
   if (moved) {
-    heed_in_services(change, now);
+    update_directory(change, now);
     std::string text = "member " + member.name() + " is " + std::string(to_text(member.state));
     if (!change.evidence.text.empty()) text += ": " + change.evidence.text;
     const bool bad = member.state == gossip::MemberState::Failed;
@@ -165,10 +165,10 @@ bool Node::drain_session(Instant now) {
                 reports_.clear();  // the registration says everything
                 send_register(now);
                 begun_.reset();
-                trial_.on_coordinator(true, now);
+                probation_.on_coordinator(true, now);
                 if (std::exchange(tried_announced_, false)) join_masters(now);
                 rejoin_gossip(up.coordinator, now);
-                if (going_) say_parting();
+                if (shutdown_) send_shutdown_notice();
                 if (master_) master_->ask_coordinator(up.coordinator, now);
                 for (rpc::Frame& frame : questions_.coordinator_found()) {
                   session_.send(std::move(frame));
@@ -191,7 +191,7 @@ bool Node::drain_session(Instant now) {
                 renewing_.on_disconnected(now);
                 checks_.on_coordinator_lost(now);
                 reach_.drop_all();
-                trial_.on_coordinator(false, now);
+                probation_.on_coordinator(false, now);
                 directory_.on_coordinator_lost(wall_.wall_at(now));
               },
               [&](LeasesAnswered& answered) { on_leases(answered, now); },
@@ -221,9 +221,8 @@ void Node::send_register(Instant now) {
   // One that does not know yet whether to found or to join has no log to be added with.
   registered_id_ = master_ && !master_->forming() ? master_->id() : MasterId{0};
   const discovery::ServiceList& list = directory_.list();
-  std::vector<HeldSupply> held;
-  for (const auto& [name, supply] : supervisor_.stock().supplies)
-    held.push_back({name, supply.stamp});
+  std::vector<HeldConfigItem> held;
+  for (const auto& [name, supply] : supervisor_.cache().items) held.push_back({name, supply.stamp});
   std::vector<rpc::LastSeen> last_seen;
   const auto add_own = [&](WallTime at, InstanceId instance) {
     const auto ago = std::max(wall_.wall_at(now) - at, WallTime::duration{0});
@@ -237,7 +236,7 @@ void Node::send_register(Instant now) {
   last_seen.resize(std::min(last_seen.size(), rpc::kLastSeenMax));
   session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_,
                               list.known() ? discovery::digest_of(list.services) : 0,
-                              std::move(held), trial_.report(),
+                              std::move(held), probation_.report(),
                               options_.wants_nodes ? discovery::digest_of(list.nodes) : 0,
                               std::move(last_seen), options_.serves_https});
   drains_.on_registering();
@@ -249,7 +248,7 @@ void Node::send_register(Instant now) {
 // An older coordinator would cut the stream.
 void Node::send_alerts() {
   if (!session_.registered() || session_.peer_reads() < kAlertingSince) return;
-  if (auto news = alerts_.take_news()) session_.send(std::move(*news));
+  if (auto news = alerts_.take_update()) session_.send(std::move(*news));
   if (idle_rules_.rules != 0 && can_report_checks() && !std::exchange(idle_rules_sent_, true))
     session_.send(idle_rules_);
 }
@@ -263,8 +262,8 @@ void Node::send_reports(Instant now) {
 
 void Node::on_leases(const LeasesAnswered& answered, Instant now) {
   // Only an agent that ends now takes an extension: it says nothing more that could undo it.
-  const bool ends = going_ && answered.sent_at >= going_->extension_asked;
-  if (ends) going_->by = now;
+  const bool ends = shutdown_ && answered.sent_at >= shutdown_->extension_asked;
+  if (ends) shutdown_->by = now;
   for (rpc::LeaseAnswer answer : answered.answers) {
     if (!ends) answer.extension_ms = 0;
     if (session_.peer_reads() < kPromisersSince) answer.unproven = true;  // it would not say so
@@ -288,7 +287,7 @@ bool Node::hold_own_address(Instant now) {
   return !effects.empty();
 }
 
-void Node::tell_peer(TellPeer order) {
+void Node::send_to_peer(SendLeaseMessage order) {
   gossip::Packet packet;
   packet.cluster = fnv1a64(options_.cluster);
   packet.cluster_id = gossip::cluster_number(cluster_id());
@@ -311,8 +310,8 @@ bool Node::drain_supervisor(Instant now) {
                 if (order.is_last) reports_.hold(order.instance, now);
                 emit(order);
               },
-              [&](TellPeer& order) { tell_peer(std::move(order)); },
-              [&](FilesTold& told) { tell_files(told, now); },
+              [&](SendLeaseMessage& order) { send_to_peer(std::move(order)); },
+              [&](FilesStatusChanged& told) { report_files(told, now); },
               [&](ProbeCounted& probe) {
                 emit(Measured{"muster_probe_results_total",
                               1,

@@ -7,7 +7,7 @@
 #include "agent/core/common_version.h"
 #include "agent/core/node/node.h"
 #include "failover/placement/assignment_list.h"
-#include "identity/shown_certificate.h"
+#include "identity/presented_certificate.h"
 
 namespace muster::agent {
 namespace {
@@ -200,7 +200,7 @@ void Node::on_hello(StreamId stream, Peer& peer, const rpc::Hello& hello, Instan
   }
   if (!no.why.empty()) {
     no.refused = true;
-    if (is_news(hello.from, no.why, now)) {
+    if (should_log_refusal(hello.from, no.why, now)) {
       emit(Notice{
           Level::Warning, "refused agent \"" + hello.from + "\": " + no.why, {.node = hello.from}});
     }
@@ -247,7 +247,7 @@ void Node::learn_masters(const std::vector<rpc::MasterAddress>& masters) {
 }
 
 // An agent that is refused comes back again and again.
-bool Node::is_news(const NodeName& peer, const std::string& why, Instant now) {
+bool Node::should_log_refusal(const NodeName& peer, const std::string& why, Instant now) {
   if (refusals_.size() >= kRefusalsMax) {
     std::erase_if(refusals_,
                   [&](const auto& one) { return now - one.second.said >= kRefusalSilence; });
@@ -342,8 +342,8 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_drain_questions(*questions);
   } else if (const auto* done = get_if<DrainsDone>(&frame)) {
     supervisor_.on_drains_done(*done, now);
-  } else if (const auto* parting = get_if<Parting>(&frame)) {
-    on_parting_known(*parting, now);
+  } else if (const auto* notice = get_if<ShutdownNotice>(&frame)) {
+    on_shutdown_confirmed(*notice, now);
   } else if (const auto* facts = get_if<rpc::Facts>(&frame)) {
     on_facts(*facts, now);
   } else if (const auto* rules = get_if<rpc::AlertRules>(&frame)) {
@@ -354,10 +354,10 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_address_holders(*holders);
   } else if (const auto* nodes = get_if<NodeUpdate>(&frame)) {
     directory_.on_nodes(*nodes, wall_.wall_at(now));
-  } else if (const auto* supplies = get_if<ConfigUpdate>(&frame)) {
-    on_supplies(*supplies, now);
+  } else if (const auto* config_items = get_if<ConfigUpdate>(&frame)) {
+    on_config_update(*config_items, now);
   } else if (const auto* config = get_if<AgentsConfig>(&frame)) {
-    trial_.on_wanted(*config);
+    probation_.on_wanted(*config);
   } else if (const auto* wanted = get_if<SamplesWanted>(&frame)) {
     emit(TakeSamples{*wanted});
   } else if (const auto* dismissal = get_if<rpc::Dismissal>(&frame)) {

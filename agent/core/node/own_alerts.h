@@ -1,7 +1,8 @@
-// What must the coordinator hear of the alerts of this node's rules?
+// Tracks the alerts of this node's rules, and the changes that the coordinator has not been sent
+// yet.
 //
-// A core; owned by Node. Nothing is said before the rules were evaluated once: an agent that has
-// just started must not end what still fires.
+// A core; owned by Node. Nothing is sent before the first evaluation of the rules, so that an agent
+// that has just started does not resolve alerts that are still firing.
 #pragma once
 
 #include <map>
@@ -20,15 +21,15 @@ class OwnAlerts {
   explicit OwnAlerts(bool runs_rules) : known_(!runs_rules) {}
 
   void on_evaluated(const std::vector<AlertRecord>& firing);
-  void on_registered() { told_.reset(); }
-  // What the coordinator does not know yet, which it then counts as knowing.
-  [[nodiscard]] std::optional<rpc::NodeAlerts> take_news();
+  void on_registered() { sent_.reset(); }
+  // Returns the changes that the coordinator does not have yet, and marks them as sent.
+  [[nodiscard]] std::optional<rpc::NodeAlerts> take_update();
 
  private:
   using Alerts = std::map<std::string, AlertRecord>;  // by fingerprint
   bool known_;
   Alerts firing_;
-  std::optional<Alerts> told_;
+  std::optional<Alerts> sent_;
 };
 
 }  // namespace muster::agent

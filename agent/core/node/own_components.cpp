@@ -5,13 +5,14 @@
 namespace muster::agent {
 namespace {
 
-// By then every component that is configured has been tried.
+// After this time, every configured component has been tried.
 constexpr Duration kAllReportedAfter = std::chrono::seconds(30);
 
 }  // namespace
 
-bool OwnComponents::on(const PartChanged& event, WallTime now) {
-  const auto [entry, is_new] = all_.try_emplace(event.part, ComponentFault{event.part, {}});
+bool OwnComponents::on(const ComponentChanged& event, WallTime now) {
+  const auto [entry, is_new] =
+      all_.try_emplace(event.component, ComponentFault{event.component, {}});
   ComponentFault& known = entry->second;
   if (known.trouble.empty()) known.since = now;
   return std::exchange(known.trouble, event.trouble) != event.trouble || is_new;

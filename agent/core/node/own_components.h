@@ -1,6 +1,6 @@
-// Which components of this agent work, as their drivers have reported.
+// Tracks which components of this agent work, as their drivers have reported.
 //
-// A core; owned by Node. Heartbeats carry the answer to the coordinator.
+// A core; owned by Node. Heartbeats carry the result to the coordinator.
 #pragma once
 
 #include <map>
@@ -14,11 +14,11 @@ class OwnComponents {
  public:
   explicit OwnComponents(const WallAnchor& started) : started_(started.at) {}
 
-  // True: that is news.
-  bool on(const PartChanged& event, WallTime now);
+  // Returns true if the component is new or its state has changed.
+  bool on(const ComponentChanged& event, WallTime now);
   // Sets rpc::NodeHealth::components and is_starting.
   void report(rpc::NodeHealth& health, Instant now) const;
-  // With those that work.
+  // All components, including those that work.
   [[nodiscard]] const std::map<std::string, ComponentFault>& all() const { return all_; }
 
  private:

@@ -8,12 +8,14 @@
 namespace muster::agent {
 namespace {
 
-// A node that is avoided gets no chance to show that it is well, so these two end by themselves.
+// These two conditions expire automatically, because a node that placement avoids gets no chance to
+// show that it has recovered.
 constexpr Duration kUnsavedCounts = std::chrono::minutes(1);
 constexpr Duration kStartsCount = std::chrono::minutes(5);
 constexpr int kFailedStartsMin = 3;
 constexpr std::size_t kWorkloadsMin = 2;
-// An interface that no instance here needs any more: the node may be meant to lack it.
+// How long a missing interface stays a condition after no instance needs it. The node may be meant
+// to lack it.
 constexpr Duration kMissingCounts = std::chrono::minutes(10);
 constexpr std::size_t kLinksMax = kConditionsMax - 4;
 
@@ -50,7 +52,7 @@ void OwnConditions::on(const LinkChanged& event, Instant now) {
     link.counts = false;
     link.counts_at = kNever;
   } else if (!link.counts) {
-    link.counts_at = std::min(link.counts_at, now + link.patience);
+    link.counts_at = std::min(link.counts_at, now + link.grace);
   }
 }
 
@@ -61,7 +63,8 @@ void OwnConditions::on_started() {
   starts_until_ = kNever;
 }
 
-// A program or a user that is missing is as likely a mistake in the workload.
+// Only faults of the machine count. A missing program or user may just as well be a mistake in the
+// workload.
 void OwnConditions::on_not_started(const std::string& workload, const Error& error, Instant now) {
   if (error.code != Code::Exhausted && error.code != Code::Internal) return;
   if (not_started_.size() < kWorkloadsMin) not_started_.insert(workload);
@@ -73,7 +76,7 @@ void OwnConditions::on_not_started(const std::string& workload, const Error& err
 
 void OwnConditions::on_registered(Instant now) {
   for (auto& [name, link] : links_) {
-    if (link.counts_at != kNever) link.counts_at = now + link.patience;
+    if (link.counts_at != kNever) link.counts_at = now + link.grace;
   }
 }
 
@@ -85,21 +88,21 @@ void OwnConditions::follow(const std::map<InstanceId, Instance>& instances, Inst
   std::map<std::string, Duration> needed = always_;
   for (const auto& [id, instance] : instances) {
     for (const FloatingAddress& address : floating_addresses(instance.spec())) {
-      Duration& patience = needed[address.interface];
-      patience = std::max(patience, failover::LeaseTimes{lease_of(instance.spec())}.terminate());
+      Duration& grace = needed[address.interface];
+      grace = std::max(grace, failover::LeaseTimes{lease_of(instance.spec())}.terminate());
     }
   }
   for (auto& [name, link] : links_)
     link.unused_since = needed.contains(name) ? kNever : std::min(link.unused_since, now);
-  for (const auto& [name, patience] : needed) {
+  for (const auto& [name, grace] : needed) {
     if (!links_.contains(name) && links_.size() == kLinksMax) continue;
     const auto [link, added] = links_.try_emplace(name);
-    link->second.patience = patience;
+    link->second.grace = grace;
     watch_changed_ = watch_changed_ || added;
   }
 }
 
-// A link that is down is watched until it is up again, however long that takes.
+// Returns when to stop watching the link. A link that is down is watched until it is up again.
 Instant OwnConditions::dropped_at(const Link& link) {
   if (link.unused_since == kNever || link.state == LinkChanged::State::Down) return kNever;
   return link.unused_since + (link.state == LinkChanged::State::Up ? Duration{0} : kMissingCounts);

@@ -1,6 +1,6 @@
-// What makes this node unfit for work, as far as its agent can tell?
+// Detects the conditions that make this node unfit for workloads.
 //
-// A core; owned by Node. Heartbeats carry the answer to the coordinator.
+// A core; owned by Node. Heartbeats carry the conditions to the coordinator.
 #pragma once
 
 #include <map>
@@ -23,35 +23,39 @@ class OwnConditions {
   void on(const LinkChanged& event, Instant now);
   void on_started();
   void on_not_started(const std::string& workload, const Error& error, Instant now);
-  // A link that was down while no coordinator was heard may have been down for everybody.
+  // Restarts the links' grace periods. A link that was down while there was no coordinator may have
+  // been down on all nodes.
   void on_registered(Instant now);
   void watch_always(const std::string& interface, Duration lease);
-  void follow(const std::map<InstanceId, Instance>& instances, Instant now);  // after assignments
+  // Call after assignments have changed.
+  void follow(const std::map<InstanceId, Instance>& instances, Instant now);
 
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] NodeConditions current() const;
   [[nodiscard]] const std::string& downloads() const { return downloads_; }  // as in NodeRecord
-  [[nodiscard]] std::optional<WatchLinks> take_watch();  // nothing: it is as it was
+  // nothing if the list of links is unchanged
+  [[nodiscard]] std::optional<WatchLinks> take_watch();
 
  private:
   struct Link {
     LinkChanged::State state = LinkChanged::State::Up;
-    Duration patience{};         // as long as the leases that need it bear a silence
-    Instant counts_at = kNever;  // its trouble
+    Duration grace{};            // as long as the leases that need the link survive without renewal
+    Instant counts_at = kNever;  // when the link's fault becomes a condition
     bool counts = false;
     Instant unused_since = kNever;
   };
   [[nodiscard]] static Instant dropped_at(const Link& link);
 
-  std::string directory_;  // its trouble
-  std::string downloads_;  // oldest first
+  std::string directory_;  // the fault of the state directory; empty if there is none
+  std::string downloads_;  // download keys, oldest first
   std::string unsaved_;
   Instant unsaved_until_ = kNever;
-  std::map<std::string, Duration> always_;  // Link::patience
+  std::map<std::string, Duration> always_;  // grace periods of the always watched interfaces
   std::map<std::string, Link> links_;
   bool watch_changed_ = false;
-  std::set<std::string> not_started_;  // workloads, since the last start; two are enough
+  // Workloads that have failed to start since the last successful start; two are enough.
+  std::set<std::string> not_started_;
   int failed_starts_ = 0;
   std::string starts_;
   Instant starts_until_ = kNever;

@@ -1,5 +1,5 @@
-// An agent's two parts in drains (base/model/service.h): it asks for those of its own instances,
-// and confirms those of any instance that it may send traffic to.
+// Handles an agent's two roles in drains (base/model/service.h). The agent requests drains for its
+// own instances, and confirms the drains of any instance to which it may send traffic.
 //
 // A core; owned by Node.
 #pragma once
@@ -15,21 +15,21 @@ namespace muster::agent {
 
 class OwnDrains {
  public:
-  // What the coordinator does not know yet of `drains`, which is Supervisor::drains().
+  // Returns the requests to send if `drains` has changed. Pass Supervisor::drains().
   [[nodiscard]] std::optional<DrainRequests> take_requests(
       const CowMap<std::uint64_t, Drain>& drains);
-  // A registration makes the coordinator forget them.
+  // The coordinator forgets an agent's requests when the agent registers.
   void on_registering() { requested_ = {}; }
 
-  // Nothing: there is nothing to check, as before.
+  // Returns nothing if there are no questions, and there were none before.
   [[nodiscard]] std::optional<InspectDrains> on_questions(const DrainQuestions& questions);
-  // Nothing: other questions have come since.
+  // Returns nothing if newer questions have arrived since the inspection began.
   [[nodiscard]] std::optional<DrainAnswers> on_checked(const DrainsInspected& checked) const;
 
  private:
   CowMap<std::uint64_t, Drain> requested_;
   std::uint64_t round_ = 0;
-  std::uint64_t latest_ = 0;  // among the questions of that round; 0: there are none
+  std::uint64_t latest_ = 0;  // the highest question ID of the current round; 0 if there is none
 };
 
 }  // namespace muster::agent

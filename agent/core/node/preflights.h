@@ -1,6 +1,7 @@
-// Prepares the starts that the coordinator asks about (rpc::StartChecks).
+// Runs the preflights that the coordinator requests (rpc::Preflights). A preflight prepares a
+// workload's start on this node, and finds out whether the start can succeed.
 //
-// A core; owned by Node. A check that has failed is repeated for as long as it is asked for.
+// A core; owned by Node. A failed preflight is repeated for as long as it is requested.
 #pragma once
 
 #include <map>
@@ -17,8 +18,8 @@ class Preflights {
  public:
   void on_asked(const rpc::Preflights& asked, Instant now);
   void on_ended(const rpc::PreflightResult& result, Instant now);
-  [[nodiscard]] std::vector<RunPreflight> take_due(const configuration::ConfigCache& stock,
-                                                 const NodeInfo& node, Instant now);
+  [[nodiscard]] std::vector<RunPreflight> take_due(const configuration::ConfigCache& cache,
+                                                   const NodeInfo& node, Instant now);
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] std::vector<rpc::PreflightResult> results() const;
 
@@ -28,7 +29,7 @@ class Preflights {
     Instant due = kNever;
     std::optional<rpc::PreflightResult> result{};
   };
-  std::map<std::string, Entry> checks_;  // by workload
+  std::map<std::string, Entry> entries_;  // by workload
 };
 
 }  // namespace muster::agent

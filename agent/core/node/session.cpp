@@ -40,7 +40,7 @@ void Session::connect(NodeName name, Address to, Instant now) {
   }
   state_ = State::Connecting;
   stream_ = ids_.next();
-  on_trial_ = is_second_try_ = false;
+  is_trying_once_ = is_second_try_ = false;
   peer_ = std::move(name);
   deadline_ = now + options_.connect_timeout;
   effects_.emplace_back(OpenStream{stream_, std::move(to), options_.is_master || !wanted_.empty()});
@@ -49,10 +49,10 @@ void Session::connect(NodeName name, Address to, Instant now) {
 void Session::connect_next(Instant now) {
   if (auto next = std::exchange(postponed_, std::nullopt))
     return connect(std::move(next->first), std::move(next->second), now);
-  if (!trials_.empty() && !on_trial_) {
-    connect(trials_.front().first, trials_.front().second, now);
-    trials_.erase(trials_.begin());
-    on_trial_ = true;
+  if (!try_once_masters_.empty() && !is_trying_once_) {
+    connect(try_once_masters_.front().first, try_once_masters_.front().second, now);
+    try_once_masters_.erase(try_once_masters_.begin());
+    is_trying_once_ = true;
     return;
   }
   const auto& [name, address] = masters_[next_master_];
@@ -117,7 +117,8 @@ void Session::try_once(const rpc::MasterAddress& master) {
   const auto has = [&](const Masters& all) {
     return std::find(all.begin(), all.end(), one) != all.end();
   };
-  if (trials_.size() < rpc::kMastersMax && !has(masters_) && !has(trials_)) trials_.push_back(one);
+  if (try_once_masters_.size() < rpc::kMastersMax && !has(masters_) && !has(try_once_masters_))
+    try_once_masters_.push_back(one);
 }
 
 void Session::list_masters() {
@@ -231,7 +232,7 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
     successor_.clear();
     if (state_ == State::Registered) return;
     state_ = State::Registered;
-    trials_.clear();
+    try_once_masters_.clear();
     unreached_.clear();
     coordinator_ = peer_;
     refusal_.clear();
@@ -262,7 +263,7 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
 // that the others take. Nor may a master of another cluster end any agent of ours: it has the
 // address of one that we had, and addresses change hands again.
 void Session::on_refusal(const std::string& why, bool foreign, Instant now) {
-  if (on_trial_ && state_ == State::Asking) return give_up("refused", now);
+  if (is_trying_once_ && state_ == State::Asking) return give_up("refused", now);
   const std::string before = std::exchange(refusal_, peer_ + " refuses this agent: " + why);
   // Another master that finds the Hello good, as the own one does, has the refusals counted anew.
   const bool news = refused_by_.insert(peer_).second && refusal_ != before;

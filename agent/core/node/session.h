@@ -172,10 +172,10 @@ class Session {
   Masters told_;
   Masters configured_;
   Masters heard_;
-  Masters masters_;             // these three, each name once
-  Masters trials_;              // of try_once()
-  bool on_trial_ = false;       // the last stream was for one of them
-  bool is_second_try_ = false;  // of the coordinator whose stream has broken
+  Masters masters_;              // these three, each name once
+  Masters try_once_masters_;     // of try_once()
+  bool is_trying_once_ = false;  // the last stream was for one of them
+  bool is_second_try_ = false;   // of the coordinator whose stream has broken
   rpc::Hello hello_;
   bool named_cluster_ = false;  // the one that was sent last
   StreamIds& ids_;
@@ -183,7 +183,7 @@ class Session {
   State state_ = State::Idle;
   StreamId stream_ = 0;  // 0: none
   NodeName peer_;        // at the other end of stream_
-  std::uint32_t peer_reads_ = kStateVersionUnsaid;
+  std::uint32_t peer_reads_ = kAssumedStateVersion;
   NodeName coordinator_;
   NodeName unreachable_;  // a coordinator whose stream broke or was refused
   Instant unreachable_until_{};

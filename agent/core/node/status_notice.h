@@ -1,4 +1,4 @@
-// What does the log say of an instance whose status has changed?
+// Builds the log message for an instance whose status has changed.
 //
 // Pure.
 #pragma once
@@ -7,8 +7,8 @@
 
 namespace muster::agent {
 
-// A warning when the instance may need somebody: it should run and does not, or it is no longer
-// ready, or nobody knows whether it is well.
+// The message is a warning if the instance may need attention: it should run and does not, it is no
+// longer ready, or its health is unknown.
 [[nodiscard]] Notice notice_of(const StatusChanged& changed);
 
 }  // namespace muster::agent

@@ -1,7 +1,7 @@
-// The statuses of instances that have changed and were not sent to the coordinator yet.
+// Queues the changed instance statuses that have not been sent to the coordinator yet.
 //
-// A core; owned by Node. The masters take only the first report of an instance's end, so that
-// report waits a moment for the instance's last output.
+// A core; owned by Node. The masters accept only the first report that an instance has ended, so
+// that report is held briefly for the instance's last output.
 #pragma once
 
 #include <algorithm>
@@ -18,9 +18,9 @@ class StatusReports {
   void put(const InstanceStatus& status) { changed_[status.instance] = status; }
   void hold(InstanceId instance, Instant now) { held_until_[instance] = now + kHeldMax; }
   void release(InstanceId instance) { held_until_.erase(instance); }
-  void clear() { *this = {}; }  // a registration says everything
+  void clear() { *this = {}; }  // a registration contains all statuses
 
-  // `can_send`: there is a coordinator. Otherwise nothing is taken.
+  // `can_send` is true if there is a coordinator. Otherwise nothing is returned.
   [[nodiscard]] std::vector<InstanceStatus> take(bool can_send, Instant now) {
     std::erase_if(held_until_, [&](const auto& one) { return now >= one.second; });
     std::vector<InstanceStatus> due;

@@ -5,7 +5,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kPingsMax = 256;  // under way; each may hold a socket
+constexpr std::size_t kPingsMax = 256;  // in flight; each may hold a socket
 
 }  // namespace
 
@@ -57,7 +57,8 @@ void Witness::tick(Instant now) {
       ++job;
       continue;
     }
-    // A loop that is late may have answers in its sockets that it has not read yet.
+    // If this tick is late, unread answers may be waiting in the sockets, so no node is reported as
+    // missed.
     if (now - job->ends <= job->lateness_max) {
       for (auto& [sequence, node] : job->unanswered) job->report.missed.push_back(std::move(node));
     }

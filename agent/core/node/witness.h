@@ -1,7 +1,8 @@
 // Pings other nodes for the coordinator, and reports which of them were reached.
 //
-// A core; owned by Node. agent/core/coordinator/witnesses.h asks and decides. A ping waits as long
-// as a membership probe, so it waits longer while this node or the cluster is overloaded.
+// A core; owned by Node. agent/core/coordinator/witnesses.h sends the requests and decides. A ping
+// has the timeout of a membership probe, which is longer while this node or the cluster is
+// overloaded.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +17,13 @@ namespace muster::agent {
 
 class Witness {
  public:
-  // Pre: `swim` outlives it.
+  // Pre: `swim` outlives this object.
   explicit Witness(health::Swim& swim) : swim_(swim) {}
 
   void on_request(const rpc::WitnessRequest& request, Instant now);
-  void on_heard(const NodeName& node);  // any gossip packet of it
-  // A stalled agent answers nothing, but its kernel still accepts connections.
+  void on_heard(const NodeName& node);  // call for any gossip packet from the node
+  // Counts the node as reached. A stalled agent answers nothing, but its kernel still accepts
+  // connections.
   void on_connected(std::uint32_t sequence);
   void on_coordinator_lost();
 
@@ -34,7 +36,7 @@ class Witness {
  private:
   struct Job {
     rpc::WitnessReport report;
-    std::map<std::uint32_t, NodeName> unanswered;  // by the sequence of the ping
+    std::map<std::uint32_t, NodeName> unanswered;  // by the ping's sequence number
     Instant ends{};
     Duration lateness_max{};
   };

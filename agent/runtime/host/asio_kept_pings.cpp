@@ -11,7 +11,7 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kPingAgainAfter = std::chrono::seconds(1);
+constexpr Duration kPingRetryDelay = std::chrono::seconds(1);
 constexpr std::size_t kPingsAtOnce = 128;
 
 }  // namespace
@@ -59,7 +59,7 @@ void AsioKeptPings::on_written(const Key& key, Instant since, const Result<Outco
     if (kept_.at(key).since == since) kept_.erase(key);
   }
   if (--unanswered_ != 0) return;
-  timer_.expires_after(has_failed_ ? kPingAgainAfter : Duration{0});
+  timer_.expires_after(has_failed_ ? kPingRetryDelay : Duration{0});
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) send(has_failed_ ? 1 : kPingsAtOnce);
   });

@@ -1,7 +1,7 @@
-// Keeps the pings of heartbeat checks that no coordinator has taken, and hands them over later.
+// Buffers the pings of heartbeat checks that no coordinator has accepted, and sends them later.
 //
-// A driver (Asio's timer). keep() is for any thread; the rest runs on the control thread. Of each
-// check, the latest start and the latest end are kept, in memory.
+// A driver (Asio's timer). Any thread may call keep(); the rest runs on the control thread. For
+// each check, the latest start ping and the latest end ping are buffered, in memory.
 #pragma once
 
 #include <functional>
@@ -19,16 +19,17 @@ namespace muster::agent {
 
 class AsioKeptPings {
  public:
-  using Write = std::function<void(WriteRequest, Done<Outcome>)>;  // `done` on the control thread
+  // calls `done` on the control thread
+  using Write = std::function<void(WriteRequest, Done<Outcome>)>;
 
   AsioKeptPings(asio::io_context& io, Write write)
       : io_(io), write_(std::move(write)), timer_(io) {}
 
-  [[nodiscard]] bool keep(WriteRequest request,
-                          WallTime arrived);  // Pre: it is a PingCheck. False: too many wait
+  // Pre: a PingCheck. Returns false if the buffer is full
+  [[nodiscard]] bool keep(WriteRequest request, WallTime arrived);
 
  private:
-  using Key = std::pair<std::string, bool>;  // the check; it is a start
+  using Key = std::pair<std::string, bool>;  // the check's name, and whether this is a start ping
   struct Kept {
     WriteRequest request;
     Instant since;
@@ -40,8 +41,8 @@ class AsioKeptPings {
   Write write_;
   asio::steady_timer timer_;
   std::size_t unanswered_ = 0;
-  bool has_failed_ = false;  // one of those that were sent together
-  std::mutex mutex_;         // of the next two
+  bool has_failed_ = false;  // a ping of the current batch got no answer
+  std::mutex mutex_;         // guards the next two members
   std::map<Key, Kept> kept_;
   bool is_sending_ = false;
 };

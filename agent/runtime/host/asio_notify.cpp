@@ -52,7 +52,7 @@ class AsioNotify::Impl {
 
   void prolong() {
     if (!heard_) return;
-    tell(more_time(3 * kProlongEvery));
+    tell(extend_timeout_line(3 * kProlongEvery));
     prolonging_.expires_after(kProlongEvery);
     prolonging_.async_wait([this](const asio::error_code& error) {
       if (!error) prolong();
@@ -69,7 +69,7 @@ class AsioNotify::Impl {
     if (!thread_ || untold_ >= kUntoldMax) return;
     ++untold_;
     asio::post(*thread_, [this, lines = std::move(lines)] {
-      tell_systemd(lines);
+      notify_systemd(lines);
       --untold_;
     });
   }

@@ -7,7 +7,7 @@
 namespace muster::agent {
 namespace {
 
-// As syslog counts them.
+// The syslog priority of a level.
 int priority_of(Level level) {
   switch (level) {
     case Level::Error: return 3;

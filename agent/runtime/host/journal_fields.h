@@ -1,4 +1,4 @@
-// How is a line of the log written, for people and as fields of systemd's journal?
+// Formats a log message as a line of text, and as fields for systemd's journal.
 //
 // Pure functions.
 #pragma once
@@ -10,12 +10,12 @@
 
 namespace muster::agent {
 
-// In one line of ASCII: whatever could end the line or move the cursor is escaped as in JSON;
-// quotes stand as they are.
+// Returns one line of ASCII. Characters that could end the line or move the cursor are escaped as
+// in JSON. Quotes are not escaped.
 [[nodiscard]] std::string plain_line(const std::string& text);
 
-// "NAME=value" each. The text as plain_line() has it; the subject as it is, which the journal can
-// bear whatever it holds.
+// Returns "NAME=value" strings. The text is escaped by plain_line(). The subject is not escaped,
+// because the journal accepts any bytes in a field.
 [[nodiscard]] std::vector<std::string> journal_fields(Level level, const std::string& text,
                                                       const Subject& about);
 

@@ -41,14 +41,14 @@ class SharedName {
 
 struct AbortState {
   int file = -1;
-  pid_t process = 0;  // a child has the handlers too, until it executes its program
+  pid_t process = 0;  // a forked child also has the handlers, until it calls exec
   std::atomic<bool> coordinates = false;
   std::atomic<std::uint32_t> count = 0;
   std::atomic<std::uint64_t> index = 0;
-  SharedName planned;       // now
-  SharedName last_planned;  // at an earlier abort of this series
+  SharedName planned;       // the workload that is being planned now
+  SharedName last_planned;  // the workload planned at an earlier abort of this series
   std::array<struct sigaction, kFatalSignals.size()> previous{};
-  std::array<char, std::size_t{64} << 10> stack{};  // for the handler, when the thread's is full
+  std::array<char, std::size_t{64} << 10> stack{};  // for the handler, after a stack overflow
 };
 AbortState abort_state;
 
@@ -70,7 +70,7 @@ void on_fatal_signal(int number, siginfo_t* info, void* /*context*/) {
   for (std::size_t i = 0; i < kFatalSignals.size(); ++i) {
     if (kFatalSignals[i] == number) ::sigaction(number, &abort_state.previous[i], nullptr);
   }
-  // A fault comes again by itself when this returns. A signal that was sent does not.
+  // A fault recurs automatically when the handler returns. A signal that was sent does not.
   if (info->si_code <= 0) ::raise(number);
 }
 
@@ -121,7 +121,7 @@ Result<AbortRecord> open_abort_record(const std::string& data_dir) {
   abort_state.count = record.history.count;
   abort_state.index = record.history.index;
   abort_state.last_planned.set(record.history.workload);
-  // This reserves the space. What was read counts even if the disk takes nothing now.
+  // This reserves the space. The history that was read is valid even if this write fails.
   if (!write_abort_line(record.history.count)) say(Level::Warning, failure().value().text);
   install_abort_handlers();
   record.recorder = {[](bool coordinates) { abort_state.coordinates = coordinates; },

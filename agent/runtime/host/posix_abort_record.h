@@ -1,8 +1,8 @@
-// The record of a master's aborts: DATA_DIR/aborts, written by a handler of fatal signals.
+// Records the crashes of a master in DATA_DIR/aborts, from a handler of fatal signals.
 //
-// A driver (signals, one file). There is one record in a process. The file has one line of a fixed
-// length, "COUNT INDEX WORKLOAD", and is made at the start, so that a full disk does not prevent
-// the write. It is not synced: after a power cut a count may be lower. Deleting it resets the
+// A driver (signals, one file). A process has one record. The file has one line of a fixed length,
+// "COUNT INDEX WORKLOAD". It is created at startup, so that a full disk does not prevent the write.
+// It is not synced, so the count may be too low after a power cut. Deleting the file resets the
 // count.
 #pragma once
 
@@ -18,9 +18,9 @@ struct AbortRecord {
   AbortRecorder recorder;
 };
 
-// Reads the history and installs the handlers for SIGABRT, SIGSEGV, SIGBUS, SIGFPE and SIGILL. They
-// pass each signal on, so the process ends as it would without them. Call it once, on the control
-// thread. A file that cannot be understood counts as empty.
+// Reads the history and installs handlers for SIGABRT, SIGSEGV, SIGBUS, SIGFPE and SIGILL. The
+// handlers pass each signal on, so the process dies as it would without them. Call this once, on
+// the control thread. A file that cannot be parsed counts as empty.
 [[nodiscard]] Result<AbortRecord> open_abort_record(const std::string& data_dir);
 
 }  // namespace muster::agent

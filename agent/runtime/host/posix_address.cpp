@@ -22,17 +22,17 @@
 namespace muster::agent {
 namespace {
 
-// The kernel tells of every change; where it may not, one looks as often.
-constexpr Duration kLook = std::chrono::seconds(1);
+// The kernel reports every change over netlink. Polling covers systems that forbid netlink.
+constexpr Duration kAddressPollInterval = std::chrono::seconds(1);
 
-// Readable after an interface got or lost an address; invalid where netlink is not allowed.
+// Readable after an interface gains or loses an address. Invalid if netlink is not allowed.
 Descriptor address_changes() {
   Descriptor changes(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));
-  sockaddr_nl whose{};
-  whose.nl_family = AF_NETLINK;
-  whose.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
-  const auto* const at = reinterpret_cast<const sockaddr*>(&whose);
-  if (!changes.good() || ::bind(changes.get(), at, sizeof whose) != 0) return Descriptor();
+  sockaddr_nl subscription{};
+  subscription.nl_family = AF_NETLINK;
+  subscription.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
+  const auto* const at = reinterpret_cast<const sockaddr*>(&subscription);
+  if (!changes.good() || ::bind(changes.get(), at, sizeof subscription) != 0) return Descriptor();
   return changes;
 }
 
@@ -75,16 +75,17 @@ std::vector<std::string> own_addresses() {
 
 bool await_address(const std::string& ip, Duration at_most) {
   const Instant end = control_now() + at_most;
-  const Descriptor changes = address_changes();  // first: none is missed
-  const Descriptor told = watch_held_end();
+  const Descriptor changes = address_changes();  // subscribe first, so that no change is missed
+  const Descriptor stop_signal = watch_stop_signals();
   while (!has_address(ip)) {
     const Duration left = end - control_now();
-    if (left <= Duration::zero() || held_end() != 0) return false;
-    std::array<pollfd, 2> waits{{{changes.get(), POLLIN, 0}, {told.get(), POLLIN, 0}}};
-    const auto look = std::chrono::ceil<std::chrono::milliseconds>(std::min(left, kLook));
-    ::poll(waits.data(), waits.size(), static_cast<int>(look.count()));
-    std::array<char, 4096> said{};
-    while (changes.good() && ::recv(changes.get(), said.data(), said.size(), 0) > 0) {
+    if (left <= Duration::zero() || pending_stop_signal() != 0) return false;
+    std::array<pollfd, 2> waits{{{changes.get(), POLLIN, 0}, {stop_signal.get(), POLLIN, 0}}};
+    const auto timeout =
+        std::chrono::ceil<std::chrono::milliseconds>(std::min(left, kAddressPollInterval));
+    ::poll(waits.data(), waits.size(), static_cast<int>(timeout.count()));
+    std::array<char, 4096> message{};
+    while (changes.good() && ::recv(changes.get(), message.data(), message.size(), 0) > 0) {
     }
   }
   return true;

@@ -1,4 +1,4 @@
-// Does this machine have an address, or when does it get it?
+// Tests whether this machine has an IP address, and waits for an address to appear.
 //
 // A driver (POSIX, netlink). Any thread.
 #pragma once
@@ -10,13 +10,14 @@
 
 namespace muster::agent {
 
-// Whether one can listen there. True of what is no numeric address: who listens says so.
+// Whether a socket can bind to `ip`. True for text that is not a numeric address, so that the
+// listener reports that error.
 [[nodiscard]] bool has_address(const std::string& ip);
-// Those that it has, in the order of its interfaces, but link-local ones of IPv6. Among them are
-// tentative ones, where one cannot listen: the kernel still looks whether another host has them.
+// This machine's addresses in interface order, except IPv6 link-local addresses. Includes tentative
+// addresses, which cannot be bound while the kernel's duplicate address detection runs.
 [[nodiscard]] std::vector<std::string> own_addresses();
-// Blocks until it has this one. False: it did not get it in time, or this agent is to end
-// (held_end() of agent/runtime/host/posix_held_signals.h).
+// Blocks until this machine has the address. Returns false after a timeout, or if this agent is
+// asked to stop (pending_stop_signal() in agent/runtime/host/posix_held_signals.h).
 [[nodiscard]] bool await_address(const std::string& ip, Duration at_most);
 
 }  // namespace muster::agent

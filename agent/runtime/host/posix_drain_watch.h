@@ -1,6 +1,6 @@
-// Follows the drains that this node has to confirm, for one way in which it sends traffic.
+// Tracks the drains that this node has to confirm, for one of its traffic paths.
 //
-// A driver, for the thread of that way: the load balancer, or the service IPs.
+// A driver. Runs on the thread of that path, which is the HTTP load balancer or the service IPs.
 #pragma once
 
 #include <functional>
@@ -20,17 +20,17 @@ class DrainWatch {
   using Report = std::function<void(DrainsInspected)>;  // any thread
   using FindOpen = std::function<std::set<std::uint64_t>(const std::vector<Drain>&)>;
 
-  // `way` selects the drains that concern it. `orders` outlives it, and is never null.
-  DrainWatch(const Published<InspectDrains>& orders, bool Drain::*way, Report report)
-      : orders_(orders), way_(way), report_(std::move(report)) {}
+  // `path` selects the relevant drains. `orders` outlives this object, and never holds null.
+  DrainWatch(const Published<InspectDrains>& orders, bool Drain::*path, Report report)
+      : orders_(orders), path_(path), report_(std::move(report)) {}
 
-  // Reports each new round, and each change within one. A drain that was confirmed stays so.
-  void look(const FindOpen& find_open) {
+  // Reports each new round, and each change within a round. A confirmed drain stays confirmed.
+  void poll(const FindOpen& find_open) {
     const std::shared_ptr<const InspectDrains> order = orders_.read();
     const bool is_new = std::exchange(round_, order->round) != order->round;
     if (is_new) {
       open_ = order->items;
-      std::erase_if(open_, [&](const Drain& drain) { return !(drain.*way_); });
+      std::erase_if(open_, [&](const Drain& drain) { return !(drain.*path_); });
     }
     DrainsInspected checked{round_, open_.empty() ? std::set<std::uint64_t>() : find_open(open_)};
     const auto is_closed = [&](const Drain& drain) { return !checked.open.contains(drain.id); };
@@ -39,7 +39,7 @@ class DrainWatch {
 
  private:
   const Published<InspectDrains>& orders_;
-  bool Drain::*way_;
+  bool Drain::*path_;
   Report report_;
   std::uint64_t round_ = 0;
   std::vector<Drain> open_;

@@ -1,7 +1,7 @@
-// How does work that blocks keep up with what an agent knows?
+// Runs blocking work on a thread, to keep something in sync with the agent's published View.
 //
-// A driver (a thread). The work is done with the newest view: when the list of services has
-// changed, and after a while in any case. What comes meanwhile is one change.
+// A driver (a thread). The work gets the latest view. It runs when the list of services has
+// changed, and otherwise periodically. Changes that arrive in the meantime cause a single run.
 #pragma once
 
 #include <condition_variable>
@@ -17,15 +17,15 @@ namespace muster::agent {
 
 class PosixFollower {
  public:
-  struct Next {  // from the end of the work
+  struct Next {  // the delay until the next run, counted from the end of this run
     Duration at_least{};
     Duration at_most{};
   };
   using Work = std::function<Next(const View&)>;
 
-  // Begins at once. `views` outlives this object; `name`: of the thread, at most 15 bytes.
+  // Starts at once. `views` outlives this object. `name` is the thread's name, at most 15 bytes.
   PosixFollower(const char* name, const Published<View>& views, Work work);
-  ~PosixFollower();  // waits for the work that is under way
+  ~PosixFollower();  // waits for the current run
   PosixFollower(const PosixFollower&) = delete;
   PosixFollower& operator=(const PosixFollower&) = delete;
 
@@ -35,7 +35,7 @@ class PosixFollower {
   std::mutex mutex_;
   std::condition_variable woken_;
   bool changed_ = false;
-  bool ending_ = false;
+  bool stopping_ = false;
   std::thread thread_;
 };
 

@@ -1,7 +1,7 @@
-// Returns the free pages of the heap to the system, at most once in an interval.
+// Returns the free pages of the heap to the system, at most once per interval.
 //
-// A driver. By itself, glibc returns only the free pages at the end of a heap. One thread uses
-// each object, and that is never the control thread.
+// A driver. glibc automatically returns only the free pages at the end of a heap. Each object is
+// used by one thread, which is never the control thread.
 #pragma once
 
 #include <chrono>

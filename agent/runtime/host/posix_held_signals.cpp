@@ -8,17 +8,17 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::array kEnds{SIGINT, SIGUSR1, SIGTERM};
+constexpr std::array kStopSignals{SIGINT, SIGUSR1, SIGTERM};
 
-sigset_t ends() {
+sigset_t stop_signals() {
   sigset_t set;
   ::sigemptyset(&set);
-  for (const int signal : kEnds) ::sigaddset(&set, signal);
+  for (const int signal : kStopSignals) ::sigaddset(&set, signal);
   return set;
 }
 
-sigset_t all() {
-  sigset_t set = ends();
+sigset_t held_signals() {
+  sigset_t set = stop_signals();
   ::sigaddset(&set, SIGHUP);
   return set;
 }
@@ -26,32 +26,32 @@ sigset_t all() {
 }  // namespace
 
 void hold_signals() {
-  const sigset_t set = all();
+  const sigset_t set = held_signals();
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
 }
 
 void release_signals() {
-  const sigset_t set = all();
+  const sigset_t set = held_signals();
   ::pthread_sigmask(SIG_UNBLOCK, &set, nullptr);
 }
 
 void ignore_signals() {
-  for (const int signal : kEnds) ::signal(signal, SIG_IGN);
+  for (const int signal : kStopSignals) ::signal(signal, SIG_IGN);
   ::signal(SIGHUP, SIG_IGN);
-  release_signals();  // or the kernel would keep them waiting
+  release_signals();  // otherwise the kernel would keep them pending
 }
 
-int held_end() {
-  sigset_t waiting;
-  if (::sigpending(&waiting) != 0) return 0;
-  for (const int signal : kEnds) {
-    if (::sigismember(&waiting, signal) == 1) return signal;
+int pending_stop_signal() {
+  sigset_t pending;
+  if (::sigpending(&pending) != 0) return 0;
+  for (const int signal : kStopSignals) {
+    if (::sigismember(&pending, signal) == 1) return signal;
   }
   return 0;
 }
 
-Descriptor watch_held_end() {
-  const sigset_t set = ends();
+Descriptor watch_stop_signals() {
+  const sigset_t set = stop_signals();
   return Descriptor(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK));
 }
 

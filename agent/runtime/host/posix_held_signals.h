@@ -1,23 +1,23 @@
-// Who has told this agent to end before it could listen?
+// Blocks the agent's signals during startup, and detects a request to stop in that time.
 //
-// A driver (POSIX). Signals that tell an agent something would kill one that has no handlers yet,
-// and leave what runs here to nobody. So they wait in the kernel until the control loop takes them.
+// A driver (POSIX). These signals would kill an agent that has no handlers yet, and leave its
+// workloads unmanaged. So they stay pending in the kernel until the control loop handles them.
 #pragma once
 
 #include "base/io/posix_file.h"
 
 namespace muster::agent {
 
-// From now on SIGINT, SIGTERM, SIGUSR1 and SIGHUP wait, for the calling thread and those that it
-// begins. What is executed must have its mask cleared.
+// Blocks SIGINT, SIGTERM, SIGUSR1 and SIGHUP for the calling thread and the threads that it starts.
+// The signal mask must be cleared before another program is executed.
 void hold_signals();
-// Those that wait come to the calling thread now. Pre: they have handlers.
+// Unblocks the signals, so that pending ones reach the calling thread. Pre: they have handlers.
 void release_signals();
-// From now on they do nothing: for an agent that ends, and whose handlers have gone.
+// Ignores the signals. For an agent that is exiting and has removed its handlers.
 void ignore_signals();
-// SIGINT, SIGUSR1 or SIGTERM, if it waits; 0: nobody has told this agent to end.
-[[nodiscard]] int held_end();
-// Readable while held_end() is not 0; invalid when there are too many descriptors.
-[[nodiscard]] Descriptor watch_held_end();
+// Returns SIGINT, SIGUSR1 or SIGTERM if that signal is pending, or 0 if none is.
+[[nodiscard]] int pending_stop_signal();
+// Readable while pending_stop_signal() is not 0. Invalid if the process is out of descriptors.
+[[nodiscard]] Descriptor watch_stop_signals();
 
 }  // namespace muster::agent

@@ -36,7 +36,7 @@ Result<std::vector<rpc::MasterAddress>> load_masters(const std::string& path) {
     const auto rpc = parse_address(line.substr(std::min(line.size(), blank + 1)));
     if (!valid_name(name) || !rpc || masters.size() >= rpc::kMastersMax) {
       return fail(Code::InvalidArgument, path + ":" + std::to_string(number) +
-                                             ": is no master, NAME HOST:PORT; the file can be "
+                                             ": expected NAME HOST:PORT; the file can be "
                                              "deleted");
     }
     masters.push_back({name, *rpc});

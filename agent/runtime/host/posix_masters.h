@@ -1,9 +1,9 @@
-// Whom does an agent ask for the coordinator after a restart, when no master of its configuration
-// runs?
+// Stores the known masters, so that a restarted agent finds the coordinator even if none of the
+// masters in its configuration is running.
 //
-// Driver (POSIX): a text file in the data directory, one master a line, "NAME HOST:PORT". It
-// blocks: not for the control thread. What is lost with it is found again in the configuration or
-// by gossip.
+// A driver (POSIX). The file is in the data directory and has one "NAME HOST:PORT" line per master.
+// The functions block, so they are not for the control thread. If the file is lost, the agent finds
+// the masters through its configuration or by gossip.
 #pragma once
 
 #include <string>
@@ -14,9 +14,9 @@
 
 namespace muster::agent {
 
-// Empty when there is no such file yet. InvalidArgument names the first line that is none.
+// Empty if the file does not exist yet. An InvalidArgument error names the first invalid line.
 [[nodiscard]] Result<std::vector<rpc::MasterAddress>> load_masters(const std::string& path);
-// The whole file or none of it; durable when it returns.
+// Replaces the file atomically. The file is durable when this returns.
 [[nodiscard]] Status save_masters(const std::string& path,
                                   const std::vector<rpc::MasterAddress>& masters);
 

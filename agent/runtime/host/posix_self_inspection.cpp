@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "agent/api/secrets.h"
+#include "agent/api/redaction.h"
 #include "agent/net/posix_clock.h"
 #include "alerting/problems/components.h"
 #include "base/io/posix_file.h"
@@ -22,10 +22,10 @@ namespace {
 constexpr std::chrono::days kCaWarning{90};
 constexpr std::chrono::days kSnapshotAgeMax{1};
 
-constexpr const char* kAliveFile = "/alive";  // empty; only its time counts
+constexpr const char* kAliveFile = "/alive";  // an empty file; only its modification time matters
 
-// If that fails, an outage is counted from an earlier time. A failing disk is reported elsewhere.
-void leave_sign_of_life(const std::string& data_dir) {
+// If this fails, an outage is measured from an earlier time. A failing disk is reported elsewhere.
+void touch_alive_file(const std::string& data_dir) {
   const Descriptor file(
       ::open((data_dir + kAliveFile).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   std::ignore = ::futimens(file.get(), nullptr);
@@ -37,7 +37,7 @@ bool runs_as_system_service() {
          groups.find("/system.slice/muster.service") != std::string::npos;
 }
 
-// Some unit wants or requires it. Links in /run do not outlast a reboot.
+// Whether some unit wants or requires muster.service. Links in /run do not survive a reboot.
 bool is_unit_enabled() {
   namespace fs = std::filesystem;
   for (const char* units : {"/etc/systemd/system", "/usr/lib/systemd/system"}) {
@@ -52,15 +52,15 @@ bool is_unit_enabled() {
 
 }  // namespace
 
-WallTime last_sign_of_life(const std::string& data_dir) {
+WallTime last_alive_time(const std::string& data_dir) {
   const std::optional<FileStamp> stamp = stamp_of(data_dir + kAliveFile);
   if (!stamp) return {};
   const std::chrono::nanoseconds at(stamp->written_ns);
-  // It ended at some time before the next sign was due.
+  // The agent stopped at some time before the next touch was due.
   return WallTime(std::chrono::floor<WallTime::duration>(at + kSelfCheckEvery / 2));
 }
 
-WallTime authority_ends(const ClusterState& state) {
+WallTime ca_expiry(const ClusterState& state) {
   for (const auto& [id, authority] : state.authorities) {
     if (!authority.active) continue;
     if (const auto facts = identity::read_certificate(authority.certificate)) return facts->ends;
@@ -69,26 +69,27 @@ WallTime authority_ends(const ClusterState& state) {
 }
 
 PosixSelfInspection::PosixSelfInspection(const Config& config, std::string file,
-                               std::function<Result<Config>()> read)
+                                         std::function<Result<Config>()> read)
     : config_(config),
       file_(std::move(file)),
       read_(std::move(read)),
       loaded_(stamp_of(file_)),
       is_system_service_(runs_as_system_service()) {}
 
-std::vector<PartChanged> PosixSelfInspection::run(const View& view, Duration snapshot_interval) {
-  leave_sign_of_life(config_.data_dir);
-  std::vector<PartChanged> found;
+std::vector<ComponentChanged> PosixSelfInspection::run(const View& view,
+                                                       Duration snapshot_interval) {
+  touch_alive_file(config_.data_dir);
+  std::vector<ComponentChanged> found;
   if (read_) found.push_back({"configuration", file_trouble()});
   if (is_system_service_)
     found.push_back({"unit", is_unit_enabled() ? "" : "muster.service is not enabled"});
   check_certificate(view, found);
   const ClusterState* state = view.master ? view.master->state.get() : nullptr;
-  const WallTime ca_ends = state != nullptr ? authority_ends(*state) : WallTime{};
+  const WallTime ca_ends = state != nullptr ? ca_expiry(*state) : WallTime{};
   const bool ca_is_old = ca_ends != WallTime{} && ca_ends < wall_now() + kCaWarning;
   found.push_back({"identity.ca", ca_is_old ? "it expires at " + utc_text(ca_ends) : ""});
   const std::string lack =
-      state != nullptr ? configuration::lack_of(*state, view.self.secret_keys) : "";
+      state != nullptr ? configuration::keyring_problem(*state, view.self.secret_keys) : "";
   found.push_back({"secrets.keyring", lack.empty() ? "" : "it " + lack});
   found.push_back(
       {alerting::kSnapshotsOff, state != nullptr ? snapshots_trouble(snapshot_interval) : ""});
@@ -105,13 +106,14 @@ std::string PosixSelfInspection::file_trouble() {
     return {};
   }
   const std::string& text = config.error().text;
-  // Every viewer reads this, and a value that the message quotes may be a secret.
+  // Every viewer can read this text, and a value that the message quotes may be a secret.
   const std::size_t end = text.find_first_of("\"'\n");
   return without_secrets(text.substr(0, end)) + (end == std::string::npos ? "" : "...");
 }
 
 // A node renews its certificate when a third of its lifetime is left.
-void PosixSelfInspection::check_certificate(const View& view, std::vector<PartChanged>& found) const {
+void PosixSelfInspection::check_certificate(const View& view,
+                                            std::vector<ComponentChanged>& found) const {
   if (!view.certificate_ends) return;
   const WallTime ends = *view.certificate_ends;
   const Duration left = ends - wall_now();

@@ -1,7 +1,7 @@
-// Checks the components of an agent that no other driver looks after: whether it would start
-// again, its certificate, its keyring and its snapshots.
+// Inspects the components of an agent that no other driver monitors: its ability to start again,
+// its certificate, its keyring and its snapshots.
 //
-// A driver (files). One thread, which it blocks.
+// A driver (files). Used by one thread, which it blocks.
 #pragma once
 
 #include <functional>
@@ -20,29 +20,30 @@ inline constexpr std::chrono::seconds kSelfCheckEvery{2};
 
 class PosixSelfInspection {
  public:
-  // `read` loads `file`; empty: the agent has none. Pre: `config` outlives this object.
+  // `read` loads `file`, and is empty if the agent has no configuration file. Pre: `config`
+  // outlives this object.
   PosixSelfInspection(const Config& config, std::string file, std::function<Result<Config>()> read);
 
-  // The state of each component. `snapshot_interval`: the one in force. It also leaves
-  // a sign of life, from which the outage after a power cut is counted.
-  [[nodiscard]] std::vector<PartChanged> run(const View& view, Duration snapshot_interval);
+  // Returns the state of each component. `snapshot_interval` is the current setting. Also touches
+  // the "alive" file, from whose time the outage after a power cut is measured.
+  [[nodiscard]] std::vector<ComponentChanged> run(const View& view, Duration snapshot_interval);
 
  private:
   [[nodiscard]] std::string file_trouble();
-  void check_certificate(const View& view, std::vector<PartChanged>& found) const;
+  void check_certificate(const View& view, std::vector<ComponentChanged>& found) const;
   [[nodiscard]] std::string snapshots_trouble(Duration interval) const;
 
   const Config& config_;
   std::string file_;
   std::function<Result<Config>()> read_;
-  std::optional<FileStamp> loaded_;  // of the file, when it was last known to load
+  std::optional<FileStamp> loaded_;  // of the file when it last loaded successfully
   bool is_system_service_;
 };
 
-// When an agent last ran in this data directory; 0: that is not known.
-[[nodiscard]] WallTime last_sign_of_life(const std::string& data_dir);
+// When an agent last ran in this data directory, or 0 if unknown.
+[[nodiscard]] WallTime last_alive_time(const std::string& data_dir);
 
-// When the certificate of the active CA expires; 0: there is none.
-[[nodiscard]] WallTime authority_ends(const ClusterState& state);
+// When the certificate of the active CA expires, or 0 if there is none.
+[[nodiscard]] WallTime ca_expiry(const ClusterState& state);
 
 }  // namespace muster::agent

@@ -29,7 +29,8 @@ constexpr std::array kCounters{
 
 // An external or registered endpoint has no instance number, so it gets its id in hexadecimal.
 collector::Labels labels_of(const std::string& workload, EndpointId id) {
-  return {{"workload", workload}, {"copy", (id & kNoCopy) != 0 ? hex16(id) : std::to_string(id)}};
+  return {{"workload", workload},
+          {"copy", (id & kNotAnInstance) != 0 ? hex16(id) : std::to_string(id)}};
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
-// Shows the requests that this node's load balancer counts on /metrics.
+// Exports the request counts of this node's HTTP load balancer on /metrics.
 //
-// A driver (Instruments). One thread.
+// A driver (Instruments). Used by one thread.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ class RequestMetrics {
   // Pre: `instruments` outlives this object.
   explicit RequestMetrics(collector::Instruments& instruments) : instruments_(instruments) {}
 
-  // The series of an endpoint end when it has had no requests for an hour.
+  // The series of an endpoint are removed after an hour without requests.
   void add(const TrafficReport& report, Instant now);
 
  private:

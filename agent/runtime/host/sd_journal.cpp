@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#define SD_JOURNAL_SUPPRESS_LOCATION  // of this file: what is said comes from others
+#define SD_JOURNAL_SUPPRESS_LOCATION  // the messages do not originate in this file
 #include <systemd/sd-journal.h>
 
 #include "agent/config/posix_file_stamp.h"
@@ -17,7 +17,7 @@ bool stderr_is_journal() {
 }
 
 bool write_to_journal(const std::vector<std::string>& fields) {
-  // libsystemd calls it a success when there is no journal.
+  // libsystemd reports success when there is no journal.
   if (!stamp_of("/run/systemd/journal/socket")) return false;
   std::vector<iovec> parts;
   parts.reserve(fields.size());

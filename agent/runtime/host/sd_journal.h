@@ -1,4 +1,4 @@
-// How does a line get into systemd's journal with its fields?
+// Writes structured entries to systemd's journal.
 //
 // A driver (libsystemd). Any thread.
 #pragma once
@@ -8,10 +8,10 @@
 
 namespace muster::agent {
 
-// Whether what this process writes on stderr ends there, as JOURNAL_STREAM tells.
+// Whether this process's stderr is connected to the journal, according to JOURNAL_STREAM.
 [[nodiscard]] bool stderr_is_journal();
 
-// One entry of "NAME=value" each. False: nobody took it.
+// Writes one entry of "NAME=value" fields. Returns false if the journal did not accept it.
 [[nodiscard]] bool write_to_journal(const std::vector<std::string>& fields);
 
 }  // namespace muster::agent

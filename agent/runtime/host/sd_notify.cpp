@@ -11,12 +11,12 @@ bool systemd_listens() {
   return socket != nullptr && *socket != '\0';
 }
 
-void tell_systemd(const std::string& lines) {
-  // It misses a beat; the next one is under way.
+void notify_systemd(const std::string& lines) {
+  // After a failure systemd misses one notification, and the next follows soon.
   static_cast<void>(sd_notify(0, lines.c_str()));
 }
 
-std::string more_time(Duration wanted) {
+std::string extend_timeout_line(Duration wanted) {
   return "EXTEND_TIMEOUT_USEC=" +
          std::to_string(std::chrono::ceil<std::chrono::microseconds>(wanted).count());
 }

@@ -1,4 +1,4 @@
-// How does systemd hear of this process?
+// Reports this process's state to systemd (sd_notify).
 //
 // A driver (libsystemd). Any thread.
 #pragma once
@@ -9,13 +9,13 @@
 
 namespace muster::agent {
 
-// Whether it started this process and waits for word of it.
+// Whether systemd started this process and expects notifications from it.
 [[nodiscard]] bool systemd_listens();
-// Lines of sd_notify(3), "NAME=value" each. What it does not get is lost.
-void tell_systemd(const std::string& lines);
-// The line that asks for so long from now on, to start or to stop.
-[[nodiscard]] std::string more_time(Duration wanted);
-// It restarts a process that says WATCHDOG=1 less often; 0: it does not look.
+// Sends "NAME=value" lines as in sd_notify(3). A failed send is not retried.
+void notify_systemd(const std::string& lines);
+// The line that extends systemd's start or stop timeout to `wanted` from now.
+[[nodiscard]] std::string extend_timeout_line(Duration wanted);
+// systemd restarts a process that sends WATCHDOG=1 less often than this. 0 if the watchdog is off.
 [[nodiscard]] Duration watchdog_interval();
 
 }  // namespace muster::agent

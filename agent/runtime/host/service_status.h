@@ -1,6 +1,6 @@
-// What does systemd show of an agent, and when does it call it started?
+// Computes the status that systemd shows for an agent, and decides when the agent has started.
 //
-// Pure functions of what the agent publishes.
+// Pure functions of the agent's published View.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace muster::agent {
 
-// For `systemctl status`, in one line: role, coordinator, instances that are placed here.
+// One line for `systemctl status`: the role, the coordinator, and the instances on this node.
 [[nodiscard]] std::string service_status(const View& view);
 
-// Whether nothing is left to be found out that ends an agent which has just started: its name is
-// its own, the coordinator has taken it, and as a master it has applied all that it had stored.
+// Whether a new agent is past everything that could still abort its start: its name is not in
+// conflict, the coordinator has accepted it, and as a master it has applied its whole stored log.
 [[nodiscard]] bool has_settled(const View& view);
 
 }  // namespace muster::agent

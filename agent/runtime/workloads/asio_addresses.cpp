@@ -26,17 +26,18 @@ namespace muster::agent {
 class AsioAddresses::Impl {
  public:
   Impl(asio::io_context& io, Happened happened) : io_(io), happened_(std::move(happened)) {
-    const asio::steady_timer first(thread_);  // takes the descriptors of all, while there are some
+    // makes Asio open its descriptors now, while some are free
+    const asio::steady_timer first(thread_);
   }
   ~Impl() {
-    // The last renewal may be the one that has to last through a restart.
+    // Finish the queued work: the last renewal may have to last through a restart of the agent.
     asio::post(thread_, std::packaged_task<void()>([] {})).wait();
     thread_.stop();
     thread_.join();
   }
   [[nodiscard]] asio::thread_pool& thread() { return thread_; }
 
-  // On that thread, as all below.
+  // These and all functions below run on thread().
   void hold(const HoldAddress& order);
   void drop(const DropAddress& order);
   void end_connections(const EndConnections& order);
@@ -47,14 +48,15 @@ class AsioAddresses::Impl {
   using Present = std::vector<workloads::PresentAddress>;
 
   static constexpr Ms kProbeEvery{50};
-  // A former holder's kernel has let go by then: who still answers is no holder, or means to stay.
-  static constexpr Ms kAnswerDelays{2000};
+  // After this time, a former holder's kernel has dropped the address. A host that still answers is
+  // not a former holder, or will keep the address anyway.
+  static constexpr Ms kRivalWaitMax{2000};
   static constexpr Ms kProbeQuicklyFor{5000};
-  static constexpr Ms kResetsWithin{200};  // the control thread waits for them
-  static constexpr Ms kLookEvery{1000};
-  static constexpr Ms kLinkLookEvery{100};  // while it is down
-  static constexpr Ms kImpossibleFor{2000};
-  // After each announcement, until the next: a switch may not forward yet what a new port says.
+  static constexpr Ms kResetTimeout{200};  // the control thread waits for the TCP resets
+  static constexpr Ms kPollInterval{1000};
+  static constexpr Ms kLinkPollInterval{100};  // while the link is down
+  static constexpr Ms kRetryDelay{2000};
+  // The delays between announcements. A switch may not yet forward packets from a new port.
   static constexpr std::array kAnnounceAfter{Ms{100}, Ms{400}, Ms{1000}, Ms{3500}};
 
   struct Claim {
@@ -62,60 +64,62 @@ class AsioAddresses::Impl {
     HoldAddress order;
     IpPrefix prefix;
     asio::steady_timer timer;
-    bool idle = true;    // the timer is not set
-    bool owns = false;   // no other claim here may touch the address
-    bool there = false;  // on its interface, at the last look
+    bool idle = true;         // the timer is not set
+    bool owns = false;        // no other claim on this node may touch the address
+    bool is_present = false;  // on its interface, at the last poll
     workloads::Interface interface;
-    // Before it is added, and afterwards for as long as another host answers for it.
-    std::optional<workloads::DuplicateDetection> check;
-    Instant probe_at{};  // likewise afterwards
+    // Runs before the address is added, and afterwards for as long as another host answers for it.
+    std::optional<workloads::DuplicateDetection> detection;
+    Instant probe_at{};  // the next probe of `detection` after the address is added
     std::size_t announced = 0;
     Instant announce_at{};
-    std::optional<std::pair<State, std::string>> told;
+    std::optional<std::pair<State, std::string>> reported;
   };
   using Held = std::shared_ptr<Claim>;
 
-  void look(const Held& claim);
-  // These four say when to look again.
+  void poll(const Held& claim);
+  // These four return the delay until the next poll.
   Result<Duration> advance(const Held& claim);
-  Result<Duration> check(const Held& claim, const Present& present);
+  Result<Duration> detect_duplicate(const Held& claim, const Present& present);
   Result<Duration> admit(const Held& claim, const Present& present);
-  Result<Duration> keep(const Held& claim, const Present& present);
-  Result<Present> survey(Claim& claim);
-  void end_check(Claim& claim);
-  void tell(const Held& claim, State state, const std::string& why);
+  Result<Duration> renew(const Held& claim, const Present& present);
+  Result<Present> read_interface(Claim& claim);
+  void end_detection(Claim& claim);
+  void report(const Held& claim, State state, const std::string& why);
   [[nodiscard]] bool owned(const IpAddress& ip) const;
 
   asio::io_context& io_;
   Happened happened_;
   asio::thread_pool thread_{1};
   std::map<std::pair<InstanceId, FloatingAddress>, Held> claims_;
-  workloads::NeighbourVoice voice_;
-  asio::thread_pool closing_{1};  // of checks and connections, which blocks
+  workloads::NeighbourSender announcer_;
+  asio::thread_pool closing_{1};  // closes probe sockets and connections, which blocks
 };
 
 void AsioAddresses::Impl::hold(const HoldAddress& order) {
-  // A lifetime is as short as a lease. Where this is forbidden, the control thread has said so.
+  // An address's lifetime is as short as a lease, so this thread needs a high priority. If that is
+  // not permitted, the control thread has already logged it.
   if (claims_.empty()) std::ignore = take_precedence();
   Held& claim = claims_[{order.instance, order.address}];
   if (!claim) claim = std::make_shared<Claim>(thread_, order);
   claim->order = order;
   const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
-  if (!prefix) return tell(claim, State::Impossible, "floatingAddress.ip is no address");
+  if (!prefix) return report(claim, State::Impossible, "floatingAddress.ip is no address");
   claim->prefix = *prefix;
-  if (claim->there || claim->idle) look(claim);
+  if (claim->is_present || claim->idle) poll(claim);
 }
 
 void AsioAddresses::Impl::drop(const DropAddress& order) {
-  if (const auto gone = claims_.extract({order.instance, order.address})) end_check(*gone.mapped());
+  if (const auto gone = claims_.extract({order.instance, order.address}))
+    end_detection(*gone.mapped());
   const std::optional<IpPrefix> prefix = parse_prefix(order.address.ip);
   if (!prefix || owned(prefix->ip)) return;
-  // Also without a claim: an earlier agent may have added it.
+  // Remove the address even without a claim: an earlier agent may have added it.
   const auto reset = [&] {
     const auto uses_it = [&](const workloads::TcpConnection& one) {
       return one.local_ip == prefix->ip || one.remote_ip == prefix->ip;
     };
-    if (const auto ended = workloads::end_tcp_connections(uses_it, kResetsWithin); !ended)
+    if (const auto ended = workloads::end_tcp_connections(uses_it, kResetTimeout); !ended)
       say(Level::Warning, "clients of " + prefix->ip.text() + " may hang: " + ended.error().text);
   };
   if (const Status removed =
@@ -126,12 +130,12 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
 }
 
 void AsioAddresses::Impl::end_connections(const EndConnections& order) {
-  asio::post(closing_, [order, told_at = control_now()] {
-    // The new holder has probed for the address, so the former one has been silent for that long.
+  asio::post(closing_, [order, requested_at = control_now()] {
+    // The new holder first probed for the address, so the old holder was already silent that long.
     const Duration probing = workloads::DuplicateDetection::kProbes * kProbeEvery - Ms{10};
     const auto is_dead = [&](const workloads::TcpConnection& one) {
       return one.remote_ip == order.ip && !one.is_connecting &&
-             one.silent_for - probing - (control_now() - told_at) >= order.moved_ago;
+             one.silent_for - probing - (control_now() - requested_at) >= order.moved_ago;
     };
     if (const auto ended = workloads::end_tcp_connections(is_dead, std::chrono::seconds(10));
         !ended)
@@ -146,65 +150,65 @@ bool AsioAddresses::Impl::owned(const IpAddress& ip) const {
   });
 }
 
-void AsioAddresses::Impl::look(const Held& claim) {
+void AsioAddresses::Impl::poll(const Held& claim) {
   claim->idle = control_now() >= claim->order.until;
-  if (claim->idle) return end_check(*claim);
+  if (claim->idle) return end_detection(*claim);
   const Result<Duration> pause = advance(claim);
-  Duration next = pause.value_or(kImpossibleFor);
+  Duration next = pause.value_or(kRetryDelay);
   if (!pause) {
-    end_check(*claim);
-    // What has worked until now, and is not forbidden, may well work again.
-    const bool passing = claim->there && pause.error().code == Code::Internal;
-    claim->there = passing;
-    if (passing) next = kLinkLookEvery;
-    tell(claim, passing ? State::Waiting : State::Impossible, pause.error().text);
+    end_detection(*claim);
+    // An internal error is probably transient if the address has worked until now.
+    const bool is_transient = claim->is_present && pause.error().code == Code::Internal;
+    claim->is_present = is_transient;
+    if (is_transient) next = kLinkPollInterval;
+    report(claim, is_transient ? State::Waiting : State::Impossible, pause.error().text);
   }
   claim->timer.expires_after(next);
-  // Who has a claim is still there.
+  // If the claim still exists, so does this object.
   claim->timer.async_wait([this, weak = std::weak_ptr(claim)](const std::error_code& cancelled) {
-    if (const Held still = weak.lock(); still && !cancelled) look(still);
+    if (const Held still = weak.lock(); still && !cancelled) poll(still);
   });
 }
 
 Result<Duration> AsioAddresses::Impl::advance(const Held& claim) {
   const IpAddress& ip = claim->prefix.ip;
   if (!claim->owns && owned(ip)) {
-    tell(claim, State::Waiting, "another instance on this node has " + ip.text());
+    report(claim, State::Waiting, "another instance on this node has " + ip.text());
     return kProbeEvery;
   }
   claim->owns = true;
-  const Result<Present> present = survey(*claim);
+  const Result<Present> present = read_interface(*claim);
   if (!present) return tl::unexpected(present.error());
-  const bool was_there = claim->there;
-  claim->there = std::any_of(present->begin(), present->end(),
-                             [&](const auto& one) { return one.prefix.ip == ip; });
-  if (was_there && !claim->there) {
+  const bool was_present = claim->is_present;
+  claim->is_present = std::any_of(present->begin(), present->end(),
+                                  [&](const auto& one) { return one.prefix.ip == ip; });
+  if (was_present && !claim->is_present) {
     say(Level::Warning, ip.text() + " has gone from " + claim->interface.name + ": it is put back");
-    end_check(*claim);
+    end_detection(*claim);
   }
-  if (!claim->there || !claim->interface.up) claim->announced = 0;
+  if (!claim->is_present || !claim->interface.up) claim->announced = 0;
   if (!claim->interface.up) {
-    end_check(*claim);
-    tell(claim, State::Waiting, "the link of " + claim->interface.name + " is down");
-    if (!claim->there) return kLinkLookEvery;
+    end_detection(*claim);
+    report(claim, State::Waiting, "the link of " + claim->interface.name + " is down");
+    if (!claim->is_present) return kLinkPollInterval;
   }
-  if (!claim->there && claim->interface.neighbours) return check(claim, *present);
+  if (!claim->is_present && claim->interface.neighbours) return detect_duplicate(claim, *present);
   return admit(claim, *present);
 }
 
-// What its interface has.
-Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
+// Refreshes the claim's interface, and returns the addresses on it.
+Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::read_interface(Claim& claim) {
   const Result<workloads::Interface> found =
       workloads::find_interface(claim.order.address.interface);
   if (!found) return tl::unexpected(found.error());
   if (found->index != claim.interface.index || found->mac != claim.interface.mac) {
-    end_check(claim);
+    end_detection(claim);
     claim.announced = 0;
   }
   claim.interface = *found;
   const IpAddress& ip = claim.prefix.ip;
-  const bool is_first_look = found->up && !claim.there && !claim.check;
-  Result<Present> present = workloads::read_addresses(ip.six, is_first_look ? 0 : found->index);
+  const bool is_first_poll = found->up && !claim.is_present && !claim.detection;
+  Result<Present> present = workloads::read_addresses(ip.six, is_first_poll ? 0 : found->index);
   if (!present) return present;
   for (const workloads::PresentAddress& one : *present) {
     if (one.prefix.ip != ip || one.floats) continue;
@@ -214,82 +218,84 @@ Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::survey(Claim& claim) {
   return present;
 }
 
-Result<Duration> AsioAddresses::Impl::check(const Held& claim, const Present& present) {
+Result<Duration> AsioAddresses::Impl::detect_duplicate(const Held& claim, const Present& present) {
   using Check = HoldAddress::Check;
-  if (!claim->check) {
+  if (!claim->detection) {
     auto begun = workloads::DuplicateDetection::begin(claim->interface, claim->prefix.ip);
     if (!begun) return tl::unexpected(begun.error());
-    claim->check = std::move(*begun);
+    claim->detection = std::move(*begun);
   }
-  workloads::DuplicateDetection& check = *claim->check;
+  workloads::DuplicateDetection& detection = *claim->detection;
   const Instant now = control_now();
   const HoldAddress& order = claim->order;
-  check.step(voice_, now);
-  if (check.is_free()) {
-    end_check(*claim);
+  detection.step(announcer_, now);
+  if (detection.is_free()) {
+    end_detection(*claim);
     return admit(claim, present);
   }
-  if (check.rival().empty()) return kProbeEvery;
+  if (detection.rival().empty()) return kProbeEvery;
   const bool tries_port = order.check == Check::Only && order.port != 0;
-  if (tries_port) check.try_port(order.port, now);
-  const Duration contested = now - check.contested_since();
+  if (tries_port) detection.try_port(order.port, now);
+  const Duration contested = now - detection.contested_since();
   const bool only_delays = tries_port || order.check == Check::Delays;
-  if (only_delays && contested >= kAnswerDelays && check.is_answered())
+  if (only_delays && contested >= kRivalWaitMax && detection.is_answered())
     return admit(claim, present);
-  tell(claim, State::Waiting, check.rival());
-  return contested >= kProbeQuicklyFor && check.is_answered() ? kLookEvery : kProbeEvery;
+  report(claim, State::Waiting, detection.rival());
+  return contested >= kProbeQuicklyFor && detection.is_answered() ? kPollInterval : kProbeEvery;
 }
 
 Result<Duration> AsioAddresses::Impl::admit(const Held& claim, const Present& present) {
-  if (claim->order.check != HoldAddress::Check::Only) return keep(claim, present);
-  tell(claim, State::Free, "onAcquire runs");
-  return kLookEvery;
+  if (claim->order.check != HoldAddress::Check::Only) return renew(claim, present);
+  report(claim, State::Free, "onAcquire runs");
+  return kPollInterval;
 }
 
-Result<Duration> AsioAddresses::Impl::keep(const Held& claim, const Present& present) {
+Result<Duration> AsioAddresses::Impl::renew(const Held& claim, const Present& present) {
   const Instant now = control_now();
-  if (claim->check && now >= claim->probe_at) {
-    claim->probe_at = now + kLookEvery;
-    claim->check->step(voice_, now);
-    if (claim->check->is_free()) end_check(*claim);
+  if (claim->detection && now >= claim->probe_at) {
+    claim->probe_at = now + kPollInterval;
+    claim->detection->step(announcer_, now);
+    if (claim->detection->is_free()) end_detection(*claim);
   }
   if (now >= claim->order.until) return Duration::zero();
   const auto lifetime = std::chrono::ceil<std::chrono::seconds>(claim->order.until - now);
   const Status put = workloads::put_address(claim->interface, claim->prefix, lifetime, present);
   if (!put) return tl::unexpected(put.error());
-  claim->there = true;
-  if (!claim->interface.up) return kLinkLookEvery;
-  const auto owed = [&] {
+  claim->is_present = true;
+  if (!claim->interface.up) return kLinkPollInterval;
+  const auto must_announce = [&] {
     return claim->interface.neighbours && claim->announced <= kAnnounceAfter.size();
   };
-  if (owed() && (claim->announced == 0 || now >= claim->announce_at)) {
-    // Whose packets do not get out is asked for the address sooner or later.
-    const Status said = voice_.announce(claim->interface, claim->prefix.ip);
-    if (!said && claim->announced == 0) say(Level::Warning, said.error().text);
+  if (must_announce() && (claim->announced == 0 || now >= claim->announce_at)) {
+    // A failed announcement is not fatal: the neighbours will ask for the address sooner or later.
+    const Status sent = announcer_.announce(claim->interface, claim->prefix.ip);
+    if (!sent && claim->announced == 0) say(Level::Warning, sent.error().text);
     if (claim->announced < kAnnounceAfter.size()) {
       claim->announce_at = now + kAnnounceAfter[claim->announced];
     }
     ++claim->announced;
   }
-  tell(claim, State::Held, claim->check ? claim->check->rival() : "");
-  return owed() ? std::min<Duration>(claim->announce_at - now, kLookEvery) : kLookEvery;
+  report(claim, State::Held, claim->detection ? claim->detection->rival() : "");
+  return must_announce() ? std::min<Duration>(claim->announce_at - now, kPollInterval)
+                         : kPollInterval;
 }
 
-void AsioAddresses::Impl::end_check(Claim& claim) {
-  if (!claim.check) return;
-  asio::post(closing_,
-             [check = std::exchange(claim.check, std::nullopt)]() mutable { check.reset(); });
+void AsioAddresses::Impl::end_detection(Claim& claim) {
+  if (!claim.detection) return;
+  asio::post(closing_, [detection = std::exchange(claim.detection, std::nullopt)]() mutable {
+    detection.reset();
+  });
 }
 
-void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string& why) {
-  if (claim->told == std::pair(state, why)) return;
+void AsioAddresses::Impl::report(const Held& claim, State state, const std::string& why) {
+  if (claim->reported == std::pair(state, why)) return;
   if (state == State::Held && !why.empty())
-    say(Level::Warning, why + ": this node has added it all the same");
-  if (state != State::Held && claim->told && claim->told->first == State::Held) {
+    say(Level::Warning, why + ": this node has added it anyway");
+  if (state != State::Held && claim->reported && claim->reported->first == State::Held) {
     say(Level::Warning,
         "no client can reach " + claim->prefix.ip.text() + " here any more: " + why);
   }
-  claim->told.emplace(state, why);
+  claim->reported.emplace(state, why);
   asio::post(io_,
              [this, weak = std::weak_ptr(claim),
               event = AddressChanged{claim->order.instance, state, why, claim->order.address.ip}] {
@@ -299,7 +305,7 @@ void AsioAddresses::Impl::tell(const Held& claim, State state, const std::string
 
 AsioAddresses::AsioAddresses(asio::io_context& io, Happened happened)
     : impl_(std::make_shared<Impl>(io, std::move(happened))) {}
-// What is held stays: for the next agent, or until its lifetime ends.
+// Held addresses stay, until the next agent takes them over or their lifetime ends.
 AsioAddresses::~AsioAddresses() = default;
 
 void AsioAddresses::hold(const HoldAddress& order) {

@@ -1,8 +1,8 @@
-// Who puts floating addresses on their interfaces, and takes them off?
+// Adds floating IPs to their interfaces, and removes them.
 //
-// A driver. Called on the control thread, on which its Events come too, never from within a call.
-// A thread of its own asks the kernel: rtnetlink has one lock for the whole machine, which a driver
-// or the end of a network namespace may hold for seconds.
+// A driver. Called on the control thread, which also receives its Events, never from within a call.
+// A separate thread talks to the kernel, because rtnetlink has one lock for the whole machine. A
+// device driver or the teardown of a network namespace may hold that lock for seconds.
 #pragma once
 
 #include <memory>
@@ -23,7 +23,7 @@ class AsioAddresses {
   ~AsioAddresses();
 
   void hold(const failover::HoldAddress& order);
-  // Waits until the address is gone, for its lease is given back next.
+  // Waits until the address is removed, because its lease is released next.
   void drop(const failover::DropAddress& order);
   void end_connections(const EndConnections& order);
 

@@ -14,11 +14,11 @@ namespace {
 
 using Need = workloads::ArtifactCache::Need;
 
-constexpr Duration kPrefetchAgain = std::chrono::minutes(5);
+constexpr Duration kPrefetchInterval = std::chrono::minutes(5);
 constexpr Duration kTrimEvery = std::chrono::seconds(30);
 constexpr Duration kPrefetchRetry = std::chrono::seconds(30);
 
-// Its key in the cache, and where it comes from: a corrected URL does not wait for the wrong one.
+// The cache key plus the URLs and headers, so that a corrected URL does not wait for the wrong one.
 std::string source_of(const Artifacts& artifacts) {
   std::string source = workloads::cache_key_of(artifacts);
   for (const Artifact& one : artifacts) {
@@ -40,8 +40,8 @@ void AsioArtifacts::need(const Artifacts& artifacts, const DownloadSecrets& secr
   const std::string source = source_of(artifacts);
   const auto [fetch, is_new] = fetches_.try_emplace(source);
   fetch->second.waiting.push_back(std::move(then));
-  if (downloading) fetch->second.to_tell.push_back(std::move(downloading));
-  if (fetch->second.is_downloading) asio::post(io_, [this, source] { tell_of_download(source); });
+  if (downloading) fetch->second.on_download.push_back(std::move(downloading));
+  if (fetch->second.is_downloading) asio::post(io_, [this, source] { report_download(source); });
   if (is_new) begin(source, artifacts, secrets, Need::Now);
 }
 
@@ -57,17 +57,17 @@ void AsioArtifacts::begin(const std::string& source, const Artifacts& artifacts,
   const Status begun = workers_.run([=, this] {
     answer(cache_.fetch(artifacts, secrets, need, [&] {
       say(Level::Info, "downloads artifact " + workloads::shown_url(artifacts.front()));
-      asio::post(io_, [this, source] { tell_of_download(source); });
+      asio::post(io_, [this, source] { report_download(source); });
     }));
   });
   if (!begun) answer(begun);
 }
 
-void AsioArtifacts::tell_of_download(const std::string& source) {
+void AsioArtifacts::report_download(const std::string& source) {
   const auto fetch = fetches_.find(source);
   if (fetch == fetches_.end()) return;
   fetch->second.is_downloading = true;
-  for (const auto& tell : std::exchange(fetch->second.to_tell, {})) tell();
+  for (const auto& callback : std::exchange(fetch->second.on_download, {})) callback();
 }
 
 void AsioArtifacts::finish(const std::string& source, const Status& status) {
@@ -86,7 +86,7 @@ void AsioArtifacts::adopt(InstanceId instance, const Artifacts& artifacts) {
   const bool is_noted =
       std::ranges::any_of(held_, [&](const auto& one) { return one.second == key; });
   hold(instance, artifacts);
-  // Without a thread, its next start notes them.
+  // If no thread is available, the instance's next start records the artifacts.
   if (!is_noted) std::ignore = workers_.run([this, artifacts] { cache_.note_in_use(artifacts); });
 }
 
@@ -129,10 +129,10 @@ void AsioArtifacts::prefetch(const std::vector<Prefetch>& wanted, const Download
   const std::string source = source_of(*next);
   fetches_[source].waiting.emplace_back([this, source, now](const Status& got) {
     is_prefetching_ = false;
-    const bool may_pass = !got && got.error().code == Code::Exhausted;
+    const bool is_transient = !got && got.error().code == Code::Exhausted;
     if (ahead_.contains(source))
-      ahead_[source] = now + (may_pass ? kPrefetchRetry : kPrefetchAgain);
-    if (!got) say(Level::Warning, "not downloaded ahead: " + got.error().text);
+      ahead_[source] = now + (is_transient ? kPrefetchRetry : kPrefetchInterval);
+    if (!got) say(Level::Warning, "prefetch failed: " + got.error().text);
   });
   begin(source, *next, secrets, Need::Ahead);
 }

@@ -1,7 +1,7 @@
-// Gets the artifacts that the instances of this node need, or may soon need.
+// Downloads the artifacts that the instances of this node need, or may soon need.
 //
-// A driver (threads around workloads/artifacts). Called on the control thread, on which answers
-// come too, never from within a call.
+// A driver (threads around workloads/artifacts). Called on the control thread. Callbacks run on
+// that thread too, never from within a call.
 #pragma once
 
 #include <functional>
@@ -13,7 +13,7 @@
 #include <asio/io_context.hpp>
 
 #include "agent/core/events.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "base/ids.h"
 #include "base/io/posix_workers.h"
 #include "workloads/artifacts/posix_artifact_cache.h"
@@ -24,10 +24,10 @@ class AsioArtifacts {
  public:
   using Then = std::function<void(const Status&)>;
 
-  AsioArtifacts(asio::io_context& io, const Surroundings& around, Happened happened)
+  AsioArtifacts(asio::io_context& io, const WorkloadContext& context, Happened happened)
       : io_(io),
         happened_(std::move(happened)),
-        cache_(around.artifacts_dir, around.artifacts_bytes_max) {}
+        cache_(context.artifacts_dir, context.artifacts_bytes_max) {}
   ~AsioArtifacts() { cache_.cancel(); }
   AsioArtifacts(const AsioArtifacts&) = delete;
   AsioArtifacts& operator=(const AsioArtifacts&) = delete;
@@ -35,29 +35,30 @@ class AsioArtifacts {
   [[nodiscard]] std::string directory_of(const Artifacts& artifacts) const {
     return cache_.directory_of(artifacts);
   }
-  // Answers when the files are there. Who asks during a download waits for the same one.
-  // `downloading` is called before, unless they are cached.
+  // Calls `then` when the files are available. Concurrent requests share one download.
+  // `downloading` is called first, unless the files are cached.
   void need(const Artifacts& artifacts, const DownloadSecrets& secrets, Then then,
             std::function<void()> downloading = {});
-  // They stay in the cache for as long as the instance is on this node.
+  // Keeps the artifacts in the cache for as long as the instance is on this node.
   void hold(InstanceId instance, const Artifacts& artifacts);
   void adopt(InstanceId instance,
-             const Artifacts& artifacts);  // the same for one that runs already
+             const Artifacts& artifacts);  // like hold(), for an instance that is already running
   void release(InstanceId instance);
-  // Downloads one of those that are missing. To be called every few seconds.
+  // Downloads one of the missing artifacts in `wanted`. Call this every few seconds.
   void prefetch(const std::vector<Prefetch>& wanted, const DownloadSecrets& secrets, Instant now);
-  // Likewise, once all instances of this node are known: removes those that are not worth keeping.
+  // Removes cached artifacts that are not worth keeping. Call this every few seconds, once all
+  // instances of this node are known.
   void trim(Instant now);
 
  private:
   struct Fetch {
     std::vector<Then> waiting;
-    std::vector<std::function<void()>> to_tell;
+    std::vector<std::function<void()>> on_download;
     bool is_downloading = false;
   };
   void begin(const std::string& source, const Artifacts& artifacts, const DownloadSecrets& secrets,
              workloads::ArtifactCache::Need need);
-  void tell_of_download(const std::string& source);
+  void report_download(const std::string& source);
   void finish(const std::string& source, const Status& status);
   void update_kept();
 
@@ -66,10 +67,10 @@ class AsioArtifacts {
   workloads::ArtifactCache cache_;
   std::map<std::string, Fetch> fetches_;  // by cache key and URLs
   std::map<InstanceId, std::string> held_;
-  std::map<std::string, Instant> ahead_;  // and when each is looked for next
+  std::map<std::string, Instant> ahead_;  // prefetched sources, and when each is due again
   bool is_prefetching_ = false;
-  Instant trim_at_{};     // kNever while that is under way
-  PosixWorkers workers_;  // end before what they use
+  Instant trim_at_{};     // kNever during a trim
+  PosixWorkers workers_;  // destroyed before the members that it uses
 };
 
 }  // namespace muster::agent

@@ -16,24 +16,25 @@ namespace {
 using health::ProbeResult;
 
 constexpr std::size_t kCheckProbesMax = 4096;  // at once
-// CheckRunner starts no more than half of them. The rest is for those that survive being killed.
+// CheckRunner starts at most half of these. The rest is room for plugins that survive being killed.
 constexpr std::size_t kPluginsMax = 2 * health::CheckRunner::kProgramsAtOnce;
 constexpr Duration kActionTimeout = std::chrono::minutes(1);
-constexpr Duration kSaveTimeout = std::chrono::seconds(2);  // a disk that hangs stops no action
+// a hanging disk must not block an action
+constexpr Duration kSaveTimeout = std::chrono::seconds(2);
 
-// Targets that hang must leave descriptors for the rest of the agent. A probe holds three at most,
-// and the limit counts three times.
+// Hanging targets must leave descriptors for the rest of the agent. A probe holds at most three,
+// and the limit applies three times.
 std::size_t probes_at_once() { return std::min(kCheckProbesMax, health::descriptor_limit() / 16); }
 
 ProbeResult plugin_result(const Result<workloads::CommandEnd>& end, const ProbeSpec& probe) {
-  if (!end) return health::not_made(end.error().text);
+  if (!end) return health::not_run(end.error().text);
   if (!end->in_time || end->exit.signal != 0) return health::failed(text_of(*end, probe));
   return health::read_plugin_result(end->exit.code, end->head);
 }
 
-// Of a network probe, only the status 429 is a warning. A certificate that expires soon is none,
-// because clients that ask for passing instances would lose the service.
-void judge_as_consul(ProbeResult& result) {
+// Applies Consul's rule to a network probe: only HTTP status 429 is a warning. A certificate that
+// expires soon is not, because clients that ask for passing instances would lose the service.
+void apply_consul_rules(ProbeResult& result) {
   if (result.state == CheckState::Warning) result.state = CheckState::Passing;
   for (const auto& [figure, value] : result.figures) {
     if (figure == health::Figure::HttpStatus && value == 429) result.state = CheckState::Warning;
@@ -42,20 +43,20 @@ void judge_as_consul(ProbeResult& result) {
 
 }  // namespace
 
-health::CheckFiles check_files(const Surroundings& around) {
-  return {around.data_dir + "/checks", around.files_dir + "/own/checks"};
+health::CheckFiles check_files(const WorkloadContext& context) {
+  return {context.data_dir + "/checks", context.files_dir + "/own/checks"};
 }
 
-AsioChecks::AsioChecks(asio::io_context& io, const Surroundings& around, Happened happened)
+AsioChecks::AsioChecks(asio::io_context& io, const WorkloadContext& context, Happened happened)
     : io_(io),
       happened_(std::move(happened)),
-      cluster_(around.cluster),
-      node_(around.node),
-      gate_(around.gate),
-      prober_(io, probes_at_once(), opener_for(around)),
-      plugins_(around, kPluginsMax),
-      actions_(around),
-      files_(check_files(around)),
+      cluster_(context.cluster),
+      node_(context.node),
+      gate_(context.gate),
+      prober_(io, probes_at_once(), opener_for(context)),
+      plugins_(context, kPluginsMax),
+      actions_(context),
+      files_(check_files(context)),
       save_timeout_(io) {}
 
 void AsioChecks::post(Event event) {
@@ -92,22 +93,22 @@ void AsioChecks::run_plugin(const health::RunCheck& effect) {
 void AsioChecks::act(health::RunCheck& effect) {
   const CheckOrder& order = *effect.order;
   if (order.spec.probe.kind == ProbeKind::Exec) return run_plugin(effect);
-  // The probe of an external endpoint is a workload's, with its defaults.
+  // An external endpoint is probed like a workload, with the defaults of a workload's probe.
   const bool is_own = order.spec.workload.empty();
   const auto permitted = gate_->probe({order.spec.probe, is_own, order.secrets}, order.spec.user);
   if (!permitted) {
     return post(
-        health::CheckEnded{order.spec.name, effect.run, health::not_made(permitted.error().text)});
+        health::CheckEnded{order.spec.name, effect.run, health::not_run(permitted.error().text)});
   }
   prober_.run(*permitted, [this, effect, is_own](ProbeResult result) {
     if (!is_own && result.state == CheckState::Warning && !effect.order->spec.probe.options)
       result.state = CheckState::Passing;
-    if (effect.order->spec.registered) judge_as_consul(result);
+    if (effect.order->spec.registered) apply_consul_rules(result);
     happened_(health::CheckEnded{effect.order->spec.name, effect.run, std::move(result)});
   });
 }
 
-void AsioChecks::act(health::KeepChecks& effect) {
+void AsioChecks::act(health::SaveChecks& effect) {
   unsaved_ = std::move(effect.checks);
   if (!is_saving_) save_next();
 }
@@ -163,17 +164,17 @@ void AsioChecks::run_action(const health::RunAction& effect) {
 }
 
 std::vector<health::ProbeResult> run_checks_once(
-    const Surroundings& around, const std::vector<CheckSpec>& checks,
+    const WorkloadContext& context, const std::vector<CheckSpec>& checks,
     const std::map<std::string, std::string>& secrets) {
   constexpr std::size_t kTriedAtOnce = 16;
   std::vector<health::ProbeResult> results(checks.size());
   asio::io_context io;
   const auto work = asio::make_work_guard(io);
   std::size_t ended = 0;
-  AsioChecks runner(io, around, [&](const Event& event) {
+  AsioChecks runner(io, context, [&](const Event& event) {
     const auto& probe = get<health::CheckEnded>(event);
     results[probe.run] = probe.result;
-    results[probe.run].message = health::shown_message(probe.result.message, secrets);
+    results[probe.run].message = health::redacted_check_message(probe.result.message, secrets);
     ++ended;
   });
   for (std::size_t begun = 0; ended < checks.size();) {

@@ -1,7 +1,7 @@
 // Runs the probes and the actions of checks.
 //
-// A driver (Asio around the probers). Called on the thread of `io`, where its Events come too. It
-// has probers of its own, so that no check delays a workload's probe.
+// A driver (Asio around the probers). Called on the thread of `io`, which also receives its Events.
+// It has its own probers, so that no check delays a workload's probe.
 #pragma once
 
 #include <optional>
@@ -19,16 +19,16 @@
 
 namespace muster::agent {
 
-[[nodiscard]] health::CheckFiles check_files(const Surroundings& around);
+[[nodiscard]] health::CheckFiles check_files(const WorkloadContext& context);
 
 class AsioChecks {
  public:
   // Pre: `io` outlives this object.
-  AsioChecks(asio::io_context& io, const Surroundings& around, Happened happened);
+  AsioChecks(asio::io_context& io, const WorkloadContext& context, Happened happened);
 
   void act(health::RunCheck& effect);
   void act(health::RunAction& effect);
-  void act(health::KeepChecks& effect);
+  void act(health::SaveChecks& effect);
 
  private:
   [[nodiscard]] RunProbe program_of(const CheckSpec& spec, const std::vector<std::string>& command,
@@ -48,10 +48,10 @@ class AsioChecks {
   PosixExecProber plugins_;
   PosixExecProber actions_;
   const health::CheckFiles files_;
-  std::optional<health::KeptChecks> unsaved_;
+  std::optional<health::SavedChecks> unsaved_;
   bool is_saving_ = false;
   bool save_failed_ = false;
-  // An action may end this agent or the machine, so its attempt is stored before it runs.
+  // An action may kill this agent or reboot the machine, so the attempt is stored before it runs.
   std::vector<health::RunAction> waiting_actions_;
   asio::steady_timer save_timeout_;
   asio::thread_pool saver_{1};
@@ -59,7 +59,7 @@ class AsioChecks {
 
 // Runs each probe once on this machine, without an agent, and waits for all. No action is run.
 [[nodiscard]] std::vector<health::ProbeResult> run_checks_once(
-    const Surroundings& around, const std::vector<CheckSpec>& checks,
+    const WorkloadContext& context, const std::vector<CheckSpec>& checks,
     const std::map<std::string, std::string>& secrets);
 
 }  // namespace muster::agent

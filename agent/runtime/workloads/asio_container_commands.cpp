@@ -16,9 +16,9 @@
 namespace muster::agent {
 namespace {
 
-constexpr int kSweepsMax = 3;  // what is found may start more meanwhile
+constexpr int kSweepsMax = 3;  // the processes found may start more meanwhile
 
-std::uint64_t last_command = 0;  // of all that run commands: marks are made of it
+std::uint64_t last_command = 0;  // shared by all objects, so that marks are unique
 
 std::vector<workloads::ProcStat> marked_in(const std::string& group, const std::string& mark) {
   std::vector<workloads::ProcStat> found;
@@ -51,28 +51,29 @@ std::uint64_t AsioContainerCommands::run(const std::string& container, std::stri
   podman_.ask({"POST", "/containers/" + container + "/exec",
                workloads::create_exec(order.probe.command,
                                       {{"MUSTER_PROBE", "exec"}, {kExecMarkVariable, mark}})},
-              [this, id](const PodmanAnswer& made) { begin(id, made); });
+              [this, id](const PodmanAnswer& created) { begin(id, created); });
   return id;
 }
 
-void AsioContainerCommands::begin(std::uint64_t id, const PodmanAnswer& made) {
+void AsioContainerCommands::begin(std::uint64_t id, const PodmanAnswer& created) {
   const auto found = commands_.find(id);
   if (found == commands_.end()) return;
   Command& command = found->second;
-  command.exec = workloads::read_id(made.body);
-  if (!made.good() || command.exec.empty()) return tell(id, CheckResult::NotMade, made.error);
+  command.exec = workloads::read_id(created.body);
+  if (!created.good() || command.exec.empty())
+    return finish(id, CheckResult::NotMade, created.error);
   const auto output = std::make_shared<workloads::ExecOutput>();
   PodmanQuestion question{"POST", "/exec/" + command.exec + "/start",
                           R"({"Detach": false, "Tty": false})"};
   question.timeout = command.timeout;
   question.on_body = [output](std::string_view bytes) { output->append(bytes); };
   podman_.ask(std::move(question), [this, id, output](const PodmanAnswer& ended) {
-    if (ended.status != 0 && !ended.good()) return tell(id, CheckResult::NotMade, ended.error);
+    if (ended.status != 0 && !ended.good()) return finish(id, CheckResult::NotMade, ended.error);
     on_end(id, ended.status != 0, *output);
   });
 }
 
-// Without an answer in time, or at all.
+// `in_time` is false if podman answered too late or not at all.
 void AsioContainerCommands::on_end(std::uint64_t id, bool in_time,
                                    const workloads::ExecOutput& output) {
   const auto found = commands_.find(id);
@@ -82,21 +83,22 @@ void AsioContainerCommands::on_end(std::uint64_t id, bool in_time,
               [this, id, exec, in_time, output](const PodmanAnswer& answer) {
                 const auto command = commands_.find(id);
                 if (command == commands_.end()) return;
-                const auto how = workloads::read_exec(answer.body);
-                if (!answer.good() || !how) return tell(id, CheckResult::NotMade, answer.error);
-                if (how->running) kill(exec);
-                const bool refused = how->exit_code == 126 || how->exit_code == 127;
+                const auto session = workloads::read_exec(answer.body);
+                if (!answer.good() || !session)
+                  return finish(id, CheckResult::NotMade, answer.error);
+                if (session->running) kill(exec);
+                const bool refused = session->exit_code == 126 || session->exit_code == 127;
                 if (const std::string why = output.refusal(); refused && !why.empty()) {
-                  return tell(id, CheckResult::NotMade, why);
+                  return finish(id, CheckResult::NotMade, why);
                 }
-                if (how->running ? in_time : !how->ended && how->exit_code == 0) {
-                  return tell(id, CheckResult::NotMade, "podman did not run it to its end");
+                if (session->running ? in_time : !session->ended && session->exit_code == 0) {
+                  return finish(id, CheckResult::NotMade, "podman did not run it to its end");
                 }
                 const workloads::CommandEnd end{
-                    in_time || !how->running, {how->exit_code, 0}, output.last_line()};
-                const bool passed = end.in_time && how->exit_code == 0;
-                tell(id, passed ? CheckResult::Passed : CheckResult::Failed,
-                     text_of(end, command->second.probe));
+                    in_time || !session->running, {session->exit_code, 0}, output.last_line()};
+                const bool passed = end.in_time && session->exit_code == 0;
+                finish(id, passed ? CheckResult::Passed : CheckResult::Failed,
+                       text_of(end, command->second.probe));
               });
 }
 
@@ -121,16 +123,17 @@ void AsioContainerCommands::sweep(const std::string& group, const std::string& m
   });
 }
 
-// podman itself has no word for that.
+// Sends the signal directly, because podman's API cannot kill an exec session.
 void AsioContainerCommands::kill(const std::string& exec) {
   podman_.ask({"GET", "/exec/" + exec + "/json"}, [](const PodmanAnswer& answer) {
-    const auto how = workloads::read_exec(answer.body);
-    const auto begun = how && how->pid > 1 ? workloads::start_time_of(how->pid) : std::nullopt;
-    if (begun) (void)workloads::signal_group(how->pid, *begun, SIGKILL);
+    const auto session = workloads::read_exec(answer.body);
+    const auto begun =
+        session && session->pid > 1 ? workloads::start_time_of(session->pid) : std::nullopt;
+    if (begun) (void)workloads::signal_group(session->pid, *begun, SIGKILL);
   });
 }
 
-void AsioContainerCommands::tell(std::uint64_t id, CheckResult result, std::string text) {
+void AsioContainerCommands::finish(std::uint64_t id, CheckResult result, std::string text) {
   const auto command = commands_.extract(id);
   if (command.empty()) return;
   if (!command.mapped().exec.empty()) sweep(command.mapped().group, command.mapped().mark);

@@ -1,7 +1,7 @@
-// What does a program answer that is run in a container for its exit status?
+// Runs exec probes and hooks inside a container, and reports their exit status.
 //
-// A driver (podman). Called on the control thread, on which answers come too. It is to a container
-// what PosixExecProber is to a process.
+// A driver (podman). Called on the control thread, where callbacks run too. PosixExecProber does
+// the same for instances that are processes.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@
 
 namespace muster::agent {
 
-// In the environment of a program in a container, and of all that it starts.
+// Marks a program in a container, and all processes that it starts, in their environment.
 inline constexpr const char* kExecMarkVariable = "MUSTER_EXEC_ID";
 
 class AsioContainerCommands {
@@ -30,18 +30,18 @@ class AsioContainerCommands {
   explicit AsioContainerCommands(AsioPodman& podman, std::size_t at_once = 64)
       : podman_(podman), at_once_(at_once) {}
 
-  // Runs order.probe.command as the container's user, with its environment. By its exit status it
-  // passed or failed; it failed also when it took longer than order.timeout, and is killed then
-  // with its process group. NotMade: it could not be run. What it started ends with it:
-  // that is looked for in the control group `group`, or everywhere if this is empty.
-  // Returns what cancel() takes.
+  // Runs order.probe.command with the container's user and environment. The exit status decides
+  // whether it passed. It also fails after order.timeout, and its process group is then killed.
+  // NotMade means that it could not be run. Processes that it started are killed when it exits;
+  // they are searched for in the control group `group`, or everywhere if that is empty. Returns an
+  // id for cancel().
   std::uint64_t run(const std::string& container, std::string group,
                     const Permitted<RunProbe>& permitted, Done done);
-  // Kills it. Nobody hears of its end.
+  // Kills the program. `done` is not called.
   void cancel(std::uint64_t id);
-  // A value of kExecMarkVariable that nothing has had.
+  // Returns a new, unique value for kExecMarkVariable.
   [[nodiscard]] static std::string new_mark(const std::string& container);
-  // Kills all in this control group that have the mark, on another thread.
+  // Kills all processes in this control group that have the mark. Works on another thread.
   void sweep(const std::string& group, const std::string& mark);
 
  private:
@@ -50,18 +50,18 @@ class AsioContainerCommands {
     Duration timeout{};
     Done done;
     std::string group;
-    std::string mark;    // in the environment of all that it starts
-    std::string exec{};  // podman's id of it; empty: none yet
+    std::string mark;    // in the environment of all its processes
+    std::string exec{};  // podman's exec id; empty until it is created
   };
 
-  void begin(std::uint64_t id, const PodmanAnswer& made);
+  void begin(std::uint64_t id, const PodmanAnswer& created);
   void on_end(std::uint64_t id, bool in_time, const workloads::ExecOutput& output);
   void kill(const std::string& exec);
-  void tell(std::uint64_t id, health::CheckResult result, std::string text);
+  void finish(std::uint64_t id, health::CheckResult result, std::string text);
 
   AsioPodman& podman_;
   const std::size_t at_once_;
-  std::map<std::uint64_t, Command> commands_;  // an entry gone: nobody waits for it
+  std::map<std::uint64_t, Command> commands_;  // without an entry, the result is not wanted
   asio::thread_pool sweeping_{1};              // reading /proc may block
 };
 

@@ -11,7 +11,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/io/posix_file.h"
 #include "workloads/podman/host_network.h"
-#include "workloads/process/posix_printed.h"
+#include "workloads/process/posix_tool_output.h"
 
 namespace muster::agent {
 namespace {
@@ -32,9 +32,9 @@ std::map<std::uint16_t, std::uint32_t> read_accept_queues() {
 
 std::string forwarding_fault(const workloads::ContainerNetwork& network) {
   const char* const tool =
-      workloads::iptables_drops_forwarding(workloads::printed_by({"iptables", "-S"}), network)
+      workloads::iptables_drops_forwarding(workloads::tool_output_of({"iptables", "-S"}), network)
           ? "iptables"
-      : workloads::nftables_drops_forwarding(workloads::printed_by({"nft", "list", "ruleset"}),
+      : workloads::nftables_drops_forwarding(workloads::tool_output_of({"nft", "list", "ruleset"}),
                                              network)
           ? "nftables"
           : nullptr;
@@ -43,7 +43,7 @@ std::string forwarding_fault(const workloads::ContainerNetwork& network) {
          " is drop, and no rule accepts new connections to " + network.subnet.text();
 }
 
-// Our own connection ends up in conmon's queue, or that is full.
+// True if a test connection lands in conmon's accept queue, or if that queue is full.
 bool reaches_conmon(const Address& address) {
   const std::uint32_t before = read_accept_queues()[address.port];
   const Status reached = try_connecting({address}, "", kConnectWithin).front();
@@ -85,8 +85,8 @@ void AsioContainerNetwork::prepare(bool uses,
       if (const Instant now = control_now(); now >= input_due_) {
         input_due_ = now + kFirewallEvery;
         filters_input_ =
-            workloads::filters_input(workloads::printed_by({"iptables", "-S"}),
-                                     workloads::printed_by({"nft", "list", "ruleset"}));
+            workloads::filters_input(workloads::tool_output_of({"iptables", "-S"}),
+                                     workloads::tool_output_of({"nft", "list", "ruleset"}));
       }
       asio::post(io_, [=, this, filters = filters_input_] {
         if (filters && uses && !std::exchange(has_warned_, true)) {
@@ -101,12 +101,12 @@ void AsioContainerNetwork::prepare(bool uses,
   });
 }
 
-void AsioContainerNetwork::look(std::map<InstanceId, Address> ports, Instant now,
-                                std::function<void(const Findings&)> then) {
+void AsioContainerNetwork::inspect(std::map<InstanceId, Address> ports, Instant now,
+                                   std::function<void(const Findings&)> then) {
   if (ports.empty()) return then({});
-  if (std::exchange(is_looking_, true)) return;
+  if (std::exchange(is_inspecting_, true)) return;
   with_network([this, now, ports = std::move(ports), then = std::move(then)] {
-    is_looking_ = network_.has_value();
+    is_inspecting_ = network_.has_value();
     if (!network_) return;
     asio::post(thread_, [=, this, network = *network_] {
       auto before = std::exchange(queues_, read_accept_queues());
@@ -114,7 +114,8 @@ void AsioContainerNetwork::look(std::map<InstanceId, Address> ports, Instant now
         return queues_[one.second.port] > before[one.second.port];
       });
       Findings found;
-      for (const auto& [instance, address] : ports) {  // a reload takes the rules of all
+      // a reload removes the rules of all containers
+      for (const auto& [instance, address] : ports) {
         if (has_grown && reaches_conmon(address)) found.unreachable.insert(instance);
       }
       if (has_grown) queues_ = read_accept_queues();
@@ -124,7 +125,7 @@ void AsioContainerNetwork::look(std::map<InstanceId, Address> ports, Instant now
       }
       found.forwarding = forwarding_;
       asio::post(io_, [this, then, found] {
-        is_looking_ = false;
+        is_inspecting_ = false;
         then(found);
       });
     });
@@ -134,7 +135,7 @@ void AsioContainerNetwork::look(std::map<InstanceId, Address> ports, Instant now
 void AsioContainerNetwork::reconnect(const std::string& container,
                                      std::function<void(const Status&)> then) {
   const std::string body = R"({"container": ")" + container + R"("})";
-  // Disconnecting may complain of the rules that are gone, and still work.
+  // Disconnecting may report an error about the missing rules, and still work.
   podman_.ask({"POST", std::string(kNetworkPath) + "/disconnect", body},
               [this, body, then = std::move(then)](const PodmanAnswer& /*disconnected*/) {
                 podman_.ask({"POST", std::string(kNetworkPath) + "/connect", body},

@@ -1,11 +1,11 @@
-// Looks after the network of containers: their name server, their published ports and the firewall.
+// Manages the network of containers: their name server, their published ports and the firewall.
 //
-// A driver (podman, /proc, the firewall tools). Called on the control thread, on which answers come
+// A driver (podman, /proc, the firewall tools). Called on the control thread, where callbacks run
 // too.
 //
 // A firewall reload removes podman's rules for published ports. Connections then reach the socket
-// with which conmon reserves the port, and which never accepts. So a queue that grows on that
-// socket shows the fault, without a probe of the container.
+// with which conmon reserves the port, and which never accepts. So a growing queue on that socket
+// reveals the fault, without a probe of the container.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +25,8 @@
 
 namespace muster::agent {
 
-// Answers DNS queries of this subnet on port 53 of its gateway. `is_needed`: by a container with
-// `uses`.
+// Answers DNS queries from this subnet on port 53 of its gateway. `is_needed` is set for a
+// container with `uses`.
 using ServeNames =
     std::function<Status(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed)>;
 
@@ -35,21 +35,22 @@ class AsioContainerNetwork {
   AsioContainerNetwork(asio::io_context& io, AsioPodman& podman, ServeNames serve_names)
       : io_(io), podman_(podman), serve_names_(std::move(serve_names)) {}
 
-  // What a new container needs to know of this node. The agent is its only name server. One that
-  // `uses` no service keeps podman's choice if a firewall may drop its queries to the agent.
+  // Provides what a new container needs to know about this node. The agent is the container's only
+  // name server. A container without `uses` keeps podman's default if a firewall may drop its
+  // queries to the agent.
   void prepare(bool uses, std::function<void(const workloads::ContainerHost&)> then);
-  // Begins to answer DNS queries, unless it does already. `then` is told whether it does.
+  // Starts the DNS server for containers, unless it runs already. `then` gets whether it runs.
   void serve_names(bool uses, std::function<void(bool)> then);
 
   struct Findings {
-    std::set<InstanceId> unreachable;  // their rules are gone
-    std::string forwarding;            // why other nodes reach no container; empty: they do
+    std::set<InstanceId> unreachable;  // their firewall rules are gone
+    std::string forwarding;            // why other nodes cannot reach containers; empty if they can
   };
-  // `ports`: where each container with a published TCP port is reached from this node. To be called
-  // every few seconds; a call during another one is not answered.
-  void look(std::map<InstanceId, Address> ports, Instant now,
-            std::function<void(const Findings&)> then);
-  // Has podman make the container's rules again. It gets another address.
+  // Tests the published ports and the firewall. `ports` has the local address of each container
+  // with a published TCP port. Call this every few seconds. A call during another one is ignored.
+  void inspect(std::map<InstanceId, Address> ports, Instant now,
+               std::function<void(const Findings&)> then);
+  // Makes podman recreate the container's firewall rules. The container gets a new address.
   void reconnect(const std::string& container, std::function<void(const Status&)> then);
 
  private:
@@ -60,15 +61,15 @@ class AsioContainerNetwork {
   const ServeNames serve_names_;
   std::optional<workloads::ContainerNetwork> network_;
   bool serves_names_ = false;
-  bool has_warned_ = false;  // that it does not
-  bool is_looking_ = false;
-  // Of the thread:
+  bool has_warned_ = false;  // that containers may not resolve names
+  bool is_inspecting_ = false;
+  // Used only on thread_:
   std::map<std::uint16_t, std::uint32_t> queues_;
   Instant firewall_due_{};
   std::string forwarding_;
   Instant input_due_{};
   bool filters_input_ = false;
-  asio::thread_pool thread_{1};  // ends before what it uses
+  asio::thread_pool thread_{1};  // destroyed before the members that it uses
 };
 
 }  // namespace muster::agent

@@ -19,20 +19,22 @@ namespace {
 
 using workloads::Container;
 
-constexpr auto kLookWithout = std::chrono::milliseconds(100);  // a descriptor of the process
-// Between two questions how a process ended: the first, which doubles, and how often.
-constexpr Duration kAskAgain = std::chrono::milliseconds(50);
-constexpr Duration kAskAgainMax = std::chrono::seconds(2);
-constexpr int kLooksMax = 20;  // half a minute, and the time that podman takes
-constexpr Duration kLookTakesMax = std::chrono::seconds(5);
-constexpr Duration kReconnectOnceIn = std::chrono::seconds(8);  // that is: in two looks in a row
+constexpr auto kExitPollInterval =
+    std::chrono::milliseconds(100);  // used when no pidfd is available
+// The delay between two queries for an exit status starts here and doubles up to the maximum.
+constexpr Duration kExitQueryDelay = std::chrono::milliseconds(50);
+constexpr Duration kExitQueryDelayMax = std::chrono::seconds(2);
+constexpr int kExitQueriesMax = 20;  // half a minute, plus the time that podman takes
+constexpr Duration kExitQueryTimeout = std::chrono::seconds(5);
+constexpr Duration kReconnectIntervalMin =
+    std::chrono::seconds(8);  // covers two inspections in a row
 
 std::string path_of(const std::string& container, const std::string& what = "") {
   return "/containers/" + container + what;
 }
 
 PodmanQuestion removal_of(const std::string& container) {
-  // Of the volumes that its image asks for: podman documents `v`, and reads `volumes`.
+  // Also removes the image's volumes. podman documents the parameter `v`, but reads `volumes`.
   return {"DELETE", path_of(container, "?force=true&timeout=0&v=true&volumes=true")};
 }
 
@@ -41,7 +43,7 @@ std::string token_of(const StartProcess& order) {
   return token == order.env.end() ? "" : token->second;
 }
 
-// Without podman, which may hang. False: this agent may not, or `signal` is not a number.
+// Bypasses podman, which may hang. False if this is not permitted, or `signal` is not a number.
 bool signal_directly(const workloads::Process& process, const std::string& signal) {
   int number = 0;
   std::from_chars(signal.data(), signal.data() + signal.size(), number);
@@ -51,384 +53,395 @@ bool signal_directly(const workloads::Process& process, const std::string& signa
 
 }  // namespace
 
-AsioContainers::AsioContainers(asio::io_context& io, const Surroundings& around,
+AsioContainers::AsioContainers(asio::io_context& io, const WorkloadContext& context,
                                AsioProcesses& outputs, Happened happened, ServeNames serve_names)
     : io_(io),
-      agent_(around.agent_id),
-      cluster_(around.cluster),
-      directory_(around.outputs.directory),
-      http_address_(around.container_http_address),
-      podman_(io, around.podman),
-      images_(podman_, [this](const std::string& image) { tell_of_pull(image); }),
+      agent_(context.agent_id),
+      cluster_(context.cluster),
+      directory_(context.outputs.directory),
+      http_address_(context.container_http_address),
+      podman_(io, context.podman),
+      images_(podman_, [this](const std::string& image) { report_pull(image); }),
       network_(io, podman_, std::move(serve_names)),
-      address_(around.address),
+      address_(context.address),
       outputs_(outputs),
       happened_(std::move(happened)) {}
 
 template <class Then>
-auto AsioContainers::still(const Copy& copy, Then then) {
-  return [this, id = copy.id, run = copy.run, then = std::move(then)](const auto&... given) {
-    const auto found = copies_.find(id);
-    if (found != copies_.end() && found->second.run == run) then(found->second, given...);
+auto AsioContainers::if_current(const Entry& entry, Then then) {
+  return [this, id = entry.id, run = entry.run, then = std::move(then)](const auto&... given) {
+    const auto found = entries_.find(id);
+    if (found != entries_.end() && found->second.run == run) then(found->second, given...);
   };
 }
 
-void AsioContainers::ask(const Copy& copy, PodmanQuestion question, Step step) {
+void AsioContainers::ask(const Entry& entry, PodmanQuestion question, Step step) {
   podman_.ask(std::move(question),
-              still(copy, [this, step](Copy& same, const PodmanAnswer& answer) {
-                (this->*step)(same, answer);
+              if_current(entry, [this, step](Entry& current, const PodmanAnswer& answer) {
+                (this->*step)(current, answer);
               }));
 }
 
-void AsioContainers::later(const Copy& copy, Duration wait, void (AsioContainers::*then)(Copy&)) {
+void AsioContainers::later(const Entry& entry, Duration wait,
+                           void (AsioContainers::*then)(Entry&)) {
   auto timer = std::make_shared<asio::steady_timer>(io_, wait);
-  timer->async_wait([timer, go_on = still(copy, [this, then](Copy& same) { (this->*then)(same); })](
-                        const asio::error_code& error) {
-    if (!error) go_on();
+  timer->async_wait([timer, resume = if_current(entry, [this, then](Entry& current) {
+                              (this->*then)(current);
+                            })](const asio::error_code& error) {
+    if (!error) resume();
   });
 }
 
-AsioContainers::Copy& AsioContainers::add(InstanceId id, const WorkloadSpec& spec) {
-  Copy copy;
-  copy.id = id;
-  copy.run = ++last_run_;
-  copy.spec = spec;
-  copy.name = name_of(id, spec.name);
-  copy.mark = {agent_, cluster_, spec.name, id, ""};
-  return copies_.insert_or_assign(id, std::move(copy)).first->second;
+AsioContainers::Entry& AsioContainers::add(InstanceId id, const WorkloadSpec& spec) {
+  Entry entry;
+  entry.id = id;
+  entry.run = ++last_run_;
+  entry.spec = spec;
+  entry.name = name_of(id, spec.name);
+  entry.mark = {agent_, cluster_, spec.name, id, ""};
+  return entries_.insert_or_assign(id, std::move(entry)).first->second;
 }
 
 std::string AsioContainers::group_of(InstanceId instance) const {
-  const auto found = copies_.find(instance);
-  return found == copies_.end() ? "" : found->second.memory_group;
+  const auto found = entries_.find(instance);
+  return found == entries_.end() ? "" : found->second.memory_group;
 }
 
 void AsioContainers::start(const Permitted<StartProcess>& permitted) {
   const StartProcess& order = permitted.order();
-  Copy& copy = add(order.instance, order.spec);
-  copy.attempt = order.attempt;
-  copy.not_after = order.not_after;
-  copy.env = order.env;
-  copy.env.emplace("MUSTER_HTTP_ADDRESS", http_address_);
-  copy.env.erase("MUSTER_CA");  // a file of the node
-  copy.mark.token = token_of(order);
+  Entry& entry = add(order.instance, order.spec);
+  entry.attempt = order.attempt;
+  entry.not_after = order.not_after;
+  entry.env = order.env;
+  entry.env.emplace("MUSTER_HTTP_ADDRESS", http_address_);
+  entry.env.erase("MUSTER_CA");  // this file exists only on the node
+  entry.mark.token = token_of(order);
   images_.need(order.spec.image, order.spec.image_pull_secret,
-               still(copy, [this](Copy& same, const Status& here) {
-                 if (!here) return not_started(same, here.error());
-                 network_.prepare(!same.spec.uses.empty(),
-                                  still(same, [this](Copy& ready, const auto& host) {
+               if_current(entry, [this](Entry& current, const Status& here) {
+                 if (!here) return not_started(current, here.error());
+                 network_.prepare(!current.spec.uses.empty(),
+                                  if_current(current, [this](Entry& ready, const auto& host) {
                                     ready.host = host;
                                     open_output(ready);
                                   }));
                }));
 }
 
-void AsioContainers::open_output(Copy& copy) {
-  outputs_.open_output(copy.id, copy.spec.name,
-                       still(copy, [this](Copy& opened, const auto& output) {
+void AsioContainers::open_output(Entry& entry) {
+  outputs_.open_output(entry.id, entry.spec.name,
+                       if_current(entry, [this](Entry& opened, const auto& output) {
                          opened.output = output;
                          create(opened);
                        }));
 }
 
-void AsioContainers::tell_of_pull(const std::string& image) {
-  std::vector<ProcessChanged> news;
-  for (const auto& [id, copy] : copies_) {
-    if (copy.started || copy.spec.image != image) continue;
-    news.push_back({id, 0, 0, Progress::Starting, 0, "pulls " + image});
+void AsioContainers::report_pull(const std::string& image) {
+  std::vector<ProcessChanged> events;
+  for (const auto& [id, entry] : entries_) {
+    if (entry.started || entry.spec.image != image) continue;
+    events.push_back({id, 0, 0, Progress::Starting, 0, "pulls " + image});
   }
-  for (const ProcessChanged& one : news) happened_(one);
+  for (const ProcessChanged& one : events) happened_(one);
 }
 
-void AsioContainers::create(Copy& copy) {
-  const std::string pipe = directory_ + "/" + std::to_string(copy.id) + ".pipe";
-  ask(copy,
+void AsioContainers::create(Entry& entry) {
+  const std::string pipe = directory_ + "/" + std::to_string(entry.id) + ".pipe";
+  ask(entry,
       {"POST", "/containers/create",
-       workloads::create_container(copy.spec, copy.mark, copy.env, copy.output ? pipe : "",
-                                   copy.host)},
+       workloads::create_container(entry.spec, entry.mark, entry.env, entry.output ? pipe : "",
+                                   entry.host)},
       &AsioContainers::on_created);
 }
 
-void AsioContainers::on_created(Copy& copy, const PodmanAnswer& answer) {
-  if (answer.status == 0) return not_started(copy, answer);
+void AsioContainers::on_created(Entry& entry, const PodmanAnswer& answer) {
+  if (answer.status == 0) return not_started(entry, answer);
   if (!answer.good()) {
-    // There may be one with its name: versions of podman have other words for that.
-    podman_.ask({"GET", path_of(copy.name, "/json")},
-                still(copy, [this, answer](Copy& same, const PodmanAnswer& found) {
-                  const auto rival =
-                      found.good() ? workloads::read_container(found.body) : std::nullopt;
-                  if (rival) return on_rival(same, *rival);
-                  // That of its life before may just have been removed.
-                  std::exchange(same.cleared, true) ? not_started(same, answer) : create(same);
-                }));
+    // The name may be in use. Ask for it, because the error text differs between podman versions.
+    podman_.ask(
+        {"GET", path_of(entry.name, "/json")},
+        if_current(entry, [this, answer](Entry& current, const PodmanAnswer& found) {
+          const auto existing = found.good() ? workloads::read_container(found.body) : std::nullopt;
+          if (existing) return on_name_conflict(current, *existing);
+          // The instance's previous container may just have been removed, so retry once.
+          std::exchange(current.cleared, true) ? not_started(current, answer) : create(current);
+        }));
     return;
   }
-  copy.container = workloads::read_id(answer.body);
-  // Its process is there when this has worked, and waits for its start: no end is missed.
-  ask(copy, {"POST", path_of(copy.container, "/init")}, &AsioContainers::on_made);
+  entry.container = workloads::read_id(answer.body);
+  // After /init the process exists and waits for its start, so its exit cannot be missed.
+  ask(entry, {"POST", path_of(entry.container, "/init")}, &AsioContainers::on_initialized);
 }
 
-// An agent died before it could save what it had started, or remove what had ended.
-void AsioContainers::on_rival(Copy& copy, const Container& rival) {
-  if (rival.mark.agent != agent_) {
-    return not_started(
-        copy, Error{Code::Conflict, "a container that muster did not make is called " + copy.name +
-                                        ": rename or remove it"});
+// The name is in use if an agent died before it stored a start or removed an exited container.
+void AsioContainers::on_name_conflict(Entry& entry, const Container& existing) {
+  if (existing.mark.agent != agent_) {
+    return not_started(entry,
+                       Error{Code::Conflict, "a container that muster did not make is called " +
+                                                 entry.name + ": rename or remove it"});
   }
-  const auto begun = workloads::start_time_of(rival.pid);
-  if (rival.status == "running" && rival.mark == copy.mark && begun) {
-    copy.container = rival.id;
-    copy.process = {rival.pid, *begun};
-    await_end(copy);
-    return up(copy);
+  const auto begun = workloads::start_time_of(existing.pid);
+  if (existing.status == "running" && existing.mark == entry.mark && begun) {
+    entry.container = existing.id;
+    entry.process = {existing.pid, *begun};
+    await_end(entry);
+    return report_started(entry);
   }
-  if (std::exchange(copy.cleared, true)) {
-    return not_started(copy, Error{Code::Internal, "podman does not remove " + copy.name});
+  if (std::exchange(entry.cleared, true)) {
+    return not_started(entry, Error{Code::Internal, "podman does not remove " + entry.name});
   }
-  podman_.ask(removal_of(rival.id),
-              still(copy, [this](Copy& same, const PodmanAnswer& /*removed*/) { create(same); }));
+  podman_.ask(removal_of(existing.id),
+              if_current(entry, [this](Entry& current, const PodmanAnswer& /*removed*/) {
+                create(current);
+              }));
 }
 
-void AsioContainers::on_made(Copy& copy, const PodmanAnswer& answer) {
-  if (!answer.good()) return not_started(copy, answer);
-  ask(copy, {"GET", path_of(copy.container, "/json")}, &AsioContainers::on_process);
+void AsioContainers::on_initialized(Entry& entry, const PodmanAnswer& answer) {
+  if (!answer.good()) return not_started(entry, answer);
+  ask(entry, {"GET", path_of(entry.container, "/json")}, &AsioContainers::on_process);
 }
 
-void AsioContainers::on_process(Copy& copy, const PodmanAnswer& answer) {
-  if (!answer.good()) return not_started(copy, answer);
-  const auto made = workloads::read_container(answer.body);
-  const auto begun = made && made->pid != 0 ? workloads::start_time_of(made->pid) : std::nullopt;
-  if (!begun || copy.unwanted) {
-    return not_started(copy, Error{Code::Internal, copy.unwanted ? "it was asked to stop"
-                                                                 : "its process is not to be seen "
-                                                                   "from this node"});
+void AsioContainers::on_process(Entry& entry, const PodmanAnswer& answer) {
+  if (!answer.good()) return not_started(entry, answer);
+  const auto container = workloads::read_container(answer.body);
+  const auto begun =
+      container && container->pid != 0 ? workloads::start_time_of(container->pid) : std::nullopt;
+  if (!begun || entry.unwanted) {
+    return not_started(entry,
+                       Error{Code::Internal, entry.unwanted ? "it was asked to stop"
+                                                            : "its process is not to be seen "
+                                                              "from this node"});
   }
-  copy.process = {made->pid, *begun};
-  copy.stop_signal = made->stop_signal;
-  const Instant renewed = made_ ? made_(copy.id, copy.process) : kNever;
-  if (control_now() > (renewed == kNever ? copy.not_after : renewed)) {
-    return not_started(copy, Error{Code::Timeout, "its lease has run out meanwhile"});
+  entry.process = {container->pid, *begun};
+  entry.stop_signal = container->stop_signal;
+  const Instant renewed = before_start_ ? before_start_(entry.id, entry.process) : kNever;
+  if (control_now() > (renewed == kNever ? entry.not_after : renewed)) {
+    return not_started(entry, Error{Code::Timeout, "its lease has run out meanwhile"});
   }
-  await_end(copy);
-  ask(copy, {"POST", path_of(copy.container, "/start")}, &AsioContainers::on_started);
+  await_end(entry);
+  ask(entry, {"POST", path_of(entry.container, "/start")}, &AsioContainers::on_started);
 }
 
-void AsioContainers::on_started(Copy& copy, const PodmanAnswer& answer) {
-  if (!answer.good()) return not_started(copy, answer);
-  up(copy);
+void AsioContainers::on_started(Entry& entry, const PodmanAnswer& answer) {
+  if (!answer.good()) return not_started(entry, answer);
+  report_started(entry);
 }
 
-void AsioContainers::up(Copy& copy) {
-  copy.started = true;
-  copy.output.reset();
-  const bool ended = copy.ended;
-  const ProcessStarted event{copy.id, copy.attempt, copy.process.pid, copy.process.start_time};
-  if (ended) ask_how(copy);  // its answer comes later
+void AsioContainers::report_started(Entry& entry) {
+  entry.started = true;
+  entry.output.reset();
+  const bool ended = entry.ended;
+  const ProcessStarted event{entry.id, entry.attempt, entry.process.pid, entry.process.start_time};
+  if (ended) ask_exit_status(entry);  // the answer arrives after the event below
   happened_(event);
 }
 
-void AsioContainers::not_started(Copy& copy, const PodmanAnswer& answer) {
-  not_started(copy, answer.status == 0 ? Error{Code::Internal, answer.error}
-                                       : workloads::start_error(answer.error));
+void AsioContainers::not_started(Entry& entry, const PodmanAnswer& answer) {
+  not_started(entry, answer.status == 0 ? Error{Code::Internal, answer.error}
+                                        : workloads::start_error(answer.error));
 }
 
-void AsioContainers::not_started(Copy& copy, const Error& why) {
-  // A start that was not answered may have worked, and its lease is not kept for it.
-  signal_directly(copy.process, std::to_string(SIGKILL));
-  // Without an answer nobody knows whether there is one.
-  copy.container.empty() ? void(left_over_ = true) : remove(copy.container);
-  const ProcessNotStarted event{copy.id, copy.attempt, why};
-  copies_.erase(copy.id);
+void AsioContainers::not_started(Entry& entry, const Error& why) {
+  // An unanswered start may have worked, and no lease is renewed for that process.
+  signal_directly(entry.process, std::to_string(SIGKILL));
+  // Without an answer, it is unknown whether a container exists.
+  entry.container.empty() ? void(has_leftovers_ = true) : remove(entry.container);
+  const ProcessNotStarted event{entry.id, entry.attempt, why};
+  entries_.erase(entry.id);
   happened_(event);
 }
 
 void AsioContainers::watch(const WatchProcess& order) {
-  Copy& copy = add(order.instance, order.spec);
-  copy.container = copy.name;
-  copy.started = true;
-  copy.process = {order.pid, order.start_time};
-  await_end(copy);
+  Entry& entry = add(order.instance, order.spec);
+  entry.container = entry.name;
+  entry.started = true;
+  entry.process = {order.pid, order.start_time};
+  await_end(entry);
   network_.serve_names(!order.spec.uses.empty(), [](bool /*serves*/) {});
 }
 
-void AsioContainers::await_end(Copy& copy) {
-  // Only once: at a later call the process may just have ended, and have no group any more.
-  if (copy.memory_group.empty()) copy.memory_group = workloads::memory_group_of(copy.process.pid);
-  const Result<int> pidfd = workloads::open_pidfd(copy.process.pid, copy.process.start_time);
+void AsioContainers::await_end(Entry& entry) {
+  // Only once: at a later call the process may just have exited and left its group.
+  if (entry.memory_group.empty())
+    entry.memory_group = workloads::memory_group_of(entry.process.pid);
+  const Result<int> pidfd = workloads::open_pidfd(entry.process.pid, entry.process.start_time);
   if (pidfd) {
-    copy.end.emplace(io_, *pidfd);
-    // Asio can end a wait with an event of a descriptor that was closed just before.
-    const auto look = [this](Copy& same) {
-      const bool is_over = workloads::has_ended(same.process.pid, same.process.start_time);
-      is_over ? on_end(same) : await_end(same);
+    entry.end.emplace(io_, *pidfd);
+    // Asio can complete a wait with a stale event of a descriptor that was just closed.
+    const auto on_readable = [this](Entry& current) {
+      const bool is_over = workloads::has_ended(current.process.pid, current.process.start_time);
+      is_over ? on_end(current) : await_end(current);
     };
-    copy.end->async_wait(asio::posix::stream_descriptor::wait_read,
-                         [go_on = still(copy, look)](const asio::error_code& error) {
-                           if (!error) go_on();
-                         });
+    entry.end->async_wait(asio::posix::stream_descriptor::wait_read,
+                          [resume = if_current(entry, on_readable)](const asio::error_code& error) {
+                            if (!error) resume();
+                          });
     return;
   }
-  // It is gone, or no descriptor can be had: then it is looked at again and again.
-  const bool ended = workloads::has_ended(copy.process.pid, copy.process.start_time);
-  later(copy, ended ? Duration::zero() : kLookWithout,
+  // The process is gone, or no pidfd is available. In the second case, poll.
+  const bool ended = workloads::has_ended(entry.process.pid, entry.process.start_time);
+  later(entry, ended ? Duration::zero() : kExitPollInterval,
         ended ? &AsioContainers::on_end : &AsioContainers::await_end);
 }
 
-void AsioContainers::on_end(Copy& copy) {
-  copy.ended = true;
-  if (!copy.memory_group.empty()) {
-    copy.out_of_memory = workloads::out_of_memory({copy.memory_group});
+void AsioContainers::on_end(Entry& entry) {
+  entry.ended = true;
+  if (!entry.memory_group.empty()) {
+    entry.out_of_memory = workloads::out_of_memory({entry.memory_group});
   }
-  if (copy.started) ask_how(copy);  // else its start is answered first
+  if (entry.started) ask_exit_status(entry);  // otherwise the start is reported first
 }
 
-void AsioContainers::ask_how(Copy& copy) {
-  ask(copy, {"GET", path_of(copy.container, "/json"), "", kLookTakesMax}, &AsioContainers::on_how);
+void AsioContainers::ask_exit_status(Entry& entry) {
+  ask(entry, {"GET", path_of(entry.container, "/json"), "", kExitQueryTimeout},
+      &AsioContainers::on_exit_status);
 }
 
-void AsioContainers::on_how(Copy& copy, const PodmanAnswer& answer) {
+void AsioContainers::on_exit_status(Entry& entry, const PodmanAnswer& answer) {
   const auto found = answer.good() ? workloads::read_container(answer.body) : std::nullopt;
-  // After whoever had to has taken note of its end, the kernel may know, too.
+  // The kernel may know the exit status too, once the parent has reaped the process.
   const auto exit =
-      copy.end ? workloads::exit_of_stranger(copy.end->native_handle()) : std::nullopt;
-  const bool said = found && found->has_ended();
-  // After a crash of its node podman holds a container for one that was never started.
+      entry.end ? workloads::exit_of_stranger(entry.end->native_handle()) : std::nullopt;
+  const bool has_exit_code = found && found->has_ended();
+  // After a crash of the node, podman reports the container as never started.
   const bool forgotten = answer.status == 404 || (found && found->status == "created");
-  if (!said && !exit && !forgotten && copy.looks < kLooksMax) {
-    // conmon is about to write it down, or nobody answers for podman now.
-    const Duration wait =
-        std::min<Duration>(kAskAgain * (1 << std::min(copy.looks, 10)), kAskAgainMax);
-    ++copy.looks;
-    return later(copy, wait, &AsioContainers::ask_how);
+  if (!has_exit_code && !exit && !forgotten && entry.exit_queries < kExitQueriesMax) {
+    // conmon is about to record the exit status, or podman is not answering.
+    const Duration wait = std::min<Duration>(
+        kExitQueryDelay * (1 << std::min(entry.exit_queries, 10)), kExitQueryDelayMax);
+    ++entry.exit_queries;
+    return later(entry, wait, &AsioContainers::ask_exit_status);
   }
-  const workloads::ContainerEnd end = exit   ? workloads::how_it_ended(exit->code, exit->signal)
-                                      : said ? workloads::how_it_ended(found->exit_code, 0)
-                                             : workloads::ContainerEnd{};
-  std::string greed = copy.out_of_memory;
-  if (greed.empty() && found && found->oom_killed) greed = "out of memory";
-  ProcessExited event{copy.id, copy.process.pid, end.failed,
-                      end.failed && !greed.empty() ? greed + ", " + end.how : end.how};
-  if (!copy.doom.empty()) event = {copy.id, copy.process.pid, true, copy.doom};
-  remove(copy.container);
-  copies_.erase(copy.id);
+  const workloads::ContainerEnd end = exit ? workloads::how_it_ended(exit->code, exit->signal)
+                                      : has_exit_code ? workloads::how_it_ended(found->exit_code, 0)
+                                                      : workloads::ContainerEnd{};
+  std::string oom = entry.out_of_memory;
+  if (oom.empty() && found && found->oom_killed) oom = "out of memory";
+  ProcessExited event{entry.id, entry.process.pid, end.failed,
+                      end.failed && !oom.empty() ? oom + ", " + end.how : end.how};
+  if (!entry.kill_reason.empty()) event = {entry.id, entry.process.pid, true, entry.kill_reason};
+  remove(entry.container);
+  entries_.erase(entry.id);
   happened_(event);
 }
 
 void AsioContainers::signal(const SignalProcess& order) {
-  const auto found = copies_.find(order.instance);
-  if (found == copies_.end()) {
-    // It is gone and nobody saw it go. Not from within this call, as with every answer.
+  const auto found = entries_.find(order.instance);
+  if (found == entries_.end()) {
+    // The container is gone, and its exit was not seen. Like every Event, this one is posted.
     asio::post(io_, [this, event = ProcessExited{order.instance, order.pid, true, {}}] {
       happened_(event);
     });
     return;
   }
-  Copy& copy = found->second;
-  if (!copy.started) {
-    copy.unwanted = true;
-    // Nobody waits for a registry any longer.
-    if (copy.container.empty()) later(copy, Duration::zero(), &AsioContainers::break_off);
+  Entry& entry = found->second;
+  if (!entry.started) {
+    entry.unwanted = true;
+    // Stop waiting for the registry.
+    if (entry.container.empty()) later(entry, Duration::zero(), &AsioContainers::abort_start);
     return;
   }
-  if (copy.ended) return;  // podman is being asked how
+  if (entry.ended) return;  // the exit status is being queried
   if (order.signal == Signal::Kill) {
-    signal_directly(copy.process, std::to_string(SIGKILL));
-    return kill(copy, "SIGKILL");  // as well: only podman thaws one that is paused
+    signal_directly(entry.process, std::to_string(SIGKILL));
+    return kill(entry, "SIGKILL");  // too, because only podman thaws a paused container
   }
-  if (const std::string& own = copy.spec.stop_signal; !own.empty()) {
-    if (!signal_directly(copy.process, std::to_string(workloads::signal_number(own))))
-      kill(copy, own);
+  if (const std::string& own = entry.spec.stop_signal; !own.empty()) {
+    if (!signal_directly(entry.process, std::to_string(workloads::signal_number(own))))
+      kill(entry, own);
     return;
   }
-  if (signal_directly(copy.process, copy.stop_signal)) return;
-  podman_.ask({"GET", path_of(copy.container, "/json")},
-              still(copy, [this](Copy& same, const PodmanAnswer& answer) {
+  if (signal_directly(entry.process, entry.stop_signal)) return;
+  podman_.ask({"GET", path_of(entry.container, "/json")},
+              if_current(entry, [this](Entry& current, const PodmanAnswer& answer) {
                 const auto running = workloads::read_container(answer.body);
                 const bool named = running && !running->stop_signal.empty();
-                kill(same, named ? running->stop_signal : "SIGTERM");
+                kill(current, named ? running->stop_signal : "SIGTERM");
               }));
 }
 
-void AsioContainers::kill(Copy& copy, const std::string& signal) {
-  podman_.ask({"POST", path_of(copy.container, "/kill?signal=" + workloads::url_part(signal))},
-              still(copy, [signal](Copy& same, const PodmanAnswer& answer) {
+void AsioContainers::kill(Entry& entry, const std::string& signal) {
+  podman_.ask({"POST", path_of(entry.container, "/kill?signal=" + workloads::url_part(signal))},
+              if_current(entry, [signal](Entry& current, const PodmanAnswer& answer) {
                 if (answer.good()) return;
-                // Nobody answers for podman, or it has lost track: it is to end all the same.
-                (void)workloads::signal_group(same.process.pid, same.process.start_time,
+                // podman is down or has lost track of the container, which must stop anyway.
+                (void)workloads::signal_group(current.process.pid, current.process.start_time,
                                               signal == "SIGKILL" ? SIGKILL : SIGTERM);
               }));
 }
 
-void AsioContainers::break_off(Copy& copy) {
-  if (copy.container.empty()) not_started(copy, Error{Code::Internal, "it was asked to stop"});
+void AsioContainers::abort_start(Entry& entry) {
+  if (entry.container.empty()) not_started(entry, Error{Code::Internal, "it was asked to stop"});
 }
 
 void AsioContainers::remove(const std::string& container) {
   podman_.ask(removal_of(container), [this](const PodmanAnswer& answer) {
-    if (!answer.good() && answer.status != 404) left_over_ = true;
+    if (!answer.good() && answer.status != 404) has_leftovers_ = true;
   });
 }
 
-void AsioContainers::look_at_network() {
-  // podman may not have answered when the containers were adopted.
+void AsioContainers::inspect_network() {
+  // podman may not have been answering when the containers were adopted.
   const auto uses = [](const auto& one) { return !one.second.spec.uses.empty(); };
-  if (!copies_.empty())
-    network_.serve_names(std::ranges::any_of(copies_, uses), [](bool /*serves*/) {});
+  if (!entries_.empty())
+    network_.serve_names(std::ranges::any_of(entries_, uses), [](bool /*serves*/) {});
   std::map<InstanceId, Address> ports;
-  for (const auto& [id, copy] : copies_) {
-    if (!copy.started || copy.ended) continue;
-    for (const workloads::PublishedPort& port : workloads::published_ports(copy.spec)) {
-      const Address at{workloads::served_at(copy.spec, port.node, address_), port.node};
+  for (const auto& [id, entry] : entries_) {
+    if (!entry.started || entry.ended) continue;
+    for (const workloads::PublishedPort& port : workloads::published_ports(entry.spec)) {
+      const Address at{workloads::served_at(entry.spec, port.node, address_), port.node};
       if (!port.udp && !is_ipv6(at.host)) ports.emplace(id, at);
     }
   }
-  network_.look(ports, control_now(), [this, ports](const AsioContainerNetwork::Findings& found) {
-    if (std::exchange(forwarding_, found.forwarding) != found.forwarding)
-      happened_(PartChanged{"podman", found.forwarding});
-    for (const auto& [id, address] : ports) {
-      const auto copy = copies_.find(id);
-      if (copy == copies_.end() || !copy->second.started || copy->second.ended) continue;
-      if (found.unreachable.contains(id)) repair(copy->second);
-      const std::string remark = is_loopback(address.host) ? "" : found.forwarding;
-      const workloads::Process process = copy->second.process;
-      if (std::exchange(copy->second.remark, remark) != remark)
-        happened_(ProcessChanged{id, process.pid, process.start_time, Progress::Up, 0, remark});
-    }
-  });
+  network_.inspect(
+      ports, control_now(), [this, ports](const AsioContainerNetwork::Findings& found) {
+        if (std::exchange(forwarding_, found.forwarding) != found.forwarding)
+          happened_(ComponentChanged{"podman", found.forwarding});
+        for (const auto& [id, address] : ports) {
+          const auto entry = entries_.find(id);
+          if (entry == entries_.end() || !entry->second.started || entry->second.ended) continue;
+          if (found.unreachable.contains(id)) repair(entry->second);
+          const std::string remark = is_loopback(address.host) ? "" : found.forwarding;
+          const workloads::Process process = entry->second.process;
+          if (std::exchange(entry->second.remark, remark) != remark)
+            happened_(ProcessChanged{id, process.pid, process.start_time, Progress::Up, 0, remark});
+        }
+      });
 }
 
-// Where new rules do not help, a new container may, and until then this one is not ready.
-void AsioContainers::repair(Copy& copy) {
-  const auto end = [this](Copy& same) {
-    same.doom = "its published ports could not be reached after a change of the firewall";
-    signal({same.id, same.process.pid, 0, Signal::Terminate, {}});
-    later(same, same.spec.stop_grace, &AsioContainers::kill_now);
+// Recreates the firewall rules. If that does not help, stops the container: a new one may work, and
+// the instance is not ready in the meantime.
+void AsioContainers::repair(Entry& entry) {
+  const auto end = [this](Entry& current) {
+    current.kill_reason = "its published ports could not be reached after a change of the firewall";
+    signal({current.id, current.process.pid, 0, Signal::Terminate, {}});
+    later(current, current.spec.stop_grace, &AsioContainers::kill_now);
   };
-  if (copy.is_reconnecting) return;
-  if (control_now() < copy.reconnected_at + kReconnectOnceIn) return end(copy);
-  copy.is_reconnecting = true;
-  const Subject about{copy.spec.name, copy.id};
+  if (entry.is_reconnecting) return;
+  if (control_now() < entry.reconnected_at + kReconnectIntervalMin) return end(entry);
+  entry.is_reconnecting = true;
+  const Subject about{entry.spec.name, entry.id};
   say(Level::Warning,
-      copy_text(about) + ": the firewall rules of its ports are gone, and are made again", about);
-  network_.reconnect(copy.container, still(copy, [end](Copy& same, const Status& done) {
-                       same.is_reconnecting = false;
-                       same.reconnected_at = control_now();
-                       if (!done) end(same);
+      instance_label(about) + ": the firewall rules of its ports are gone, and are made again",
+      about);
+  network_.reconnect(entry.container, if_current(entry, [end](Entry& current, const Status& done) {
+                       current.is_reconnecting = false;
+                       current.reconnected_at = control_now();
+                       if (!done) end(current);
                      }));
 }
 
 void AsioContainers::look_after(const std::set<InstanceId>& running, bool settled) {
-  look_at_network();
-  if (!settled || !std::exchange(left_over_, false)) return;
+  inspect_network();
+  if (!settled || !std::exchange(has_leftovers_, false)) return;
   podman_.ask({"GET", "/containers/json?" + workloads::own_containers_query(agent_)},
               [this, running](const PodmanAnswer& answer) {
                 const auto own = workloads::read_containers(answer.body);
                 if (!answer.good() || !own) {
-                  left_over_ = true;
+                  has_leftovers_ = true;
                   return;
                 }
                 for (const workloads::ListedContainer& one : *own) {
-                  if (running.contains(one.instance) || copies_.contains(one.instance)) continue;
+                  if (running.contains(one.instance) || entries_.contains(one.instance)) continue;
                   say(Level::Info, "removes a container that was left over",
                       {.instance = one.instance});
                   remove(one.id);

@@ -1,9 +1,9 @@
-// Who runs instances as containers?
+// Runs instances as podman containers.
 //
-// A driver (podman; Linux). Called on the control thread, on which its Events come too. A container
-// costs no thread and no request that is held: the kernel says when its first process ends, also
-// while nobody answers for podman, which is then asked how. It is known again by its name and its
-// labels. What other agents and people made is left alone.
+// A driver (podman; Linux). Called on the control thread, which also receives its Events. A
+// container needs no thread and no open request: the kernel reports when its first process exits,
+// even while podman is down, and podman is then asked for the exit status. A container is
+// recognised by its name and labels. Containers of other agents and of users are left alone.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@
 #include "agent/runtime/workloads/asio_podman.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/instance_driver.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "workloads/podman/podman_api.h"
 #include "workloads/process/posix_processes.h"
 
@@ -33,24 +33,24 @@ namespace muster::agent {
 
 class AsioContainers : public InstanceDriver {
  public:
-  // `outputs` opens what containers write into; it and `io` outlive this object.
-  AsioContainers(asio::io_context& io, const Surroundings& around, AsioProcesses& outputs,
+  // `outputs` opens the pipes that containers write to. It and `io` outlive this object.
+  AsioContainers(asio::io_context& io, const WorkloadContext& context, AsioProcesses& outputs,
                  Happened happened, ServeNames serve_names);
 
   void start(const Permitted<StartProcess>& permitted) override;
   void watch(const WatchProcess& order) override;
-  // Terminate: the signal that the image names, else SIGTERM. Kill: SIGKILL. To the first process,
-  // whose end is the end of all others.
+  // Terminate sends the signal that the image names, or else SIGTERM. Kill sends SIGKILL. The
+  // signal goes to the first process, whose exit kills all others.
   void signal(const SignalProcess& order) override;
 
-  // `made` hears of the first process of each container before its program begins. It returns until
-  // when that may, by the lease as it is then: an image may have taken longer than one lasts.
-  // kNever: as the order said.
-  using Made = std::function<Instant(InstanceId, const workloads::Process&)>;
-  void before_each_start(Made made) { made_ = std::move(made); }
+  // `callback` gets the first process of each container before its program starts. It returns the
+  // latest allowed start time under the current lease, because pulling the image may have taken
+  // longer than a lease lasts. kNever means that StartProcess::not_after applies.
+  using BeforeStart = std::function<Instant(InstanceId, const workloads::Process&)>;
+  void before_each_start(BeforeStart callback) { before_start_ = std::move(callback); }
 
-  // To be called every few seconds. `settled`: this agent knows what is wanted of it, so that its
-  // containers of instances that are neither in `running` nor known here are left over, and go.
+  // Call this every few seconds. `settled` means that this agent knows its assignments. Its
+  // containers are then removed if their instances are neither in `running` nor tracked here.
   void look_after(const std::set<InstanceId>& running, bool settled);
 
   [[nodiscard]] AsioPodman& podman() { return podman_; }
@@ -58,75 +58,76 @@ class AsioContainers : public InstanceDriver {
   [[nodiscard]] std::string name_of(InstanceId instance, const std::string& workload) const {
     return workloads::container_name(agent_, workload, instance);
   }
-  // The directory of the control group that its processes are in; empty: it is not known.
+  // The directory of the instance's control group, or empty if unknown.
   [[nodiscard]] std::string group_of(InstanceId instance) const;
 
  private:
-  struct Copy {
+  struct Entry {
     InstanceId id = 0;
-    std::uint64_t run = 0;      // never used again: a late answer is known for what it is
-    std::uint64_t attempt = 0;  // of its start; 0: it was adopted
+    std::uint64_t run = 0;      // never reused, so that a stale answer is recognised
+    std::uint64_t attempt = 0;  // of its start; 0 if it was adopted
     WorkloadSpec spec;
     Instant not_after = kNever;
     std::map<std::string, std::string> env{};
     workloads::ContainerMark mark{};
-    std::string name{};                    // that its container has
-    std::string container{};               // its id or name; empty: there is none yet
-    std::shared_ptr<Descriptor> output{};  // what it writes into, until the container has that
-    bool cleared = false;                  // what had its name was removed
-    bool unwanted = false;                 // it was told to end before it had started
+    std::string name{};                    // the container's name
+    std::string container{};               // id or name; empty until the container exists
+    std::shared_ptr<Descriptor> output{};  // held until the container has opened it
+    bool cleared = false;                  // an older container with this name was removed
+    bool unwanted = false;                 // asked to stop before it had started
     bool started = false;
     bool ended = false;
     workloads::Process process{};
-    std::string stop_signal{};                            // as podman said at its start
-    std::optional<asio::posix::stream_descriptor> end{};  // readable when the process has ended
-    std::string memory_group{};   // where the kernel counts whom it killed for want of memory
-    std::string out_of_memory{};  // that it did, for people
-    int looks = 0;                // for how it ended
+    std::string stop_signal{};                            // as podman reported at the start
+    std::optional<asio::posix::stream_descriptor> end{};  // readable when the process exits
+    std::string memory_group{};   // the control group that counts its OOM kills
+    std::string out_of_memory{};  // describes an OOM kill; empty if there was none
+    int exit_queries = 0;         // so far, for its exit status
     workloads::ContainerHost host{};
     bool is_reconnecting = false;
     Instant reconnected_at = Instant::min();
-    std::string doom{};    // why it was ended from here
-    std::string remark{};  // that was last made of it
+    std::string kill_reason{};  // why this driver stopped the container
+    std::string remark{};       // the last reported remark
   };
-  using Step = void (AsioContainers::*)(Copy&, const PodmanAnswer&);
+  using Step = void (AsioContainers::*)(Entry&, const PodmanAnswer&);
 
-  // `then`, with the instance before what it is given, if that is there still.
+  // Wraps `then` in a callback that passes the entry as the first argument, and that does nothing
+  // if the entry has been removed or replaced.
   template <class Then>
-  auto still(const Copy& copy, Then then);
-  void ask(const Copy& copy, PodmanQuestion question, Step step);
-  void later(const Copy& copy, Duration wait, void (AsioContainers::*then)(Copy&));
-  Copy& add(InstanceId id, const WorkloadSpec& spec);
+  auto if_current(const Entry& entry, Then then);
+  void ask(const Entry& entry, PodmanQuestion question, Step step);
+  void later(const Entry& entry, Duration wait, void (AsioContainers::*then)(Entry&));
+  Entry& add(InstanceId id, const WorkloadSpec& spec);
 
-  // A start, in order.
-  void tell_of_pull(const std::string& image);
-  void open_output(Copy& copy);
-  void create(Copy& copy);
-  void on_created(Copy& copy, const PodmanAnswer& answer);
-  void on_rival(Copy& copy, const workloads::Container& rival);
-  void on_made(Copy& copy, const PodmanAnswer& answer);
-  void on_process(Copy& copy, const PodmanAnswer& answer);
-  void on_started(Copy& copy, const PodmanAnswer& answer);
-  void up(Copy& copy);
-  // These and on_how() forget the instance.
-  void not_started(Copy& copy, const PodmanAnswer& answer);
-  void not_started(Copy& copy, const Error& why);
-  void break_off(Copy& copy);
+  // The steps of a start, in order.
+  void report_pull(const std::string& image);
+  void open_output(Entry& entry);
+  void create(Entry& entry);
+  void on_created(Entry& entry, const PodmanAnswer& answer);
+  void on_name_conflict(Entry& entry, const workloads::Container& existing);
+  void on_initialized(Entry& entry, const PodmanAnswer& answer);
+  void on_process(Entry& entry, const PodmanAnswer& answer);
+  void on_started(Entry& entry, const PodmanAnswer& answer);
+  void report_started(Entry& entry);
+  // These and on_exit_status() remove the entry.
+  void not_started(Entry& entry, const PodmanAnswer& answer);
+  void not_started(Entry& entry, const Error& why);
+  void abort_start(Entry& entry);
 
-  void await_end(Copy& copy);
-  void look_at_network();
-  void repair(Copy& copy);
-  void kill_now(Copy& copy) { kill(copy, "SIGKILL"); }
-  void on_end(Copy& copy);
-  void ask_how(Copy& copy);
-  void on_how(Copy& copy, const PodmanAnswer& answer);
-  void kill(Copy& copy, const std::string& signal);
+  void await_end(Entry& entry);
+  void inspect_network();
+  void repair(Entry& entry);
+  void kill_now(Entry& entry) { kill(entry, "SIGKILL"); }
+  void on_end(Entry& entry);
+  void ask_exit_status(Entry& entry);
+  void on_exit_status(Entry& entry, const PodmanAnswer& answer);
+  void kill(Entry& entry, const std::string& signal);
   void remove(const std::string& container);
 
   asio::io_context& io_;
   const std::string agent_;
   const std::string cluster_;
-  const std::string directory_;  // of output
+  const std::string directory_;  // of the output files
   const std::string http_address_;
   AsioPodman podman_;
   AsioImages images_;
@@ -135,10 +136,10 @@ class AsioContainers : public InstanceDriver {
   std::string forwarding_;     // as last reported
   AsioProcesses& outputs_;
   Happened happened_;
-  Made made_;
+  BeforeStart before_start_;
   std::uint64_t last_run_ = 0;
-  std::map<InstanceId, Copy> copies_;
-  bool left_over_ = true;  // there may be something
+  std::map<InstanceId, Entry> entries_;
+  bool has_leftovers_ = true;  // there may be containers to remove
 };
 
 }  // namespace muster::agent

@@ -19,13 +19,13 @@ namespace {
 constexpr std::size_t kSessionsMax = 32;
 constexpr Duration kSessionMax = std::chrono::hours(24 * 7);
 constexpr Duration kClientGoneAfter = std::chrono::seconds(30);
-constexpr Duration kOutputWait = std::chrono::seconds(1);        // less than a relay waits
-constexpr std::size_t kOutputBytesMax = std::size_t{128} << 10;  // of one stream in one answer
+constexpr Duration kOutputWait = std::chrono::seconds(1);        // less than a relaying agent waits
+constexpr std::size_t kOutputBytesMax = std::size_t{128} << 10;  // per stream and answer
 constexpr int kNotFoundStatus = 127;
 constexpr int kNotRunStatus = 126;
 constexpr int kSignalledStatus = 128;
 
-// What is there now. Closes the stream at its end.
+// Reads the bytes that are available now. Closes the stream at its end.
 std::string read_waiting(asio::posix::stream_descriptor& stream) {
   std::string bytes;
   std::array<char, 16384> buffer{};
@@ -58,7 +58,7 @@ struct AsioExec::Session {
       const std::string_view rest =
           std::string_view(asked.input).substr(input_offset - asked.input_offset);
       const ssize_t written = ::write(input.get(), rest.data(), rest.size());
-      // What nobody will read is dropped.
+      // Input that the program will never read is dropped.
       input_offset += written >= 0      ? static_cast<std::size_t>(written)
                       : errno == EAGAIN ? 0
                                         : rest.size();
@@ -66,7 +66,7 @@ struct AsioExec::Session {
     if (asked.input_ends && input_offset == input_end && !has_terminal) input.reset();
   }
 
-  // False: there is nothing new.
+  // Returns false if there is nothing new.
   bool read_output() {
     ExecOutput next{last.sequence + 1, read_waiting(out), read_waiting(errors), {}, {}};
     if (next.out.empty() && next.errors.empty()) {
@@ -88,8 +88,8 @@ struct AsioExec::Session {
   std::uint64_t input_offset = 0;
   asio::posix::stream_descriptor out;
   asio::posix::stream_descriptor errors;
-  ExecOutput last;  // is sent again if its answer was lost
-  Answer reader;    // waits for the next output
+  ExecOutput last;  // sent again if the answer was lost
+  Answer reader;    // the request that waits for the next output
   asio::steady_timer reader_timeout;
   asio::steady_timer expiry;
   std::uint64_t program = 0;
@@ -97,9 +97,12 @@ struct AsioExec::Session {
   std::function<void()> clean_up;
 };
 
-AsioExec::AsioExec(asio::io_context& io, const Surroundings& around, AsioWorkloads& workloads,
+AsioExec::AsioExec(asio::io_context& io, const WorkloadContext& context, AsioWorkloads& workloads,
                    FindInstance find)
-    : io_(io), workloads_(workloads), find_(std::move(find)), programs_(around, 2 * kSessionsMax) {}
+    : io_(io),
+      workloads_(workloads),
+      find_(std::move(find)),
+      programs_(context, 2 * kSessionsMax) {}
 
 AsioExec::~AsioExec() = default;
 
@@ -144,16 +147,16 @@ Result<std::string> AsioExec::start(const ExecStart& asked) {
 
   std::map<std::string, std::string> env = instance->environment();
   if (session->has_terminal) env["TERM"] = asked.term;
-  Result<AsioWorkloads::Beside> beside = workloads_.beside(
+  Result<AsioWorkloads::ExecProgram> program = workloads_.prepare_exec(
       asked.instance, spec, std::move(env), asked.command, session->has_terminal, kSessionMax);
-  if (!beside) return tl::unexpected(beside.error());
-  session->clean_up = std::move(beside->clean_up);
+  if (!program) return tl::unexpected(program.error());
+  session->clean_up = std::move(program->clean_up);
   const Subject about{spec.name, asked.instance};
-  say(Level::Info, copy_text(about) + ": muster exec runs " + in_quotes(asked.command.front()),
+  say(Level::Info, instance_label(about) + ": muster exec runs " + in_quotes(asked.command.front()),
       about);
   const std::string id = new_session_id();
   session->program = programs_.run_interactive(
-      beside->order, streams->get(), spec.driver == "systemd" ? pid : 0,
+      program->order, streams->get(), spec.driver == "systemd" ? pid : 0,
       [this, id, streams](const Result<workloads::CommandEnd>& end) {
         asio::post(io_, [this, id, end] {
           if (const auto found = sessions_.find(id); found != sessions_.end())
@@ -178,7 +181,7 @@ void AsioExec::exchange(const ExecIo& asked, const Answer& answer) {
     if (asked.close) end(asked.session);
     return;
   }
-  answer_reader(asked.session);  // one whose client has given up
+  answer_reader(asked.session);  // an earlier request that the client has abandoned
   if (*asked.after != session.last.sequence || session.read_output())
     return answer(exec_output(session.last));
   session.reader = answer;
@@ -205,8 +208,8 @@ void AsioExec::answer_reader(const std::string& id) {
   session.errors.cancel(closed);
   session.reader_timeout.cancel();
   const ExecOutput nothing{session.last.sequence, {}, {}, {}, {}};
-  const bool has_news = session.read_output();
-  std::exchange(session.reader, {})(exec_output(has_news ? session.last : nothing));
+  const bool has_output = session.read_output();
+  std::exchange(session.reader, {})(exec_output(has_output ? session.last : nothing));
 }
 
 void AsioExec::expire_later(const std::string& id, Session& session) {

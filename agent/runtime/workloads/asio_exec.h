@@ -1,8 +1,8 @@
-// Runs the programs of `muster exec` beside the instances of this node.
+// Runs the programs of `muster exec` in the environment of an instance on this node.
 //
-// A driver (Asio around pipes and terminals). Called on the control thread, on which answers come
+// A driver (Asio around pipes and terminals). Called on the control thread, where callbacks run
 // too. Output is read only when a client asks for it, so a slow client slows the program down and
-// costs no memory. A session whose client has gone is ended.
+// costs no memory. A session is closed when its client is gone.
 #pragma once
 
 #include <functional>
@@ -19,11 +19,12 @@ namespace muster::agent {
 
 class AsioExec {
  public:
-  using FindInstance = std::function<const Instance*(InstanceId)>;  // null: it is not here
+  // null if it is not on this node
+  using FindInstance = std::function<const Instance*(InstanceId)>;
   using Answer = std::function<void(ApiResponse)>;
 
   // `io` and `workloads` outlive this object.
-  AsioExec(asio::io_context& io, const Surroundings& around, AsioWorkloads& workloads,
+  AsioExec(asio::io_context& io, const WorkloadContext& context, AsioWorkloads& workloads,
            FindInstance find);
   ~AsioExec();
   AsioExec(const AsioExec&) = delete;

@@ -27,9 +27,9 @@
 namespace muster::agent {
 namespace {
 
-// A keeper that cannot be had is tried again so often, and one that is not needed is let go then.
-constexpr std::chrono::seconds kFencersLook{1};
-constexpr int kSilentLooksMax = 5;
+// How often a missing keeper is retried, and an unneeded keeper is released.
+constexpr std::chrono::seconds kFencersPoll{1};
+constexpr int kSilentPollsMax = 5;
 // How long a keeper may still act on what it read before a renewal.
 constexpr std::chrono::seconds kKeeperMayLag{5};
 
@@ -37,24 +37,24 @@ constexpr std::chrono::seconds kKeeperMayLag{5};
 
 class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl> {
  public:
-  Impl(asio::io_context& io, const Surroundings& around, Happened happened)
+  Impl(asio::io_context& io, const WorkloadContext& context, Happened happened)
       : io_(io),
-        around_(around),
-        fencing_(around.fencing ? around.fencing : std::make_shared<Fencing>()),
+        context_(context),
+        fencing_(context.fencing ? context.fencing : std::make_shared<Fencing>()),
         happened_(std::move(happened)),
         by_unit_(!fencing_->unit.empty()),
-        told_(fencing_->names(by_unit_)),
+        reported_(fencing_->names(by_unit_)),
         socket_(io),
         timer_(io) {}
 
   void begin() {
     const workloads::GuardTable::Contents found = fencing_->table.read();
     for (const auto& [slot, entry] : found.entries) {
-      inherited_[slot] = entry.copy;
+      inherited_[slot] = entry.guard;
       if (!entry.ended) continue;
       say(Level::Warning,
-          "the lease keeper ended " + guarded_text(entry.copy) + " while no agent ran",
-          {.instance = entry.copy.instance});
+          "the lease keeper ended " + guarded_text(entry.guard) + " while no agent ran",
+          {.instance = entry.guard.instance});
     }
     slots_ = found.entries.empty() ? 0 : found.entries.rbegin()->first;
     for (Slot slot = 1; slot <= slots_; ++slot) {
@@ -63,72 +63,72 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     sweep();
     if (fencing_->keeper.good()) {
       by_unit_ = false;
-      take(std::move(fencing_->keeper));
+      use_keeper(std::move(fencing_->keeper));
       return wake();  // resume_guards() may have shortened a guard
     }
-    if (needed() || found.armed) call();
+    if (needed() || found.armed) connect();
   }
 
   void stop() {
     stopped_ = true;
     starting_.join();
-    hang_up();
+    disconnect();
   }
 
   void guard(const Guard& order) {
-    workloads::GuardedCopy copy = copy_of(order);
+    workloads::GuardedInstance guard = guard_of(order);
     const auto [at, fresh] = own_.try_emplace(order.instance);
     Own& own = at->second;
     if (fresh) own.slot = vacant_slot();
-    if (order.processes && order.pid == 0) copy.leader = own.copy.leader;
-    copy.promoting = own.copy.promoting;
-    copy.hook_group = own.copy.hook_group;
-    copy.address_hook_group = own.copy.address_hook_group;
-    const bool replaced = copy.driver.empty() || copy.leader != own.copy.leader;
+    if (order.processes && order.pid == 0) guard.leader = own.guard.leader;
+    guard.promoting = own.guard.promoting;
+    guard.hook_group = own.guard.hook_group;
+    guard.address_hook_group = own.guard.address_hook_group;
+    const bool replaced = guard.driver.empty() || guard.leader != own.guard.leader;
     if (replaced) kill_if_frozen(own);
     const Instant now = control_now();
-    if (fresh ? is_inherited(order.instance) : own.copy.lease_ends() <= now + kFencersLook / 10)
+    if (fresh ? is_inherited(order.instance) : own.guard.lease_ends() <= now + kFencersPoll / 10)
       own.may_be_frozen_until = now + kKeeperMayLag;
-    const bool news = fresh || order.paused || copy.until < own.copy.until ||
-                      own.copy.driver != copy.driver || own.copy.until <= now;
+    const bool changed = fresh || order.paused || guard.until < own.guard.until ||
+                         own.guard.driver != guard.driver || own.guard.until <= now;
     const failover::LeaseTimes times{lease_of(order.spec)};
     own.ends = order.processes ? order.until - (times.guard() - times.terminate()) : kNever;
-    own.copy = std::move(copy);
+    own.guard = std::move(guard);
     own.stays_frozen = order.stays_frozen;
     if (order.paused && order.processes) freeze(own);
-    is_to_thaw(own) ? thaw(own) : write(own);
-    if (fresh && own.written) supersede(own.copy);
-    if (news) wake();
-    if (fresh) call();
+    should_thaw(own) ? thaw(own) : write(own);
+    if (fresh && own.written) supersede(own.guard);
+    if (changed) wake();
+    if (fresh) connect();
   }
 
   void guard_process(InstanceId instance, const workloads::Process& process) {
     const auto found = own_.find(instance);
-    if (found == own_.end() || found->second.copy.driver.empty()) return;
-    found->second.copy.leader = process;
+    if (found == own_.end() || found->second.guard.driver.empty()) return;
+    found->second.guard.leader = process;
     write(found->second);
   }
 
   void guard_hook(InstanceId instance, const std::string& group, bool promotes) {
     const auto found = own_.find(instance);
     if (found == own_.end()) return;
-    found->second.copy.promoting = promotes;
-    found->second.copy.hook_group = group;
+    found->second.guard.promoting = promotes;
+    found->second.guard.hook_group = group;
     write(found->second);
   }
 
   void guard_address_hook(InstanceId instance, const std::string& group) {
     const auto found = own_.find(instance);
     if (found == own_.end()) return;
-    found->second.copy.address_hook_group = group;
+    found->second.guard.address_hook_group = group;
     write(found->second);
   }
 
   void unguard_hook(InstanceId instance, const std::string& group) {
     const auto found = own_.find(instance);
-    if (found != own_.end() && found->second.copy.hook_group == group)
+    if (found != own_.end() && found->second.guard.hook_group == group)
       guard_hook(instance, "", false);
-    if (found != own_.end() && found->second.copy.address_hook_group == group)
+    if (found != own_.end() && found->second.guard.address_hook_group == group)
       guard_address_hook(instance, "");
   }
 
@@ -137,7 +137,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
       kill_if_frozen(own.mapped());
       release(own.mapped().slot);
     }
-    supersede({.instance = instance, .agent = around_.agent_id});
+    supersede({.instance = instance, .agent = context_.agent_id});
     wake();
   }
 
@@ -146,13 +146,14 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     if (found == own_.end()) return;
     Own& own = found->second;
     find_frozen(own);
-    const bool is_unit = own.copy.driver == "systemd" && !own.frozen.empty();
-    if (is_unit && workloads::seal_frozen(own.frozen)) own.frozen.clear();  // systemd kills it
+    const bool is_unit = own.guard.driver == "systemd" && !own.frozen.empty();
+    if (is_unit && workloads::freeze_permanently(own.frozen))
+      own.frozen.clear();  // systemd kills it
     kill_if_frozen(own);
   }
 
-  void when_kept(std::function<void()> then) {
-    beginning_ ? waiting_.push_back(std::move(then)) : then();
+  void after_keeper_start(std::function<void()> then) {
+    is_starting_ ? waiting_.push_back(std::move(then)) : then();
   }
 
   [[nodiscard]] Instant lease_ends(InstanceId instance) const {
@@ -164,60 +165,60 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
   using Slot = workloads::GuardTable::Slot;
   struct Own {
     Slot slot = 0;
-    workloads::GuardedCopy copy{};
+    workloads::GuardedInstance guard{};
     Instant ends = kNever;
     bool written = true;
     bool stays_frozen = false;
-    std::string frozen{};           // the directory of its control group, while that is frozen
+    std::string frozen{};           // its control group's directory, while frozen
     Instant may_be_frozen_until{};  // by a keeper, without this agent knowing
   };
 
   // --- pauses ---
 
   void freeze(Own& own) {
-    Result<std::string> group = own.frozen.empty() ? workloads::freezer_of(own.copy) : own.frozen;
+    Result<std::string> group = own.frozen.empty() ? workloads::freezer_of(own.guard) : own.frozen;
     const Status frozen = group.and_then(workloads::freeze_whole);
     if (frozen) {
       own.frozen = std::move(*group);
-      // An older keeper would not notice when systemd restarts a unit: it shall kill that in time.
-      if (own.copy.driver == "systemd") return;
-      own.copy.until = own.copy.kill_at();
-      own.copy.paused = true;
+      // An older keeper would miss a unit's restart by systemd, so it must kill the unit in time.
+      if (own.guard.driver == "systemd") return;
+      own.guard.until = own.guard.kill_at();
+      own.guard.paused = true;
       return;
     }
-    own.copy.pause = Duration{0};
+    own.guard.pause = Duration{0};
     asio::post(io_, [self = shared_from_this(),
-                     event = PauseFailed{own.copy.instance, frozen.error().text}] {
+                     event = PauseFailed{own.guard.instance, frozen.error().text}] {
       if (!self->stopped_) self->happened_(event);
     });
   }
 
   static void find_frozen(Own& own) {
-    if (!own.frozen.empty() || own.copy.driver.empty() || control_now() >= own.may_be_frozen_until)
+    if (!own.frozen.empty() || own.guard.driver.empty() || control_now() >= own.may_be_frozen_until)
       return;
-    const Result<std::string> group = workloads::freezer_of(own.copy);
+    const Result<std::string> group = workloads::freezer_of(own.guard);
     if (group && workloads::is_frozen(*group)) own.frozen = *group;
   }
 
-  static bool is_to_thaw(Own& own) {
-    if (own.copy.paused || own.copy.driver.empty() || control_now() >= own.ends) return false;
+  static bool should_thaw(Own& own) {
+    if (own.guard.paused || own.guard.driver.empty() || control_now() >= own.ends) return false;
     find_frozen(own);
     return !own.frozen.empty() && !own.stays_frozen;
   }
 
-  // Should this agent stall before the thaw, the keeper must kill: it could not keep it frozen.
+  // If this agent stalls before the thaw, the keeper must kill: it could not keep the group frozen.
   void thaw(Own& own) {
-    const Duration pause = std::exchange(own.copy.pause, Duration{0});
+    const Duration pause = std::exchange(own.guard.pause, Duration{0});
     write(own);
     if (const Status thawed = workloads::set_frozen(own.frozen, false); !thawed) {
       say(Level::Error,
-          guarded_text(own.copy) + " cannot be thawed, and is killed: " + thawed.error().text,
-          {.instance = own.copy.instance});
+          guarded_text(own.guard) + " cannot be thawed, and is killed: " + thawed.error().text,
+          {.instance = own.guard.instance});
       kill_if_frozen(own);
     }
     own.frozen.clear();
     own.may_be_frozen_until = control_now() + kKeeperMayLag;
-    own.copy.pause = pause;
+    own.guard.pause = pause;
     write(own);
     wake();
   }
@@ -233,23 +234,23 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
 
   // --- the table ---
 
-  [[nodiscard]] workloads::GuardedCopy copy_of(const Guard& order) const {
-    workloads::GuardedCopy copy{order.instance, order.until};
-    copy.agent = around_.agent_id;
-    copy.cluster = around_.cluster;
-    copy.node = around_.node;
-    copy.address = order.spec.floating_address.value_or(FloatingAddress{});
-    copy.more_addresses = order.spec.more_addresses;
-    copy.pause = order.pause;
-    copy.token = order.token;
-    if (!order.processes) return copy;
-    copy.driver = order.spec.driver;
-    copy.leader = {order.pid, order.start_time};
-    if (copy.driver == "process") copy.group = control_group_name(around_, order.instance);
-    if (copy.driver == "systemd") {
-      copy.group = workloads::unit_of(order.spec, around_.cluster, order.instance);
+  [[nodiscard]] workloads::GuardedInstance guard_of(const Guard& order) const {
+    workloads::GuardedInstance guard{order.instance, order.until};
+    guard.agent = context_.agent_id;
+    guard.cluster = context_.cluster;
+    guard.node = context_.node;
+    guard.address = order.spec.floating_address.value_or(FloatingAddress{});
+    guard.more_addresses = order.spec.more_addresses;
+    guard.pause = order.pause;
+    guard.token = order.token;
+    if (!order.processes) return guard;
+    guard.driver = order.spec.driver;
+    guard.leader = {order.pid, order.start_time};
+    if (guard.driver == "process") guard.group = control_group_name(context_, order.instance);
+    if (guard.driver == "systemd") {
+      guard.group = workloads::unit_of(order.spec, context_.cluster, order.instance);
     }
-    return copy;
+    return guard;
   }
 
   Slot vacant_slot() {
@@ -262,30 +263,30 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
   }
 
   void write(Own& own) {
-    const bool written = fencing_->table.write(own.slot, own.copy);
+    const bool written = fencing_->table.write(own.slot, own.guard);
     if (std::exchange(own.written, written) == written) return;
     if (!written) {
       say(Level::Warning,
-          "nothing stops " + guarded_text(own.copy) +
+          "nothing stops " + guarded_text(own.guard) +
               " when this agent cannot: " + std::generic_category().message(errno),
-          {.instance = own.copy.instance});
+          {.instance = own.guard.instance});
     }
     wake();
     publish();
   }
 
-  // What an earlier agent said of the same instance, unit or address would end the new one.
-  void supersede(const workloads::GuardedCopy& copy) {
+  // An earlier agent's guard for the same instance, unit or address would stop the new instance.
+  void supersede(const workloads::GuardedInstance& guard) {
     for (auto at = inherited_.begin(); at != inherited_.end();) {
       auto& [slot, old] = *at;
-      if ((old.instance == copy.instance && old.agent == copy.agent) ||
-          (!old.group.empty() && old.group == copy.group)) {
+      if ((old.instance == guard.instance && old.agent == guard.agent) ||
+          (!old.group.empty() && old.group == guard.group)) {
         release(slot);
         at = inherited_.erase(at);
         continue;
       }
       const auto is_taken = [&](const FloatingAddress& address) {
-        return address == copy.address || std::ranges::count(copy.more_addresses, address) != 0;
+        return address == guard.address || std::ranges::count(guard.more_addresses, address) != 0;
       };
       const bool first = !old.address.ip.empty() && is_taken(old.address);
       if (first) old.address = {};
@@ -310,58 +311,59 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     if (socket_.is_open()) ::send(socket_.native_handle(), "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
   }
 
-  void call() {
-    if (socket_.is_open() || beginning_ || fencing_->table.descriptor() < 0) return;
-    look_later();
+  void connect() {
+    if (socket_.is_open() || is_starting_ || fencing_->table.descriptor() < 0) return;
+    poll_later();
     greeted_ = false;
     if (!fencing_->unit.empty() && !std::exchange(unit_failed_, false)) {
-      Descriptor unit = workloads::call_lease_keeper(fencing_->unit, workloads::kLeaseUnitSocket);
+      Descriptor unit =
+          workloads::connect_to_lease_keeper(fencing_->unit, workloads::kLeaseUnitSocket);
       if (!unit.good() && by_unit_) {
         say(Level::Warning,
-            "muster-lease.socket does not answer, so this agent begins a lease keeper of its own, "
+            "muster-lease.socket does not answer, so this agent starts a lease keeper of its own, "
             "which is frozen with it; see `systemctl status 'muster-lease*'`");
       }
       by_unit_ = unit.good();
-      if (by_unit_) return take(std::move(unit));
+      if (by_unit_) return use_keeper(std::move(unit));
     }
     by_unit_ = false;
-    beginning_ = true;
+    is_starting_ = true;
     asio::post(starting_, [self = shared_from_this()]() mutable {
-      auto begun = std::make_shared<Result<workloads::BegunKeeper>>(
-          workloads::begin_lease_keeper(self->fencing_->table, self->around_.data_dir));
+      auto begun = std::make_shared<Result<workloads::StartedKeeper>>(
+          workloads::start_lease_keeper(self->fencing_->table, self->context_.data_dir));
       asio::io_context& io = self->io_;
       asio::post(io, [self = std::move(self), begun] {
-        if (!self->stopped_) self->on_begun(*begun);
+        if (!self->stopped_) self->on_started(*begun);
       });
     });
   }
 
-  void on_begun(Result<workloads::BegunKeeper>& begun) {
-    beginning_ = false;
+  void on_started(Result<workloads::StartedKeeper>& begun) {
+    is_starting_ = false;
     if (begun) {
       children_.push_back(begun->pid);
-      take(std::move(begun->connection));
+      use_keeper(std::move(begun->connection));
     } else {
-      lack(begun.error().text);
+      set_no_keeper(begun.error().text);
     }
     for (const auto& then : std::exchange(waiting_, {})) then();
   }
 
-  void lack(const std::string& why) {
-    if (!std::exchange(lacking_, true))
-      say(Level::Warning, why + ": it ends no leased instance when this agent cannot");
+  void set_no_keeper(const std::string& why) {
+    if (!std::exchange(no_keeper_, true))
+      say(Level::Warning, why + ": nothing stops leased instances when this agent cannot");
     publish();
   }
 
-  void take(Descriptor keeper) {
+  void use_keeper(Descriptor keeper) {
     connection_ = std::move(keeper);
     socket_.assign(connection_.get());
     listen();
-    look_later();
+    poll_later();
     publish();
   }
 
-  void hang_up() {
+  void disconnect() {
     if (socket_.is_open()) socket_.release();
     connection_.reset();
   }
@@ -369,62 +371,63 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
   void listen() {
     socket_.async_wait(asio::posix::stream_descriptor::wait_read,
                        [self = shared_from_this()](const asio::error_code& error) {
-                         if (!error && !self->stopped_ && self->socket_.is_open()) self->hear();
+                         if (!error && !self->stopped_ && self->socket_.is_open()) self->receive();
                        });
   }
 
-  void hear() {
-    workloads::KeeperNews news;
+  void receive() {
+    workloads::KeeperMessage message;
     ssize_t got = 0;
-    while ((got = ::recv(connection_.get(), &news, sizeof news, MSG_DONTWAIT)) > 0) {
-      news.text.back() = '\0';
-      const std::string text = news.text.data();
+    while ((got = ::recv(connection_.get(), &message, sizeof message, MSG_DONTWAIT)) > 0) {
+      message.text.back() = '\0';
+      const std::string text = message.text.data();
       if (!text.empty()) say(Level::Warning, text);
-      // Its first word says nothing of a device that it has not tried yet.
-      if (news.kind == workloads::KeeperNews::Kind::Watchdog && (greeted_ || !text.empty())) {
+      // The keeper's first message says nothing about a watchdog device that it has not tried yet.
+      if (message.kind == workloads::KeeperMessage::Kind::Watchdog && (greeted_ || !text.empty())) {
         fencing_->watchdog = text.empty();
       }
-      if (news.kind == workloads::KeeperNews::Kind::Paused) {  // perhaps as its lease was renewed
+      if (message.kind == workloads::KeeperMessage::Kind::Paused) {  // may race with a renewal
         for (auto& [instance, own] : own_) {
           own.may_be_frozen_until = control_now() + kKeeperMayLag;
-          if (is_to_thaw(own)) thaw(own);
+          if (should_thaw(own)) thaw(own);
         }
       }
       greeted_ = true;
-      lacking_ = false;
+      no_keeper_ = false;
     }
-    if (got < 0 && (errno == EAGAIN || errno == ECONNRESET)) {  // that comes before its last words
-      errno == EAGAIN ? listen() : hear();
+    // ECONNRESET is returned before the keeper's last messages, so read again.
+    if (got < 0 && (errno == EAGAIN || errno == ECONNRESET)) {
+      errno == EAGAIN ? listen() : receive();
       return publish();
     }
-    hang_up();
-    if (!greeted_ && !by_unit_) return lack("the lease keeper has ended at its start");
+    disconnect();
+    if (!greeted_ && !by_unit_) return set_no_keeper("the lease keeper has ended at its start");
     unit_failed_ = !greeted_;
     say(Level::Warning, "the lease keeper has ended, and a new one is started");
-    call();  // also without guards: it may have left the watchdog armed
+    connect();  // even without guards: the keeper may have left the watchdog armed
   }
 
-  void look_later() {
-    if (std::exchange(looking_, true)) return;
-    timer_.expires_after(kFencersLook);
+  void poll_later() {
+    if (std::exchange(polling_, true)) return;
+    timer_.expires_after(kFencersPoll);
     timer_.async_wait([self = shared_from_this()](const asio::error_code& error) {
-      if (!error && !self->stopped_) self->look();
+      if (!error && !self->stopped_) self->poll();
     });
   }
 
-  void look() {
-    looking_ = false;
+  void poll() {
+    polling_ = false;
     std::erase_if(children_, [](pid_t child) {
       const auto stat = workloads::read_stat(child);
       return !stat || (!stat->runs() && workloads::reap(child));
     });
     sweep();
     const bool idle = !needed();
-    if (!idle) call();
-    silent_looks_ = socket_.is_open() && !greeted_ ? silent_looks_ + 1 : 0;
-    if (silent_looks_ == kSilentLooksMax) lack("the lease keeper does not answer");
-    if (std::exchange(idle_, idle) && idle) hang_up();
-    if (socket_.is_open() || beginning_ || !children_.empty()) look_later();
+    if (!idle) connect();
+    silent_polls_ = socket_.is_open() && !greeted_ ? silent_polls_ + 1 : 0;
+    if (silent_polls_ == kSilentPollsMax) set_no_keeper("the lease keeper does not answer");
+    if (std::exchange(idle_, idle) && idle) disconnect();
+    if (socket_.is_open() || is_starting_ || !children_.empty()) poll_later();
   }
 
   void publish() {
@@ -432,42 +435,42 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
       const bool whole = std::all_of(self->own_.begin(), self->own_.end(),
                                      [](const auto& one) { return one.second.written; });
       std::vector<std::string> names;
-      if (whole && !self->lacking_) names = self->fencing_->names(self->by_unit_);
-      if (self->stopped_ || std::exchange(self->told_, names) == names) return;
+      if (whole && !self->no_keeper_) names = self->fencing_->names(self->by_unit_);
+      if (self->stopped_ || std::exchange(self->reported_, names) == names) return;
       self->happened_(FencersChanged{std::move(names)});
     });
   }
 
   asio::io_context& io_;
-  const Surroundings around_;
+  const WorkloadContext context_;
   const std::shared_ptr<Fencing> fencing_;
   const Happened happened_;
   bool by_unit_;
-  std::vector<std::string> told_;  // NodeInfo::fencers
+  std::vector<std::string> reported_;  // NodeInfo::fencers
 
   std::map<InstanceId, Own> own_;
-  std::map<Slot, workloads::GuardedCopy> inherited_;  // of earlier agents
+  std::map<Slot, workloads::GuardedInstance> inherited_;  // from earlier agents
   std::set<Slot> vacant_;
-  Slot slots_ = 0;  // the highest that was ever used
+  Slot slots_ = 0;  // the highest slot ever used
 
   Descriptor connection_;                  // to the keeper
-  asio::posix::stream_descriptor socket_;  // the same
+  asio::posix::stream_descriptor socket_;  // wraps connection_
   asio::steady_timer timer_;
   bool stopped_ = false;
-  bool looking_ = false;
-  bool idle_ = false;         // at the last look
-  bool beginning_ = false;    // a child, on the thread
-  bool greeted_ = true;       // by the keeper that was called last
-  bool unit_failed_ = false;  // systemd's has ended without a word
-  bool lacking_ = false;      // no keeper can be had
-  int silent_looks_ = 0;
+  bool polling_ = false;
+  bool idle_ = false;         // at the last poll
+  bool is_starting_ = false;  // a child keeper, on starting_
+  bool greeted_ = true;       // the current keeper has sent a message
+  bool unit_failed_ = false;  // systemd's keeper exited without a message
+  bool no_keeper_ = false;    // no keeper is available
+  int silent_polls_ = 0;
   std::vector<std::function<void()>> waiting_;
   std::vector<pid_t> children_;
   asio::thread_pool starting_{1};
 };
 
-AsioFencers::AsioFencers(asio::io_context& io, const Surroundings& around, Happened happened)
-    : impl_(std::make_shared<Impl>(io, around, std::move(happened))) {
+AsioFencers::AsioFencers(asio::io_context& io, const WorkloadContext& context, Happened happened)
+    : impl_(std::make_shared<Impl>(io, context, std::move(happened))) {
   impl_->begin();
 }
 AsioFencers::~AsioFencers() { impl_->stop(); }
@@ -487,7 +490,9 @@ void AsioFencers::guard_address_hook(InstanceId instance, const std::string& gro
 void AsioFencers::unguard_hook(InstanceId instance, const std::string& group) {
   impl_->unguard_hook(instance, group);
 }
-void AsioFencers::when_kept(std::function<void()> then) { impl_->when_kept(std::move(then)); }
+void AsioFencers::after_keeper_start(std::function<void()> then) {
+  impl_->after_keeper_start(std::move(then));
+}
 Instant AsioFencers::lease_ends(InstanceId instance) const { return impl_->lease_ends(instance); }
 
 }  // namespace muster::agent

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::chrono::seconds kValidationTimeout{30};
 constexpr int kPodmanFailed = 125;               // the exit status of podman's own errors
-constexpr std::size_t kWholeOutputBytes = 8192;  // from this size on, CommandEnd::head was cut
+constexpr std::size_t kWholeOutputBytes = 8192;  // from this size on, CommandEnd::head is truncated
 
 void redirect(WriteFiles& order, const std::string& directory) {
   const std::string own =
@@ -25,51 +25,52 @@ void redirect(WriteFiles& order, const std::string& directory) {
   }
 }
 
-// In a container of its own, because the instance may have none yet. Secrets stay out of the
-// command line: podman takes a variable without a value from its own environment.
-void wrap_in_podman(RunProbe& check, const std::string& socket) {
-  const WorkloadSpec spec = std::exchange(check.spec, {});
-  std::vector<std::string> words{"podman",
-                                 "--url=unix://" + socket,
-                                 "run",
-                                 "--rm",
-                                 "--pull=never",
-                                 "--timeout=" + std::to_string(kValidationTimeout.count()),
-                                 "--entrypoint=" + spec.validate_files.front()};
-  for (auto& [name, value] : std::exchange(check.env, {})) {
+// Runs the command in a new container, because the instance may not have one yet. Secrets stay off
+// the command line: podman takes a variable without a value from its own environment.
+void wrap_in_podman(RunProbe& validation, const std::string& socket) {
+  const WorkloadSpec spec = std::exchange(validation.spec, {});
+  std::vector<std::string> arguments{"podman",
+                                     "--url=unix://" + socket,
+                                     "run",
+                                     "--rm",
+                                     "--pull=never",
+                                     "--timeout=" + std::to_string(kValidationTimeout.count()),
+                                     "--entrypoint=" + spec.validate_files.front()};
+  for (auto& [name, value] : std::exchange(validation.env, {})) {
     const bool is_secret = is_secret_variable(spec, name);
-    words.push_back("--env=" + name + (is_secret ? "" : "=" + value));
+    arguments.push_back("--env=" + name + (is_secret ? "" : "=" + value));
     if (name == configuration::kFilesVariable || name == kArtifactsVariable)
-      words.push_back(
+      arguments.push_back(
           std::string("--volume=").append(value).append(":").append(value).append(":ro,exec,z"));
-    if (is_secret) check.env[name] = std::move(value);
+    if (is_secret) validation.env[name] = std::move(value);
   }
-  for (const std::string& volume : spec.volumes) words.push_back("--volume=" + volume);
-  if (!spec.user.empty()) words.push_back("--user=" + spec.user);
-  if (!spec.working_dir.empty()) words.push_back("--workdir=" + spec.working_dir);
+  for (const std::string& volume : spec.volumes) arguments.push_back("--volume=" + volume);
+  if (!spec.user.empty()) arguments.push_back("--user=" + spec.user);
+  if (!spec.working_dir.empty()) arguments.push_back("--workdir=" + spec.working_dir);
   if (spec.limits.memory_bytes != 0)
-    words.push_back("--memory=" + std::to_string(spec.limits.memory_bytes));
-  words.push_back(spec.image);
-  words.insert(words.end(), spec.validate_files.begin() + 1, spec.validate_files.end());
-  check.probe.command = std::move(words);
+    arguments.push_back("--memory=" + std::to_string(spec.limits.memory_bytes));
+  arguments.push_back(spec.image);
+  arguments.insert(arguments.end(), spec.validate_files.begin() + 1, spec.validate_files.end());
+  validation.probe.command = std::move(arguments);
 }
 
 std::vector<std::string> secrets_of(const WriteFiles& order) {
   std::vector<std::string> secrets;
-  for (const auto& [name, value] : configuration::secrets_in(order.stock, order.pins))
+  for (const auto& [name, value] : configuration::secrets_in(order.cache, order.pins))
     secrets.push_back(value);
   return secrets;
 }
 
-// Of a long output only the last line is known.
+// If the output is long, only its last line is known.
 std::string output_of(const workloads::CommandEnd& end) {
   return end.head.size() < kWholeOutputBytes ? end.head : end.last_line;
 }
 
 Status verdict_of(const Result<workloads::CommandEnd>& end, const WriteFiles& order) {
   if (!end) {
-    const bool passes = end.error().code == Code::Exhausted || end.error().code == Code::Internal;
-    return fail(passes ? Code::Internal : Code::InvalidArgument,
+    const bool is_transient =
+        end.error().code == Code::Exhausted || end.error().code == Code::Internal;
+    return fail(is_transient ? Code::Internal : Code::InvalidArgument,
                 "validateFiles: " + end.error().text);
   }
   if (end->in_time && end->exit == workloads::Exit{}) return {};
@@ -86,15 +87,15 @@ Status verdict_of(const Result<workloads::CommandEnd>& end, const WriteFiles& or
 
 }  // namespace
 
-AsioFileValidator::AsioFileValidator(asio::io_context& io, const Surroundings& around)
+AsioFileValidator::AsioFileValidator(asio::io_context& io, const WorkloadContext& context)
     : io_(io),
-      directory_(around.files_dir + "/staged"),
-      podman_(around.podman),
-      gate_(around.gate),
-      files_(around, directory_),
-      commands_(around) {
+      directory_(context.files_dir + "/staged"),
+      podman_(context.podman),
+      gate_(context.gate),
+      files_(context, directory_),
+      commands_(context) {
   std::error_code error;
-  std::filesystem::remove_all(directory_, error);  // what an agent has left that died
+  std::filesystem::remove_all(directory_, error);  // leftovers of an agent that died
   if (error) say(Level::Warning, "cannot remove " + directory_ + ": " + error.message());
 }
 
@@ -104,21 +105,21 @@ void AsioFileValidator::validate(WriteFiles order, std::map<std::string, std::st
   redirect(order, directory_ + "/" + std::to_string(number));
   asio::post(thread_, [this, number, order = std::move(order), node = std::move(node),
                        done = std::move(done)] {
-    const Status written = files_.write(number, order, files_.compose(order, node)).whole;
+    const Status written = files_.write(number, order, files_.compose(order, node)).status;
     if (!written) return finish(number, fail(Code::Internal, written.error().text), done);
     asio::post(io_, [this, number, order, done] { run(number, order, done); });
   });
 }
 
 void AsioFileValidator::run(InstanceId number, const WriteFiles& order, const Done& done) {
-  RunProbe check;
-  check.instance = order.instance;
-  check.timeout = kValidationTimeout;
-  check.probe.command = order.spec.validate_files;
-  check.spec = order.spec;
-  check.env = order.env;
-  if (order.spec.driver == "podman") wrap_in_podman(check, podman_);
-  const auto permitted = gate_->program(std::move(check));
+  RunProbe validation;
+  validation.instance = order.instance;
+  validation.timeout = kValidationTimeout;
+  validation.probe.command = order.spec.validate_files;
+  validation.spec = order.spec;
+  validation.env = order.env;
+  if (order.spec.driver == "podman") wrap_in_podman(validation, podman_);
+  const auto permitted = gate_->program(std::move(validation));
   if (!permitted)
     return finish(number, fail(Code::Internal, "validateFiles: " + permitted.error().text), done);
   commands_.run(*permitted, workloads::CommandKind::Probe,

@@ -1,7 +1,7 @@
-// Runs the validateFiles command of a workload against files that no instance has yet.
+// Runs the validateFiles command of a workload on new files, before any instance gets them.
 //
-// A driver (a thread for the files, and one for each command). Called on the control thread, on
-// which answers come too. The files are written to a directory of their own and removed afterwards.
+// A driver (one thread for the files, and one per command). Called on the control thread, where
+// callbacks run too. The files are written to a separate directory and removed afterwards.
 #pragma once
 
 #include <cstdint>
@@ -21,13 +21,14 @@ namespace muster::agent {
 
 class AsioFileValidator {
  public:
-  // InvalidArgument: the command refuses the files. Internal: it could not be run.
+  // InvalidArgument: the command rejects the files. Internal: the command could not be run.
   using Done = std::function<void(const Status&)>;
 
   // Pre: `io` outlives this object.
-  AsioFileValidator(asio::io_context& io, const Surroundings& around);
+  AsioFileValidator(asio::io_context& io, const WorkloadContext& context);
 
-  // `order`: as for the instance's own directory. Pre: its artifacts and its image are here.
+  // `order` is the same as for the instance's own directory. Pre: the workload's artifacts and
+  // image are on this node.
   void validate(WriteFiles order, std::map<std::string, std::string> node, Done done);
 
  private:
@@ -39,9 +40,9 @@ class AsioFileValidator {
   const std::string podman_;
   const std::shared_ptr<const Gate> gate_;
   InstanceId last_ = 0;
-  PosixInstanceFiles files_;     // of thread_
-  asio::thread_pool thread_{1};  // ends before what it uses
-  PosixExecProber commands_;     // ends first: its threads post to thread_
+  PosixInstanceFiles files_;     // used on thread_
+  asio::thread_pool thread_{1};  // destroyed before the members that it uses
+  PosixExecProber commands_;     // destroyed first: its threads post to thread_
 };
 
 }  // namespace muster::agent

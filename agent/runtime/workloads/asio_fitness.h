@@ -1,7 +1,8 @@
-// Looks at what workloads need of this node: links, programs, files and images.
+// Watches network links, and runs preflights: tests whether this node has the programs, files and
+// images that a workload needs.
 //
-// A driver (asio). Called on the control thread, on which answers come too. What may block is done
-// on threads of its own, which it begins when they are first needed.
+// A driver (Asio). Called on the control thread, where callbacks run too. Work that may block runs
+// on separate threads, which start on first use.
 #pragma once
 
 #include <functional>
@@ -28,22 +29,22 @@ class AsioFitness {
   ~AsioFitness();
 
   void watch(const WatchLinks& order);
-  using Checked = std::function<void(rpc::PreflightResult)>;
-  // `variables`: for its templates.
-  void check(const RunPreflight& order, const configuration::Variables& variables, Checked done);
+  using Done = std::function<void(rpc::PreflightResult)>;
+  // Runs a preflight. `variables` are for the workload's templates.
+  void preflight(const RunPreflight& order, const configuration::Variables& variables, Done done);
 
  private:
-  void look_at_links();  // on links_thread_, which has links_timer_ and links_
-  // Of the checks that need the file systems. Nothing happens if it is answered already.
-  void on_checked(const std::shared_ptr<Checked>& done, const RunPreflight& order,
-                  const rpc::PreflightResult& result);
+  void poll_links();  // on links_thread_, which owns links_timer_ and links_
+  // Continues a preflight after its file system tests. Does not answer if it has already timed out.
+  void on_tested(const std::shared_ptr<Done>& done, const RunPreflight& order,
+                 const rpc::PreflightResult& result);
 
   asio::io_context& io_;
   AsioImages& images_;
   const std::string data_dir_;
   Happened happened_;
-  std::set<std::pair<std::string, std::uint64_t>> overdue_;  // revisions of which a check hangs
-  PosixLane checks_;
+  std::set<std::pair<std::string, std::uint64_t>> overdue_;  // revisions whose preflight hangs
+  PosixLane preflights_;
   asio::thread_pool links_thread_{1};
   asio::steady_timer links_timer_{links_thread_};
   std::map<std::string, LinkChanged::State> links_;

@@ -11,9 +11,9 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kPullMax = std::chrono::hours(2);
-// Between two looks for an image that is to be here ahead: somebody may have removed it, and
-// somebody may have fixed what kept it away.
-constexpr Duration kLookEvery = std::chrono::minutes(5);
+// A prefetched image is inspected again after this time: it may have been removed, or the cause of
+// a failed pull may have been fixed.
+constexpr Duration kImageInspectInterval = std::chrono::minutes(5);
 
 std::string path_of(const std::string& image) {
   return "/images/" + workloads::url_part(image) + "/json";
@@ -28,10 +28,10 @@ void AsioImages::need(const std::string& image, const std::string& secret,
     logins_.insert_or_assign(image, workloads::registry_login(image, secret, secrets));
   std::vector<Then>& waiting = waiting_[image];
   waiting.push_back(std::move(then));
-  if (waiting.size() == 1) look(image, false);
+  if (waiting.size() == 1) inspect(image, false);
 }
 
-void AsioImages::look(const std::string& image, bool pulled) {
+void AsioImages::inspect(const std::string& image, bool pulled) {
   podman_.ask({.path = path_of(image)}, [this, image, pulled](const PodmanAnswer& found) {
     if (found.status == 404 && !pulled) return pull(image);
     if (found.status == 0) return answer(image, fail(Code::Internal, found.error));
@@ -57,7 +57,7 @@ void AsioImages::pull(const std::string& image) {
     if (pulled.status == 0) return answer(image, fail(Code::Internal, pulled.error));
     const Status got = pulled.good() ? workloads::read_pull(pulled.body)
                                      : tl::unexpected(workloads::pull_error(pulled.error));
-    if (got) return look(image, true);
+    if (got) return inspect(image, true);
     answer(image,
            fail(got.error().code, text_of(image) + "it cannot be pulled: " + got.error().text));
   });
@@ -66,7 +66,7 @@ void AsioImages::pull(const std::string& image) {
 void AsioImages::answer(const std::string& image, const Status& status) {
   const auto waiting = waiting_.extract(image);
   logins_.erase(image);
-  if (tell_) tell_(image, status.has_value());
+  if (on_outcome_) on_outcome_(image, status.has_value());
   for (const Then& then : waiting.mapped()) then(status);
 }
 
@@ -77,17 +77,17 @@ void AsioImages::prefetch(const std::vector<std::string>& images,
   for (const Prefetch& one : others) {
     if (!one.image.empty()) secret_of[one.image] = one.image_pull_secret;
   }
-  std::map<std::string, Instant> looked;
+  std::map<std::string, Instant> inspected_at;
   for (const auto& [image, secret] : secret_of) {
-    const auto before = looked_.find(image);
-    const bool due = before == looked_.end() || now - before->second >= kLookEvery;
-    looked[image] = due ? now : before->second;
+    const auto before = inspected_at_.find(image);
+    const bool due = before == inspected_at_.end() || now - before->second >= kImageInspectInterval;
+    inspected_at[image] = due ? now : before->second;
     if (!due) continue;
     need(image, secret, [](const Status& got) {
-      if (!got) say(Level::Warning, "not pulled ahead: " + got.error().text);
+      if (!got) say(Level::Warning, "prefetch failed: " + got.error().text);
     });
   }
-  looked_ = std::move(looked);
+  inspected_at_ = std::move(inspected_at);
 }
 
 }  // namespace muster::agent

@@ -27,7 +27,7 @@ tl::unexpected<Error> start_hangs() {
                   ": check the file systems of its program, its working directory and data_dir");
 }
 
-// Nobody waits for it any more.
+// Kills a process that started after its start was reported as failed.
 void discard(const Launched& launched) {
   workloads::Lineage lineage;
   lineage.leader = launched.process;
@@ -38,8 +38,8 @@ void discard(const Launched& launched) {
 }  // namespace
 
 struct AsioLaunches::Shared {
-  explicit Shared(const Surroundings& around)
-      : launcher(around.launcher), outputs("/proc/self/exe", around.outputs) {}
+  explicit Shared(const WorkloadContext& context)
+      : launcher(context.launcher), outputs("/proc/self/exe", context.outputs) {}
 
   Result<Launched> launch(workloads::Launch launch, std::uint64_t number);
   std::unique_lock<std::timed_mutex> lock_outputs() {
@@ -48,22 +48,22 @@ struct AsioLaunches::Shared {
 
   const std::shared_ptr<workloads::Launcher> launcher;
   std::timed_mutex outputs_mutex;
-  workloads::PosixOutputs outputs;  // with that mutex, as the next two
-  bool said_no_pipes = false;
-  std::uint64_t last_begun = 0;  // the highest number of a start
+  workloads::PosixOutputs outputs;  // outputs_mutex guards this and the next two
+  bool warned_no_pipes = false;
+  std::uint64_t last_begun = 0;  // the highest number of a start that has begun
 };
 
 Result<Launched> AsioLaunches::Shared::launch(workloads::Launch launch, std::uint64_t number) {
   workloads::ProcessStart& start = launch.start;
   const bool has_lease = start.not_after != Duration{0};
   if (!has_lease)
-    start.not_after = (control_now() + kLaunchMax - workloads::kExecMayTake).time_since_epoch();
+    start.not_after = (control_now() + kLaunchMax - workloads::kExecGracePeriod).time_since_epoch();
   auto lock = lock_outputs();
   if (!lock) return start_hangs();
   last_begun = std::max(last_begun, number);
   const Result<Descriptor> output = outputs.open(start.instance, launch.workload);
   if (output) start.output = output->get();
-  if (!output && !std::exchange(said_no_pipes, true)) {
+  if (!output && !std::exchange(warned_no_pipes, true)) {
     say(Level::Warning,
         "workloads write straight into their files, which may grow beyond logs.max_bytes for "
         "seconds: " +
@@ -75,8 +75,8 @@ Result<Launched> AsioLaunches::Shared::launch(workloads::Launch launch, std::uin
   return launched;
 }
 
-AsioLaunches::AsioLaunches(asio::io_context& io, const Surroundings& around)
-    : io_(io), shared_(std::make_shared<Shared>(around)) {}
+AsioLaunches::AsioLaunches(asio::io_context& io, const WorkloadContext& context)
+    : io_(io), shared_(std::make_shared<Shared>(context)) {}
 
 void AsioLaunches::close() {
   *open_ = false;
@@ -86,14 +86,14 @@ void AsioLaunches::close() {
 
 void AsioLaunches::launch(workloads::Launch launch, Done done) {
   const InstanceId instance = launch.start.instance;
-  if (starts_.contains(instance)) {  // each further one would cost a thread
+  if (starts_.contains(instance)) {  // each further hanging start would cost a thread
     return asio::post(io_, [open = open_, done = std::move(done)] {
       if (*open) done(start_hangs());
     });
   }
   const auto began = std::make_shared<std::atomic<Instant>>(kNever);
   starts_[instance] = {std::move(done), began};
-  // With a lease, "not started" must be certain. That lease runs out instead.
+  // With a lease, "not started" must be certain, so there is no timeout. The lease expires instead.
   if (launch.start.not_after == Duration{0}) await(instance, began);
   lane_.run([this, shared = shared_, open = open_, began, instance, number = ++last_start_,
              launch = std::move(launch)]() mutable -> PosixLane::Finish {

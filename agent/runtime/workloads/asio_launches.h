@@ -1,7 +1,7 @@
 // Starts the processes of instances off the control thread, each within a deadline.
 //
-// A driver. Called on the control thread, on which answers come too. A start that hangs, as in a
-// network share, delays no other one.
+// A driver. Called on the control thread, where callbacks run too. A start that hangs, for example
+// on a network share, does not delay other starts.
 #pragma once
 
 #include <atomic>
@@ -13,7 +13,7 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "base/io/posix_lane.h"
 #include "workloads/logs/posix_outputs.h"
 
@@ -23,33 +23,34 @@ class AsioLaunches {
  public:
   using Done = std::function<void(const Result<workloads::Launched>&)>;
 
-  // Pre: `io` outlives it, and runs no handler after close().
-  AsioLaunches(asio::io_context& io, const Surroundings& around);
-  void close();  // no answer comes afterwards
+  // Pre: `io` outlives this object, and runs no handler after close().
+  AsioLaunches(asio::io_context& io, const WorkloadContext& context);
+  void close();  // no callback runs afterwards
 
   void launch(workloads::Launch launch, Done done);
   // The instances that are being started.
   [[nodiscard]] std::vector<InstanceId> under_way() const;
 
-  // Both in order with the starts, as PosixLane::run(). Where the output files hang, `work` is
-  // called with null.
+  // Both run `work` in order with the starts, as PosixLane::run() does. If the output files hang,
+  // with_outputs() passes null to `work`.
   void run(PosixLane::Work work) { lane_.run(std::move(work)); }
   using OutputsWork = std::function<PosixLane::Finish(workloads::PosixOutputs*)>;
   void with_outputs(OutputsWork work);
-  // For work that removes what no known instance uses: also null if a later start has overtaken it.
+  // For work that removes what no known instance uses. `work` also gets null if a later start has
+  // overtaken it.
   void clean_up(OutputsWork work);
 
  private:
   struct Shared;
   struct Start {
-    Done done;  // empty: it has been answered as overdue
+    Done done;  // empty once the start has been reported as overdue
     std::shared_ptr<std::atomic<Instant>> began;
   };
   void on_launched(InstanceId instance, const Result<workloads::Launched>& launched);
   void await(InstanceId instance, const std::shared_ptr<std::atomic<Instant>>& began);
 
   asio::io_context& io_;
-  std::shared_ptr<Shared> shared_;  // with the work
+  std::shared_ptr<Shared> shared_;  // with the work on lane_
   std::shared_ptr<bool> open_ = std::make_shared<bool>(true);
   std::map<InstanceId, Start> starts_;
   std::uint64_t last_start_ = 0;  // starts are numbered

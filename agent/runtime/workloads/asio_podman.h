@@ -1,8 +1,8 @@
-// How is podman asked while the control thread goes on?
+// Sends requests to podman's API without blocking the control thread.
 //
-// A driver (libcurl, through base/io/curl_transfers, on podman's own socket). Called on the control
-// thread, on which answers come too, never from within a call. What to ask, and what is answered,
-// is in workloads/podman/podman_api.h.
+// A driver (libcurl, through base/io/curl_transfers, on podman's socket). Called on the control
+// thread. Callbacks run on that thread too, never from within a call. The contents of requests and
+// responses are in workloads/podman/podman_api.h.
 #pragma once
 
 #include <cstdint>
@@ -23,17 +23,18 @@ struct PodmanQuestion {
   std::string method = "GET";
   std::string path;  // below /libpod, with the query
   std::string body{};
-  Duration timeout = std::chrono::seconds(60);  // podman may have much to do for others
-  // Takes the answer as it comes, on another thread, when it is what was asked for.
+  Duration timeout = std::chrono::seconds(60);  // podman may be busy with other clients
+  // Receives the body of a successful response as it arrives, on another thread.
   std::function<void(std::string_view)> on_body{};
   std::string registry_login{};  // X-Registry-Auth; a secret
 };
 
 struct PodmanAnswer {
-  int status = 0;  // 0: nobody has answered
+  int status = 0;  // 0 if there was no response
   std::string body;
-  std::string error;  // for people: why it is not good
-  [[nodiscard]] bool good() const { return status >= 200 && status < 400; }  // 304: it is so
+  std::string error;  // a readable reason if !good()
+  // 304: already in that state
+  [[nodiscard]] bool good() const { return status >= 200 && status < 400; }
 };
 
 class AsioPodman {
@@ -51,7 +52,7 @@ class AsioPodman {
   CurlTransfers transfers_;
 };
 
-// Somebody takes connections there. Does not wait.
+// Whether the socket accepts connections. Does not block.
 [[nodiscard]] bool podman_listens(const std::string& socket);
 
 }  // namespace muster::agent

@@ -61,12 +61,12 @@ bool failed(const std::optional<Exit>& exit) {
 
 // Of instances that ended while no agent was there, or whose last process hung in the kernel then.
 // Not while one is started, which enters its group after that was made.
-void remove_empty_groups(const Surroundings& around, const std::vector<InstanceId>& running) {
+void remove_empty_groups(const WorkloadContext& context, const std::vector<InstanceId>& running) {
   std::set<std::string> used;  // may be thousands, each with a directory to be read
-  for (const InstanceId instance : running) used.insert(control_group_name(around, instance));
-  for (const std::string& directory : around.launcher->groups().directories()) {
+  for (const InstanceId instance : running) used.insert(control_group_name(context, instance));
+  for (const std::string& directory : context.launcher->groups().directories()) {
     for (const std::string& group :
-         workloads::control_groups_below(directory, control_group_prefix(around))) {
+         workloads::control_groups_below(directory, control_group_prefix(context))) {
       if (used.contains(group.substr(directory.size() + 1))) continue;
       if (workloads::control_group_members(group).empty()) workloads::remove_control_group(group);
     }
@@ -77,8 +77,8 @@ void remove_empty_groups(const Surroundings& around, const std::vector<InstanceI
 
 class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::Impl> {
  public:
-  Impl(asio::io_context& io, Surroundings around, std::function<void(Event)> post)
-      : io_(io), around_(std::move(around)), post_(std::move(post)), launches_(io, around_) {}
+  Impl(asio::io_context& io, WorkloadContext context, std::function<void(Event)> post)
+      : io_(io), context_(std::move(context)), post_(std::move(post)), launches_(io, context_) {}
 
   void stop() {
     stopped_ = true;
@@ -87,27 +87,27 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     ending_.close();
   }
 
-  void set_cluster_id(const std::string& id) { around_.cluster_id = id; }
+  void set_cluster_id(const std::string& id) { context_.cluster_id = id; }
 
   void start(const StartProcess& order, const Permit& permit) {
     ProcessStart what;
     what.instance = order.instance;
     what.command = order.spec.command;
     what.env = order.env;
-    what.env.insert(around_.env.begin(), around_.env.end());
-    for (const auto& [name, value] : lineage_of(around_, order.instance, {}).owner) {
+    what.env.insert(context_.env.begin(), context_.env.end());
+    for (const auto& [name, value] : lineage_of(context_, order.instance, {}).owner) {
       what.env[name] = value;
     }
     what.user = permit.user;
     what.working_dir = order.spec.working_dir;
     what.output_path = log_of(order.instance);
-    what.seclusion = seclusion_for(around_, order.env);
-    what.seclusion.sharing = workloads::MountSharing::Inward;
+    what.isolation = isolation_for(context_, order.env);
+    what.isolation.sharing = workloads::MountSharing::Inward;
     what.as_root = permit.may_be_root;
     if (order.not_after != kNever) {
       what.not_after = std::max(order.not_after.time_since_epoch(), Duration{1});
     }
-    workloads::Launch launch{std::move(what),       control_group_name(around_, order.instance),
+    workloads::Launch launch{std::move(what),       control_group_name(context_, order.instance),
                              order.spec.limits,     order.spec.name,
                              order.spec.stop_grace, {}};
     launches_.launch(std::move(launch),
@@ -121,7 +121,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     launches_.with_outputs([instance = order.instance, workload = order.spec.name,
                             unit](workloads::PosixOutputs* outputs) {
       const Status noted =
-          outputs != nullptr ? outputs->refer(instance, workload, unit) : no_outputs();
+          outputs != nullptr ? outputs->refer_to_journal(instance, workload, unit) : no_outputs();
       if (!noted)
         say(Level::Warning, "`muster logs` does not show " + unit + ": " + noted.error().text);
       return Finish();
@@ -130,7 +130,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
 
   void adopt(const WatchProcess& order) {
     watch(order.instance, {order.pid, order.start_time},
-          workloads::control_groups_of(order.pid, control_group_name(around_, order.instance)),
+          workloads::control_groups_of(order.pid, control_group_name(context_, order.instance)),
           again_of(order.spec));
   }
 
@@ -203,7 +203,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   }
 
   void set_output_limits(const LogsConfig& logs) {
-    around_.ended_outputs = {logs.keep_ended, logs.max_ended_bytes};
+    context_.ended_outputs = {logs.keep_ended, logs.max_ended_bytes};
     launches_.with_outputs([logs](workloads::PosixOutputs* outputs) {
       if (outputs != nullptr) outputs->set_bounds(logs.max_bytes, static_cast<int>(logs.keep));
       return Finish();
@@ -216,14 +216,15 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     const bool sweeps = std::exchange(looked_after_, running) != running || now >= sweep_at_;
     if (sweeps) sweep_at_ = now + kSweepEvery;
     for (const InstanceId instance : launches_.under_way()) running.push_back(instance);
-    launches_.clean_up([this, around = around_, running = std::move(running),
+    launches_.clean_up([this, context = context_, running = std::move(running),
                         sweeps](workloads::PosixOutputs* outputs) {
       if (outputs != nullptr) {
-        if (sweeps) remove_empty_groups(around, running);
-        outputs->attend(running);
+        if (sweeps) remove_empty_groups(context, running);
+        outputs->reconnect_pipes(running);
         const std::set<InstanceId> all(running.begin(), running.end());
-        around.launcher->forget_prepared_but(all);
-        workloads::expire_outputs(around.outputs.directory, all, around.ended_outputs, wall_now());
+        context.launcher->forget_prepared_except(all);
+        workloads::expire_outputs(context.outputs.directory, all, context.ended_outputs,
+                                  wall_now());
       }
       return on_control_thread(this, [this] { looks_ = false; });
     });
@@ -259,7 +260,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   };
 
   [[nodiscard]] std::string log_of(InstanceId instance) const {
-    return around_.outputs.directory + "/" + std::to_string(instance) + ".log";
+    return context_.outputs.directory + "/" + std::to_string(instance) + ".log";
   }
 
   // For work of a lane, which may outlive `self`. What it returns does not.
@@ -285,7 +286,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (!fresh) return;
     entry->second.instance = instance;
     entry->second.again = again;
-    entry->second.lineage = lineage_of(around_, instance, process);
+    entry->second.lineage = lineage_of(context_, instance, process);
     entry->second.groups = groups;
     if (!groups.empty()) entry->second.lineage.control_group = groups.front();
     await_leader(process);
@@ -392,10 +393,10 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (when == RestartWhen::Never || (when == RestartWhen::OnFailure && !has_failed)) return;
     workloads::Launch next;
     next.start.instance = copy.instance;
-    next.group = control_group_name(around_, copy.instance);
+    next.group = control_group_name(context_, copy.instance);
     next.workload = copy.again.workload;
     next.timeout = copy.again.stop_grace;
-    launches_.run([launcher = around_.launcher, next = std::move(next)] {
+    launches_.run([launcher = context_.launcher, next = std::move(next)] {
       launcher->prepare(next);
       return Finish();
     });
@@ -411,7 +412,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   }
 
   asio::io_context& io_;
-  Surroundings around_;
+  WorkloadContext context_;
   std::function<void(Event)> post_;
   bool stopped_ = false;
   std::map<Process, Copy> copies_;
@@ -423,9 +424,9 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   PosixLane ending_;
 };
 
-AsioProcesses::AsioProcesses(asio::io_context& io, Surroundings around,
+AsioProcesses::AsioProcesses(asio::io_context& io, WorkloadContext context,
                              std::function<void(Event)> post)
-    : impl_(std::make_shared<Impl>(io, std::move(around), std::move(post))) {}
+    : impl_(std::make_shared<Impl>(io, std::move(context), std::move(post))) {}
 AsioProcesses::~AsioProcesses() { impl_->stop(); }
 
 void AsioProcesses::start(const Permitted<StartProcess>& permitted) {

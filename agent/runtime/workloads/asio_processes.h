@@ -13,7 +13,7 @@
 
 #include "agent/core/node/node.h"
 #include "agent/runtime/workloads/instance_driver.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "base/io/posix_file.h"
 
 namespace asio {
@@ -25,7 +25,7 @@ namespace muster::agent {
 class AsioProcesses : public InstanceDriver {
  public:
   // `post` is called on the control thread.
-  AsioProcesses(asio::io_context& io, Surroundings around, std::function<void(Event)> post);
+  AsioProcesses(asio::io_context& io, WorkloadContext context, std::function<void(Event)> post);
   ~AsioProcesses() override;  // processes live on
 
   void start(const Permitted<StartProcess>& permitted) override;

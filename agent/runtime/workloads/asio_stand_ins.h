@@ -1,6 +1,6 @@
-// The driver of instances that stand for a program which something else runs (kNoDriver).
+// The driver of instances whose program muster only probes and does not run (kNoDriver).
 //
-// It starts and ends nothing, and says that it has.
+// It starts and stops nothing, but reports each start and stop as done.
 #pragma once
 
 #include <utility>

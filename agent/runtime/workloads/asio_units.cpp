@@ -23,20 +23,20 @@
 namespace muster::agent {
 namespace {
 
-// systemd is back within milliseconds when it executes itself again.
-constexpr std::chrono::milliseconds kAgainFirst{20};
-constexpr std::chrono::milliseconds kAgainMost{5000};
-// A systemd that is slow, on a busy node or with many units, is not asked all over again.
-constexpr std::chrono::hours kPatience{1};
-// Then the control loop sees to its other work, however much systemd has to tell.
+// systemd is back within milliseconds after it re-executes itself.
+constexpr std::chrono::milliseconds kReconnectDelayMin{20};
+constexpr std::chrono::milliseconds kReconnectDelayMax{5000};
+// Very long, so that requests are not repeated when a busy node or many units make systemd slow.
+constexpr std::chrono::hours kSystemdCallTimeout{1};
+// After this many messages the control loop does other work, even if systemd has sent more.
 constexpr int kMessagesInTurn = 16;
 
-// Of an instance without a main process there is nothing to be told apart.
+// An instance without a main process needs no start time to identify it, and gets 1.
 std::uint64_t start_time_of(std::int64_t pid) {
   return pid == 0 ? 1 : workloads::start_time_of(pid).value_or(1);
 }
 
-// What only /proc knows.
+// Adds the start time of the process, which only /proc has.
 Event complete(Event event) {
   if (auto* started = get_if<ProcessStarted>(&event)) {
     started->start_time = start_time_of(started->pid);
@@ -46,8 +46,8 @@ Event complete(Event event) {
   return event;
 }
 
-UnitRules rules_of(const Surroundings& around) {
-  return {around.cluster, static_cast<std::uint64_t>(::getpid()),
+UnitRules rules_of(const WorkloadContext& context) {
+  return {context.cluster, static_cast<std::uint64_t>(::getpid()),
           [](std::int64_t pid) { return ::getpgid(static_cast<pid_t>(pid)) >= 0; }};
 }
 
@@ -55,14 +55,15 @@ UnitRules rules_of(const Surroundings& around) {
 
 class AsioUnits::Impl {
  public:
-  Impl(asio::io_context& io, Surroundings around, Happened happened)
+  Impl(asio::io_context& io, WorkloadContext context, Happened happened)
       : io_(io),
-        around_(std::move(around)),
+        context_(std::move(context)),
         happened_(std::move(happened)),
-        copies_(rules_of(around_)),
+        instances_(rules_of(context_)),
         socket_(io),
         timer_(io) {
-    if (::geteuid() == 0) warn_unless(remove_left_variables(around_));  // the loop does not run yet
+    if (::geteuid() == 0)
+      warn_unless(remove_left_variables(context_));  // the loop does not run yet
   }
   ~Impl() {
     disk_.join();
@@ -71,11 +72,11 @@ class AsioUnits::Impl {
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
-  // Not from within the call that orders something: an answer must not overtake the rest of what
-  // was decided together with the question.
+  // The order is sent later, not within this call: its answer must not overtake the other effects
+  // that were decided together with it.
   template <class Order>
   void take(void (UnitInstances::*how)(const Order&), const Order& order) {
-    (copies_.*how)(order);
+    (instances_.*how)(order);
     pump_soon();
   }
 
@@ -97,12 +98,12 @@ class AsioUnits::Impl {
     lost_ = false;
     auto opened = SdbusSystemd::open(
         [this] {
-          again_ = kAgainFirst;
-          if (std::exchange(said_lost_, false))
+          reconnect_delay_ = kReconnectDelayMin;
+          if (std::exchange(warned_lost_, false))
             say(Level::Info, "systemd reports on its units again");
-          hear_of_units(*systemd_, copies_);
+          subscribe_to_units(*systemd_, instances_);
         },
-        kPatience);
+        kSystemdCallTimeout);
     if (!opened) return on_lost(opened.error().text);
     systemd_ = std::move(*opened);
     socket_.assign(systemd_->descriptor());
@@ -117,14 +118,15 @@ class AsioUnits::Impl {
 
   void on_lost(const std::string& why) {
     disconnect();
-    copies_.on_lost();
+    instances_.on_lost();
     lost_ = true;
-    // Once: it may last, and a systemd that begins again is no news.
-    if (again_ > 10 * kAgainFirst && !std::exchange(said_lost_, true)) {
-      say(Level::Warning, "nothing is known of units and none is started: " + why);
+    // Warn once, because the outage may last, and not at first, because systemd may just be
+    // restarting.
+    if (reconnect_delay_ > 10 * kReconnectDelayMin && !std::exchange(warned_lost_, true)) {
+      say(Level::Warning, "cannot watch or start systemd units: " + why);
     }
-    timer_.expires_after(again_);
-    again_ = std::min(2 * again_, kAgainMost);
+    timer_.expires_after(reconnect_delay_);
+    reconnect_delay_ = std::min(2 * reconnect_delay_, kReconnectDelayMax);
     timer_.async_wait([this](const asio::error_code& error) {
       if (error) return;
       connect();
@@ -132,17 +134,18 @@ class AsioUnits::Impl {
     });
   }
 
-  // Until nobody has anything left to say.
+  // Exchanges messages and Events until none are left.
   void pump() {
     bool busy = true;
     for (int turn = 0; busy; ++turn) {
       if (turn == kMessagesInTurn) return pump_soon();
       busy = exchange_messages();
-      for (const std::string& unit : copies_.take_ended_commands()) {
-        asio::post(disk_,
-                   [file = variables_file(around_, unit)] { warn_unless(remove_variables(file)); });
+      for (const std::string& unit : instances_.take_ended_commands()) {
+        asio::post(disk_, [file = variables_file(context_, unit)] {
+          warn_unless(remove_variables(file));
+        });
       }
-      for (Event& event : copies_.take_events()) {
+      for (Event& event : instances_.take_events()) {
         busy = true;
         happened_(complete(std::move(event)));
       }
@@ -152,29 +155,29 @@ class AsioUnits::Impl {
 
   bool exchange_messages() {
     if (!systemd_) return false;
-    for (const UnitOrder& order : copies_.take_orders()) {
+    for (const UnitOrder& order : instances_.take_orders()) {
       const auto* command = std::get_if<StartCommand>(&order);
       if (command != nullptr && !command->order.spec.env.empty()) {
         start_with_variables(*command);
       } else {
-        carry_out(*systemd_, copies_, around_, order);
+        carry_out(*systemd_, instances_, context_, order);
       }
     }
-    const Result<bool> heard = systemd_->process();
-    if (!heard) on_lost(heard.error().text);
-    return heard && *heard;
+    const Result<bool> received = systemd_->process();
+    if (!received) on_lost(received.error().text);
+    return received && *received;
   }
 
   void start_with_variables(const StartCommand& command) {
     asio::post(disk_, [this, command, connection = connection_] {
       const Status written =
-          write_variables(variables_file(around_, command.unit, command.order), command.order);
+          write_variables(variables_file(context_, command.unit, command.order), command.order);
       asio::post(io_, [this, command, connection, written] {
-        if (connection != connection_) return;  // the next one orders it again
+        if (connection != connection_) return;  // the next connection repeats the order
         if (written) {
-          carry_out(*systemd_, copies_, around_, command);
+          carry_out(*systemd_, instances_, context_, command);
         } else {
-          copies_.on_queued(command.unit, tl::unexpected<Error>(written.error()));
+          instances_.on_queued(command.unit, tl::unexpected<Error>(written.error()));
         }
         pump();
       });
@@ -183,7 +186,7 @@ class AsioUnits::Impl {
 
   void wait() {
     if (!systemd_) return;
-    const auto go_on = [this](bool& waits) {
+    const auto resume = [this](bool& waits) {
       return [this, &waits](const asio::error_code& error) {
         if (error) return;
         waits = false;
@@ -191,10 +194,10 @@ class AsioUnits::Impl {
       };
     };
     if (!std::exchange(reads_, true)) {
-      socket_.async_wait(asio::posix::stream_descriptor::wait_read, go_on(reads_));
+      socket_.async_wait(asio::posix::stream_descriptor::wait_read, resume(reads_));
     }
     if ((systemd_->events() & POLLOUT) != 0 && !std::exchange(writes_, true)) {
-      socket_.async_wait(asio::posix::stream_descriptor::wait_write, go_on(writes_));
+      socket_.async_wait(asio::posix::stream_descriptor::wait_write, resume(writes_));
     }
     const auto deadline = systemd_->deadline();
     if (!deadline) return;
@@ -205,27 +208,27 @@ class AsioUnits::Impl {
   }
 
   asio::io_context& io_;
-  const Surroundings around_;
+  const WorkloadContext context_;
   const Happened happened_;
-  UnitInstances copies_;
-  std::unique_ptr<SdbusSystemd> systemd_;  // null: there is no connection
-  asio::posix::stream_descriptor socket_;  // the library's
-  asio::steady_timer timer_;               // the library's deadline, or the next connection
-  std::chrono::milliseconds again_ = kAgainFirst;
-  bool due_ = false;   // pump() is under way
-  bool lost_ = false;  // the timer will connect
-  bool said_lost_ = false;
-  bool reads_ = false;  // somebody waits for the socket, as in the next
+  UnitInstances instances_;
+  std::unique_ptr<SdbusSystemd> systemd_;  // null without a connection
+  asio::posix::stream_descriptor socket_;  // owned by the library
+  asio::steady_timer timer_;               // the library's deadline, or the next reconnect
+  std::chrono::milliseconds reconnect_delay_ = kReconnectDelayMin;
+  bool due_ = false;   // pump() has been posted
+  bool lost_ = false;  // the timer will reconnect
+  bool warned_lost_ = false;
+  bool reads_ = false;  // this and the next: a wait on the socket is pending
   bool writes_ = false;
-  std::uint64_t connection_ = 0;  // how many have ended
+  std::uint64_t connection_ = 0;  // the number of closed connections
   asio::thread_pool disk_{1};
 };
 
-AsioUnits::AsioUnits(asio::io_context& io, Surroundings around, AsioProcesses& outputs,
+AsioUnits::AsioUnits(asio::io_context& io, WorkloadContext context, AsioProcesses& outputs,
                      Happened happened)
     : outputs_(outputs),
-      cluster_(around.cluster),
-      impl_(std::make_unique<Impl>(io, std::move(around), std::move(happened))) {}
+      cluster_(context.cluster),
+      impl_(std::make_unique<Impl>(io, std::move(context), std::move(happened))) {}
 AsioUnits::~AsioUnits() = default;
 
 void AsioUnits::start(const Permitted<StartProcess>& permitted) {

@@ -1,9 +1,9 @@
-// Who runs instances as units of systemd: those that a node has, instances of its templates, and
-// commands as transient services?
+// Runs instances as systemd units: installed units, instances of template units, and commands as
+// transient services.
 //
-// A driver (Asio around base/io/sdbus_systemd): the connection begins with the first instance, and
-// is made again when it is lost. What is decided is UnitInstances'. Lives on and is called from the
-// control thread, which it never blocks.
+// A driver (Asio around base/io/sdbus_systemd). It connects to systemd for the first instance, and
+// reconnects after a loss. UnitInstances makes the decisions. Lives on the control thread, which it
+// never blocks.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 #include "agent/core/events.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/instance_driver.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 
 namespace asio {
 class io_context;
@@ -22,15 +22,16 @@ namespace muster::agent {
 
 class AsioUnits : public InstanceDriver {
  public:
-  // `outputs` notes where the output of units is. Pre: it and `io` outlive this object, and `io`
-  // does not run any more when that ends. Units live on.
-  AsioUnits(asio::io_context& io, Surroundings around, AsioProcesses& outputs, Happened happened);
+  // `outputs` records where the output of units is. Pre: it and `io` outlive this object, and `io`
+  // has stopped when this object is destroyed. Units keep running.
+  AsioUnits(asio::io_context& io, WorkloadContext context, AsioProcesses& outputs,
+            Happened happened);
   ~AsioUnits() override;
 
   void start(const Permitted<StartProcess>& permitted) override;
   void watch(const WatchProcess& order) override;
   void signal(const SignalProcess& order) override;
-  void kill(const SignalProcess& order);  // as UnitInstances::kill()
+  void kill(const SignalProcess& order);  // see UnitInstances::kill()
 
  private:
   class Impl;

@@ -18,35 +18,35 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kHooksMax = 1024;  // at once: as many as instances that are told to end
+constexpr std::size_t kHooksMax = 1024;  // at once; one per instance that is being stopped
 
-// It cannot work inside a container.
+// These programs cannot work inside a container.
 bool needs_the_node(std::string_view program) {
   return program == "mount" || program == "umount" || program == "nsenter";
 }
 
 }  // namespace
 
-AsioWorkloads::AsioWorkloads(asio::io_context& io, const Surroundings& around, Happened happened,
-                             ServeNames serve_names)
+AsioWorkloads::AsioWorkloads(asio::io_context& io, const WorkloadContext& context,
+                             Happened happened, ServeNames serve_names)
     : io_(io),
       happened_(std::move(happened)),
-      gate_(around.gate),
-      prober_(io, CurlTransfers::kTransfersMax, opener_for(around)),
-      exec_prober_(around),
-      hooks_(around, kHooksMax),
-      artifacts_(io, around, happened_),
-      processes_(io, around, happened_),
-      units_(io, around, processes_, happened_),
-      containers_(io, around, processes_, happened_, std::move(serve_names)),
-      fencers_(io, around, happened_),
+      gate_(context.gate),
+      prober_(io, CurlTransfers::kTransfersMax, opener_for(context)),
+      exec_prober_(context),
+      hooks_(context, kHooksMax),
+      artifacts_(io, context, happened_),
+      processes_(io, context, happened_),
+      units_(io, context, processes_, happened_),
+      containers_(io, context, processes_, happened_, std::move(serve_names)),
+      fencers_(io, context, happened_),
       addresses_(io, happened_),
-      fitness_(io, containers_.images(), around.data_dir, happened_),
-      validator_(io, around),
-      files_dir_(around.files_dir),
+      fitness_(io, containers_.images(), context.data_dir, happened_),
+      validator_(io, context),
+      files_dir_(context.files_dir),
       container_hooks_(containers_.podman(), kHooksMax),
-      volumes_(around.volumes),
-      podman_(around.podman) {
+      volumes_(context.volumes),
+      podman_(context.podman) {
   containers_.images().on_outcome([this](const std::string& image, bool is_here) {
     asio::post(io_, [this, event = Downloaded{download_key(image), is_here}] { happened_(event); });
   });
@@ -99,34 +99,34 @@ void AsioWorkloads::act(RunPreflight& effect) {
     return asio::post(io_, [this, refused] { happened_(refused); });
   }
   if (spec.artifacts.empty()) return run_preflight(effect);
-  artifacts_.need(
-      spec.artifacts, configuration::secrets_in(effect.stock, effect.check.pins),
-      [this, order = effect](const Status& got) mutable {
-        rpc::Preflight& check = order.check;
-        if (!got)
-          return happened_(PreflightEnded{{check.spec.name, check.revision, got.error().text}});
-        std::map<std::string, std::string> env;
-        add_artifacts(check.spec, env);
-        run_preflight(order);
-      });
+  artifacts_.need(spec.artifacts, configuration::secrets_in(effect.cache, effect.check.pins),
+                  [this, order = effect](const Status& got) mutable {
+                    rpc::Preflight& preflight = order.check;
+                    if (!got)
+                      return happened_(PreflightEnded{
+                          {preflight.spec.name, preflight.revision, got.error().text}});
+                    std::map<std::string, std::string> env;
+                    add_artifacts(preflight.spec, env);
+                    run_preflight(order);
+                  });
 }
 
 void AsioWorkloads::run_preflight(const RunPreflight& order) {
-  const rpc::Preflight& check = order.check;
+  const rpc::Preflight& preflight = order.check;
   const auto variables =
-      configuration::example_variables(check.spec, order.node, files_dir_ + "/0");
-  fitness_.check(order, variables, [this, order, variables](rpc::PreflightResult result) {
+      configuration::example_variables(preflight.spec, order.node, files_dir_ + "/0");
+  fitness_.preflight(order, variables, [this, order, variables](rpc::PreflightResult result) {
     if (!result.failure.empty() || order.check.spec.validate_files.empty())
       return happened_(PreflightEnded{std::move(result)});
-    const DownloadSecrets secrets = configuration::secrets_in(order.stock, order.check.pins);
+    const DownloadSecrets secrets = configuration::secrets_in(order.cache, order.check.pins);
     WriteFiles files{0, configuration::with_variables(order.check.spec, variables),
-                     order.check.pins, order.stock, variables};
+                     order.check.pins, order.cache, variables};
     files.env = files.spec.env;
     files.env.insert(variables.begin(), variables.end());
     files.env.emplace(configuration::kCredentialsVariable,
                       variables.at(configuration::kFilesVariable));
     for (auto& [variable, value] :
-         configuration::secret_variables(files.spec, order.stock, files.pins)) {
+         configuration::secret_variables(files.spec, order.cache, files.pins)) {
       if (value) files.env[variable] = std::move(*value);
     }
     validate_files(std::move(files), order.node, secrets, [this, result](const Status& verdict) {
@@ -171,7 +171,7 @@ void AsioWorkloads::refuse(InstanceId instance, std::uint64_t attempt, Error why
 void AsioWorkloads::act(StartProcess& effect) {
   if (const Status allowed = gate_->allows(start_action_of(effect.spec)); !allowed)
     return refuse(effect.instance, effect.attempt, allowed.error());
-  if (effect.spec.artifacts.empty()) return start_when_kept(std::move(effect));
+  if (effect.spec.artifacts.empty()) return start_after_keeper(std::move(effect));
   fetch_and_start(std::move(effect));
 }
 
@@ -188,28 +188,28 @@ void AsioWorkloads::fetch_and_start(StartProcess effect) {
       [this, waits, order = std::move(effect)](const Status& got) {
         if (!waits()) return;
         fetching_.erase(order.instance);
-        got ? start_when_kept(order) : refuse(order.instance, order.attempt, got.error());
+        got ? start_after_keeper(order) : refuse(order.instance, order.attempt, got.error());
       },
       [this, waits, id, url = workloads::shown_url(artifacts.front())] {
         if (waits()) happened_(ProcessChanged{id, 0, 0, Progress::Starting, 0, "downloads " + url});
       });
 }
 
-void AsioWorkloads::start_when_kept(StartProcess effect) {
+void AsioWorkloads::start_after_keeper(StartProcess effect) {
   if (effect.not_after == kNever) return start(effect);
-  fencers_.when_kept([this, order = std::move(effect)]() mutable { start(order); });
+  fencers_.after_keeper_start([this, order = std::move(effect)]() mutable { start(order); });
 }
 
 void AsioWorkloads::start(StartProcess& effect) {
   const std::string* missing = add_volumes(effect.spec, effect.env);
   add_artifacts(effect.spec, effect.env);
-  // Drivers keep to themselves what the spec names.
+  // Drivers keep the variables in spec.env confidential, so add the names of the secret ones.
   for (const auto& [variable, value] : effect.env) {
     if (is_secret_variable(effect.spec, variable)) effect.spec.env.emplace(variable, "");
   }
   for (const char* variable : {configuration::kFilesVariable, kArtifactsVariable}) {
     const auto path = effect.env.find(variable);
-    // With z, podman labels it for containers where SELinux is enforced.
+    // With z, podman labels the directory for containers where SELinux is enforced.
     if (path != effect.env.end() && effect.spec.driver == "podman")
       effect.spec.volumes.push_back(path->second + ":" + path->second + ":ro,z");
   }
@@ -246,25 +246,25 @@ void AsioWorkloads::act(WatchProcess& effect) {
   if (InstanceDriver* driver = driver_of(effect.spec)) driver->watch(effect);
 }
 
-AsioWorkloads::EndProgram AsioWorkloads::run_beside(const Result<Permitted<RunProbe>>& permitted,
-                                                    PosixExecProber& host,
-                                                    AsioContainerCommands& inside,
-                                                    const PosixExecProber::Done& done,
-                                                    const PosixExecProber::BeforeStart& before) {
+AsioWorkloads::EndProgram AsioWorkloads::run_for_instance(
+    const Result<Permitted<RunProbe>>& permitted, PosixExecProber& host,
+    AsioContainerCommands& inside, const PosixExecProber::Done& done,
+    const PosixExecProber::BeforeStart& before) {
   if (!permitted) {
     done(health::CheckResult::NotMade, permitted.error().text);
     return [] {};
   }
   const RunProbe& order = permitted->order();
   if (order.spec.driver != "podman") {
-    return [&host, id = host.check(*permitted, done, before)] { host.cancel(id); };
+    return [&host, id = host.run_probe(*permitted, done, before)] { host.cancel(id); };
   }
   const std::string container = containers_.name_of(order.instance, order.spec.name);
   const std::string group = containers_.group_of(order.instance);
   return [&inside, id = inside.run(container, group, *permitted, done)] { inside.cancel(id); };
 }
 
-// Further runs would only pile up behind it. One a minute is made, in case that they would pass.
+// More runs would only pile up behind a hanging one. One run a minute is allowed, in case it
+// passes.
 bool AsioWorkloads::still_hangs(const RunProbe& order) {
   constexpr Duration kOverdueAfter = std::chrono::seconds(2);
   constexpr Duration kRunsAgainAfter = std::chrono::minutes(1);
@@ -289,16 +289,17 @@ void AsioWorkloads::act(RunProbe& effect) {
     if (!effect.spec.artifacts.empty())
       configuration::set_artifacts_directory(effect.env.at(kArtifactsVariable),
                                              effect.probe.command);
-    run_beside(gate_->program(std::move(effect)), exec_prober_, container_probes_,
-               [this, asked](health::CheckResult result, const std::string& text) {
-                 ProbeEnded event = asked;
-                 event.result = result;
-                 event.text = (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
-                 asio::post(io_, [this, event = std::move(event)] {
-                   probes_due_.erase({event.instance, event.role});
-                   happened_(event);
-                 });
-               });
+    run_for_instance(gate_->program(std::move(effect)), exec_prober_, container_probes_,
+                     [this, asked](health::CheckResult result, const std::string& text) {
+                       ProbeEnded event = asked;
+                       event.result = result;
+                       event.text =
+                           (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
+                       asio::post(io_, [this, event = std::move(event)] {
+                         probes_due_.erase({event.instance, event.role});
+                         happened_(event);
+                       });
+                     });
     return;
   }
   health::ProbeOrder order{effect.probe};
@@ -317,13 +318,13 @@ void AsioWorkloads::act(RunProbe& effect) {
   };
   const auto permitted = gate_->probe(std::move(order), effect.spec);
   if (permitted) return prober_.run(*permitted, answer);
-  asio::post(io_, [answer, why = permitted.error().text] { answer(health::not_made(why)); });
+  asio::post(io_, [answer, why = permitted.error().text] { answer(health::not_run(why)); });
 }
 
 void AsioWorkloads::act(RunHook& effect) {
   if (effect.hook != Hook::Promote && effect.hook != Hook::Acquire)
     return run_hook(std::move(effect));
-  fencers_.when_kept([this, hook = std::move(effect)] { run_hook(hook); });
+  fencers_.after_keeper_start([this, hook = std::move(effect)] { run_hook(hook); });
 }
 
 void AsioWorkloads::run_hook(RunHook effect) {
@@ -338,7 +339,7 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.env = std::move(effect.env);
   add_volumes(order.spec, order.env);
   order.unconfined = true;
-  // These are about the node's network, and may run while there is no container.
+  // Address hooks concern the node's network, and may run while there is no container.
   order.offline = effect.hook == Hook::LateRelease;
   const bool for_address =
       effect.hook == Hook::Acquire || effect.hook == Hook::Release || order.offline;
@@ -352,15 +353,15 @@ void AsioWorkloads::run_hook(RunHook effect) {
   const std::pair key{effect.instance, effect.id};
   const bool promotes = effect.hook == Hook::Promote && order.spec.driver != "podman";
   if (promotes) order.env[workloads::kPromotingVariable] = std::to_string(order.instance);
-  // A hook in a container ends with the container, and has no group of its own.
+  // A hook in a container is killed with the container, and has no control group of its own.
   const auto group = std::make_shared<std::string>();
   const auto guard = [&](const std::string& name) {
-    if (order.offline) return;  // it may outlast the lease
+    if (order.offline) return;  // this hook may outlast the lease
     *group = name;
     if (for_address) return fencers_.guard_address_hook(order.instance, name);
     fencers_.guard_hook(order.instance, name, promotes);
   };
-  const auto tell = [this, key, group](health::CheckResult result, std::string text) {
+  const auto report = [this, key, group](health::CheckResult result, std::string text) {
     const bool passed = result == health::CheckResult::Passed;
     asio::post(
         io_, [this, key, group, event = HookEnded{key.first, key.second, passed, std::move(text)}] {
@@ -370,11 +371,12 @@ void AsioWorkloads::run_hook(RunHook effect) {
         });
   };
   running_hooks_[key] =
-      run_beside(gate_->hook(order, effect.hook), hooks_, container_hooks_, tell, guard);
+      run_for_instance(gate_->hook(order, effect.hook), hooks_, container_hooks_, report, guard);
 }
 
 void AsioWorkloads::act(EndHook& effect) {
-  fencers_.when_kept([this, key = std::pair{effect.instance, effect.id}] {  // it may wait there
+  // the hook may be queued there too
+  fencers_.after_keeper_start([this, key = std::pair{effect.instance, effect.id}] {
     const auto found = running_hooks_.find(key);
     if (found == running_hooks_.end()) return;
     found->second();
@@ -382,16 +384,15 @@ void AsioWorkloads::act(EndHook& effect) {
   });
 }
 
-Result<AsioWorkloads::Beside> AsioWorkloads::beside(InstanceId instance, WorkloadSpec spec,
-                                                    std::map<std::string, std::string> env,
-                                                    std::vector<std::string> command, bool terminal,
-                                                    Duration timeout) {
+Result<AsioWorkloads::ExecProgram> AsioWorkloads::prepare_exec(
+    InstanceId instance, WorkloadSpec spec, std::map<std::string, std::string> env,
+    std::vector<std::string> command, bool terminal, Duration timeout) {
   RunProbe order;
   order.instance = instance;
   order.timeout = timeout;
   const auto permitted = [&](std::function<void()> clean_up) {
     return gate_->program(std::move(order)).map([&](Permitted<RunProbe> program) {
-      return Beside{std::move(program), std::move(clean_up)};
+      return ExecProgram{std::move(program), std::move(clean_up)};
     });
   };
   if (spec.driver != "podman") {
@@ -402,16 +403,16 @@ Result<AsioWorkloads::Beside> AsioWorkloads::beside(InstanceId instance, Workloa
     order.env = std::move(env);
     return permitted({});
   }
-  // podman's own client knows how to pass a terminal through its service.
+  // Use podman's own client, which can pass a terminal through the podman service.
   const std::string container = containers_.name_of(instance, spec.name);
   const std::string mark = AsioContainerCommands::new_mark(container);
   order.probe.command = {"podman",         "--url=unix://" + podman_,
                          "exec",           "--interactive",
                          "--detach-keys=", "--env=" + std::string(kExecMarkVariable) + "=" + mark};
-  std::vector<std::string>& words = order.probe.command;
-  if (terminal) words.insert(words.end(), {"--tty", "--env=TERM=" + env["TERM"]});
-  words.push_back(container);
-  words.insert(words.end(), command.begin(), command.end());
+  std::vector<std::string>& arguments = order.probe.command;
+  if (terminal) arguments.insert(arguments.end(), {"--tty", "--env=TERM=" + env["TERM"]});
+  arguments.push_back(container);
+  arguments.insert(arguments.end(), command.begin(), command.end());
   return permitted([this, group = containers_.group_of(instance), mark] {
     container_hooks_.sweep(group, mark);
   });
@@ -427,19 +428,19 @@ void AsioWorkloads::look_after(const View& view) {
   prefetch_artifacts();
   if (view.settled) artifacts_.trim(control_now());
   if (podman_.empty()) return;
-  look_for_podman(view.self);
+  detect_podman(view.self);
   if (without_podman_ == 0) containers_.look_after({running.begin(), running.end()}, view.settled);
   if (gate_->allows({NodeAction::Kind::Run}))
     containers_.images().prefetch(view.images, downloads_.prefetches, control_now());
 }
 
-// Its socket is there when it is installed. A service that only restarts is not gone.
-void AsioWorkloads::look_for_podman(const NodeInfo& self) {
+// podman counts as installed while its socket exists. A brief restart of its service is ignored.
+void AsioWorkloads::detect_podman(const NodeInfo& self) {
   constexpr int kGoneAfter = 2;
   const bool known =
       std::find(self.drivers.begin(), self.drivers.end(), "podman") != self.drivers.end();
   std::error_code error;
-  // Root in a container of root's podman is the node's.
+  // Root in a container of root's podman is root on the node.
   const bool there = self.takes_root_workloads && std::filesystem::exists(podman_, error) &&
                      (known || podman_listens(podman_));
   without_podman_ = there ? 0 : without_podman_ + 1;

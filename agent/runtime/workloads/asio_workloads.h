@@ -1,7 +1,7 @@
-// Who runs and probes the instances that were placed here?
+// Runs and probes the instances that are placed on this node.
 //
-// A driver (Asio around processes and probers). Called on the control thread, on which its Events
-// come too.
+// A driver (Asio around processes and probers). Called on the control thread, which also receives
+// its Events.
 #pragma once
 
 #include <functional>
@@ -26,15 +26,15 @@
 #include "agent/runtime/workloads/asio_units.h"
 #include "agent/runtime/workloads/instance_driver.h"
 #include "agent/runtime/workloads/posix_exec_prober.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "health/probes/asio_prober.h"
 
 namespace muster::agent {
 
 class AsioWorkloads {
  public:
-  // Pre: `io` outlives this object. Processes outlive it.
-  AsioWorkloads(asio::io_context& io, const Surroundings& around, Happened happened,
+  // Pre: `io` outlives this object. The processes of instances keep running after its destruction.
+  AsioWorkloads(asio::io_context& io, const WorkloadContext& context, Happened happened,
                 ServeNames serve_names);
 
   void act(StartProcess& effect);
@@ -52,63 +52,67 @@ class AsioWorkloads {
   void act(DropAddress& effect) { addresses_.drop(effect); }
   void act(EndConnections& effect) { addresses_.end_connections(effect); }
 
-  // Fetches what the command needs, and then does as AsioFileValidator::validate().
+  // Fetches the artifacts and image that the command needs, then calls
+  // AsioFileValidator::validate().
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
                       AsioFileValidator::Done done);
 
-  // From now on processes are marked as this cluster's.
+  // Processes that start from now on are marked with this cluster id.
   void set_cluster_id(const std::string& id) { processes_.set_cluster_id(id); }
   void set_output_limits(const LogsConfig& logs) { processes_.set_output_limits(logs); }
-  void look_after(const View& view);  // to be called every few seconds
+  void look_after(const View& view);  // call every few seconds
   void forget(InstanceId instance) { artifacts_.release(instance); }
 
-  // How a program of the operator runs beside an instance, with its variables `env`.
-  struct Beside {
+  // A program of `muster exec`, prepared to run with an instance's variables `env`.
+  struct ExecProgram {
     Permitted<RunProbe> order;
-    std::function<void()> clean_up{};  // to be called when it is over; may be empty
+    std::function<void()> clean_up{};  // call when the program has exited; may be empty
   };
-  [[nodiscard]] Result<Beside> beside(InstanceId instance, WorkloadSpec spec,
-                                      std::map<std::string, std::string> env,
-                                      std::vector<std::string> command, bool terminal,
-                                      Duration timeout);
+  [[nodiscard]] Result<ExecProgram> prepare_exec(InstanceId instance, WorkloadSpec spec,
+                                                 std::map<std::string, std::string> env,
+                                                 std::vector<std::string> command, bool terminal,
+                                                 Duration timeout);
 
  private:
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
                       const DownloadSecrets& secrets, AsioFileValidator::Done done);
   void run_preflight(const RunPreflight& order);
   void start(StartProcess& effect);
-  void start_when_kept(StartProcess effect);
+  void start_after_keeper(StartProcess effect);
   void fetch_and_start(StartProcess effect);
   void refuse(InstanceId instance, std::uint64_t attempt, Error why);
   void add_artifacts(WorkloadSpec& spec, std::map<std::string, std::string>& env) const;
-  [[nodiscard]] bool still_hangs(const RunProbe& order);  // an earlier run of this exec probe
+  // Whether an earlier run of this exec probe hangs.
+  [[nodiscard]] bool still_hangs(const RunProbe& order);
   void run_hook(RunHook effect);
   using EndProgram = std::function<void()>;
-  // Runs a program beside its instance: in its container, where it is one. Returns what ends it.
-  // If the gate has refused it, `done` is called at once.
-  EndProgram run_beside(const Result<Permitted<RunProbe>>& permitted, PosixExecProber& host,
-                        AsioContainerCommands& inside, const PosixExecProber::Done& done,
-                        const PosixExecProber::BeforeStart& before = {});
+  // Runs a program for an instance, inside its container if it has one. Returns a function that
+  // kills the program. If the gate has refused the program, `done` is called at once.
+  EndProgram run_for_instance(const Result<Permitted<RunProbe>>& permitted, PosixExecProber& host,
+                              AsioContainerCommands& inside, const PosixExecProber::Done& done,
+                              const PosixExecProber::BeforeStart& before = {});
   void prefetch_artifacts();
-  void look_for_podman(const NodeInfo& self);
-  // Adds MUSTER_VOLUME_*. Returns a volume that this node does not have; null: none.
+  void detect_podman(const NodeInfo& self);
+  // Adds MUSTER_VOLUME_*. Returns the name of a volume that this node lacks, or null.
   const std::string* add_volumes(const WorkloadSpec& spec,
                                  std::map<std::string, std::string>& env) const;
-  // Null: the masters know a driver that this agent does not.
+  // Null if the masters know a driver that this agent does not.
   [[nodiscard]] InstanceDriver* driver_of(const WorkloadSpec& spec) const;
 
   asio::io_context& io_;
   Happened happened_;
   const std::shared_ptr<const Gate> gate_;
-  // Its own, so that no check and no receiver of alerts delays these probes.
+  // A separate prober, so that no check and no alert receiver delays the probes of workloads.
   health::AsioProber prober_;
   PosixExecProber exec_prober_;
-  std::map<std::pair<InstanceId, health::ProbeRole>, Instant> probes_due_;  // unanswered ones
-  PosixExecProber hooks_;  // apart: one may take minutes, and many instances may end at once
+  // deadlines of unanswered exec probes
+  std::map<std::pair<InstanceId, health::ProbeRole>, Instant> probes_due_;
+  PosixExecProber hooks_;  // separate: a hook may take minutes, and many instances may stop at once
   std::map<std::pair<InstanceId, std::uint64_t>, EndProgram> running_hooks_;
   SetDownloads downloads_;
   AsioArtifacts artifacts_;
-  std::map<InstanceId, std::uint64_t> fetching_;  // instances that wait for artifacts: the attempt
+  // the attempt of each instance that waits for artifacts
+  std::map<InstanceId, std::uint64_t> fetching_;
   AsioProcesses processes_;
   AsioUnits units_;
   AsioContainers containers_;
@@ -119,10 +123,10 @@ class AsioWorkloads {
   AsioFileValidator validator_;
   const std::string files_dir_;
   AsioContainerCommands container_probes_{containers_.podman()};
-  AsioContainerCommands container_hooks_;  // apart, as those of processes
+  AsioContainerCommands container_hooks_;  // separate, like hooks_
   const std::map<std::string, std::string> volumes_;
-  const std::string podman_;  // its socket; empty: it is not used
-  int without_podman_ = 0;    // looks in a row that did not find it
+  const std::string podman_;  // podman's socket; empty if podman is not used
+  int without_podman_ = 0;    // polls in a row that did not find podman
   const std::map<std::string, InstanceDriver*> drivers_{{"process", &processes_},
                                                         {"systemd", &units_},
                                                         {"podman", &containers_},

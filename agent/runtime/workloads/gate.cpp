@@ -5,9 +5,9 @@ namespace {
 
 constexpr const char* kUnprivilegedUser = "nobody";
 
-// A container's user is no user of the node, and root in a container is the node's root. A dynamic
-// user is known to its unit alone.
-std::string user_beside(const WorkloadSpec& spec) {
+// The node's user for a workload's programs; empty means root. A container's user does not exist on
+// the node, and root in a container is root on the node. A dynamic user exists only in its unit.
+std::string node_user_of(const WorkloadSpec& spec) {
   if (spec.driver == "podman") return "";
   return spec.dynamic_user ? kUnprivilegedUser : spec.user;
 }
@@ -15,9 +15,9 @@ std::string user_beside(const WorkloadSpec& spec) {
 }  // namespace
 
 NodeAction start_action_of(const WorkloadSpec& spec) {
-  NodeAction action{NodeAction::Kind::Run, user_beside(spec), spec.unit};
+  NodeAction action{NodeAction::Kind::Run, node_user_of(spec), spec.unit};
   if (spec.driver == kNoDriver) action.user = kUnprivilegedUser;  // it starts no program
-  // systemd looks the user up itself, so nobody could refuse another name of root.
+  // systemd resolves the user itself, so the agent could not refuse an alias of root.
   if (spec.driver == "systemd" && !spec.dynamic_user) action.user.clear();
   return action;
 }
@@ -32,22 +32,22 @@ Result<Permitted<StartProcess>> Gate::instance(StartProcess order) const {
 }
 
 Result<Permitted<RunProbe>> Gate::program(RunProbe order) const {
-  const NodeAction action{NodeAction::Kind::Run, user_beside(order.spec)};
+  const NodeAction action{NodeAction::Kind::Run, node_user_of(order.spec)};
   return pass(action, std::move(order));
 }
 
 Result<Permitted<RunProbe>> Gate::hook(RunProbe order, Hook hook) const {
   if (hook == Hook::PostStart || hook == Hook::Promote || hook == Hook::Acquire)
     return program(std::move(order));
-  const NodeAction action{NodeAction::Kind::Finish, user_beside(order.spec)};
+  const NodeAction action{NodeAction::Kind::Finish, node_user_of(order.spec)};
   return pass(action, std::move(order));
 }
 
 Result<Permitted<health::ProbeOrder>> Gate::probe(health::ProbeOrder order,
                                                   const WorkloadSpec& workload) const {
-  // Of all users, only root can be relied on to open the socket of a dynamic user.
+  // Only root can reliably open the socket of a dynamic user.
   const bool needs_root = workload.dynamic_user && rights_.as_root;
-  return probe(std::move(order), needs_root ? "" : user_beside(workload));
+  return probe(std::move(order), needs_root ? "" : node_user_of(workload));
 }
 
 Result<Permitted<health::ProbeOrder>> Gate::probe(health::ProbeOrder order,

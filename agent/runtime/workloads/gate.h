@@ -1,7 +1,7 @@
-// The gate of a node: everything that its agent does on an operator's behalf passes here.
+// Authorizes everything that the agent does on this node on an operator's behalf.
 //
 // Pure; used on the control thread. Each function describes its order as a NodeAction and applies
-// permit_for() with the settings of this moment. Drivers take only the Permitted that it returns.
+// permit_for() with the current settings. Drivers accept only the Permitted that it returns.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@
 
 namespace muster::agent {
 
-// What starting an instance of this workload amounts to.
+// The NodeAction for starting an instance of this workload.
 [[nodiscard]] NodeAction start_action_of(const WorkloadSpec& spec);
 
 class Gate {
@@ -25,12 +25,12 @@ class Gate {
   // For work that only prepares a start, such as a download.
   [[nodiscard]] Status allows(const NodeAction& action) const;
 
-  // All fail with PermissionDenied.
+  // The functions below fail with PermissionDenied.
   [[nodiscard]] Result<Permitted<StartProcess>> instance(StartProcess order) const;
   // An exec probe, a plugin, a repair action, validateFiles or `muster exec`.
   [[nodiscard]] Result<Permitted<RunProbe>> program(RunProbe order) const;
   [[nodiscard]] Result<Permitted<RunProbe>> hook(RunProbe order, Hook hook) const;
-  // Any other probe, of a workload or of a check with this user.
+  // Any probe other than exec, of a workload or of a check with this user.
   [[nodiscard]] Result<Permitted<health::ProbeOrder>> probe(health::ProbeOrder order,
                                                             const WorkloadSpec& workload) const;
   [[nodiscard]] Result<Permitted<health::ProbeOrder>> probe(health::ProbeOrder order,

@@ -1,7 +1,7 @@
-// Who runs instances in one of the ways that WorkloadSpec::driver names?
+// The interface of the drivers that run instances, one for each value of WorkloadSpec::driver.
 //
-// The interface of those drivers. Called on the control thread, on which their Events come too,
-// never from within a call. Instances outlive them: the next agent's watches what it finds.
+// A driver is called on the control thread, which also receives its Events, never from within a
+// call. Instances outlive their driver: the next agent's driver watches those that it finds.
 #pragma once
 
 #include "agent/core/instance/instance.h"
@@ -16,8 +16,8 @@ class InstanceDriver {
   InstanceDriver& operator=(const InstanceDriver&) = delete;
   virtual ~InstanceDriver() = default;
 
-  // Answered by ProcessStarted or ProcessNotStarted. An instance that runs already, because an
-  // agent died before it could save what it had started, is taken over.
+  // Answered by ProcessStarted or ProcessNotStarted. Adopts an instance that is already running
+  // because an agent died before it could store the start.
   virtual void start(const Permitted<StartProcess>& permitted) = 0;
   virtual void watch(const WatchProcess& order) = 0;
   virtual void signal(const SignalProcess& order) = 0;

@@ -21,58 +21,59 @@ using health::CheckResult;
 using workloads::CommandEnd;
 using workloads::ProcessStart;
 
-// By which the program and what it started are known: it is no instance to be adopted.
-std::map<std::string, std::string> marks_of(const Surroundings& around) {
-  return {{kAgentVariable, around.agent_id}, {"MUSTER_PROBE", "exec"}};
+// Variables that mark the program and its children, so that they are not adopted as an instance.
+std::map<std::string, std::string> marks_of(const WorkloadContext& context) {
+  return {{kAgentVariable, context.agent_id}, {"MUSTER_PROBE", "exec"}};
 }
-std::string group_prefix(const Surroundings& around) {
-  return "muster-probe-" + around.agent_id + "-";
-}
-
-// With the agent's pid, because a lease keeper may still know the groups of the agent before.
-std::string group_of(std::uint64_t id, const Surroundings& around) {
-  return group_prefix(around) + std::to_string(::getpid()) + "-" + std::to_string(id);
+std::string group_prefix(const WorkloadContext& context) {
+  return "muster-probe-" + context.agent_id + "-";
 }
 
-std::atomic<std::uint64_t> last_id = 0;  // of all probers: control groups are named by it
+// Includes the agent's pid, because a lease keeper may still know the previous agent's groups.
+std::string group_of(std::uint64_t id, const WorkloadContext& context) {
+  return group_prefix(context) + std::to_string(::getpid()) + "-" + std::to_string(id);
+}
 
-// A probe gets what an instance gets, beside it: one that is out of memory does not end the
-// instance.
+std::atomic<std::uint64_t> last_id = 0;  // shared by all probers, for unique control group names
+
+// A probe gets the same environment and limits as its instance, but in a separate control group, so
+// that a probe that runs out of memory does not kill the instance.
 workloads::Launch launch_of(std::uint64_t id, const Permitted<RunProbe>& permitted,
-                            const Surroundings& around, workloads::CommandKind kind) {
+                            const WorkloadContext& context, workloads::CommandKind kind) {
   const RunProbe& order = permitted.order();
   ProcessStart start;
   start.command = order.probe.command;
   start.env = order.env;
   start.env.erase("MUSTER_INSTANCE_ID");
-  for (const auto& [name, value] : marks_of(around)) start.env[name] = value;
+  for (const auto& [name, value] : marks_of(context)) start.env[name] = value;
   start.user = permitted.permit().user;
   start.working_dir = order.spec.working_dir;
-  start.env.insert(around.env.begin(), around.env.end());
-  start.seclusion = seclusion_for(around, order.env);
+  start.env.insert(context.env.begin(), context.env.end());
+  start.isolation = isolation_for(context, order.env);
   start.as_root = permitted.permit().may_be_root;
   start.offline = order.offline;
-  if (order.on_node && start.as_root) {  // any other cannot mount, and must be isolated
-    start.seclusion.sharing = workloads::MountSharing::Both;
+  if (order.on_node && start.as_root) {  // other users cannot mount, and must be isolated
+    start.isolation.sharing = workloads::MountSharing::Both;
     // Under systemd, the launcher's own mount namespace is not the node's.
-    if (around.launcher && around.launcher->is_service()) start.mounts_of = 1;
+    if (context.launcher && context.launcher->is_service()) start.mounts_of = 1;
   }
   workloads::Launch launch{std::move(start),
-                           group_of(id, around),
+                           group_of(id, context),
                            order.spec.limits,
                            "",
                            order.timeout,
-                           marks_of(around),
+                           marks_of(context),
                            kind};
-  if (kind == workloads::CommandKind::Action) {  // so that end_left_probes() does not find it
-    launch.group = "muster-action-" + launch.group.substr(launch.group.find(around.agent_id));
+  if (kind == workloads::CommandKind::Action) {  // so that kill_leftover_probes() does not find it
+    launch.group = "muster-action-" + launch.group.substr(launch.group.find(context.agent_id));
     launch.start.env["MUSTER_PROBE"] = launch.marks["MUSTER_PROBE"] = "action";
   }
   return launch;
 }
 
-// The unit's file may name what the workload does not. Reading /proc may wait for that process.
-Result<workloads::Launch> like_its_unit(workloads::Launch launch) {
+// Takes the user, directory and environment of the unit's main process, because the unit file may
+// set what the workload does not. Reading /proc may block on that process.
+Result<workloads::Launch> inherit_from_unit(workloads::Launch launch) {
   ProcessStart& start = launch.start;
   if (start.mounts_of == 0 || launch.kind != workloads::CommandKind::Interactive) return launch;
   const std::optional<std::uint32_t> user = workloads::user_of(start.mounts_of);
@@ -83,7 +84,7 @@ Result<workloads::Launch> like_its_unit(workloads::Launch launch) {
       std::filesystem::read_symlink("/proc/" + std::to_string(start.mounts_of) + "/cwd", error);
   if (start.working_dir.ends_with(" (deleted)")) start.working_dir.clear();
   workloads::read_environment(start.mounts_of, [&](std::string_view name, std::string_view value) {
-    // Some servers overwrite their environment with a title.
+    // Some servers overwrite their environment with a process title.
     const bool is_name = !name.empty() && name.find_first_of(" :") == name.npos;
     const bool is_of_process = name.starts_with("MUSTER_") || name.starts_with("LISTEN_") ||
                                name == "NOTIFY_SOCKET" || name == "JOURNAL_STREAM";
@@ -107,16 +108,16 @@ std::string text_of(const CommandEnd& end, const ProbeSpec& probe) {
   return end.last_line.empty() ? text : text + ": " + end.last_line;
 }
 
-PosixExecProber::PosixExecProber(Surroundings around, std::size_t at_once)
-    : around_(std::move(around)), at_once_(at_once) {}
+PosixExecProber::PosixExecProber(WorkloadContext context, std::size_t at_once)
+    : context_(std::move(context)), at_once_(at_once) {}
 
 PosixExecProber::~PosixExecProber() {
   const std::lock_guard lock(mutex_);
   for (auto& [id, wanted] : wanted_) wanted.reset();
 }
 
-std::uint64_t PosixExecProber::check(const Permitted<RunProbe>& order, const Done& done,
-                                     const BeforeStart& before) {
+std::uint64_t PosixExecProber::run_probe(const Permitted<RunProbe>& order, const Done& done,
+                                         const BeforeStart& before) {
   const auto judge = [done, probe = order.order().probe](const Result<CommandEnd>& end) {
     if (!end) return done(CheckResult::NotMade, end.error().text);
     const bool passed = end->in_time && end->exit == workloads::Exit{};
@@ -128,10 +129,10 @@ std::uint64_t PosixExecProber::check(const Permitted<RunProbe>& order, const Don
 std::uint64_t PosixExecProber::run(const Permitted<RunProbe>& order, workloads::CommandKind kind,
                                    const Ended& ended, const BeforeStart& before) {
   const std::uint64_t id = ++last_id;
-  if (before) before(group_of(id, around_));
+  if (before) before(group_of(id, context_));
   const bool unconfined = order.order().unconfined && order.permit().may_be_root;
-  const Status begun = begin(id, launch_of(id, order, around_, kind),
-                             *(unconfined ? around_.root_launcher : around_.launcher), ended);
+  const Status begun = begin(id, launch_of(id, order, context_, kind),
+                             *(unconfined ? context_.root_launcher : context_.launcher), ended);
   if (!begun) ended(tl::unexpected(begun.error()));
   return id;
 }
@@ -139,10 +140,10 @@ std::uint64_t PosixExecProber::run(const Permitted<RunProbe>& order, workloads::
 std::uint64_t PosixExecProber::run_interactive(const Permitted<RunProbe>& order, int streams,
                                                std::int64_t unit_pid, const Ended& ended) {
   const std::uint64_t id = ++last_id;
-  workloads::Launch launch = launch_of(id, order, around_, workloads::CommandKind::Interactive);
+  workloads::Launch launch = launch_of(id, order, context_, workloads::CommandKind::Interactive);
   launch.start.output = streams;
   launch.start.mounts_of = unit_pid;
-  if (const Status begun = begin(id, std::move(launch), *around_.launcher, ended); !begun)
+  if (const Status begun = begin(id, std::move(launch), *context_.launcher, ended); !begun)
     ended(tl::unexpected(begun.error()));
   return id;
 }
@@ -160,7 +161,7 @@ Status PosixExecProber::begin(std::uint64_t id, workloads::Launch launch,
   Descriptor wanted(ends[1]);
   Status begun = workers_.run(
       [this, id, launch = std::move(launch), &launcher, ended, stop = std::move(stop)] {
-        auto ran = like_its_unit(launch).and_then(
+        auto ran = inherit_from_unit(launch).and_then(
             [&](workloads::Launch what) { return launcher.launch(std::move(what), stop->get()); });
         std::unique_lock ending(mutex_);
         if (wanted_.at(id).good()) {
@@ -174,20 +175,20 @@ Status PosixExecProber::begin(std::uint64_t id, workloads::Launch launch,
   return begun;
 }
 
-void PosixExecProber::cancel(std::uint64_t check) {
+void PosixExecProber::cancel(std::uint64_t id) {
   const std::lock_guard lock(mutex_);
-  const auto found = wanted_.find(check);
+  const auto found = wanted_.find(id);
   if (found != wanted_.end()) found->second.reset();
 }
 
-void end_left_probes(const Surroundings& around) {
+void kill_leftover_probes(const WorkloadContext& context) {
   std::vector<std::string> groups;
-  for (const std::string& directory : around.launcher->groups().directories()) {
-    for (std::string& group : workloads::control_groups_below(directory, group_prefix(around))) {
+  for (const std::string& directory : context.launcher->groups().directories()) {
+    for (std::string& group : workloads::control_groups_below(directory, group_prefix(context))) {
       groups.push_back(std::move(group));
     }
   }
-  workloads::end_left_commands(marks_of(around), groups);
+  workloads::kill_leftover_commands(marks_of(context), groups);
 }
 
 }  // namespace muster::agent

@@ -15,7 +15,7 @@
 #include "agent/runtime/host/spdlog_journal.h"
 #include "failover/leases/lease.h"
 #include "workloads/fencing/posix_lease_keeper.h"
-#include "workloads/spec/failover_check.h"
+#include "workloads/spec/failover_validation.h"
 
 namespace muster::agent {
 namespace {
@@ -34,7 +34,7 @@ bool are_one_file(int one, int other) {
          first.st_dev == second.st_dev && first.st_ino == second.st_ino;
 }
 
-// muster.service has a /dev of its own, and the unit of the keeper has the machine's.
+// muster.service has a private /dev, but the keeper's unit sees the machine's /dev.
 bool watchdog_is_there(const std::string& path, bool by_unit) {
   if (::access(path.c_str(), W_OK) == 0) return true;
   return by_unit && (::access(("/proc/1/root" + path).c_str(), F_OK) == 0 || errno != ENOENT);
@@ -49,59 +49,61 @@ std::vector<std::string> Fencing::names(bool by_unit) const {
   return all;
 }
 
-std::shared_ptr<Fencing> open_fencing(const Surroundings& around) {
-  auto made = std::make_shared<Fencing>();
-  Descriptor file = table_of_unit(around.lease_unit);
-  if (file.good()) made->unit = around.lease_unit;
-  made->keeper = workloads::call_lease_keeper(around.data_dir, workloads::kLeaseKeeperSocket);
-  if (auto kept = workloads::receive_guard_table(made->keeper)) {
-    if (!are_one_file(kept->descriptor(), file.get())) made->unit.clear();
-    made->table = std::move(*kept);
+std::shared_ptr<Fencing> open_fencing(const WorkloadContext& context) {
+  auto fencing = std::make_shared<Fencing>();
+  Descriptor file = table_of_unit(context.lease_unit);
+  if (file.good()) fencing->unit = context.lease_unit;
+  fencing->keeper =
+      workloads::connect_to_lease_keeper(context.data_dir, workloads::kLeaseKeeperSocket);
+  if (auto kept = workloads::receive_guard_table(fencing->keeper)) {
+    if (!are_one_file(kept->descriptor(), file.get())) fencing->unit.clear();
+    fencing->table = std::move(*kept);
   } else {
-    made->keeper.reset();
+    fencing->keeper.reset();
     if (!file.good()) file = Descriptor(::memfd_create("muster-guards", MFD_CLOEXEC));
-    made->table = workloads::GuardTable(std::move(file));
+    fencing->table = workloads::GuardTable(std::move(file));
   }
-  if (made->table.descriptor() < 0) {
+  if (fencing->table.descriptor() < 0) {
     say(Level::Warning, "nothing stops leased instances when this agent cannot: memfd_create: " +
                             std::generic_category().message(errno));
-    return made;
+    return fencing;
   }
-  const bool named = made->table.write_watchdog(around.watchdog);
-  if (around.watchdog.empty()) return made;
-  made->watchdog = named && watchdog_is_there(around.watchdog, !made->unit.empty());
-  if (!made->watchdog) {
-    say(Level::Warning, "failover.watchdog " + around.watchdog +
+  const bool named = fencing->table.write_watchdog(context.watchdog);
+  if (context.watchdog.empty()) return fencing;
+  fencing->watchdog = named && watchdog_is_there(context.watchdog, !fencing->unit.empty());
+  if (!fencing->watchdog) {
+    say(Level::Warning, "failover.watchdog " + context.watchdog +
                             " cannot be used: " + std::generic_category().message(errno));
   }
-  return made;
+  return fencing;
 }
 
-void resume_guards(std::vector<RecoveredInstance>& recovered, const Surroundings& around) {
-  if (!around.fencing) return;
-  const workloads::GuardTable& table = around.fencing->table;
+void resume_guards(std::vector<RecoveredInstance>& recovered, const WorkloadContext& context) {
+  if (!context.fencing) return;
+  const workloads::GuardTable& table = context.fencing->table;
   for (auto& [slot, entry] : table.read().entries) {
-    workloads::GuardedCopy& copy = entry.copy;
-    const auto found = std::find_if(recovered.begin(), recovered.end(), [&copy](const auto& one) {
-      return one.stored.assignment.instance == copy.instance;
+    workloads::GuardedInstance& guard = entry.guard;
+    const auto found = std::find_if(recovered.begin(), recovered.end(), [&guard](const auto& one) {
+      return one.stored.assignment.instance == guard.instance;
     });
-    if (copy.agent != around.agent_id) continue;
+    if (guard.agent != context.agent_id) continue;
     if (found != recovered.end() && found->running) {
-      found->guarded_until = copy.lease_ends();
-      if (copy.pause != Duration{0} && (!entry.ended || copy.driver.empty()))
-        found->pause_token = copy.token;
+      found->guarded_until = guard.lease_ends();
+      if (guard.pause != Duration{0} && (!entry.ended || guard.driver.empty()))
+        found->pause_token = guard.token;
       continue;
     }
     if (entry.ended) continue;
-    if (found != recovered.end() && copy.driver == "process") {
-      copy.driver.clear();
-      copy.group.clear();
+    if (found != recovered.end() && guard.driver == "process") {
+      guard.driver.clear();
+      guard.group.clear();
     }
-    // Registering ends the lease's extension, and no instance here would shorten this guard.
+    // Registering with the coordinator ends the lease's extension, and no instance here would
+    // shorten this guard, so shorten it now.
     const Instant soon = control_now() + failover::LeaseTimes{workloads::kLeaseMin}.guard();
-    if (!copy.paused) copy.until = std::min(copy.until, soon);
-    if (!table.write(slot, copy)) {
-      say(Level::Warning, "cannot shorten the lease of " + workloads::guarded_text(copy) + ": " +
+    if (!guard.paused) guard.until = std::min(guard.until, soon);
+    if (!table.write(slot, guard)) {
+      say(Level::Warning, "cannot shorten the lease of " + workloads::guarded_text(guard) + ": " +
                               std::generic_category().message(errno));
     }
   }

@@ -6,53 +6,55 @@
 namespace muster::agent {
 namespace {
 
-// A name in an image means nothing on its node.
+// A user name from a container image has no meaning on the node.
 std::string owner_of(const WorkloadSpec& spec) {
   return spec.driver == "podman" && !workloads::user_number(spec.user) ? "" : spec.user;
 }
 
-// muster.service has no CAP_CHOWN; its launcher has.
-configuration::GiveFiles giver_of(const Surroundings& around, const std::string& directory) {
-  return
-      [launcher = around.launcher, group = "muster-probe-" + around.agent_id +
-                                           (directory == around.files_dir ? "-files" : "-staged")](
-          const std::string& owner, const std::vector<std::string>& paths) -> Status {
-        workloads::Launch launch;
-        launch.start.command = {"chown", "--no-dereference", owner, "--"};
-        launch.start.command.insert(launch.start.command.end(), paths.begin(), paths.end());
-        launch.group = group;
-        launch.timeout = std::chrono::seconds(10);
-        const auto ran = launcher->launch(std::move(launch));
-        if (ran && ran->end.in_time && ran->end.exit == workloads::Exit{}) return {};
-        return fail(Code::Internal, "cannot give files to " + owner + ": " +
-                                        (ran ? ran->end.last_line : ran.error().text));
-      };
+// Runs chown through the launcher, which has CAP_CHOWN. muster.service does not.
+configuration::ChangeOwner chown_by_launcher(const WorkloadContext& context,
+                                             const std::string& directory) {
+  return [launcher = context.launcher,
+          group = "muster-probe-" + context.agent_id +
+                  (directory == context.files_dir ? "-files" : "-staged")](
+             const std::string& owner, const std::vector<std::string>& paths) -> Status {
+    workloads::Launch launch;
+    launch.start.command = {"chown", "--no-dereference", owner, "--"};
+    launch.start.command.insert(launch.start.command.end(), paths.begin(), paths.end());
+    launch.group = group;
+    launch.timeout = std::chrono::seconds(10);
+    const auto ran = launcher->launch(std::move(launch));
+    if (ran && ran->end.in_time && ran->end.exit == workloads::Exit{}) return {};
+    return fail(Code::Internal, "cannot give files to " + owner + ": " +
+                                    (ran ? ran->end.last_line : ran.error().text));
+  };
 }
 
 }  // namespace
 
-PosixInstanceFiles::PosixInstanceFiles(const Surroundings& around, const std::string& directory)
-    : closed_(around.files_closed), files_(directory, closed_, giver_of(around, directory)) {}
+PosixInstanceFiles::PosixInstanceFiles(const WorkloadContext& context, const std::string& directory)
+    : closed_(context.files_closed),
+      files_(directory, closed_, chown_by_launcher(context, directory)) {}
 
-std::vector<configuration::Composed> PosixInstanceFiles::compose(
+std::vector<configuration::ComposedFile> PosixInstanceFiles::compose(
     const WriteFiles& order, const std::map<std::string, std::string>& node) const {
-  auto files = configuration::compose(order.spec.files, order.pins, order.stock, node,
+  auto files = configuration::compose(order.spec.files, order.pins, order.cache, node,
                                       configuration::render_template, order.variables);
   const bool unknown =
       order.spec.dynamic_user || (order.spec.driver == "podman" && owner_of(order.spec).empty());
-  for (configuration::Composed& one : files) {
-    // Whoever it turns out to be; nobody else gets as far as the file.
+  for (configuration::ComposedFile& one : files) {
+    // The user is unknown, so all users get access. Only the instance can reach the directory.
     if (unknown && closed_ && !one.has_own_mode)
       one.mode |= (one.mode & 0500) >> 3 | (one.mode & 0500) >> 6;
   }
   return files;
 }
 
-configuration::Written PosixInstanceFiles::write(InstanceId number, const WriteFiles& order,
-                                                 const std::vector<configuration::Composed>& files,
-                                                 bool hold) {
+configuration::WriteResult PosixInstanceFiles::write(
+    InstanceId number, const WriteFiles& order,
+    const std::vector<configuration::ComposedFile>& files, bool hold) {
   std::string versions;
-  for (const Pin& pin : order.pins) versions += supply_name(pin) + "\n";
+  for (const Pin& pin : order.pins) versions += config_item_name(pin) + "\n";
   return files_.write(number, owner_of(order.spec), files, versions, hold);
 }
 

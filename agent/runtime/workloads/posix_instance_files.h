@@ -8,27 +8,27 @@
 #include <vector>
 
 #include "agent/core/instance_effects.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "configuration/posix_files.h"
 
 namespace muster::agent {
 
 class PosixInstanceFiles {
  public:
-  // `directory`: Surroundings::files_dir, or one below it.
-  PosixInstanceFiles(const Surroundings& around, const std::string& directory);
+  // `directory` is WorkloadContext::files_dir, or a directory below it.
+  PosixInstanceFiles(const WorkloadContext& context, const std::string& directory);
 
-  // `node`: configuration::node_names().
-  [[nodiscard]] std::vector<configuration::Composed> compose(
+  // `node` comes from configuration::node_names().
+  [[nodiscard]] std::vector<configuration::ComposedFile> compose(
       const WriteFiles& order, const std::map<std::string, std::string>& node) const;
-  // As PosixFiles::write(), into the directory with this number.
-  [[nodiscard]] configuration::Written write(InstanceId number, const WriteFiles& order,
-                                             const std::vector<configuration::Composed>& files,
-                                             bool hold = false);
+  // Calls PosixFiles::write() for the directory with this number.
+  [[nodiscard]] configuration::WriteResult write(
+      InstanceId number, const WriteFiles& order,
+      const std::vector<configuration::ComposedFile>& files, bool hold = false);
   [[nodiscard]] configuration::PosixFiles& directory() { return files_; }
 
  private:
-  const bool closed_;  // Surroundings::files_closed
+  const bool closed_;  // WorkloadContext::files_closed
   configuration::PosixFiles files_;
 };
 

@@ -25,78 +25,83 @@ namespace {
 
 constexpr const char* kClusterVariable = "MUSTER_CLUSTER_ID";
 
-// 0: `text` does not begin with a number.
+// Returns 0 if `text` does not begin with a number.
 InstanceId number_in(std::string_view text) {
   InstanceId number = 0;
   std::from_chars(text.data(), text.data() + text.size(), number);
   return number;
 }
 
-// By the variables that it was started with; 0: of none of this node. A data_dir that was made
-// again gives the agent another id, but no other agent in this network has its address.
-InstanceId instance_by_variables(std::int64_t pid, const Surroundings& around) {
+// Finds the instance of a process from its environment; 0 if it is not one of this node's. A
+// recreated data_dir gives the agent a new id, so the agent's address also counts: it is unique in
+// this network namespace.
+InstanceId instance_by_variables(std::int64_t pid, const WorkloadContext& context) {
   constexpr const char* kAddressVariable = "MUSTER_HTTP_ADDRESS";
-  std::map<std::string, std::string> said;
+  std::map<std::string, std::string> variables;
   workloads::read_environment(pid, [&](std::string_view name, std::string_view value) {
-    if (name.starts_with("MUSTER_")) said.emplace(name, value);
+    if (name.starts_with("MUSTER_")) variables.emplace(name, value);
   });
-  if (said["MUSTER_CLUSTER"] != around.cluster || said["MUSTER_NODE"] != around.node) return 0;
+  if (variables["MUSTER_CLUSTER"] != context.cluster || variables["MUSTER_NODE"] != context.node)
+    return 0;
   std::error_code error;
-  const bool has_address = around.env.contains(kAddressVariable) &&
-                           said[kAddressVariable] == around.env.at(kAddressVariable) &&
+  const bool has_address = context.env.contains(kAddressVariable) &&
+                           variables[kAddressVariable] == context.env.at(kAddressVariable) &&
                            std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/ns/net",
                                                        "/proc/self/ns/net", error);
-  const bool is_ours = has_address || said[kAgentVariable] == around.agent_id;
-  return is_ours && workloads::in_our_pid_namespace(pid) ? number_in(said["MUSTER_INSTANCE_ID"])
-                                                         : 0;
+  const bool is_ours = has_address || variables[kAgentVariable] == context.agent_id;
+  return is_ours && workloads::in_our_pid_namespace(pid)
+             ? number_in(variables["MUSTER_INSTANCE_ID"])
+             : 0;
 }
 
-// The instance that a process belongs to; 0: none of this agent's.
-InstanceId instance_of(std::int64_t pid, const Surroundings& around) {
-  const workloads::Launcher& launcher = *around.launcher;
+// The instance that a process belongs to, or 0 if it is not one of this agent's.
+InstanceId instance_of(std::int64_t pid, const WorkloadContext& context) {
+  const workloads::Launcher& launcher = *context.launcher;
   if (!launcher.is_service() && launcher.groups().members.empty())
-    return instance_by_variables(pid, around);
+    return instance_by_variables(pid, context);
   const std::string groups =
       workloads::read_proc("/proc/" + std::to_string(pid) + "/cgroup").value_or("");
-  const std::string prefix = "/" + control_group_prefix(around);
+  const std::string prefix = "/" + control_group_prefix(context);
   if (const std::size_t at = groups.find(prefix); at != std::string::npos)
     return number_in(std::string_view(groups).substr(at + prefix.size()));
-  return groups.find("/muster-") != std::string::npos ? instance_by_variables(pid, around) : 0;
+  return groups.find("/muster-") != std::string::npos ? instance_by_variables(pid, context) : 0;
 }
 
-std::vector<ProcStat> find_orphans(const std::set<InstanceId>& known, const Surroundings& around) {
+std::vector<ProcStat> find_orphans(const std::set<InstanceId>& known,
+                                   const WorkloadContext& context) {
   std::vector<ProcStat> orphans;
   for (const std::int64_t pid : workloads::process_ids()) {
-    const InstanceId instance = instance_of(pid, around);
+    const InstanceId instance = instance_of(pid, context);
     if (instance == 0 || known.contains(instance) || pid == ::getpid()) continue;
     if (const auto stat = workloads::read_stat(pid); stat && stat->runs()) orphans.push_back(*stat);
   }
   return orphans;
 }
 
-// Nobody would ever stop them, and they hold the ports of their successors.
-void end_orphans(const std::vector<workloads::StoredInstance>& stored, const Surroundings& around) {
-  constexpr int kLooksUntilKilled = 40;
-  constexpr int kLooksMax = 50;
-  constexpr std::chrono::milliseconds kLookEvery{50};
-  if (around.agent_id.empty()) return;
+// Kills instances that are not stored. Nothing else would, and they hold their successors' ports.
+void kill_orphans(const std::vector<workloads::StoredInstance>& stored,
+                  const WorkloadContext& context) {
+  constexpr int kPollsBeforeKill = 40;
+  constexpr int kPollsMax = 50;
+  constexpr std::chrono::milliseconds kPollInterval{50};
+  if (context.agent_id.empty()) return;
   std::set<InstanceId> known;
   for (const workloads::StoredInstance& one : stored) known.insert(one.assignment.instance);
-  std::vector<ProcStat> orphans = find_orphans(known, around);
+  std::vector<ProcStat> orphans = find_orphans(known, context);
   if (orphans.empty()) return;
   say(Level::Warning, "ends " + std::to_string(orphans.size()) +
-                          " processes of instances that are not stored in " + around.data_dir);
+                          " processes of instances that are not stored in " + context.data_dir);
   workloads::signal_each(orphans, SIGTERM);
-  for (int look = 0; look < kLooksMax && !orphans.empty(); ++look) {
-    if (look >= kLooksUntilKilled) workloads::signal_each(orphans, SIGKILL);
-    std::this_thread::sleep_for(kLookEvery);
-    orphans = find_orphans(known, around);
+  for (int poll = 0; poll < kPollsMax && !orphans.empty(); ++poll) {
+    if (poll >= kPollsBeforeKill) workloads::signal_each(orphans, SIGKILL);
+    std::this_thread::sleep_for(kPollInterval);
+    orphans = find_orphans(known, context);
   }
 }
 
-bool is_stranded(const rpc::Assignment& stored, const Surroundings& around) {
+bool is_stranded(const rpc::Assignment& stored, const WorkloadContext& context) {
   const std::optional<IpAddress> former = parse_ip(stored.address);
-  if (!former || stored.address == around.address || workloads::is_own_address(*former))
+  if (!former || stored.address == context.address || workloads::is_own_address(*former))
     return false;
   const WorkloadSpec& spec = stored.spec;
   const auto names_it = [&](const std::string& text) {
@@ -117,28 +122,28 @@ bool is_stranded(const rpc::Assignment& stored, const Surroundings& around) {
 
 }  // namespace
 
-std::string control_group_prefix(const Surroundings& around) {
-  return "muster-" + around.agent_id + "-";
+std::string control_group_prefix(const WorkloadContext& context) {
+  return "muster-" + context.agent_id + "-";
 }
 
-std::string control_group_name(const Surroundings& around, InstanceId instance) {
-  return control_group_prefix(around) + std::to_string(instance);
+std::string control_group_name(const WorkloadContext& context, InstanceId instance) {
+  return control_group_prefix(context) + std::to_string(instance);
 }
 
-Lineage lineage_of(const Surroundings& around, InstanceId instance, const Process& leader) {
+Lineage lineage_of(const WorkloadContext& context, InstanceId instance, const Process& leader) {
   Lineage lineage;
   lineage.leader = leader;
-  lineage.marks = {{"MUSTER_CLUSTER", around.cluster},
-                   {"MUSTER_NODE", around.node},
+  lineage.marks = {{"MUSTER_CLUSTER", context.cluster},
+                   {"MUSTER_NODE", context.node},
                    {"MUSTER_INSTANCE_ID", std::to_string(instance)}};
-  if (!around.agent_id.empty()) lineage.owner[kAgentVariable] = around.agent_id;
-  if (!around.cluster_id.empty()) lineage.owner[kClusterVariable] = around.cluster_id;
+  if (!context.agent_id.empty()) lineage.owner[kAgentVariable] = context.agent_id;
+  if (!context.cluster_id.empty()) lineage.owner[kClusterVariable] = context.cluster_id;
   return lineage;
 }
 
 std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> stored,
-                                       const Surroundings& around) {
-  end_orphans(stored, around);
+                                       const WorkloadContext& context) {
+  kill_orphans(stored, context);
   std::vector<RecoveredInstance> all;
   for (workloads::StoredInstance& instance : stored) {
     const InstanceId id = instance.assignment.instance;
@@ -148,14 +153,14 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       all.push_back({std::move(instance), started, age});
       continue;
     }
-    // One that is kept is adopted, too: watching it tells at once how it ended.
+    // An exited process that a keeper holds is adopted too: watching it yields its exit status.
     bool running = workloads::is_running(instance.pid, instance.start_time) ||
                    workloads::is_kept({instance.pid, instance.start_time});
     if (!running) {
-      // What a dead leader left behind must not be in the way of its successor.
+      // The children of a dead main process must not get in the way of its successor.
       (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
       // The agent may have died between starting a process and saving its id.
-      Lineage lineage = lineage_of(around, id, {instance.pid, instance.start_time});
+      Lineage lineage = lineage_of(context, id, {instance.pid, instance.start_time});
       // A leased instance gets higher tokens, which may not have been saved either.
       if (lease_of(instance.assignment.spec) == Duration{0}) {
         lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
@@ -165,12 +170,12 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       if (!orphans.empty()) {
         instance.pid = orphans.front().pid;
         instance.start_time = orphans.front().start_time;
-        instance.assignment.active = false;  // that was said of the process before it
+        instance.assignment.active = false;  // that applied to the previous process
         running = true;
       } else {
         if (!left.empty()) workloads::kill_all(lineage);
-        if (const std::string& groups = around.launcher->groups().members; !groups.empty()) {
-          lineage.control_group = groups + "/" + control_group_name(around, id);
+        if (const std::string& groups = context.launcher->groups().members; !groups.empty()) {
+          lineage.control_group = groups + "/" + control_group_name(context, id);
           workloads::kill_all(lineage);
         }
       }
@@ -179,8 +184,8 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
     all.push_back({std::move(instance), running, age});
   }
   for (RecoveredInstance& one : all)
-    one.is_stranded = one.running && is_stranded(one.stored.assignment, around);
-  resume_guards(all, around);
+    one.is_stranded = one.running && is_stranded(one.stored.assignment, context);
+  resume_guards(all, context);
   return all;
 }
 

@@ -13,11 +13,11 @@
 namespace muster::agent {
 namespace {
 
-std::string variables_directory(const Surroundings& around) {
-  return directory_of(around.outputs.directory) + "/units";
+std::string variables_directory(const WorkloadContext& context) {
+  return directory_of(context.outputs.directory) + "/units";
 }
 
-// Between double quotes all stands for itself but these two: systemd.exec(5).
+// Between double quotes, only the quote and the backslash need escaping: systemd.exec(5).
 std::string variable_line(const std::string& name, const std::string& value) {
   std::string line = name + "=\"";
   for (const char c : value) {
@@ -34,14 +34,14 @@ Status variables_error(const char* verb, const std::string& path, int error) {
 
 }  // namespace
 
-std::string variables_file(const Surroundings& around, const std::string& unit) {
-  return variables_directory(around) + "/" + unit;
+std::string variables_file(const WorkloadContext& context, const std::string& unit) {
+  return variables_directory(context) + "/" + unit;
 }
 
-std::string variables_file(const Surroundings& around, const std::string& unit,
+std::string variables_file(const WorkloadContext& context, const std::string& unit,
                            const StartProcess& order) {
-  if (!has_secret_variables(order.spec)) return variables_file(around, unit);
-  return configuration::PosixFiles::own_file(around.files_dir, order.instance);
+  if (!has_secret_variables(order.spec)) return variables_file(context, unit);
+  return configuration::PosixFiles::own_file(context.files_dir, order.instance);
 }
 
 Status write_variables(const std::string& file, const StartProcess& order) {
@@ -63,8 +63,8 @@ Status remove_variables(const std::string& file) {
   return variables_error("remove", file, errno);
 }
 
-Status remove_left_variables(const Surroundings& around) {
-  const std::string directory = variables_directory(around);
+Status remove_left_variables(const WorkloadContext& context) {
+  const std::string directory = variables_directory(context);
   std::error_code error;
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {

@@ -1,29 +1,29 @@
-// How does a transient service get a workload's `env`, which may hold secrets?
+// Passes a workload's `env`, which may hold secrets, to a transient service through a file.
 //
-// A driver (files). systemd shows a unit's Environment= to every user, but of an EnvironmentFile=
-// only the name: data_dir/units/UNIT, which root alone reads. It stays as long as the unit does,
-// for whoever restarts that. All but variables_file() block.
+// A driver (files). systemd shows a unit's Environment= to every user, but only the name of an
+// EnvironmentFile=. The file is data_dir/units/UNIT, which only root can read. It exists as long as
+// the unit does, so that the unit can be restarted. All functions except variables_file() block.
 #pragma once
 
 #include <string>
 
 #include "agent/core/instance/instance.h"
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "base/error.h"
 
 namespace muster::agent {
 
-[[nodiscard]] std::string variables_file(const Surroundings& around, const std::string& unit);
-// The same; but with a secret of the masters' in it, it lies and ends with the files of its
-// instance.
-[[nodiscard]] std::string variables_file(const Surroundings& around, const std::string& unit,
+[[nodiscard]] std::string variables_file(const WorkloadContext& context, const std::string& unit);
+// As above, but a file with a secret from the masters is stored and removed with the instance's
+// files.
+[[nodiscard]] std::string variables_file(const WorkloadContext& context, const std::string& unit,
                                          const StartProcess& order);
 
-// Those of order.env that its workload has set.
+// Writes the variables of order.env that the workload itself sets.
 Status write_variables(const std::string& file, const StartProcess& order);
-// None there: no error.
+// A missing file is not an error.
 Status remove_variables(const std::string& file);
-// Of the units that ended while no agent was there.
-Status remove_left_variables(const Surroundings& around);
+// Removes the files of units that stopped while no agent was running.
+Status remove_left_variables(const WorkloadContext& context);
 
 }  // namespace muster::agent

@@ -14,9 +14,9 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::uint64_t kMicrosPerPercent = 10'000;  // of a second
+constexpr std::uint64_t kMicrosPerPercent = 10'000;  // one percent of a second
 
-// Appends properties; remembers that one of them could not be.
+// Appends unit properties to a message, and remembers the first error.
 class Properties {
  public:
   explicit Properties(sd_bus_message* message) : message_(message) {}
@@ -27,7 +27,7 @@ class Properties {
   void flag(const char* name, bool value) {
     note(sd_bus_message_append(message_, "(sv)", name, "b", value ? 1 : 0));
   }
-  // 0: systemd's own, as a rule none.
+  // 0 keeps systemd's default, which is usually no limit.
   void number(const char* name, std::uint64_t value) {
     if (value != 0) note(sd_bus_message_append(message_, "(sv)", name, "t", value));
   }
@@ -58,7 +58,7 @@ class Properties {
   int failed_ = 0;
 };
 
-// From SIGTERM to SIGKILL, should no agent be there to send that: the longest of them.
+// The longest grace period. systemd waits this long from SIGTERM to SIGKILL if no agent sends it.
 std::uint64_t longest_grace_micros(const WorkloadSpec& spec) {
   Duration longest = std::max(spec.stop_grace, Duration(std::chrono::milliseconds(1)));
   for (const auto* probe : {&spec.startup, &spec.liveness}) {
@@ -68,23 +68,24 @@ std::uint64_t longest_grace_micros(const WorkloadSpec& spec) {
   return static_cast<std::uint64_t>(micros.count());
 }
 
-// systemd takes a name to search for or an absolute path, and nothing in between.
+// systemd accepts a bare name or an absolute path, but not a relative path.
 std::string program_of(const WorkloadSpec& spec) {
   const std::string& program = spec.command.front();
   if (program.starts_with('/') || program.find('/') == std::string::npos) return program;
   return spec.working_dir + "/" + program;
 }
 
-// systemd writes the unit into a file, and reads that at its next reload. Version 252 then does not
-// know ExecStartEx and calls the unit bad-setting, and of ExecStart it alters what has $ or ;. A
-// unit that nobody can start by hand is better than one that would run another command.
+// systemd writes the unit to a file, and reads that file at its next reload. Version 252 then
+// rejects ExecStartEx as a bad-setting, and alters ExecStart arguments that contain $ or ;. So
+// ExecStartEx is used only for such arguments: a unit that cannot be started by hand is better than
+// one that would run a different command.
 void add_command(Properties& out, const WorkloadSpec& spec) {
   const std::string program = program_of(spec);
-  const auto delicate = [](const std::string& word) {
-    return word.find_first_of("$;") != std::string::npos;
+  const auto has_special_character = [](const std::string& argument) {
+    return argument.find_first_of("$;") != std::string::npos;
   };
-  const bool ex =
-      delicate(program) || std::any_of(spec.command.begin(), spec.command.end(), delicate);
+  const bool ex = has_special_character(program) ||
+                  std::any_of(spec.command.begin(), spec.command.end(), has_special_character);
   out.other(ex ? "ExecStartEx" : "ExecStart", ex ? "a(sasas)" : "a(sasb)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', ex ? "(sasas)" : "(sasb)"));
     out.note(sd_bus_message_open_container(out.message(), 'r', ex ? "sasas" : "sasb"));
@@ -102,7 +103,7 @@ void add_command(Properties& out, const WorkloadSpec& spec) {
 
 void add_execution(Properties& out, const WorkloadSpec& spec) {
   add_command(out, spec);
-  // systemd forgets at once what has ended well. A job waits until an agent has seen that.
+  // systemd forgets a successful unit at once. A job must stay until an agent has seen its result.
   if (spec.restart.when != RestartWhen::Always) out.flag("RemainAfterExit", true);
   if (spec.dynamic_user) {
     out.flag("DynamicUser", true);
@@ -111,14 +112,14 @@ void add_execution(Properties& out, const WorkloadSpec& spec) {
   }
   out.flag("IgnoreSIGPIPE", false);  // as for a process
   if (spec.working_dir.empty()) return;
-  // systemd takes no path with "..".
+  // systemd rejects a path with "..".
   out.text("WorkingDirectory", std::filesystem::path(spec.working_dir).lexically_normal());
 }
 
 void add_environment(Properties& out, const std::string& unit, const StartProcess& order,
-                     const Surroundings& around) {
+                     const WorkloadContext& context) {
   std::map<std::string, std::string> all = order.env;
-  all.insert(around.env.begin(), around.env.end());
+  all.insert(context.env.begin(), context.env.end());
   std::vector<std::string> variables;
   variables.reserve(all.size());
   for (const auto& [name, value] : all) {
@@ -128,9 +129,9 @@ void add_environment(Properties& out, const std::string& unit, const StartProces
   out.other("Environment", "as", [&] { out.texts(variables); });
   if (!order.spec.env.empty()) {
     out.note(sd_bus_message_append(out.message(), "(sv)", "EnvironmentFiles", "a(sb)", 1,
-                                   variables_file(around, unit, order).c_str(), 0));
+                                   variables_file(context, unit, order).c_str(), 0));
   }
-  // As the agent's own lines have it (agent/runtime/host/journal_fields.h).
+  // The same fields as in the agent's own log (agent/runtime/host/journal_fields.h).
   out.other("LogExtraFields", "aay", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "ay"));
     for (const std::string& field : {"MUSTER_WORKLOAD=" + order.spec.name,
@@ -146,37 +147,37 @@ void add_limits(Properties& out, const WorkloadSpec& spec) {
   if (spec.limits.memory_bytes != 0) {  // no swap on top of it, as for a process
     out.note(sd_bus_message_append(out.message(), "(sv)", "MemorySwapMax", "t", std::uint64_t{0}));
   }
-  // systemd notes whole percents, and would cut the rest off at its next reload.
+  // systemd stores whole percents, and would truncate the rest at its next reload.
   const std::uint64_t percents = (std::uint64_t{spec.limits.cpu_millis} + 9) / 10;
   out.number("CPUQuotaPerSecUSec", percents * kMicrosPerPercent);
   out.number("TasksMax", spec.limits.pids);
   out.flag("Delegate", spec.delegate);
 }
 
-// Empty directories over what is hidden, and in them what is shown nevertheless.
-void add_seclusion(Properties& out, const StartProcess& order, const Surroundings& around) {
-  const workloads::MountIsolation seclusion = seclusion_for(around, order.env);
+// Mounts empty directories over the hidden paths, and binds the shown paths into them.
+void add_isolation(Properties& out, const StartProcess& order, const WorkloadContext& context) {
+  const workloads::MountIsolation isolation = isolation_for(context, order.env);
   const auto there = [](const std::string& path) {
     std::error_code error;
     return std::filesystem::exists(path, error);
   };
   const NodeAction run_as_root{NodeAction::Kind::Run};
-  if (!around.gate->allows(run_as_root)) out.flag("NoNewPrivileges", true);
+  if (!context.gate->allows(run_as_root)) out.flag("NoNewPrivileges", true);
   out.other("TemporaryFileSystem", "a(ss)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(ss)"));
-    for (const std::string& path : seclusion.hidden) {
+    for (const std::string& path : isolation.hidden) {
       if (path == "/" || !there(path)) continue;
       out.note(sd_bus_message_append(out.message(), "(ss)", path.c_str(), "ro,mode=0755"));
     }
     out.note(sd_bus_message_close_container(out.message()));
   });
-  std::vector<std::string> executable = seclusion.shown;
+  std::vector<std::string> executable = isolation.shown;
   std::erase_if(executable,
-                [&](const std::string& path) { return !workloads::needs_exec(seclusion, path); });
+                [&](const std::string& path) { return !workloads::needs_exec(isolation, path); });
   if (!executable.empty()) out.other("ExecPaths", "as", [&] { out.texts(executable); });
   out.other("BindPaths", "a(ssbt)", [&] {
     out.note(sd_bus_message_open_container(out.message(), 'a', "(ssbt)"));
-    for (const std::string& path : seclusion.shown) {
+    for (const std::string& path : isolation.shown) {
       if (!there(path)) continue;
       out.note(sd_bus_message_append(out.message(), "(ssbt)", path.c_str(), path.c_str(), 1,
                                      std::uint64_t{0}));
@@ -188,7 +189,7 @@ void add_seclusion(Properties& out, const StartProcess& order, const Surrounding
 }  // namespace
 
 int append_command(sd_bus_message* message, const std::string& unit, const StartProcess& order,
-                   const Surroundings& around) {
+                   const WorkloadContext& context) {
   Properties out(message);
   out.note(sd_bus_message_append(message, "ss", unit.c_str(), "replace"));
   out.note(sd_bus_message_open_container(message, 'a', "(sv)"));
@@ -196,14 +197,14 @@ int append_command(sd_bus_message* message, const std::string& unit, const Start
                               ", a workload of muster");
   out.text("Type", "exec");  // so that its start fails when the command cannot be executed
   add_execution(out, order.spec);
-  add_environment(out, unit, order, around);
+  add_environment(out, unit, order, context);
   add_limits(out, order.spec);
   out.number("TimeoutStopUSec", longest_grace_micros(order.spec));
   if (const std::string& signal = order.spec.stop_signal; !signal.empty())
     out.note(sd_bus_message_append(message, "(sv)", "KillSignal", "i",
                                    workloads::signal_number(signal)));
   if (order.spec.kill_mode == KillMode::Mixed) out.text("KillMode", "mixed");
-  add_seclusion(out, order, around);
+  add_isolation(out, order, context);
   out.note(sd_bus_message_close_container(message));
   out.note(sd_bus_message_append(message, "a(sa(sv))", 0));
   return out.failed();

@@ -35,7 +35,7 @@ constexpr std::array kTexts{Text{"Id", &UnitState::id},
 
 struct Number {
   std::string_view name;
-  const char* type;  // of the bus, 32 bits: u, i, b, or a structure that begins with one
+  const char* type;  // D-Bus type, 32 bits: u, i, b, or a structure that begins with one
   std::uint64_t UnitState::*into;
 };
 constexpr std::array kNumbers{Number{"ConditionResult", "b", &UnitState::condition},
@@ -46,7 +46,7 @@ constexpr std::array kNumbers{Number{"ConditionResult", "b", &UnitState::conditi
                               Number{"ExecMainCode", "i", &UnitState::exit_code},
                               Number{"ExecMainStatus", "i", &UnitState::exit_status}};
 
-// The value of one property; false: the message is not as systemd writes it.
+// Reads the value of one property. Returns false if the message is malformed.
 bool read_value(sd_bus_message* message, std::string_view name, UnitState& state) {
   const char* text = nullptr;
   for (const Text& one : kTexts) {
@@ -73,7 +73,7 @@ bool read_value(sd_bus_message* message, std::string_view name, UnitState& state
   return true;
 }
 
-// What follows in the message; false: likewise.
+// Reads the properties that come next in the message. Returns false if it is malformed.
 bool read_properties(sd_bus_message* message, UnitState& state) {
   if (sd_bus_message_enter_container(message, 'a', "{sv}") <= 0) return false;
   int more = 0;
@@ -86,24 +86,24 @@ bool read_properties(sd_bus_message* message, UnitState& state) {
   return more == 0 && sd_bus_message_exit_container(message) >= 0;
 }
 
-// systemd tells the service's properties first, then the unit's, and means both together.
-void on_changed(UnitInstances& copies, sd_bus_message* message, bool last) {
+// systemd signals the service's properties first, then the unit's. Both form one update.
+void on_changed(UnitInstances& instances, sd_bus_message* message, bool last) {
   const std::string unit = unit_at(sd_bus_message_get_path(message));
-  UnitState* const state = copies.signalled(unit);
+  UnitState* const state = instances.signalled(unit);
   const char* interface = nullptr;
   if (state == nullptr || sd_bus_message_read(message, "s", &interface) <= 0) return;
-  if (read_properties(message, *state) && last) copies.on_signalled(unit);
+  if (read_properties(message, *state) && last) instances.on_signalled(unit);
 }
 
-// And neither the bus nor the library in its place.
+// Whether systemd itself sent the answer, and not the bus or the library on its behalf.
 bool is_from_systemd(sd_bus_message* answer) {
   const char* const sender = sd_bus_message_get_sender(answer);
   return sender != nullptr && *sender == ':';
 }
 
-// Of a service with a setting that is no UTF-8 systemd cannot tell all. Its state as a unit comes
-// last, so that no signal which has come meanwhile is newer than that.
-void read_piecemeal(SdbusSystemd& systemd, UnitInstances& copies, const std::string& unit) {
+// systemd cannot return all properties of a service that has a setting which is not UTF-8. The
+// unit's state is read last, so that no signal received in the meantime is newer.
+void read_in_parts(SdbusSystemd& systemd, UnitInstances& instances, const std::string& unit) {
   const auto state = std::make_shared<UnitState>();
   const auto ask = [&](const char* property, SdbusSystemd::Heard answered) {
     const Status sent = systemd.call(
@@ -122,24 +122,25 @@ void read_piecemeal(SdbusSystemd& systemd, UnitInstances& copies, const std::str
       *whole = *whole && !error_of(answer) && read_value(answer, name, *state);
     });
   }
-  ask(nullptr, [&systemd, &copies, unit, state, whole](sd_bus_message* answer) {
+  ask(nullptr, [&systemd, &instances, unit, state, whole](sd_bus_message* answer) {
     const auto error = error_of(answer);
-    if (!error && *whole && read_properties(answer, *state)) return copies.on_read(unit, *state);
+    if (!error && *whole && read_properties(answer, *state)) return instances.on_read(unit, *state);
     const std::string why = "systemd cannot report on " + unit + (error ? ": " + error->text : "");
-    if (!error || !is_from_systemd(answer) || !copies.on_unreadable(unit, why))
+    if (!error || !is_from_systemd(answer) || !instances.on_unreadable(unit, why))
       systemd.fail_with(why);
   });
 }
 
-// In one answer, as the signals that come before and after it mean both parts together.
-void read_unit(SdbusSystemd& systemd, UnitInstances& copies, const std::string& unit) {
-  const auto answered = [&systemd, &copies, unit](sd_bus_message* answer) {
+// Reads the service's and the unit's properties in one call, because signals also update both
+// together.
+void read_unit(SdbusSystemd& systemd, UnitInstances& instances, const std::string& unit) {
+  const auto answered = [&systemd, &instances, unit](sd_bus_message* answer) {
     const auto error = error_of(answer);
-    if (error && is_from_systemd(answer)) return read_piecemeal(systemd, copies, unit);
-    // Whatever else is wrong, it says nothing of the unit: the next connection asks again.
+    if (error && is_from_systemd(answer)) return read_in_parts(systemd, instances, unit);
+    // Any other error says nothing about the unit. The next connection asks again.
     if (error) return systemd.fail_with("cannot read " + unit + ": " + error->text);
     UnitState state;
-    if (read_properties(answer, state)) return copies.on_read(unit, state);
+    if (read_properties(answer, state)) return instances.on_read(unit, state);
     systemd.fail_with("cannot read " + unit + ": systemd's answer is of no known form");
   };
   const Status sent = systemd.call(
@@ -148,7 +149,7 @@ void read_unit(SdbusSystemd& systemd, UnitInstances& copies, const std::string& 
   if (!sent) systemd.fail_with(sent.error().text);
 }
 
-// Of the manager, about a unit; the rest of its arguments are strings.
+// Calls a method of systemd's manager for a unit. All arguments are strings.
 void ask_manager(SdbusSystemd& systemd, const char* member, const std::string& unit,
                  const char* mode, SdbusSystemd::Heard answered) {
   const Status sent = systemd.call(
@@ -161,8 +162,8 @@ void ask_manager(SdbusSystemd& systemd, const char* member, const std::string& u
   if (!sent) systemd.fail_with(sent.error().text);
 }
 
-// Whether the bus or the library answers because systemd has not: what was asked may have been
-// done or not. Then the connection is given up, and the next one reads what came of it.
+// Whether the bus or the library answered because systemd did not. The request may or may not have
+// been carried out. The connection is then dropped, and the next one reads the outcome.
 bool unanswered(SdbusSystemd& systemd, sd_bus_message* answer) {
   const auto error = error_of(answer);
   if (!error || error->code != Code::Internal || is_from_systemd(answer)) return false;
@@ -170,81 +171,82 @@ bool unanswered(SdbusSystemd& systemd, sd_bus_message* answer) {
   return true;
 }
 
-SdbusSystemd::Heard queued(SdbusSystemd& systemd, UnitInstances& copies, const std::string& unit) {
-  return [&systemd, &copies, unit](sd_bus_message* answer) {
+SdbusSystemd::Heard queued(SdbusSystemd& systemd, UnitInstances& instances,
+                           const std::string& unit) {
+  return [&systemd, &instances, unit](sd_bus_message* answer) {
     if (unanswered(systemd, answer)) return;
     if (auto error = error_of(answer)) {
-      return copies.on_queued(unit, tl::unexpected<Error>(std::move(*error)));
+      return instances.on_queued(unit, tl::unexpected<Error>(std::move(*error)));
     }
     const char* job = "";
-    if (sd_bus_message_read(answer, "o", &job) > 0) copies.on_queued(unit, std::string(job));
+    if (sd_bus_message_read(answer, "o", &job) > 0) instances.on_queued(unit, std::string(job));
   };
 }
 
-// StartProcess::not_after.
-bool refused_as_late(UnitInstances& copies, const std::string& unit, Instant not_after) {
+// Refuses the start if StartProcess::not_after has passed.
+bool refused_as_late(UnitInstances& instances, const std::string& unit, Instant not_after) {
   if (control_now() <= not_after) return false;
-  copies.on_queued(unit, fail(Code::Timeout, "its lease has run out meanwhile"));
+  instances.on_queued(unit, fail(Code::Timeout, "its lease has run out meanwhile"));
   return true;
 }
 
-void on_not_stopped(UnitInstances& copies, const std::string& unit, sd_bus_message* answer) {
+void on_not_stopped(UnitInstances& instances, const std::string& unit, sd_bus_message* answer) {
   const auto error = error_of(answer);
   if (!error) return;
   if (error->code != Code::NotFound) {
     say(Level::Warning, "systemd does not stop " + unit + ": " + error->text);
   }
-  copies.on_unstoppable(unit);
+  instances.on_unstoppable(unit);
 }
 
 }  // namespace
 
-void hear_of_units(SdbusSystemd& systemd, UnitInstances& copies) {
+void subscribe_to_units(SdbusSystemd& systemd, UnitInstances& instances) {
   for (const char* interface : {kService, kUnit}) {
     systemd.hear("interface='" + std::string(kProperties) +
                      "',member='PropertiesChanged',path_namespace='" + kSystemdManagerPath +
                      "/unit',arg0='" + interface + "'",
-                 [&copies, last = interface == kUnit](sd_bus_message* message) {
-                   on_changed(copies, message, last);
+                 [&instances, last = interface == kUnit](sd_bus_message* message) {
+                   on_changed(instances, message, last);
                  });
   }
   const std::string manager = "interface='" + std::string(kSystemdManager) + "',member=";
-  systemd.hear(manager + "'JobRemoved'", [&copies](sd_bus_message* message) {
+  systemd.hear(manager + "'JobRemoved'", [&instances](sd_bus_message* message) {
     std::uint32_t id = 0;
     const char *job = nullptr, *unit = nullptr, *result = nullptr;
     if (sd_bus_message_read(message, "uoss", &id, &job, &unit, &result) <= 0) return;
-    copies.on_job_ended(job, result);
+    instances.on_job_ended(job, result);
   });
-  // When a reload begins and when it ends: the signal of the end has been seen to be missing, and
-  // what is asked in between is answered after it.
-  systemd.hear(manager + "'Reloading'", [&copies](sd_bus_message*) { copies.on_reloaded(); });
-  copies.on_connected();
+  // React to both the start and the end of a reload: the end signal is sometimes missing, and
+  // requests made in between are answered after the reload.
+  systemd.hear(manager + "'Reloading'", [&instances](sd_bus_message*) { instances.on_reloaded(); });
+  instances.on_connected();
 }
 
-void carry_out(SdbusSystemd& systemd, UnitInstances& copies, const Surroundings& around,
+void carry_out(SdbusSystemd& systemd, UnitInstances& instances, const WorkloadContext& context,
                const UnitOrder& order) {
   std::visit(Overloaded{
-                 [&](const ReadUnit& read) { read_unit(systemd, copies, read.unit); },
+                 [&](const ReadUnit& read) { read_unit(systemd, instances, read.unit); },
                  [&](const StartUnit& start) {
-                   if (refused_as_late(copies, start.unit, start.not_after)) return;
+                   if (refused_as_late(instances, start.unit, start.not_after)) return;
                    ask_manager(systemd, "StartUnit", start.unit, "replace",
-                               queued(systemd, copies, start.unit));
+                               queued(systemd, instances, start.unit));
                  },
                  [&](const StartCommand& start) {
-                   if (refused_as_late(copies, start.unit, start.order.not_after)) return;
+                   if (refused_as_late(instances, start.unit, start.order.not_after)) return;
                    const Status sent = systemd.call(
                        kSystemdManagerPath, kSystemdManager, "StartTransientUnit",
                        [&](sd_bus_message* message) {
-                         return append_command(message, start.unit, start.order, around);
+                         return append_command(message, start.unit, start.order, context);
                        },
-                       queued(systemd, copies, start.unit));
-                   if (!sent) copies.on_queued(start.unit, tl::unexpected<Error>(sent.error()));
+                       queued(systemd, instances, start.unit));
+                   if (!sent) instances.on_queued(start.unit, tl::unexpected<Error>(sent.error()));
                  },
                  [&](const StopUnit& stop) {
                    ask_manager(systemd, "StopUnit", stop.unit, "replace",
-                               [&systemd, &copies, unit = stop.unit](sd_bus_message* answer) {
+                               [&systemd, &instances, unit = stop.unit](sd_bus_message* answer) {
                                  if (!unanswered(systemd, answer))
-                                   on_not_stopped(copies, unit, answer);
+                                   on_not_stopped(instances, unit, answer);
                                });
                  },
                  [&](const KillUnit& kill) {

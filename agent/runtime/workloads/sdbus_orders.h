@@ -1,19 +1,21 @@
-// How do UnitOrders become messages to systemd, and its messages what UnitInstances hears?
+// Translates UnitOrders into messages to systemd, and systemd's messages into calls of
+// UnitInstances.
 //
-// Driver (libsystemd's sd-bus). Functions on a connection, on its thread; nothing here waits.
+// A driver (libsystemd's sd-bus). The functions run on the connection's thread, and never block.
 #pragma once
 
-#include "agent/runtime/workloads/posix_surroundings.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 #include "agent/runtime/workloads/unit_instances.h"
 #include "base/io/sdbus_systemd.h"
 
 namespace muster::agent {
 
-// To be called when the connection is made. Pre: `copies` outlives `systemd`.
-void hear_of_units(SdbusSystemd& systemd, UnitInstances& copies);
+// Call this when the connection is established. Pre: `instances` outlives `systemd`.
+void subscribe_to_units(SdbusSystemd& systemd, UnitInstances& instances);
 
-// Pre: likewise. What a command finds around it is that of a process of this agent's.
-void carry_out(SdbusSystemd& systemd, UnitInstances& copies, const Surroundings& around,
+// A command gets the same `context` as a process of this agent. Pre: `instances` outlives
+// `systemd`.
+void carry_out(SdbusSystemd& systemd, UnitInstances& instances, const WorkloadContext& context,
                const UnitOrder& order);
 
 }  // namespace muster::agent

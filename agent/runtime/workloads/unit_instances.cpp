@@ -8,19 +8,19 @@
 namespace muster::agent {
 namespace {
 
-// systemd takes milliseconds to tell all of a unit, and answers in order: a verdict must not wait
-// behind a thousand questions.
+// systemd takes milliseconds to return a unit's properties, and answers in order. An urgent read
+// must not wait behind a thousand routine reads.
 constexpr std::size_t kInReviewMax = 2;
 
-// The job of a command that fails at once may fail with it. Exit statuses from 200 to 245 are
-// systemd's own, of a command that it could not execute: systemd.exec(5).
+// Whether the command was executed: its start job may also fail because the command failed at once.
+// systemd uses exit statuses 200 to 245 for a command that it could not execute: systemd.exec(5).
 bool has_run(const UnitState& state) {
   if (state.exit_code == 0) return false;
   return ended_by_signal(state) || state.exit_status < 200 || state.exit_status > 245;
 }
 
 Error why_not_executed(const WorkloadSpec& spec, UnitState state) {
-  state.job = 0;  // it has ended
+  state.job = 0;  // the job has ended
   if (state.exit_status == 200) {
     return {Code::NotFound, "cannot enter its working directory " + spec.working_dir};
   }
@@ -29,11 +29,11 @@ Error why_not_executed(const WorkloadSpec& spec, UnitState state) {
             "there is no command " + spec.command.front() + ", or it cannot be run"};
   }
   if (state.exit_status == 217) return {Code::NotFound, "there is no user " + spec.user};
-  return {Code::Internal, "systemd could not start it: " + account_of(state).why};
+  return {Code::Internal, "systemd could not start it: " + summarize_unit(state).why};
 }
 
-// Of the results of a job, those that leave no trace in its unit: org.freedesktop.systemd1(5).
-std::string hindrance_of(const std::string& result) {
+// Explains the job results that leave no trace in the unit: org.freedesktop.systemd1(5).
+std::string job_failure_of(const std::string& result) {
   if (result == "done" || result == "failed") return "";
   if (result == "dependency") return "not started: a unit that it requires has failed";
   if (result == "assert") return "not started: an assertion of its unit fails on this node";
@@ -42,7 +42,7 @@ std::string hindrance_of(const std::string& result) {
 
 Error unwanted() { return {Code::Internal, "it is not wanted any more"}; }
 
-// What an operator should know of a unit that is up.
+// A warning for the operator about a running unit, or empty.
 std::string remark_on(const std::string& unit, bool everywhere, const UnitState& state) {
   if (everywhere || !state.file.starts_with("enabled")) return "";
   if (state.file == "enabled-runtime") {
@@ -60,25 +60,25 @@ std::string UnitInstances::unit_of(const WorkloadSpec& spec, InstanceId instance
 }
 
 void UnitInstances::read(const std::string& unit) {
-  const auto at = copies_.find(unit);
-  if (!connected_ || at == copies_.end() || std::exchange(at->second.reading, true)) return;
+  const auto at = entries_.find(unit);
+  if (!connected_ || at == entries_.end() || std::exchange(at->second.reading, true)) return;
   orders_.emplace_back(ReadUnit{unit});
 }
 
 void UnitInstances::review() {
   for (; !to_review_.empty() && in_review_.size() < kInReviewMax; to_review_.pop_front()) {
-    const auto at = copies_.find(to_review_.front());
-    if (at == copies_.end() || at->second.reading) continue;
+    const auto at = entries_.find(to_review_.front());
+    if (at == entries_.end() || at->second.reading) continue;
     in_review_.insert(at->first);
     read(at->first);
   }
 }
 
-// --- what the agent orders ---
+// --- orders from the agent ---
 
 void UnitInstances::start(const StartProcess& order) {
   const std::string unit = unit_of(order.spec, order.instance);
-  const auto [at, fresh] = copies_.try_emplace(unit);
+  const auto [at, fresh] = entries_.try_emplace(unit);
   if (!fresh) {
     waiting_.push_back(order);
     return;
@@ -93,12 +93,12 @@ void UnitInstances::start(const StartProcess& order) {
 
 void UnitInstances::watch(const WatchProcess& order) {
   const std::string unit = unit_of(order.spec, order.instance);
-  Copy& copy = copies_[unit];
-  copy.instance = order.instance;
-  copy.command = order.spec.unit.empty();
-  copy.everywhere = order.spec.on_every_node;
-  copy.leased = lease_of(order.spec) != Duration{0};
-  copy.pid = order.pid;
+  Entry& entry = entries_[unit];
+  entry.instance = order.instance;
+  entry.command = order.spec.unit.empty();
+  entry.everywhere = order.spec.on_every_node;
+  entry.leased = lease_of(order.spec) != Duration{0};
+  entry.pid = order.pid;
   read(unit);
 }
 
@@ -112,8 +112,8 @@ void UnitInstances::signal(const SignalProcess& order) {
     waiting_.erase(waits);
     return;
   }
-  const auto at = copies_.find(unit);
-  if (at == copies_.end() || at->second.instance != order.instance) {
+  const auto at = entries_.find(unit);
+  if (at == entries_.end() || at->second.instance != order.instance) {
     events_.emplace_back(ProcessExited{order.instance, order.pid, true, {}});
     return;
   }
@@ -125,12 +125,12 @@ void UnitInstances::signal(const SignalProcess& order) {
     return forget(at);
   }
   at->second.stopping = true;
-  // The unit may be none that an instance may have. Of one that has started, the agent asks it
-  // again.
+  // The unit may be one that muster must not touch. Once the start is reported, the agent repeats
+  // its request to stop.
   if (at->second.order && at->second.job.empty()) return;
   at->second.asked = connected_;
   if (!connected_) return;
-  // How long a unit may take to stop, its own file says: only commands are killed from here.
+  // A unit file sets its own stop timeout, so only commands are killed here.
   if (order.signal == Signal::Kill && at->second.command) {
     orders_.emplace_back(KillUnit{unit});
   } else {
@@ -139,12 +139,12 @@ void UnitInstances::signal(const SignalProcess& order) {
 }
 
 void UnitInstances::kill(const SignalProcess& order) {
-  const auto at = copies_.find(unit_of(order.spec, order.instance));
-  if (!connected_ || at == copies_.end() || at->second.instance != order.instance) return;
+  const auto at = entries_.find(unit_of(order.spec, order.instance));
+  if (!connected_ || at == entries_.end() || at->second.instance != order.instance) return;
   if (!at->second.order && !at->second.command) orders_.emplace_back(KillUnit{at->first});
 }
 
-// --- what systemd says ---
+// --- input from systemd ---
 
 void UnitInstances::on_connected() {
   connected_ = true;
@@ -153,9 +153,9 @@ void UnitInstances::on_connected() {
 
 void UnitInstances::on_reloaded() {
   to_review_.clear();
-  for (const auto& [unit, copy] : copies_) {
-    if (copy.progress == Progress::Up && !copy.stopping && copy.pid != 0 &&
-        rules_.exists(copy.pid)) {
+  for (const auto& [unit, entry] : entries_) {
+    if (entry.progress == Progress::Up && !entry.stopping && entry.pid != 0 &&
+        rules_.exists(entry.pid)) {
       to_review_.push_back(unit);
     } else {
       read(unit);
@@ -169,203 +169,206 @@ void UnitInstances::on_lost() {
   orders_.clear();
   to_review_.clear();
   in_review_.clear();
-  for (auto& [unit, copy] : copies_) {  // what came of it is read
-    copy.asked = copy.cleared = copy.reading = false;
-    copy.job.clear();
+  for (auto& [unit, entry] : entries_) {  // the outcomes are read after the reconnect
+    entry.asked = entry.cleared = entry.reading = false;
+    entry.job.clear();
   }
 }
 
 UnitState* UnitInstances::signalled(const std::string& unit) {
-  const auto at = copies_.find(unit);
-  return at == copies_.end() ? nullptr : &at->second.state;
+  const auto at = entries_.find(unit);
+  return at == entries_.end() ? nullptr : &at->second.state;
 }
 
 void UnitInstances::on_signalled(const std::string& unit) {
-  const auto at = copies_.find(unit);
-  if (at == copies_.end()) return;
-  Copy& copy = at->second;
-  if (copy.state.active != "inactive") {
-    copy.last_end.reset();
-  } else if (copy.state.tried_at != 0) {
-    copy.last_end = copy.state;
-    copy.last_end->job = 0;
+  const auto at = entries_.find(unit);
+  if (at == entries_.end()) return;
+  Entry& entry = at->second;
+  if (entry.state.active != "inactive") {
+    entry.last_end.reset();
+  } else if (entry.state.tried_at != 0) {
+    entry.last_end = entry.state;
+    entry.last_end->job = 0;
   }
-  judge(at, false);
+  evaluate(at, false);
 }
 
 void UnitInstances::on_read(const std::string& unit, const UnitState& state) {
   if (in_review_.erase(unit) != 0) review();
-  const auto at = copies_.find(unit);
-  if (at == copies_.end()) return;
-  Copy& copy = at->second;
-  copy.reading = false;
-  copy.state = state;
-  if (copy.order && !copy.asked) return begin(at);
-  if (!copy.job.empty() && state.job == 0) {  // a reload can drop a job without a word
+  const auto at = entries_.find(unit);
+  if (at == entries_.end()) return;
+  Entry& entry = at->second;
+  entry.reading = false;
+  entry.state = state;
+  if (entry.order && !entry.asked) return begin(at);
+  if (!entry.job.empty() && state.job == 0) {  // a reload can drop a job silently
     return end_job(at, state.active == "failed" ? "failed" : "done");
   }
-  judge(at, true);
+  evaluate(at, true);
 }
 
 bool UnitInstances::on_unreadable(const std::string& unit, const std::string& why) {
-  const auto at = copies_.find(unit);
-  if (at == copies_.end() || !at->second.order || at->second.asked) return false;
+  const auto at = entries_.find(unit);
+  if (at == entries_.end() || !at->second.order || at->second.asked) return false;
   if (in_review_.erase(unit) != 0) review();
   refuse(at, {Code::InvalidArgument, why});
   return true;
 }
 
-void UnitInstances::begin(Copies::iterator at) {
+void UnitInstances::begin(Entries::iterator at) {
   const std::string& unit = at->first;
-  Copy& copy = at->second;
-  const UnitState& state = copy.state;
-  if (!copy.command) {
-    if (std::string why = objection_to(unit, state); !why.empty()) {
+  Entry& entry = at->second;
+  const UnitState& state = entry.state;
+  if (!entry.command) {
+    if (std::string why = why_unit_is_unusable(unit, state); !why.empty()) {
       return refuse(at, {Code::InvalidArgument, std::move(why)});
     }
     if (state.main_pid != 0 && state.main_pid == rules_.own_pid) {
       return refuse(at, {Code::InvalidArgument, unit + " is this agent itself"});
     }
   }
-  const std::optional<Progress> there = account_of(state).progress;
+  const std::optional<Progress> there = summarize_unit(state).progress;
   if (state.active == "active" || (there && there != Progress::Ending)) {
-    say_started(at);
-    return judge(at, true);
+    report_started(at);
+    return evaluate(at, true);
   }
-  if (copy.stopping) return refuse(at, unwanted());
-  copy.asked = true;
+  if (entry.stopping) return refuse(at, unwanted());
+  entry.asked = true;
   if (state.active == "failed") orders_.emplace_back(ForgetFailure{unit});
-  if (copy.command) {
-    orders_.emplace_back(StartCommand{unit, *copy.order});
+  if (entry.command) {
+    orders_.emplace_back(StartCommand{unit, *entry.order});
   } else {
-    orders_.emplace_back(StartUnit{unit, copy.order->not_after});
+    orders_.emplace_back(StartUnit{unit, entry.order->not_after});
   }
 }
 
 void UnitInstances::on_queued(const std::string& unit, const Result<std::string>& job) {
-  const auto at = copies_.find(unit);
-  if (at == copies_.end() || !at->second.order) return;
-  // An order of the connection before has come through late: the next attempt takes that over.
+  const auto at = entries_.find(unit);
+  if (at == entries_.end() || !at->second.order) return;
+  // An order from the previous connection arrived late. The next attempt adopts that unit.
   if (!job && job.error().code == Code::Conflict) {
     return refuse(at, {Code::Internal, job.error().text});
   }
   if (!job) return refuse(at, job.error());
   at->second.job = *job;
-  // A unit may take as long as it wants to start, and be stopped meanwhile. Of a command it is
-  // soon known whether it can be executed at all.
-  if (!at->second.command) say_started(at);
+  // A unit may take any time to start, and must be stoppable meanwhile, so report it now. For a
+  // command, wait: it is soon known whether it can be executed.
+  if (!at->second.command) report_started(at);
 }
 
 void UnitInstances::on_job_ended(const std::string& job, const std::string& result) {
-  const auto at = std::find_if(copies_.begin(), copies_.end(),
+  const auto at = std::find_if(entries_.begin(), entries_.end(),
                                [&](const auto& entry) { return entry.second.job == job; });
-  if (at != copies_.end()) end_job(at, result);
+  if (at != entries_.end()) end_job(at, result);
 }
 
-void UnitInstances::end_job(Copies::iterator at, const std::string& result) {
-  Copy& copy = at->second;
-  copy.job.clear();
-  if (!copy.stopping) copy.hindrance = hindrance_of(result);
-  if (copy.order && result != "done" && !(result == "failed" && has_run(copy.state))) {
-    return refuse(at, why_not_executed(copy.order->spec, copy.state));
+void UnitInstances::end_job(Entries::iterator at, const std::string& result) {
+  Entry& entry = at->second;
+  entry.job.clear();
+  if (!entry.stopping) entry.job_failure = job_failure_of(result);
+  if (entry.order && result != "done" && !(result == "failed" && has_run(entry.state))) {
+    return refuse(at, why_not_executed(entry.order->spec, entry.state));
   }
-  if (copy.order) say_started(at);
+  if (entry.order) report_started(at);
   read(at->first);
 }
 
 void UnitInstances::on_unstoppable(const std::string& unit) { read(unit); }
 
-// --- what the agent hears ---
+// --- events for the agent ---
 
-void UnitInstances::refuse(Copies::iterator at, Error error) {
-  const Copy& copy = at->second;
-  events_.emplace_back(ProcessNotStarted{copy.instance, copy.order->attempt, std::move(error)});
+void UnitInstances::refuse(Entries::iterator at, Error error) {
+  const Entry& entry = at->second;
+  events_.emplace_back(ProcessNotStarted{entry.instance, entry.order->attempt, std::move(error)});
   forget(at);
 }
 
-void UnitInstances::say_started(Copies::iterator at) {
-  Copy& copy = at->second;
-  const UnitAccount account = account_of(copy.state);
-  copy.pid = static_cast<std::int64_t>(copy.state.main_pid);
-  // It is up together with its remark, which judge() says: whoever waits for it misses none.
-  const bool remarked = !remark_on(at->first, copy.everywhere, copy.state).empty();
-  copy.progress = remarked ? Progress::Starting : account.progress.value_or(Progress::Starting);
-  copy.restarts = copy.state.restarts;
-  copy.why = account.progress == Progress::Up ? "" : account.why;
+void UnitInstances::report_started(Entries::iterator at) {
+  Entry& entry = at->second;
+  const UnitSummary summary = summarize_unit(entry.state);
+  entry.pid = static_cast<std::int64_t>(entry.state.main_pid);
+  // With a remark, evaluate() reports Up together with it, so that no observer of Up misses it.
+  const bool remarked = !remark_on(at->first, entry.everywhere, entry.state).empty();
+  entry.progress = remarked ? Progress::Starting : summary.progress.value_or(Progress::Starting);
+  entry.restarts = entry.state.restarts;
+  entry.why = summary.progress == Progress::Up ? "" : summary.why;
   events_.emplace_back(
-      ProcessStarted{copy.instance, copy.order->attempt, copy.pid, 0, copy.progress});
-  copy.order.reset();
-  copy.stopping = false;  // until its preStop has run
+      ProcessStarted{entry.instance, entry.order->attempt, entry.pid, 0, entry.progress});
+  entry.order.reset();
+  entry.stopping = false;  // the agent repeats the stop after preStop has run
 }
 
-void UnitInstances::judge(Copies::iterator at, bool read_now) {
-  Copy& copy = at->second;
-  if (copy.order) return;
-  if (copy.command && copy.state.active == "active" && copy.state.sub == "exited") return clear(at);
+void UnitInstances::evaluate(Entries::iterator at, bool read_now) {
+  Entry& entry = at->second;
+  if (entry.order) return;
+  if (entry.command && entry.state.active == "active" && entry.state.sub == "exited")
+    return clear(at);
   const bool unloaded =
-      copy.state.active == "inactive" && copy.state.tried_at == 0 && copy.state.job == 0;
-  const UnitState& known = unloaded && copy.last_end ? *copy.last_end : copy.state;
-  UnitAccount account = account_of(known);
-  // What it has set up lasts until it is stopped, and must not outlast the lease.
-  if (copy.leased && account.next == ProcessExited::Next::Nothing) account = {Progress::Up};
-  // As for a process. To systemd an end by SIGTERM, SIGINT, SIGHUP or SIGPIPE is a success.
-  if (copy.command && ended_by_signal(known)) account.failed = true;
-  if (copy.stopping && copy.state.active == "active") account.progress = Progress::Ending;
-  if (!account.progress && !copy.job.empty()) return;  // its start is yet to come
-  if (copy.state.active == "active") copy.hindrance.clear();
-  if (!account.progress && !copy.hindrance.empty()) {
-    account = {std::nullopt, true, ProcessExited::Next::Policy, copy.hindrance};
+      entry.state.active == "inactive" && entry.state.tried_at == 0 && entry.state.job == 0;
+  const UnitState& known = unloaded && entry.last_end ? *entry.last_end : entry.state;
+  UnitSummary summary = summarize_unit(known);
+  // What the unit has set up lasts until it is stopped, and must not outlast the lease.
+  if (entry.leased && summary.next == ProcessExited::Next::Nothing) summary = {Progress::Up};
+  // Count a signal as a failure, as for a process. systemd treats SIGTERM, SIGINT, SIGHUP and
+  // SIGPIPE as success.
+  if (entry.command && ended_by_signal(known)) summary.failed = true;
+  if (entry.stopping && entry.state.active == "active") summary.progress = Progress::Ending;
+  if (!summary.progress && !entry.job.empty()) return;  // the start is still pending
+  if (entry.state.active == "active") entry.job_failure.clear();
+  if (!summary.progress && !entry.job_failure.empty()) {
+    summary = {std::nullopt, true, ProcessExited::Next::Policy, entry.job_failure};
   }
-  // Nobody but the agent starts a command again, so its failure needs no second look.
-  const bool certain = read_now || (copy.command && copy.state.active == "failed");
-  if (!account.progress) return certain ? end(at, account) : read(at->first);
-  if (copy.stopping) {  // the order may have been lost with the connection
-    if (!std::exchange(copy.asked, true)) orders_.emplace_back(StopUnit{at->first});
+  // Only the agent restarts a command, so its failure needs no confirming read.
+  const bool certain = read_now || (entry.command && entry.state.active == "failed");
+  if (!summary.progress) return certain ? end(at, summary) : read(at->first);
+  if (entry.stopping) {  // the order may have been lost with the connection
+    if (!std::exchange(entry.asked, true)) orders_.emplace_back(StopUnit{at->first});
     return;
   }
-  const bool queued = copy.state.active == "inactive" || copy.state.active == "failed";
-  if (queued && copy.progress == Progress::Starting) return;  // as it was said to be
-  if (queued && !read_now) return read(at->first);  // the job may be the one that has stopped it
-  if (account.progress == Progress::Up) {
-    account.why = remark_on(at->first, copy.everywhere, copy.state);
+  const bool queued = entry.state.active == "inactive" || entry.state.active == "failed";
+  if (queued && entry.progress == Progress::Starting) return;  // already reported
+  if (queued && !read_now) return read(at->first);  // the job may be the one that stopped it
+  if (summary.progress == Progress::Up) {
+    summary.why = remark_on(at->first, entry.everywhere, entry.state);
   }
-  const std::uint64_t counted = copy.restarts.value_or(copy.state.restarts);
-  const auto pid = static_cast<std::int64_t>(copy.state.main_pid);
-  const std::uint64_t more = copy.state.restarts - std::min(counted, copy.state.restarts);
-  copy.restarts = copy.state.restarts;
+  const std::uint64_t counted = entry.restarts.value_or(entry.state.restarts);
+  const auto pid = static_cast<std::int64_t>(entry.state.main_pid);
+  const std::uint64_t more = entry.state.restarts - std::min(counted, entry.state.restarts);
+  entry.restarts = entry.state.restarts;
   const bool same =
-      pid == copy.pid && *account.progress == copy.progress && account.why == copy.why;
+      pid == entry.pid && *summary.progress == entry.progress && summary.why == entry.why;
   if (same && more == 0) return;
-  copy.pid = pid;
-  copy.progress = *account.progress;
-  copy.why = account.why;
-  events_.emplace_back(ProcessChanged{copy.instance, pid, 0, copy.progress,
-                                      static_cast<std::uint32_t>(more), copy.why});
+  entry.pid = pid;
+  entry.progress = *summary.progress;
+  entry.why = summary.why;
+  events_.emplace_back(ProcessChanged{entry.instance, pid, 0, entry.progress,
+                                      static_cast<std::uint32_t>(more), entry.why});
 }
 
-// A job has ended when what it left behind has, too, and its name is free for the next attempt.
-void UnitInstances::clear(Copies::iterator at) {
-  Copy& copy = at->second;
-  copy.last_end = copy.state;
-  copy.last_end->active = "inactive";
-  copy.last_end->job = 0;
-  if (!std::exchange(copy.cleared, true)) orders_.emplace_back(StopUnit{at->first});
+// Stops the unit of a finished job. The job is over only when its leftover processes are gone, and
+// the unit's name is free for the next attempt.
+void UnitInstances::clear(Entries::iterator at) {
+  Entry& entry = at->second;
+  entry.last_end = entry.state;
+  entry.last_end->active = "inactive";
+  entry.last_end->job = 0;
+  if (!std::exchange(entry.cleared, true)) orders_.emplace_back(StopUnit{at->first});
 }
 
-void UnitInstances::end(Copies::iterator at, const UnitAccount& account) {
-  const Copy& copy = at->second;
+void UnitInstances::end(Entries::iterator at, const UnitSummary& summary) {
+  const Entry& entry = at->second;
   events_.emplace_back(
-      ProcessExited{copy.instance, copy.pid, account.failed, account.why, account.next});
+      ProcessExited{entry.instance, entry.pid, summary.failed, summary.why, summary.next});
   forget(at);
 }
 
-void UnitInstances::forget(Copies::iterator at) {
+void UnitInstances::forget(Entries::iterator at) {
   const std::string unit = at->first;
   if (at->second.command && at->second.state.active == "failed") {
     orders_.emplace_back(ForgetFailure{unit});
   }
   if (at->second.command) ended_commands_.push_back(unit);
-  copies_.erase(at);
+  entries_.erase(at);
   const auto next = std::find_if(waiting_.begin(), waiting_.end(), [&](const StartProcess& order) {
     return unit_of(order.spec, order.instance) == unit;
   });

@@ -1,9 +1,10 @@
-// Which instances are units of systemd, and what is to be said to it, and to the agent, about them?
+// Tracks the instances that run as systemd units, and decides which orders to send to systemd and
+// which Events to report to the agent.
 //
 // A core: the driver (agent/runtime/workloads/asio_units.h) carries its UnitOrders to systemd and
-// its Events to the Node. What systemd signals is believed of a unit that lives; that one has ended
-// is read first, because on the way to a restart units seem to have ended. While there is no
-// connection nothing is said of any instance, and afterwards each is read again.
+// its Events to the Node. Signals about a running unit are trusted. A signal that a unit has
+// stopped is confirmed by a read, because a restarting unit briefly looks stopped. Nothing is
+// reported without a connection, and every unit is read again after a reconnect.
 #pragma once
 
 #include <deque>
@@ -33,13 +34,13 @@ struct StartCommand {  // as a transient service; answered by on_queued()
   std::string unit;
   StartProcess order;
 };
-struct StopUnit {  // answered by on_unstoppable(), or by what becomes of the unit
+struct StopUnit {  // answered by on_unstoppable(), or by the unit's state change
   std::string unit;
 };
-struct KillUnit {  // SIGKILL for all that it runs; not answered
+struct KillUnit {  // SIGKILL for all its processes; not answered
   std::string unit;
 };
-struct ForgetFailure {  // of a unit that has failed, and how often it was started; not answered
+struct ForgetFailure {  // resets a unit's failed state and start count; not answered
   std::string unit;
 };
 using UnitOrder =
@@ -48,7 +49,7 @@ using UnitOrder =
 struct UnitRules {
   std::string cluster;
   std::uint64_t own_pid = 0;  // the agent's
-  // Whether a process is there. It only decides which unit is read first.
+  // Whether a process exists. This only decides which unit is read first.
   std::function<bool(std::int64_t pid)> exists = [](std::int64_t) { return true; };
 };
 
@@ -59,70 +60,71 @@ class UnitInstances {
   void start(const StartProcess& order);
   void watch(const WatchProcess& order);
   void signal(const SignalProcess& order);
-  // After signal(), when its lease has run out: whatever time its own file gives it to stop.
+  // Called after signal() when the lease has expired. Ignores the stop timeout of the unit file.
   void kill(const SignalProcess& order);
 
   void on_connected();
   void on_lost();
-  void on_reloaded();  // systemd has read all units again, and may have kept a change to itself
-  // Where to write what a signal says of a unit, before on_signalled(); null: it is no instance.
+  void on_reloaded();  // systemd has reloaded all units, and may not have signalled a change
+  // The state into which a signal about the unit is written, before on_signalled(). Null if the
+  // unit is not an instance.
   [[nodiscard]] UnitState* signalled(const std::string& unit);
   void on_signalled(const std::string& unit);
   void on_read(const std::string& unit, const UnitState& state);
-  // systemd has answered, and refuses to tell. One that was to be started is refused. False: it is
-  // none of those, and has to be read again on the next connection.
+  // systemd has answered a read with an error. If the unit was about to be started, the start is
+  // refused. Otherwise returns false, and the unit has to be read again on the next connection.
   [[nodiscard]] bool on_unreadable(const std::string& unit, const std::string& why);
   void on_queued(const std::string& unit, const Result<std::string>& job);
   void on_job_ended(const std::string& job, const std::string& result);
   void on_unstoppable(const std::string& unit);
 
-  // Oldest first; both empty the queue.
+  // Oldest first. Each take function empties its queue.
   [[nodiscard]] std::vector<UnitOrder> take_orders();
   // ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited; without start times.
   [[nodiscard]] std::vector<Event> take_events();
-  // Transient services that are no instance any more.
+  // Transient services that are no longer instances.
   [[nodiscard]] std::vector<std::string> take_ended_commands();
 
  private:
-  struct Copy {
+  struct Entry {
     InstanceId instance = 0;
     bool command = false;                 // a transient service
-    bool everywhere = false;              // one instance on every node is wanted
-    bool leased = false;                  // it is exclusive, or may be the active one
-    std::optional<StartProcess> order{};  // until it is said what came of it
-    std::string job{};                    // that starts it; empty: none is under way
-    std::string hindrance{};  // why that job did not start it; empty: it did, or the unit tells
+    bool everywhere = false;              // the workload runs on every node
+    bool leased = false;                  // exclusive, or may be the active member
+    std::optional<StartProcess> order{};  // kept until the outcome is reported
+    std::string job{};                    // the pending start job; empty if none
+    std::string job_failure{};  // why the job did not start the unit, unless the unit shows it
     bool stopping = false;
-    bool reading = false;  // an answer is to come, which is newer than all that is heard before it
-    bool asked = false;    // systemd, to start it or to stop it, on this connection
-    bool cleared = false;  // likewise, to stop a command that has ended and stays active
-    std::int64_t pid = 0;  // this and the next two: as last said
+    bool reading = false;  // a read is pending; its answer is newer than earlier signals
+    bool asked = false;    // a start or stop was requested on this connection
+    bool cleared = false;  // the same for stopping a command that exited and stays active
+    std::int64_t pid = 0;  // this and the next two: as last reported
     Progress progress = Progress::Up;
     std::string why{};
-    std::optional<std::uint64_t> restarts{};  // that have been counted
+    std::optional<std::uint64_t> restarts{};  // already counted
     UnitState state{};
-    std::optional<UnitState> last_end{};  // as it was signalled: systemd may forget it at once
+    std::optional<UnitState> last_end{};  // as signalled; systemd may forget it at once
   };
-  using Copies = std::map<std::string, Copy>;
+  using Entries = std::map<std::string, Entry>;
 
   void read(const std::string& unit);
   void review();
-  void begin(Copies::iterator at);
-  void refuse(Copies::iterator at, Error error);
-  void say_started(Copies::iterator at);
-  void end_job(Copies::iterator at, const std::string& result);
-  void judge(Copies::iterator at, bool read_now);
-  void clear(Copies::iterator at);
-  void end(Copies::iterator at, const UnitAccount& account);
-  void forget(Copies::iterator at);
+  void begin(Entries::iterator at);
+  void refuse(Entries::iterator at, Error error);
+  void report_started(Entries::iterator at);
+  void end_job(Entries::iterator at, const std::string& result);
+  void evaluate(Entries::iterator at, bool read_now);
+  void clear(Entries::iterator at);
+  void end(Entries::iterator at, const UnitSummary& summary);
+  void forget(Entries::iterator at);
   [[nodiscard]] std::string unit_of(const WorkloadSpec& spec, InstanceId instance) const;
 
   const UnitRules rules_;
   bool connected_ = false;
-  Copies copies_;                      // by unit
+  Entries entries_;                    // by unit
   std::vector<StartProcess> waiting_;  // for a unit that another instance still has
-  std::deque<std::string> to_review_;  // to be read, though nothing says that they have changed
-  std::set<std::string> in_review_;    // of those, being read
+  std::deque<std::string> to_review_;  // to be read, though no change was signalled
+  std::set<std::string> in_review_;    // taken from to_review_, and being read
   std::vector<UnitOrder> orders_;
   std::vector<Event> events_;
   std::vector<std::string> ended_commands_;

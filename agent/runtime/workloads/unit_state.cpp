@@ -21,17 +21,17 @@ std::string how_it_ended(const UnitState& state) {
     if (state.exit_code == kDumped) how += ", core dumped";
   }
   const std::string& result = state.result;
-  const bool said =
+  const bool is_plain_result =
       result == "success" || result == "exit-code" || result == "signal" || result == "core-dump";
-  if (said && !how.empty()) return how;
+  if (is_plain_result && !how.empty()) return how;
   return how.empty() ? result : result + ", " + how;
 }
 
-UnitAccount ended(const UnitState& state) {
+UnitSummary ended(const UnitState& state) {
   if (state.active == "inactive" && state.tried_at == 0) return {std::nullopt, true};  // unknown
   const bool failed = state.active == "failed" || skipped(state);
-  // A unit with Restart= that is down for good has used up its starts, or ended in a way after
-  // which it is not to be started again: either is systemd's last word.
+  // A unit with Restart= that stays down has hit its start limit, or exited in a way that prevents
+  // a restart. In both cases systemd has given up.
   const bool given_up =
       state.active == "failed" && (state.restart != "no" || state.result == "start-limit-hit");
   std::string how = how_it_ended(state);
@@ -41,7 +41,7 @@ UnitAccount ended(const UnitState& state) {
 
 }  // namespace
 
-UnitAccount account_of(const UnitState& state) {
+UnitSummary summarize_unit(const UnitState& state) {
   if (state.sub.find("auto-restart") != std::string::npos) {
     return {Progress::Restarting, false, Next::Policy,
             how_it_ended(state) + "; systemd starts it again"};
@@ -64,7 +64,7 @@ UnitAccount account_of(const UnitState& state) {
 
 bool ended_by_signal(const UnitState& state) { return state.exit_code > kExited; }
 
-std::string objection_to(const std::string& unit, const UnitState& state) {
+std::string why_unit_is_unusable(const std::string& unit, const UnitState& state) {
   if (state.load == "loaded") {
     if (state.id != unit) return unit + " is another name of " + state.id + ": set unit to that";
     if (state.unstoppable == 0) return "";

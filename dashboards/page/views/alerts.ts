@@ -1,20 +1,20 @@
-// What fires, what keeps it quiet, and who said so.
+// The Alerts view: firing alerts, silences and acknowledgements.
 import { acknowledge, endSilence, matchersOf, silence } from "../actions";
 import { filter } from "../address";
 import { button, may } from "../dialog";
 import { Child, h } from "../dom";
 import { checkLink, choice, Column, filters, matching, nodeLink, quiet, section, table, workloadLink } from "../parts";
 import { Alert, rows, Silence } from "../rows";
-import { age, alertState, mark, person, prose, time, worstFirst } from "../words";
+import { age, alertState, mark, person, prose, time, worstFirst } from "../format";
 
 const STATES = ["active", "acknowledged", "inhibited", "silenced"];
 const SHOWN_ELSEWHERE = ["alertname", "severity", "node", "workload", "check", "cluster", "runbook_url"];
 
 const labelsOf = (alert: Alert, without: string[] = []): string =>
   Object.entries(alert.labels).filter(([name]) => !without.includes(name)).map(([name, value]) => `${name}=${value}`).join(" ");
-const saidBy = (who: string, comment: string): string => `${person(who)}${comment && `: ${comment}`}`;
+const authorAndComment = (who: string, comment: string): string => `${person(who)}${comment && `: ${comment}`}`;
 
-// A check has no annotations, and gives the link as a label.
+// A check has no annotations, so its runbook link is a label.
 export function runbookLink({ runbook_url: annotated, labels }: Alert): Child {
   const href = annotated || labels.runbook_url || "";
   return /^https?:\/\//i.test(href) && h("a", { href, target: "_blank", rel: "noopener noreferrer" }, "Runbook");
@@ -23,9 +23,9 @@ export function runbookLink({ runbook_url: annotated, labels }: Alert): Child {
 export function whyQuiet(alert: Alert): string {
   if (alert.silenced_by) {
     const made = rows.silences.get(alert.silenced_by);
-    return `silenced by ${made ? saidBy(made.created_by, made.comment) : alert.silenced_by}`;
+    return `silenced by ${made ? authorAndComment(made.created_by, made.comment) : alert.silenced_by}`;
   }
-  return alert.acknowledged ? `acknowledged by ${saidBy(alert.acknowledged.by, alert.acknowledged.comment)}` : "";
+  return alert.acknowledged ? `acknowledged by ${authorAndComment(alert.acknowledged.by, alert.acknowledged.comment)}` : "";
 }
 
 function alertTable(all: readonly Alert[]): Child {

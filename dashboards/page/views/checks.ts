@@ -1,4 +1,4 @@
-// All health checks with their uptime, and one with what each node saw.
+// The list of health checks with their uptime, and the view of one check with each node's result.
 import { filter } from "../address";
 import { detail } from "../details";
 import { Child, h } from "../dom";
@@ -6,7 +6,7 @@ import { checkLink, choice, Column, facts, filters, heading, loaded, matching, n
 import { problemOf } from "../problems";
 import { Check, rows } from "../rows";
 import { Step, steps } from "../steps";
-import { age, checkState, count, prose, quantity, status, time, worstFirst } from "../words";
+import { age, checkState, count, prose, quantity, status, time, worstFirst } from "../format";
 import { problemOfSubject } from "./problems";
 import { latencyPlots, Run, runBars, runsOf } from "./runs";
 import { percent, uptimeBars, uptimeDetails } from "./uptime";
@@ -43,7 +43,7 @@ export function checks(): Child {
   ];
 }
 
-interface Seen {
+interface NodeResult {
   node: string;
   state: string;
   has_result: boolean;
@@ -55,7 +55,7 @@ interface Seen {
 }
 interface Why {
   check: {
-    nodes: Seen[];
+    nodes: NodeResult[];
     quorum: number | null;
     labels: Record<string, string>;
     pinged_at: string | null;
@@ -67,7 +67,7 @@ interface Why {
   events: Step[];
 }
 
-function seenByNodes(all: Seen[]): Child {
+function seenByNodes(all: NodeResult[]): Child {
   return table("results", [
     ["Node", (one) => nodeLink(one.node)],
     ["State", (one) => status(checkState(one))],

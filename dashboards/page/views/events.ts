@@ -1,14 +1,14 @@
-// What has happened, newest first. The stream has the last hundred; what is older is read once.
+// The Events view, newest first. The stream carries the last hundred events, and older events are fetched.
 import { filter } from "../address";
 import { detail } from "../details";
 import { Child, h } from "../dom";
 import { checkLink, choice, filters, matching, nodeLink, quiet, table, workloadLink } from "../parts";
-import { Happening, lastEvent, rows } from "../rows";
-import { remembered } from "../signal";
+import { ClusterEvent, lastEvent, rows } from "../rows";
+import { memoized } from "../signal";
 import { details, Folded, folded } from "../steps";
-import { time } from "../words";
+import { time } from "../format";
 
-function about(event: Happening): Child {
+function about(event: ClusterEvent): Child {
   const [kind, name] = event.subject.split("/");
   if (name && kind === "node") return nodeLink(name);
   if (name && kind === "check") return checkLink(event.subject.slice("check/".length));
@@ -16,8 +16,8 @@ function about(event: Happening): Child {
   return workload ? workloadLink(workload) : event.subject;
 }
 
-export function eventTable(all: readonly Happening[], most = Infinity): Child {
-  return table<Folded<Happening>>("events", [
+export function eventTable(all: readonly ClusterEvent[], most = Infinity): Child {
+  return table<Folded<ClusterEvent>>("events", [
     ["Time", (event) => time(event.at_ms, true)],
     ["Kind", (event) => event.kind],
     ["Subject", about],
@@ -25,16 +25,16 @@ export function eventTable(all: readonly Happening[], most = Infinity): Child {
   ], folded(all).slice(0, most));
 }
 
-type Older = (Happening & { sequence: number })[];
+type Older = (ClusterEvent & { sequence: number })[];
 
-const joined = remembered((older: Older | undefined, newest: readonly Happening[]) => {
+const joined = memoized((older: Older | undefined, newest: readonly ClusterEvent[]) => {
   const first = Number(newest[0]?.key ?? Infinity);
   const before = (older ?? []).filter((one) => one.sequence < first);
   return [...before.map((one) => ({ ...one, key: String(one.sequence) })), ...newest].reverse();
 });
 
 export function events(): Child {
-  // Again before the stream's have moved past them.
+  // Fetch again every 50 events, so that no gap opens between the fetched and the streamed events.
   const older = detail<{ events: Older }>("v1/events", { when: Math.floor(lastEvent() / 50), orStale: true });
   const all = joined(older.value?.events, rows.events.all);
   const kind = filter("kind");

@@ -1,15 +1,15 @@
-// A line for each node that failed: how long each step took until its work was ready elsewhere, and the evidence.
+// The Failovers view: a timeline for each node failure until the replacement instances were ready, with the evidence.
 import { filter, linkTo, linkWith } from "../address";
 import { Detail, detail } from "../details";
 import { Child, h } from "../dom";
 import { filters, loaded, matching, nodeLink, quiet, table, workloadLink } from "../parts";
 import { lastEvent } from "../rows";
-import { count, mark, State, time } from "../words";
+import { count, mark, State, time } from "../format";
 
 const STEPS = ["last_heard", "suspected", "failed", "elected", "placed", "started", "ready"] as const;
 const LIMIT = 100;
 const MOVES_NAMED = 5;
-const TELLING = /^(node-(failed|up)|placed|activated|instance-(starting|ready)|member-(promoting|active)|workload-stopped)$/;
+const FAILOVER_EVENTS = /^(node-(failed|up)|placed|activated|instance-(starting|ready)|member-(promoting|active)|workload-stopped)$/;
 
 interface Moment {
   at_ms: number;
@@ -39,16 +39,16 @@ const outcomeOf = (one: Failover, began: number): State =>
       : [`${count(one.moved, "instance")} moved, not all ready`, "warn"];
 
 function read(query: string): Detail<{ failovers: Failover[] }> {
-  return detail(`v1/failovers?${query}`, { when: lastEvent((event) => TELLING.test(event.kind)), everyMs: 30_000, orStale: true });
+  return detail(`v1/failovers?${query}`, { when: lastEvent((event) => FAILOVER_EVENTS.test(event.kind)), everyMs: 30_000, orStale: true });
 }
 const newestOf = (node: string): Detail<{ failovers: Failover[] }> => read(`limit=1&node=${encodeURIComponent(node)}`);
 
-// One line, for the problem of a failed node. `named`: other nodes share the problem.
+// A one-line summary for the problem of a failed node. Set `named` if other nodes share the problem.
 export function movedFrom(node: string, named: boolean): Child {
   const [one] = newestOf(node).value?.failovers ?? [];
   const from = named ? ` from ${node}` : "";
   if (!one?.moved) return one && !one.waiting && h("p", {}, `No instance had to move${from}.`);
-  const targets = [...new Set(one.copies.map((copy) => `${copy.workload} to ${copy.node}`))];
+  const targets = [...new Set(one.copies.map((entry) => `${entry.workload} to ${entry.node}`))];
   const shown = targets.slice(0, MOVES_NAMED).join(", ");
   const more = targets.length > MOVES_NAMED || one.moved > one.copies.length;
   return h("p", {}, `Moved ${count(one.moved, "instance")}${from}: ${shown}${more ? ", …" : "."} ${one.ready ? "All are ready." : "Not all are ready."}`);
@@ -59,11 +59,11 @@ export function lastFailover(node: string): Child {
     h("p", {}, mark(outcomeOf(one, one.failed?.at_ms ?? 0)), " ",
       h("a", { href: linkTo("failovers", "", { open: String(one.sequence) }) }, "Timeline")),
     one.moved > 0 && table("moved copies", [
-      ["Workload", (copy) => workloadLink(copy.workload)],
-      ["Instance", (copy) => copy.instance, "number"],
-      ["To", (copy) => nodeLink(copy.node)],
-      ["Result", (copy) => (copy.ready_ms ? ["Ready at ", time(copy.ready_ms)] : "Not ready yet"), "prose"],
-    ], one.copies.map((copy) => ({ ...copy, key: `${copy.instance} ${copy.placed_ms}` }))),
+      ["Workload", (entry) => workloadLink(entry.workload)],
+      ["Instance", (entry) => entry.instance, "number"],
+      ["To", (entry) => nodeLink(entry.node)],
+      ["Result", (entry) => (entry.ready_ms ? ["Ready at ", time(entry.ready_ms)] : "Not ready yet"), "prose"],
+    ], one.copies.map((entry) => ({ ...entry, key: `${entry.instance} ${entry.placed_ms}` }))),
   ]));
 }
 
@@ -89,19 +89,19 @@ function line(one: Failover): Child {
       !one.last_heard && quiet("The master that answered has no record of when it last heard from the node."),
       one.moved > one.copies.length && quiet(`The first ${one.copies.length} of ${moved}:`),
       one.moved > 0 && table("moved copies", [
-        ["Workload", (copy) => workloadLink(copy.workload)],
-        ["Instance", (copy) => copy.instance, "number"],
-        ["To", (copy) => nodeLink(copy.node)],
-        ["Placed", (copy) => into(copy.placed_ms), "number"],
-        ["Started", (copy) => (copy.started_ms === null && copy.ready_ms ? "-" : into(copy.started_ms)), "number"],
-        ["Ready", (copy) => into(copy.ready_ms), "number"],
-      ], one.copies.map((copy) => ({ ...copy, key: `${copy.instance} ${copy.placed_ms}` }))),
+        ["Workload", (entry) => workloadLink(entry.workload)],
+        ["Instance", (entry) => entry.instance, "number"],
+        ["To", (entry) => nodeLink(entry.node)],
+        ["Placed", (entry) => into(entry.placed_ms), "number"],
+        ["Started", (entry) => (entry.started_ms === null && entry.ready_ms ? "-" : into(entry.started_ms)), "number"],
+        ["Ready", (entry) => into(entry.ready_ms), "number"],
+      ], one.copies.map((entry) => ({ ...entry, key: `${entry.instance} ${entry.placed_ms}` }))),
     ]);
 }
 
 export function failovers(): Child {
   return [h("h1", {}, "Failovers"), loaded(read(`limit=${LIMIT}`), ({ failovers: all }) => {
-    const shown = matching(all, (one) => `${one.node} ${one.copies.map((copy) => copy.workload).join(" ")}`);
+    const shown = matching(all, (one) => `${one.node} ${one.copies.map((entry) => entry.workload).join(" ")}`);
     return [filters(shown.length, all.length), shown.map(line),
       !all.length && quiet("No node has failed in the last week."),
       all.length === LIMIT && quiet(`Showing the last ${LIMIT}. Run muster failovers --limit N to see more.`)];

@@ -5,9 +5,9 @@ import { Child } from "../dom";
 import { isStale } from "../live";
 import { Column, facts, nodeLink, table } from "../parts";
 import { agent, Master, quorumOf, rows, votingMasters } from "../rows";
-import { ifKnown, mark, State } from "../words";
+import { ifKnown, mark, State } from "../format";
 
-// Without a coordinator the rows are old, and this agent's own gossip knows better.
+// Without a coordinator the rows are stale, and this agent's own gossip is more current.
 function masterState({ key, member }: Master): State {
   const own = agent()?.masters;
   const word = (own ? own[key] : member) ?? "not seen";

@@ -1,19 +1,19 @@
-// One node: its problem, resource use, history, instances and their output, and what has happened to it.
+// The view of one node: its problem, resource usage, history, instances and their output, and events.
 import { drain, uncordon } from "../actions";
 import { filter, linkWith } from "../address";
 import { detail } from "../details";
 import { button } from "../dialog";
 import { Child, h } from "../dom";
-import { hasCopies, needCopies } from "../live";
+import { hasInstances, subscribeToInstances } from "../live";
 import { liveOutput } from "../output";
 import { choice, facts, heading, loaded, notYet, outputLink, pairs, quiet, section, table, tags, workloadLink } from "../parts";
 import { History, plots, SPANS, timeRange } from "../plot";
 import { problemOf } from "../problems";
-import { agent, Copy, Node, rows } from "../rows";
-import { remembered } from "../signal";
+import { agent, InstanceRow, Node, rows } from "../rows";
+import { memoized } from "../signal";
 import { Step, steps } from "../steps";
 import { usageMeter } from "../usage";
-import { copyAge, copyState, quantity, status, time, worstFirst } from "../words";
+import { instanceAge, instanceState, quantity, status, time, worstFirst } from "../format";
 import { lastFailover } from "./failovers";
 import { role, standing } from "./nodes";
 import { problemOfSubject } from "./problems";
@@ -46,7 +46,7 @@ function summary(node: Node): Child {
 }
 
 function historyOf(path: string): Child {
-  // One that the node does not keep would be refused, and the others with it.
+  // List the series first: a request that names a series which the node does not store is refused entirely.
   const kept = detail<{ series: { name: string }[] }>(`${path}/history`, { everyMs: 10_000 });
   return [h("div", { class: "filters" }, choice("since", "Time range", SPANS, "1h")), loaded(kept, ({ series }) => {
     const there = series.map((one) => one.name);
@@ -64,9 +64,9 @@ interface KeptLog {
   ended: boolean;
 }
 
-function output(name: string, path: string, copies: number): Child {
+function output(name: string, path: string, instanceCount: number): Child {
   const chosen = filter("log");
-  const kept = detail<{ logs: KeptLog[] }>(`${path}/logs`, { when: copies, everyMs: 10_000 });
+  const kept = detail<{ logs: KeptLog[] }>(`${path}/logs`, { when: instanceCount, everyMs: 10_000 });
   const link = (log: KeptLog): Child =>
     h("a", { key: log.instance, href: linkWith("log", String(log.instance)), "aria-current": chosen === String(log.instance) && "true" },
       `${log.workload || "instance"} ${log.instance}${log.ended ? " (ended)" : ""}`);
@@ -76,36 +76,36 @@ function output(name: string, path: string, copies: number): Child {
   ];
 }
 
-const copiesOn = remembered((all: readonly Copy[], name: string) => worstFirst(all.filter((one) => one.node === name), copyState));
+const instancesOn = memoized((all: readonly InstanceRow[], name: string) => worstFirst(all.filter((one) => one.node === name), instanceState));
 
-function instances(all: Copy[]): Child {
-  return !hasCopies.value ? notYet() : table("copies", [
-    ["Workload", (copy) => workloadLink(copy.workload)],
-    ["Instance", (copy) => copy.key, "number"],
-    ["Phase", (copy) => status(copyState(copy))],
-    ["For", copyAge, "number"],
-    ["Restarts", (copy) => copy.restarts, "number"],
-    ["Output", (copy) => outputLink(linkWith("log", copy.key), copy.key), "prose"],
+function instances(all: InstanceRow[]): Child {
+  return !hasInstances.value ? notYet() : table("copies", [
+    ["Workload", (instance) => workloadLink(instance.workload)],
+    ["Instance", (instance) => instance.key, "number"],
+    ["Phase", (instance) => status(instanceState(instance))],
+    ["For", instanceAge, "number"],
+    ["Restarts", (instance) => instance.restarts, "number"],
+    ["Output", (instance) => outputLink(linkWith("log", instance.key), instance.key), "prose"],
   ], all);
 }
 
 function why(name: string, when: string): Child {
   const read = detail<{ agent: string; events: Step[]; cluster_events: Step[] | null }>(
     `v1/why/node/${encodeURIComponent(name)}`, { when, everyMs: 10_000 });
-  return loaded(read, (said) => [
-    h("h3", {}, `Seen by ${said.agent}`), steps("sightings", said.events),
-    said.cluster_events && [h("h3", {}, "Decided by the masters"), steps("decisions", said.cluster_events)],
+  return loaded(read, (answer) => [
+    h("h3", {}, `Seen by ${answer.agent}`), steps("sightings", answer.events),
+    answer.cluster_events && [h("h3", {}, "Decided by the masters"), steps("decisions", answer.cluster_events)],
   ]);
 }
 
 export function node(name: string): Child {
-  needCopies();
+  subscribeToInstances();
   const one = rows.nodes.get(name);
   if (!one && name !== agent()?.key) return [h("h1", {}, name), quiet("No node with this name exists.")];
   const path = `v1/nodes/${encodeURIComponent(name)}`;
-  const copies = copiesOn(rows.copies.all, name);
-  const printed = section("Output", output(name, path, copies.length));
-  const first = filter("log") !== ""; // a link to it is followed for it
+  const placed = instancesOn(rows.copies.all, name);
+  const printed = section("Output", output(name, path, placed.length));
+  const first = filter("log") !== "";  // the user followed a link to the output, so show the output first
   const failed = one?.state === "failed";
   return [
     heading(name, false, one && [one.maintenance !== "draining" && !failed && button(drain(name)), one.maintenance !== "none" && button(uncordon(name))]),
@@ -114,7 +114,7 @@ export function node(name: string): Child {
     first && printed,
     failed && section("Where its work went", lastFailover(name)),
     section("History", historyOf(path)),
-    !failed && section("Instances", instances(copies)),
+    !failed && section("Instances", instances(placed)),
     !first && !failed && printed,
     section("Events and reasons", why(name, `${one?.state} ${one?.registered} ${one?.maintenance}`)),
   ];

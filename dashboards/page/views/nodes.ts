@@ -1,18 +1,18 @@
-// The list of nodes, with what each uses beside what is reserved on it, and the masters.
+// The list of nodes with their used and reserved resources, and the masters.
 import { filter } from "../address";
 import { Child, h } from "../dom";
 import { choice, filters, matching, nodeLink, pairs, section, table } from "../parts";
 import { byName, Node, rows } from "../rows";
-import { remembered } from "../signal";
+import { memoized } from "../signal";
 import { usageMeter } from "../usage";
-import { age, nodeState, quantity, status, worstFirst } from "../words";
+import { age, nodeState, quantity, status, worstFirst } from "../format";
 import { masters } from "./masters";
 
 const STATES = ["failed", "blocked", "unregistered", "unhealthy", "restarting", "leaving", "alive", "left"];
 
 export const role = (node: Node): string => (node.master ? "master" : "worker");
 export const standing = (node: Node): Child => h("span", {}, status(nodeState(node)), node.maintenance !== "none" && `, ${node.maintenance}`);
-const zoneNames = remembered((all: readonly Node[]) => byName(new Set(all.map((node) => node.zone || "-"))));
+const zoneNames = memoized((all: readonly Node[]) => byName(new Set(all.map((node) => node.zone || "-"))));
 
 const reservedShare = (node: Node, what: keyof Node["reserved"]): Child =>
   h("span", { class: "quiet" }, ` / ${quantity(node.reserved[what] / Math.max(1, node.capacity[what]), "ratio")}`);

@@ -4,8 +4,8 @@ import { Child, h } from "../dom";
 import { isStale } from "../live";
 import { quiet, section } from "../parts";
 import { Node, rows } from "../rows";
-import { remembered } from "../signal";
-import { checkState, workloadState, worstFirst } from "../words";
+import { memoized } from "../signal";
+import { checkState, workloadState, worstFirst } from "../format";
 import { checkTable } from "./checks";
 import { eventTable } from "./events";
 import { areMastersWell, masters } from "./masters";
@@ -15,7 +15,7 @@ import { zones } from "./zones";
 
 const LISTED = 8;
 
-const marks = remembered((all: readonly Node[], width: number, _stale: boolean) => zones(all, width));
+const marks = memoized((all: readonly Node[], width: number, _stale: boolean) => zones(all, width));
 
 function more(view: string, all: number): Child {
   return all > LISTED && quiet(h("a", { href: linkTo(view) }, `All ${all} ${view}`));

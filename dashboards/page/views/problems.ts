@@ -2,22 +2,22 @@
 import { acknowledge, silence } from "../actions";
 import { filter, linkTo, linkWith } from "../address";
 import { button } from "../dialog";
-import { Child, h, Shape, text } from "../dom";
+import { Child, h, VNode, text } from "../dom";
 import { isStale } from "../live";
 import { quiet } from "../parts";
 import { actionsOf, currentProblems, isShared, linkOf, subjectsOf, toneOf } from "../problems";
 import { agent, Alert, Problem, rows } from "../rows";
-import { age, capitalized, count, mark, prose } from "../words";
+import { age, capitalized, count, mark, prose } from "../format";
 import { runbookLink, whyQuiet } from "./alerts";
 import { movedFrom } from "./failovers";
 
 const LISTED = 12;
-const WITH_DETAILS = 6; // the first problems: each costs requests
+const WITH_DETAILS = 6;  // only the first problems show details, because each costs requests
 const AFFECTED_SHOWN = 6;
-const MOVES_SHOWN = 3; // of failed nodes: each costs a request
+const MOVES_SHOWN = 3;  // failed nodes whose moves are shown; each costs a request
 const OUTPUT_LINE_MAX = 160;
 
-// A name at the start keeps its spelling.
+// Capitalizes the text, unless it starts with a name.
 function asSentence(words: string, problem: Problem): string {
   const first = /^([a-z]+) /.exec(words)?.[1];
   const names = [agent()?.key, problem.node, ...subjectsOf(problem).map((one) => one.name)];
@@ -53,8 +53,8 @@ function alertControls(active: Alert[]): Child {
   return h("a", { href: linkTo("alerts", "", { q }) }, `Show ${alike.length} alerts`);
 }
 
-// `elsewhere`: in the view of its subject, which has the actions already.
-function problemEntry(problem: Problem, detailed: boolean, elsewhere: boolean): Shape {
+// `elsewhere` is set in the view of the problem's subject, which already shows the actions.
+function problemEntry(problem: Problem, detailed: boolean, elsewhere: boolean): VNode {
   const { node, instance, output, since_ms: since } = problem;
   const sentence = (words: string): string => asSentence(words, problem);
   const title = mark([sentence(problem.title), toneOf(problem)]);
@@ -104,7 +104,7 @@ export function problemList(): Child {
   ];
 }
 
-// For the top of all other views.
+// Banners for the problems that disable muster, shown at the top of all views except the overview.
 export function loudBanners(): Child {
   return (currentProblems()?.problems ?? []).filter((one) => one.disables_muster).slice(0, 3).map((one) =>
     h("a", { key: one.id, class: "notice loud", href: linkTo("") }, h("b", {}, asSentence(one.title, one)), ". ", prose(asSentence(one.cause, one))));

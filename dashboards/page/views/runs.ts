@@ -3,7 +3,7 @@ import { detail } from "../details";
 import { Child, h } from "../dom";
 import { choice, loaded, quiet } from "../parts";
 import { History, plots, SPANS, timeRange } from "../plot";
-import { count, quantity, Tone } from "../words";
+import { count, quantity, Tone } from "../format";
 
 export interface Run {
   state: string;
@@ -20,7 +20,7 @@ const PLOTTED_NODES_MAX = 4;
 const NAMES_MAX = 100;
 const QUERY_BYTES_MAX = 7000;
 
-// One bar for each run, the latest last, as high as its latency. A run without an answer is a hollow bar.
+// One bar for each run, the latest last. The height shows the latency. A run without an answer is a hollow bar.
 export function runBars(runs: Run[] | undefined): Child {
   if (!runs?.length) return "-";
   const answered = (run: Run): boolean => run.state === "passing" || run.state === "warning";
@@ -33,7 +33,7 @@ export function runBars(runs: Run[] | undefined): Child {
   })));
 }
 
-// Of the first of these checks, by name.
+// Returns the recent runs by check name, for as many of the first checks as fit into one request.
 export function runsOf(names: string[]): Map<string, Runs> {
   const query = names.slice(0, NAMES_MAX).sort().map(encodeURIComponent).join(",");
   const whole = query.length <= QUERY_BYTES_MAX ? query : query.slice(0, query.lastIndexOf(",", QUERY_BYTES_MAX));
@@ -43,7 +43,7 @@ export function runsOf(names: string[]): Map<string, Runs> {
 
 function latencyOn(node: string, series: string): Child {
   const path = `v1/nodes/${encodeURIComponent(node)}/history`;
-  // A series that the node does not keep would be refused.
+  // List the series first: a request for a series that the node does not store is refused.
   return loaded(detail<{ series: { name: string }[] }>(path, { everyMs: 10_000 }), (kept) => {
     if (!kept.series.some((one) => one.name === series)) return quiet(`No data from ${node} yet.`);
     const read = detail<History>(`${path}?since=${timeRange()}&series=${encodeURIComponent(series)}`, { everyMs: 10_000 });

@@ -3,7 +3,7 @@ import { filter, linkTo, place, setFilter } from "../address";
 import { Child, h } from "../dom";
 import { matching, pairs, quiet, table } from "../parts";
 import { Row, rows } from "../rows";
-import { checkState, nodeState, State, status, workloadState } from "../words";
+import { checkState, nodeState, State, status, workloadState } from "../format";
 import { allServices, routesOf, serviceState } from "./services";
 
 interface Found extends Row {

@@ -1,11 +1,12 @@
-// All services, and one with its endpoints and routes, as the agent that serves the web UI knows them.
+// The list of services, and the view of one service with its endpoints and routes. The data comes from the agent that
+// serves the web UI.
 import { linkTo } from "../address";
 import { Detail, detail } from "../details";
 import { Child, h } from "../dom";
 import { facts, filters, heading, loaded, matching, nodeLink, quiet, section, table, tags, workloadLink } from "../parts";
 import { lastEvent, rows } from "../rows";
-import { remembered } from "../signal";
-import { prose, State, status, worstFirst } from "../words";
+import { memoized } from "../signal";
+import { prose, State, status, worstFirst } from "../format";
 
 interface Endpoint {
   workload: string;
@@ -45,10 +46,10 @@ export function serviceState({ ready, endpoints }: Service): State {
 }
 
 export const allServices = (everyMs: number): Detail<{ services: Service[] }> => detail("v1/services", { everyMs });
-const keyed = remembered((all: Service[]) => all.map((one) => ({ ...one, key: one.name })));
+const keyed = memoized((all: Service[]) => all.map((one) => ({ ...one, key: one.name })));
 
 export function services(): Child {
-  // The answer grows with the cluster.
+  // Poll less often in a large cluster, because the response is larger.
   const read = allServices(3000 + 10 * rows.workloads.all.length);
   return [h("h1", {}, "Services"), loaded(read, ({ services: all }) => {
     const shown = worstFirst(matching(keyed(all), (one) => `${one.name} ${serviceIp(one)} ${routesOf(one.routes).join(" ")}`), serviceState);

@@ -1,5 +1,5 @@
-// What is shown to somebody whom the agent does not know.
-import { throughCommand, token, turnedAway } from "../api";
+// The sign-in view, shown when the agent does not accept the user's credentials.
+import { viaPageCommand, token, signInReason } from "../api";
 import { Child, h } from "../dom";
 import { follow } from "../live";
 import { quiet } from "../parts";
@@ -10,17 +10,17 @@ function signIn(event: Event): void {
   const typed = field.value.trim();
   field.value = "";
   if (!/^[!-~]+$/.test(typed)) {
-    turnedAway.value = "a token consists of ASCII letters, digits and punctuation, without spaces";
+    signInReason.value = "a token consists of ASCII letters, digits and punctuation, without spaces";
     return;
   }
-  token.keep(typed);
-  turnedAway.value = null;
+  token.store(typed);
+  signInReason.value = null;
   follow();
 }
 
 export function signInView(why: string): Child {
   const problem = h("p", { role: "alert", class: "problem" }, why && `Access denied: ${why}.`);
-  if (throughCommand.value) return [h("h1", {}, "Not signed in"), problem];
+  if (viaPageCommand.value) return [h("h1", {}, "Not signed in"), problem];
   return h("form", { id: "sign-in", onsubmit: signIn },
     h("h1", {}, "Sign in"), problem,
     h("label", {}, "Token", h("input", { name: "token", type: "password", required: true, autocomplete: "off" })),

@@ -2,8 +2,8 @@
 import { filter, linkWith } from "../address";
 import { Child, h, text } from "../dom";
 import { quiet, table } from "../parts";
-import { remembered } from "../signal";
-import { mark, person, prose, time, Tone } from "../words";
+import { memoized } from "../signal";
+import { mark, person, prose, time, Tone } from "../format";
 
 const LINE_MAX = 1000; // characters
 const OUTCOMES: Record<string, Tone> = { failed: "bad", reverted: "warn", paused: "warn", rolling: "warn", "awaits-promotion": "warn" };
@@ -36,8 +36,8 @@ export const specLines = (spec: object): Child => block("spec", "Spec", flattene
 const linesOf = ({ spec, sets, secrets }: Revision): Set<string> =>
   new Set([...flattened(spec), ...flattened(sets, "version of config set"), ...flattened(secrets, "version of secret")]);
 
-// A rollback needs an earlier revision that was healthy and runs something else. `all`: oldest first.
-export const canRollBack = remembered((all: Revision[]): boolean => {
+// A rollback needs an earlier revision that was healthy and runs something different. `all` is sorted oldest first.
+export const canRollBack = memoized((all: Revision[]): boolean => {
   const runs = (one?: Revision): string => (one ? [...linesOf(one)].filter((line) => !line.startsWith("replicas: ")).join("\n") : "");
   const newest = runs(all[all.length - 1]);
   return all.some((one) => one.outcome === "done" && runs(one) !== newest);
@@ -53,7 +53,7 @@ function difference(from: Revision, to: Revision): Child {
     : block("difference", "Changes", changes.map(([line, tag]) => h(tag, {}, tag === "del" ? "- " : "+ ", text(line, LINE_MAX))))];
 }
 
-// `all`: oldest first. `stable`: the revision that a rollout in progress replaces.
+// `all` is sorted oldest first. `stable` is the revision that a rollout in progress replaces.
 export function revisions(all: Revision[], stable: number | null): Child {
   const chosen = all.findIndex((one) => String(one.revision) === filter("revision"));
   const at = chosen < 0 ? all.length - 1 : chosen;

@@ -2,7 +2,7 @@
 import { Child } from "../dom";
 import { quiet, section, table } from "../parts";
 import { plots, Series } from "../plot";
-import { prose, quantity } from "../words";
+import { prose, quantity } from "../format";
 
 type Values = (number | null)[];
 interface Rates {
@@ -31,7 +31,7 @@ export function requests(traffic: Traffic | null | undefined): Child {
   const rows = [{ ...traffic, key: "all" }, ...traffic.instances.map((one) => ({ ...one, key: String(one.instance) }))];
   return section("Requests",
     traffic.taken_out.map((one) => quiet(prose(
-      `${one.endpoint} is ${one.on_trial ? "on trial at" : "taken out by"} the load balancer on ${one.load_balancer}: ${one.why}`))),
+      `${one.endpoint} is ${one.on_trial ? "on probation at" : "taken out by"} the load balancer on ${one.load_balancer}: ${one.why}`))),
     plots({ ...history, series: [
       series("workload_requests", "1/s", history.requests_per_second),
       series("workload_failed", "ratio", history.failed_ratio),

@@ -1,8 +1,8 @@
 // The uptime of a check or a workload.
-import { Child, h, Shape } from "../dom";
+import { Child, h, VNode } from "../dom";
 import { now } from "../live";
 import { facts } from "../parts";
-import { count, Tone } from "../words";
+import { count, Tone } from "../format";
 
 export interface Uptime {
   uptime_30d: number | null;
@@ -15,15 +15,16 @@ const MOSTLY_UP = 0.99;
 export const percent = (share: number | null): string => (share === null ? "no data" : `${Number((share * 100).toFixed(2))} %`);
 const toneOf = (share: number | null): Tone => (share === null ? "off" : share === 1 ? "good" : share >= MOSTLY_UP ? "warn" : "bad");
 
-// One bar for each day (UTC), today last. Tones also differ in height, for people who cannot tell them apart.
-export function uptimeBars({ days, uptime_30d: month }: Uptime): Shape {
+// One bar for each day (UTC), today last. The states also differ in height, for users who cannot distinguish the
+// colours.
+export function uptimeBars({ days, uptime_30d: month }: Uptime): VNode {
   const down = days.filter((share) => share !== null && share < 1).length;
   const date = (i: number): string => new Date(now() - (days.length - 1 - i) * DAY_MS).toISOString().slice(0, 10);
   return h("span", { class: "uptime", role: "img", "aria-label": `Uptime ${percent(month)}, ${count(down, "day")} with downtime` },
     days.map((share, i) => h("span", { class: toneOf(share), title: `${date(i)}: ${percent(share)}` })));
 }
 
-// `day`: of the last 24 hours; undefined while it is being read.
+// `day` is the uptime of the last 24 hours, or undefined while it is loading.
 export function uptimeDetails(uptime: Uptime, day: number | null | undefined): Child {
   return [
     facts(["Last 24 hours", day !== undefined && percent(day)], ["Last 30 days", percent(uptime.uptime_30d)]),

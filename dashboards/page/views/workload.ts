@@ -1,4 +1,4 @@
-// One workload: its problem, spec, rollout, instances, their resource use and output, and what has happened to it.
+// The view of one workload: its problem, spec, rollout, instances, their resource usage and output, and events.
 import { deleteWorkload, promote, restart, resume, rollBack, runJob, scale, switchGroup } from "../actions";
 import { filter, linkTo, linkWith } from "../address";
 import { Detail, detail } from "../details";
@@ -9,10 +9,10 @@ import { liveOutput } from "../output";
 import { choice, facts, heading, loaded, nodeLink, outputLink, quiet, section, table, tags } from "../parts";
 import { History, plots, SPANS, timeRange } from "../plot";
 import { problemOf } from "../problems";
-import { Copy, lastEvent, rows, Workload } from "../rows";
-import { remembered } from "../signal";
+import { InstanceRow, lastEvent, rows, Workload } from "../rows";
+import { memoized } from "../signal";
 import { Step, steps } from "../steps";
-import { age, copyAge, copyState, mark, prose, quantity, status, time, Tone, workloadState, worstFirst } from "../words";
+import { age, instanceAge, instanceState, mark, prose, quantity, status, time, Tone, workloadState, worstFirst } from "../format";
 import { problemOfSubject } from "./problems";
 import { routesOf, serviceLink } from "./services";
 import { canRollBack, Revision, revisions, specLines } from "./spec";
@@ -24,7 +24,7 @@ const OUTAGES_SHOWN = 20;
 const PLOTTED_MAX = 4; // instances
 const RUNS: Record<string, Tone> = { succeeded: "good", failed: "bad", replaced: "off" };
 
-interface Instance extends Omit<Copy, "key" | "workload"> {
+interface Instance extends Omit<InstanceRow, "key" | "workload"> {
   instance: number;
   revision: number;
   address: string;
@@ -73,11 +73,11 @@ interface Run {
   why: string;
 }
 
-// Lost instances come last: their replacements are what runs.
-const listed = remembered((all: Instance[]) =>
-  worstFirst(all.map((one) => ({ ...one, key: String(one.instance) })), (one) => (one.lost ? ["lost", "off"] : copyState(one))));
+// Lost instances come last, because their replacements are the ones that run.
+const listed = memoized((all: Instance[]) =>
+  worstFirst(all.map((one) => ({ ...one, key: String(one.instance) })), (one) => (one.lost ? ["lost", "off"] : instanceState(one))));
 
-// Only those that the agent accepts for this kind of workload.
+// Offers only the actions that the agent accepts for this kind of workload.
 function actions(one: Workload, spec: Spec, history: Revision[], { instances, rollout }: Partial<Why["workload"]>): Child {
   const name = one.key;
   const hasProgram = !!(spec.command?.length || spec.unit || spec.image);
@@ -123,8 +123,8 @@ function instanceTable(all: Instance[]): Child {
   return table("copies", [
     ["Instance", (its) => its.instance, "number"],
     ["Node", (its) => nodeLink(its.node)],
-    ["Phase", (its) => [status(copyState(its)), its.standing !== "standby" && !its.lost && `, ${its.standing}`]],
-    ["For", copyAge, "number"],
+    ["Phase", (its) => [status(instanceState(its)), its.standing !== "standby" && !its.lost && `, ${its.standing}`]],
+    ["For", instanceAge, "number"],
     ["Restarts", (its) => its.restarts, "number"],
     ["Revision", (its) => its.revision, "number"],
     ["Port", (its) => its.port || "-", "number"],
@@ -208,7 +208,7 @@ function existing(one: Workload, read: Detail<Why>, when: string): Child {
   const changes = all.length > 1 && section(rollout?.under_way ? "Rollout" : "Revisions",
     rollout?.under_way && progress(rollout, one.wanted), revisions(all, rollout?.stable ?? null));
   const printed = output(instances);
-  const first = filter("log") !== ""; // a link to it is followed for it
+  const first = filter("log") !== "";  // the user followed a link to the output, so show the output first
   return [
     heading(name, status(workloadState(one)), actions(one, spec ?? {}, all, read.value?.workload ?? {})),
     problemOfSubject(problemOf("workloads", name)),

@@ -3,7 +3,7 @@ import { filter } from "../address";
 import { Child, h } from "../dom";
 import { choice, Column, filters, matching, table, workloadLink } from "../parts";
 import { rows, Workload } from "../rows";
-import { prose, status, workloadState, worstFirst } from "../words";
+import { prose, status, workloadState, worstFirst } from "../format";
 
 const STATES = ["rollout failed", "unplaceable", "cannot start", "none active", "failed", "crashing", "not ready", "awaits promotion",
   "paused", "ready", "job", "done", "no instances"];

@@ -1,24 +1,26 @@
-// How does each node get a mark? A few have their names; thousands are one drawing for each zone.
+// Draws the nodes by zone. A small cluster shows each node's name. A large cluster has one SVG drawing per zone, with a
+// mark for each node.
 import { linkTo } from "../address";
-import { Child, h, Shape } from "../dom";
+import { Child, h, VNode } from "../dom";
 import { byName, Node } from "../rows";
-import { ifKnown, mark, nodeState, State, Tone, TONES } from "../words";
+import { ifKnown, mark, nodeState, State, Tone, TONES } from "../format";
 
 const NAMED_MAX = 100;
 const CELL = 12; // pixels
-// From the middle of a cell to that of the next; the shapes of .state in style.css.
+// Each path draws a mark and moves from the centre of one cell to the next. The shapes match .state in style.css.
 const SHAPES: Record<Tone, string> = { bad: "m-4-4l8 8m0-8l-8 8m16-4", warn: "m0-5l5 9h-10zm12 5", good: "h0m12 0", off: "m-4 0h8m8 0" };
 
 type Zone = Record<Tone, Node[]>;
 
-function named(node: Node): Shape {
+function named(node: Node): VNode {
   const state = ifKnown(nodeState(node));
   return h("a", { key: node.key, class: `chip ${state[1]}`, href: linkTo("nodes", node.key) }, h("b", {}, node.key), mark(state));
 }
 
-// A path for each tone in each line: a change leaves most of them as they are, and the browser paints those no more.
-function paths(zone: Zone, columns: number): Shape[] {
-  const all: Shape[] = [];
+// One path for each tone in each line. A change then leaves most paths unchanged, and the browser does not repaint
+// those.
+function paths(zone: Zone, columns: number): VNode[] {
+  const all: VNode[] = [];
   let at = 0;
   for (const tone of TONES) {
     for (const end = at + zone[tone].length; at < end;) {
@@ -32,7 +34,7 @@ function paths(zone: Zone, columns: number): Shape[] {
   return all;
 }
 
-function drawing(zone: Zone, nodes: Node[], columns: number): Shape {
+function drawing(zone: Zone, nodes: Node[], columns: number): VNode {
   const under = (event: Event): Node | undefined => {
     const { clientX, clientY, currentTarget } = event as MouseEvent;
     const box = (currentTarget as Element).getBoundingClientRect();
@@ -52,8 +54,8 @@ function drawing(zone: Zone, nodes: Node[], columns: number): Shape {
     h("svg", { viewBox, role: "img", "aria-label": `A mark for each of ${nodes.length} nodes` }, paths(zone, columns)));
 }
 
-// The links above a drawing lead to the same nodes by keyboard.
-function zoneOf(name: string, zone: Zone, columns: number): Shape {
+// The links above a drawing give keyboard access to the same nodes.
+function zoneOf(name: string, zone: Zone, columns: number): VNode {
   const nodes = zone.bad.concat(zone.warn, zone.good, zone.off);
   const counts = new Map<string, [State, number]>();
   for (const node of nodes) {
@@ -69,7 +71,7 @@ function zoneOf(name: string, zone: Zone, columns: number): Shape {
     columns ? drawing(zone, nodes, columns) : h("div", { class: "chips" }, nodes.map(named)));
 }
 
-// `width`: in pixels.
+// `width` is in pixels.
 export function zones(all: readonly Node[], width: number): Child {
   const by = new Map<string, Zone>();
   for (const node of all) {

@@ -1,11 +1,11 @@
 """A stand-in for an application: shop.py web | worker | migrate. It needs python3-psycopg2 and python3-redis.
 
     GET  /version          the release
-    GET  /catalog/SECONDS  a download that takes so long
+    GET  /catalog/SECONDS  a download that takes SECONDS seconds
     POST /orders/NUMBER    stores an order in PostgreSQL
     POST /invoices/NUMBER  queues a task in Redis; the worker stores its result in PostgreSQL
 
-The web server ends at once on SIGTERM, as many do. The worker first finishes its task.
+The web server exits immediately on SIGTERM, as many do. The worker first finishes its task.
 """
 import contextlib
 import http.server
@@ -40,7 +40,7 @@ def execute(statement: str, *values: int) -> None:
 
 
 def retried(action: Callable[[], T], seconds: float) -> T:
-    """A switchover takes a moment."""
+    """Retries `action` for up to `seconds`, because a switchover takes a moment."""
     deadline = time.monotonic() + seconds
     while True:
         try:
@@ -97,7 +97,7 @@ class Server(socketserver.ThreadingTCPServer):
 
 
 def work() -> None:
-    """A task stays in this worker's own list until it is done, so a lost connection loses none."""
+    """Processes tasks. Each stays in this worker's own list until it is done, so a lost connection loses no task."""
     stopping = threading.Event()
     signal.signal(signal.SIGTERM, lambda *_: stopping.set())
     own = f"invoices:{os.environ['MUSTER_INSTANCE_ID']}"
@@ -111,7 +111,7 @@ def work() -> None:
     while (task := retried(next_task, 60)) or not stopping.is_set():
         if task:
             number = int(task)
-            subprocess.run(["sleep", str(TASK_SECONDS)], check=True)  # stands for rendering a PDF
+            subprocess.run(["sleep", str(TASK_SECONDS)], check=True)  # simulates rendering a PDF
             retried(lambda: execute("insert into invoices values (%s) on conflict do nothing", number), 60)
             retried(lambda: int(queue.lrem(own, 0, number)), 60)
 

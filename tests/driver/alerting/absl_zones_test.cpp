@@ -1,3 +1,4 @@
+// Tests time intervals with real time zones.
 #include "base/io/absl_zones.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +17,7 @@ TEST(Zones, OfficeHoursFollowTheChangeToSummerTimeAndBack) {
   const TimeInterval office{.minutes = {read_times("09:00", "17:00").value()},
                             .weekdays = {read_weekdays("monday:Friday").value()},
                             .zone = load_zone("Europe/Berlin").value()};
-  // 28 March and 31 October 2027 are the Sundays of the change.
+  // The clocks change on the Sundays 28 March and 31 October 2027.
   for (const char* time :
        {"2027-03-26T08:00:00Z", "2027-03-26T15:59:59.999Z", "2027-03-29T07:00:00Z",
         "2027-10-29T09:00:00+02:00", "2027-11-01T15:30:00Z"}) {
@@ -38,7 +39,7 @@ TEST(Zones, DaysCountFromEitherEndOfTheirMonth) {
   EXPECT_FALSE(read_weekdays("saturday:sunday"));
 }
 
-TEST(Zones, OnlyNamesAreLookedUp) {
+TEST(Zones, RejectsAnythingButAZoneName) {
   for (const char* name :
        {"", "localtime", "Local", "/etc/localtime", "Europe/../UTC", "file:UTC"}) {
     EXPECT_FALSE(load_zone(name)) << name;

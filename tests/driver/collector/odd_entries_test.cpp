@@ -1,4 +1,4 @@
-// Every collector on the machine in tests/fixtures, of which one entry is odd.
+// Runs every collector on the machine in tests/fixtures, with one malformed entry.
 #include <map>
 #include <set>
 #include <sstream>
@@ -16,8 +16,8 @@
 namespace muster::collector {
 namespace {
 
-// The machine, but for the files that a test writes anew.
-class Edited : public HostFs {
+// The fixture machine, with the files in `files` replaced.
+class EditedHost : public HostFs {
  public:
   std::map<std::string, std::string, std::less<>> files;
 
@@ -72,14 +72,14 @@ Scraped scrape(const std::string& name, const HostFs& host) {
   return {};
 }
 
-struct Odd {
+struct MalformedEntry {
   std::string collector;
   std::string path;
-  std::string text;  // of a file of many lines: one more; else the whole file
+  std::string text;  // a line to append (kRows), or the whole file (kFiles)
 };
 
-// A row that is too short, too long or no row at all.
-const std::vector<Odd> kRows{
+// Rows that are too short, too long or otherwise malformed.
+const std::vector<MalformedEntry> kRows{
     {"arp", "/proc/net/arp", "192.0.2.99 0x1 0x2\n"},
     {"cpu", "/proc/stat", "cpu77 1 2 many\n"},
     {"diskstats", "/proc/diskstats", "   8      99 sdzz 1 2\n"},
@@ -97,11 +97,11 @@ const std::vector<Odd> kRows{
     {"vmstat", "/proc/vmstat", "pgpgodd many\n"},
 };
 
-// A file of a device, or of a part of the kernel.
-const std::string kLong(5000, 'x');  // than the kernel's page
+// Malformed files of devices and kernel subsystems.
+const std::string kLong(5000, 'x');  // longer than a kernel page
 const std::string kEdac = "/sys/devices/system/edac/mc/mc0/";
 const std::string kHwmon = "/sys/devices/platform/coretemp.0/hwmon/hwmon1/";
-const std::vector<Odd> kFiles{
+const std::vector<MalformedEntry> kFiles{
     {"bonding", "/sys/class/net/bond0/lower_eno1/bonding_slave/mii_status", kLong},
     {"conntrack", "/proc/sys/net/netfilter/nf_conntrack_max", ""},
     {"conntrack", "/proc/net/stat/nf_conntrack", "(null)\n"},
@@ -124,13 +124,13 @@ const std::vector<Odd> kFiles{
     {"time", "/sys/devices/system/clocksource/clocksource0/current_clocksource", ""},
 };
 
-// Of one entry alone, or of what is no file: there is no rest that could be shown.
+// These collectors read a single entry or no file, so they cannot return a partial result.
 const std::set<std::string> kSingle{"filefd", "kernel_hung", "loadavg",  "systemd",
                                     "timex",  "uname",       "workloads"};
 
-TEST(OddEntries, ARowThatIsNotUnderstoodCostsThatRow) {
-  for (const Odd& odd : kRows) {
-    Edited host;
+TEST(OddEntries, OnlyTheMalformedRowIsSkipped) {
+  for (const MalformedEntry& odd : kRows) {
+    EditedHost host;
     const Scraped before = scrape(odd.collector, host);
     host.files[odd.path] = host.read(odd.path).value() + odd.text;
     const Scraped after = scrape(odd.collector, host);
@@ -144,9 +144,9 @@ TEST(OddEntries, ARowThatIsNotUnderstoodCostsThatRow) {
   }
 }
 
-TEST(OddEntries, AFileThatIsNotUnderstoodCostsWhatItHolds) {
-  for (const Odd& odd : kFiles) {
-    Edited host;
+TEST(OddEntries, OnlyTheMalformedFileIsSkipped) {
+  for (const MalformedEntry& odd : kFiles) {
+    EditedHost host;
     const Scraped before = scrape(odd.collector, host);
     host.files[odd.path] = odd.text;
     const Scraped after = scrape(odd.collector, host);
@@ -159,19 +159,19 @@ TEST(OddEntries, AFileThatIsNotUnderstoodCostsWhatItHolds) {
   }
 }
 
-TEST(OddEntries, NoCollectorIsForgotten) {
+TEST(OddEntries, EveryCollectorIsCovered) {
   std::set<std::string> tested = kSingle;
-  tested.insert("textfile");  // tells its files apart itself
+  tested.insert("textfile");  // handles each of its files separately
   for (const auto* odd : {&kRows, &kFiles}) {
-    for (const Odd& each : *odd) tested.insert(each.collector);
+    for (const MalformedEntry& each : *odd) tested.insert(each.collector);
   }
   std::set<std::string> all;
   for (const Collector& collector : all_collectors({})) all.insert(collector.name);
   EXPECT_EQ(tested, all);
 }
 
-TEST(OddEntries, ThousandsAreNamedInAFewLines) {
-  Edited host;
+TEST(OddEntries, TheNumberOfComplaintsIsBounded) {
+  EditedHost host;
   std::string& text = host.files["/proc/net/arp"] = host.read("/proc/net/arp").value();
   for (int i = 0; i < 5000; ++i) text += "odd" + std::to_string(i) + "\n";
   EXPECT_EQ(scrape("arp", host).complaints.size(), kNamedMax + 1);

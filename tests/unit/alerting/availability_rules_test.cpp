@@ -1,3 +1,4 @@
+// Tests the built-in alerts about workloads and nodes that are down or at risk.
 #include "alerting/availability_rules.h"
 
 #include <gtest/gtest.h>
@@ -12,24 +13,24 @@ using namespace std::chrono_literals;
 struct AvailabilityRulesTest : testing::Test {
   AvailabilityRulesTest() {
     for (const char* name : {"n1", "n2", "n3"}) state.nodes[name].info.name = name;
-    around.voters = {"n1", "n2", "n3"};
+    context.voters = {"n1", "n2", "n3"};
   }
   void web(Phase phase) {
     WorkloadRecord& record = state.workloads["web"];
     record.spec.name = "web";
     record.spec.command = {"web"};
     record.applied_at = std::max(record.applied_at, kBegan);
-    Placement& copy = state.placements[1];
-    copy.instance = 1;
-    copy.workload = "web";
-    copy.node = "n1";
-    copy.status.phase = phase;
-    copy.status.why = "exit 3";
+    Placement& placement = state.placements[1];
+    placement.instance = 1;
+    placement.workload = "web";
+    placement.node = "n1";
+    placement.status.phase = phase;
+    placement.status.why = "exit 3";
   }
   std::string firing_after(WallTime::duration time) {
     now += time;
     alerts.clear();
-    rules.evaluate(state, now, "c", around, alerts);
+    rules.evaluate(state, now, "c", context, alerts);
     std::string names;
     for (const Alert& alert : alerts) names += text_in(alert.labels, "alertname");
     return names;
@@ -37,13 +38,13 @@ struct AvailabilityRulesTest : testing::Test {
 
   static constexpr WallTime kBegan{500'000h};
   ClusterState state;
-  Surroundings around;
+  AvailabilityContext context;
   AvailabilityRules rules;
   WallTime now = kBegan;
   std::vector<Alert> alerts;
 };
 
-TEST_F(AvailabilityRulesTest, AWorkloadIsDownAfter30SecondsThoughItIsReadyForMoments) {
+TEST_F(AvailabilityRulesTest, WorkloadDownFiresAfter30SecondsDespiteBriefReadiness) {
   for (int i = 0; i < 3; ++i) {
     web(Phase::Ready);
     EXPECT_EQ(firing_after(i == 0 ? 0s : 9s), "");
@@ -60,7 +61,7 @@ TEST_F(AvailabilityRulesTest, AWorkloadIsDownAfter30SecondsThoughItIsReadyForMom
 TEST_F(AvailabilityRulesTest, ANewCoordinatorReadsManyWorkloadsInSeveralEvaluations) {
   web(Phase::Backoff);
   for (int i = 0; i < 25'000; ++i) {
-    const std::string name = "job" + std::to_string(i);  // before "web"
+    const std::string name = "job" + std::to_string(i);  // sorts before "web"
     state.workloads[name].spec.name = name;
   }
   EXPECT_EQ(firing_after(40s), "");
@@ -75,7 +76,7 @@ TEST_F(AvailabilityRulesTest, ANewCoordinatorReadsManyWorkloadsInSeveralEvaluati
   EXPECT_EQ(firing_after(1s), "WorkloadDown") << "what fires goes on without a break";
 }
 
-TEST_F(AvailabilityRulesTest, AMasterThatStaysOffIsToldAfterAMinuteAndAgainAfterTen) {
+TEST_F(AvailabilityRulesTest, AStoppedMasterRaisesAlertsAfterOneAndTenMinutes) {
   state.nodes["n2"].state = NodeState::Left;
   state.nodes["n2"].since = now;
   EXPECT_EQ(firing_after(59s), "");
@@ -84,16 +85,16 @@ TEST_F(AvailabilityRulesTest, AMasterThatStaysOffIsToldAfterAMinuteAndAgainAfter
   state.nodes["n2"].maintenance = Maintenance::Cordoned;
   EXPECT_EQ(firing_after(1s), "MasterRedundancyLost");
   EXPECT_TRUE(alerts.at(0).muted);
-  around.voters = {"n1", "n2", "n3", "n4", "n5"};
+  context.voters = {"n1", "n2", "n3", "n4", "n5"};
   EXPECT_EQ(firing_after(1s), "");
 }
 
-TEST_F(AvailabilityRulesTest, AProbeThatCannotRunAndAChangeThatFailedAreTold) {
+TEST_F(AvailabilityRulesTest, AProbeThatCannotRunAndARollbackRaiseAlerts) {
   web(Phase::Ready);
   state.placements[1].status.blind = "readiness probe: no such file";
   EXPECT_EQ(firing_after(1s), "ProbeBlind");
   state.placements[1].status.blind.clear();
-  state.workloads["web"].roll.like = 1;
+  state.workloads["web"].roll.rollback_to = 1;
   EXPECT_EQ(firing_after(1s), "") << "an operator has asked for it";
   state.workloads["web"].roll.why = "it crashed";
   EXPECT_EQ(firing_after(1s), "RolloutReverted");

@@ -1,3 +1,4 @@
+// Tests how a failing dependency delays the alert of a check.
 #include "alerting/check_dependencies.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// shop is behind switch, which is behind gateway. shop has just begun to fail.
+// shop depends on switch, and switch depends on gateway. shop has just started to fail.
 struct CheckDependencies : testing::Test {
   CheckDependencies() {
     add("gateway", {});

@@ -1,4 +1,5 @@
-// What the simulator's seeds do not reach: old masters, full disks, pauses, Alertmanagers.
+// Tests Dispatcher in cases that the simulator's seeds do not reach: old masters, full disks,
+// pauses and Alertmanagers.
 #include "alerting/dispatcher.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +27,7 @@ struct DispatcherTest : testing::Test {
     dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, now);
     dispatcher->of_cluster(cluster);
   }
-  void elect_beside_an_alertmanager() {
+  void elect_with_alertmanager() {
     document = webhooks_to({});
     document->alertmanagers = {{.channel = Channel::Alertmanager}};
     elect();
@@ -41,28 +42,30 @@ struct DispatcherTest : testing::Test {
     for (const CommandBody& body : bodies) ASSERT_NO_FATAL_FAILURE(apply(body));
     if (!bodies.empty()) dispatcher->on_written(true, now += write_takes);
   }
-  // "+A": fires, "-A": is over; "beat". Receivers take everything.
+  // Runs for `time` and returns what was sent: "+A" for firing, "-A" for resolved, and "beat" for a
+  // heartbeat. Receivers accept everything.
   std::string during(Duration time) {
-    std::string told;
+    std::string sent;
     for (const Instant end = now + time; now < end; now += 10ms) {
-      if (full) dispatcher->go_on_unwritten(wall(), now);
+      if (full) dispatcher->continue_without_writes(wall(), now);
       dispatcher->step(state, version, wall(), now);
       write();
-      if (dispatcher->take_question(now)) dispatcher->on_confirmed(leads, now += answer_takes);
+      if (dispatcher->take_leadership_query(now))
+        dispatcher->on_confirmed(leads, now += answer_takes);
       for (const Deliver& order : dispatcher->take_deliveries()) {
-        if (order.to->channel == Channel::Heartbeat) told += "beat";
+        if (order.to->channel == Channel::Heartbeat) sent += "beat";
         for (const NotifiedAlert& one : order.notification.alerts)
-          told.append(one.firing ? "+" : "-").append(one.alert.labels.at("alertname"));
+          sent.append(one.firing ? "+" : "-").append(one.alert.labels.at("alertname"));
         if (answers) dispatcher->on_delivery(order.id, {200, {}, {}}, wall(), now);
       }
     }
-    return told;
+    return sent;
   }
-  void says(const NodeName& node, const std::vector<std::string>& names) {
-    rpc::NodeAlerts said{.whole = true};
+  void node_reports(const NodeName& node, const std::vector<std::string>& names) {
+    rpc::NodeAlerts report{.whole = true};
     for (const std::string& name : names)
-      said.firing.push_back({{{"alertname", name}, {"node", node}}, {}, wall()});
-    dispatcher->of_node(node, said);
+      report.firing.push_back({{{"alertname", name}, {"node", node}}, {}, wall()});
+    dispatcher->of_node(node, report);
   }
 
   Instant now{100s};
@@ -70,7 +73,7 @@ struct DispatcherTest : testing::Test {
   std::uint32_t version = kStateVersion;
   bool full = false;
   bool leads = true;
-  bool answers = true;  // receivers do
+  bool answers = true;  // whether receivers respond
   Duration write_takes{0};
   Duration answer_takes{0};
   std::shared_ptr<Document> document = webhooks_to({"ops"});
@@ -78,7 +81,7 @@ struct DispatcherTest : testing::Test {
   std::optional<Dispatcher> dispatcher;
 };
 
-TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesAndNothingIsSentBefore) {
+TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesBeforeAnythingIsSent) {
   std::size_t tried = 0;
   DeliveryOptions options{document};
   options.whole_match = [&](std::string_view text, const std::string& pattern) {
@@ -92,23 +95,23 @@ TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesAndNothingIsSentBefore) {
   }
   dispatcher.emplace(options, "n1", state, version, now);
   dispatcher->of_cluster(cluster);
-  std::string told;
+  std::string sent;
   for (int step = 0; step < 1500; ++step) {
-    told += during(10ms);
+    sent += during(10ms);
     ASSERT_LT(std::exchange(tried, 0), 300U * 300U / 2);
   }
-  EXPECT_EQ(told, "+A");
+  EXPECT_EQ(sent, "+A");
 }
 
-TEST_F(DispatcherTest, BesideAnOldMasterItWritesWhatThatOneReadsAndRepeatsNothingAfterItsUpgrade) {
+TEST_F(DispatcherTest, UsesTheLegacyFormatForAnOldMasterAndRepeatsNothingAfterTheUpgrade) {
   version = 3;
   cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};
   elect();
-  says("n2", {"A"});
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(2s), "+NodeFailed");
   EXPECT_NE(state.alerts.begin()->second.notified_at, WallTime{});
   elect();
-  says("n2", {"A"});
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(9s), "");
   version = kStateVersion;
   EXPECT_EQ(during(9s), "+A");
@@ -119,7 +122,7 @@ TEST_F(DispatcherTest, BesideAnOldMasterItWritesWhatThatOneReadsAndRepeatsNothin
   EXPECT_EQ(state.alerts.size(), 1U);
 }
 
-TEST_F(DispatcherTest, BesideAnOldMasterWhoWasEscalatedToHearsTheEndFromTheNextCoordinator) {
+TEST_F(DispatcherTest, WithAnOldMasterTheNextCoordinatorSendsResolvedToEscalationReceivers) {
   version = 3;
   document = webhooks_to({"ops", "boss"});
   document->route.receivers = {0};
@@ -132,7 +135,7 @@ TEST_F(DispatcherTest, BesideAnOldMasterWhoWasEscalatedToHearsTheEndFromTheNextC
   EXPECT_EQ(during(9s), "-NodeFailed-NodeFailed");
 }
 
-TEST_F(DispatcherTest, WhatEndsAndIsBackAroundItsAnnouncementIsAnnouncedAgain) {
+TEST_F(DispatcherTest, AnAlertThatResolvesAndRefiresDuringItsAnnouncementIsAnnouncedAgain) {
   const WallTime begun = wall();
   const auto post = [&](WallTime ends_at) {
     AlertRecord alert{{{"alertname", "A"}}, {}, begun};
@@ -159,72 +162,72 @@ TEST_F(DispatcherTest, WhatEndsAndIsBackAroundItsAnnouncementIsAnnouncedAgain) {
   EXPECT_EQ(during(9s), "-A");
 }
 
-TEST_F(DispatcherTest, WhatMayBeInhibitedWaitsForTheNodesForTenSecondsAtMost) {
+TEST_F(DispatcherTest, AnAlertThatMayBeInhibitedWaitsUpToTenSecondsForNodeReports) {
   document->inhibit_rules = {
       {{{"alertname", MatchKind::Equal, "Down"}}, {{"alertname", MatchKind::Equal, "Slow"}}, {}}};
   elect();
-  says("n1", {"Slow", "Other"});
+  node_reports("n1", {"Slow", "Other"});
   EXPECT_EQ(during(5s), "+Other");
-  says("n2", {"Down"});
+  node_reports("n2", {"Down"});
   EXPECT_EQ(during(20s), "+Down");
   state.alerts.clear();
   elect();
-  says("n1", {"Slow"});
+  node_reports("n1", {"Slow"});
   EXPECT_EQ(during(9900ms), "");
   EXPECT_EQ(during(1s), "+Slow");
 }
 
-TEST_F(DispatcherTest, OfThousandsAllAreWrittenDownInPartsBeforeAnyIsTold) {
+TEST_F(DispatcherTest, ThousandsOfAlertsAreRecordedInBatchesBeforeAnyIsSent) {
   constexpr std::ptrdiff_t kMany = 2500;
   for (int i = 0; i < kMany; ++i)
     cluster.push_back({{{"alertname", "A"}, {"i", std::to_string(i)}}, {}, wall()});
   const auto on_record = [&](bool accepted) {
     return std::count_if(state.alerts.begin(), state.alerts.end(), [&](const auto& one) {
-      const std::vector<AlertTold>& told = one.second.told;
-      return !told.empty() && (told[0].accepted_at != WallTime{}) == accepted;
+      const std::vector<NotificationRecord>& records = one.second.notifications;
+      return !records.empty() && (records[0].accepted_at != WallTime{}) == accepted;
     });
   };
   elect();
   std::set<std::ptrdiff_t> announced;
-  std::string told;
-  for (int turn = 0; turn < 200 && told.empty(); ++turn) {
+  std::string sent;
+  for (int turn = 0; turn < 200 && sent.empty(); ++turn) {
     announced.insert(on_record(false));
-    told = during(10ms);
+    sent = during(10ms);
   }
   EXPECT_EQ(announced, (std::set<std::ptrdiff_t>{0, 1000, 2000, kMany}));
-  EXPECT_EQ(std::ssize(told), 2 * kMany);
+  EXPECT_EQ(std::ssize(sent), 2 * kMany);
   EXPECT_EQ(during(1s), "");
   EXPECT_EQ(on_record(true), kMany);
 }
 
-TEST_F(DispatcherTest, ANodeSpeaksOnlyOfItself) {
+TEST_F(DispatcherTest, ANodeCanReportOnlyItsOwnAlerts) {
   elect();
   dispatcher->of_node("n1", {true, {{{{"alertname", "A"}, {"node", "n2"}}, {}}}});
   EXPECT_EQ(during(2s), "");
-  says("n2", {"A"});
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(2s), "+A");
   dispatcher->of_node("n1", {false, {}, {state.alerts.begin()->first}});
   EXPECT_EQ(during(9s), "");
 }
 
-TEST_F(DispatcherTest, WhileDisksAreFullPeopleAreToldAndTheMastersLater) {
+TEST_F(DispatcherTest, WithFullDisksNotificationsAreSentAndRecordedLater) {
   elect();
   full = true;
-  says("n2", {"A"});
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(2s), "+A");
   EXPECT_TRUE(state.alerts.empty());
   full = false;
   EXPECT_EQ(during(9s), "");
   elect();
-  says("n2", {});
+  node_reports("n2", {});
   EXPECT_EQ(during(9s), "-A");
   EXPECT_TRUE(state.alerts.empty());
 }
 
 TEST_F(DispatcherTest, AfterAPauseNothingIsSentUntilAQuorumHasAnswered) {
   elect();
-  says("n2", {"A"});
-  while (state.alerts.empty() || state.alerts.begin()->second.told.empty())
+  node_reports("n2", {"A"});
+  while (state.alerts.empty() || state.alerts.begin()->second.notifications.empty())
     ASSERT_EQ(during(10ms), "");
   now += 5s;
   dispatcher->step(state, version, wall(), now);
@@ -232,31 +235,31 @@ TEST_F(DispatcherTest, AfterAPauseNothingIsSentUntilAQuorumHasAnswered) {
   EXPECT_EQ(during(1s), "+A");
 }
 
-TEST_F(DispatcherTest, WritesThatEndLateLetNoDeposedCoordinatorSpeak) {
+TEST_F(DispatcherTest, SlowWritesDoNotLetADeposedCoordinatorNotify) {
   elect();
   write_takes = 2s;
   leads = false;
-  says("n2", {"A"});
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(30s), "");
-  leads = true;  // only its disks were slow
+  leads = true;  // only the disks were slow
   EXPECT_EQ(during(200ms), "+A");
 }
 
-TEST_F(DispatcherTest, MastersThatAreAlwaysSlowTellInTheEnd) {
+TEST_F(DispatcherTest, MastersThatAreAlwaysSlowNotifyEventually) {
   elect();
   write_takes = answer_takes = 1s;
-  says("n2", {"A"});
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(8s), "");
   EXPECT_EQ(during(4s), "+A");
 }
 
-TEST(MandateTest, AnAnswerThatIsReadAfterAStallNeverCounts) {
-  LeaderLease mandate;
+TEST(LeaderLeaseTest, AnAnswerThatIsReadAfterAStallNeverCounts) {
+  LeaderLease lease;
   Instant now{100s};
   for (int answer = 1; answer <= LeaderLease::kLateAnswersMax; ++answer) {
-    mandate.on_asked(now);
-    mandate.on_answer(true, now += answer < LeaderLease::kLateAnswersMax ? 1s : 90s);
-    EXPECT_FALSE(mandate.holds(now));
+    lease.on_asked(now);
+    lease.on_answer(true, now += answer < LeaderLease::kLateAnswersMax ? 1s : 90s);
+    EXPECT_FALSE(lease.holds(now));
   }
 }
 
@@ -273,29 +276,29 @@ TEST_F(DispatcherTest, TheHeartbeatNeedsAnEvaluationAndAWriteEachTime) {
   EXPECT_EQ(during(70s), "beat");
 }
 
-TEST_F(DispatcherTest, AnAlertmanagerHearsEachMinuteAndOfAnEndForAQuarterOfAnHour) {
-  elect_beside_an_alertmanager();
-  says("n2", {"A"});
+TEST_F(DispatcherTest, ForwardsEveryMinuteAndRepeatsAResolvedAlertFor15Minutes) {
+  elect_with_alertmanager();
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(150s), "+A+A+A");
-  says("n2", {});
+  node_reports("n2", {});
   EXPECT_EQ(during(20min).size(), 2U * 16);
   EXPECT_EQ(during(2min), "");
 }
 
-TEST_F(DispatcherTest, AnEndThatAnAlertmanagerHasNotTakenOutlastsAnotherDocument) {
-  elect_beside_an_alertmanager();
-  says("n2", {"A"});
+TEST_F(DispatcherTest, AnUndeliveredResolvedAlertIsForwardedAfterAConfigurationChange) {
+  elect_with_alertmanager();
+  node_reports("n2", {"A"});
   EXPECT_EQ(during(1s), "+A");
   answers = false;
-  says("n2", {});
+  node_reports("n2", {});
   EXPECT_EQ(during(1s), "-A");
   ASSERT_TRUE(state.alerts.empty());
   dispatcher->configure(DeliveryOptions{std::make_shared<Document>(*document)});
   EXPECT_EQ(during(1s), "-A");
 }
 
-TEST_F(DispatcherTest, AnAlertmanagerHearsAtOnceThatAPostedAlertEndsLater) {
-  elect_beside_an_alertmanager();
+TEST_F(DispatcherTest, ARenewedPostedAlertIsForwardedImmediately) {
+  elect_with_alertmanager();
   const WallTime begun = wall();
   const auto posted_until = [&](std::chrono::seconds end) {
     const PostAlerts post{{{.labels = {{"alertname", "A"}},

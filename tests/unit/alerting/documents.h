@@ -1,4 +1,4 @@
-// Which document do tests of cores go by?
+// Builds alerting configurations for the tests of cores.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,8 @@ inline Receiver webhook_called(const std::string& name) {
             .headers = {{"X-Key", name}}}}};
 }
 
-// Each of them gets every alert, as those of muster.yaml do.
+// Returns a configuration in which every receiver gets every alert, like the receivers of
+// muster.yaml.
 inline std::shared_ptr<Document> webhooks_to(const std::vector<std::string>& names) {
   auto document = std::make_shared<Document>();
   for (const std::string& name : names) {

@@ -1,3 +1,4 @@
+// Tests the parsing, formatting and evaluation of label matchers.
 #include "alerting/matchers.h"
 
 #include <regex>
@@ -18,10 +19,11 @@ const WholeMatch kRegex = [](std::string_view text, const std::string& pattern) 
 };
 
 Result<Matcher> read(std::string_view text) {
-  return take_apart(text).and_then([](const WrittenMatcher& w) { return read_matcher(w, kRegex); });
+  return split_matcher(text).and_then(
+      [](const WrittenMatcher& w) { return read_matcher(w, kRegex); });
 }
 
-TEST(Matchers, AreThoseOfAlertmanagerAndOurOwn) {
+TEST(Matchers, ParsesAlertmanagerSyntaxAndExtensions) {
   using Kind = MatchKind;
   const std::pair<const char*, Matcher> all[] = {
       {"alertname=NodeFailed", {"alertname", Kind::Equal, "NodeFailed"}},
@@ -49,7 +51,7 @@ TEST(Matchers, AreThoseOfAlertmanagerAndOurOwn) {
   }
 }
 
-TEST(Matchers, WhatNoAlertCanHaveIsRefused) {
+TEST(Matchers, RejectsMalformedMatchers) {
   const std::pair<const char*, const char*> all[] = {
       {"node~n1|n2", "a regular expression follows =~"},
       {"node=~\"(\"", "no pattern: ("},
@@ -67,13 +69,13 @@ TEST(Matchers, WhatNoAlertCanHaveIsRefused) {
   }
 }
 
-TEST(Matchers, WhatOnlyTheAlertsOfOthersCanHaveIsDoubted) {
+TEST(Matchers, WarnsAboutLabelsThatOnlyExternalAlertsCanHave) {
   EXPECT_NE(doubt_of(read("instance=n1").value(), kRegex).find("there are alertname cluster"),
             std::string::npos);
   EXPECT_EQ(doubt_of(read("node=db:9100").value(), kRegex), "no node can be called \"db:9100\"");
 }
 
-TEST(Matchers, AlertmanagersAreReadAndWrittenAsItDoes) {
+TEST(Matchers, ParsesAndFormatsListsLikeAlertmanager) {
   const auto again = [](const char* text) {
     return read_matchers(text, kRegex).map(matchers_text).value_or("refused");
   };
@@ -84,7 +86,7 @@ TEST(Matchers, AlertmanagersAreReadAndWrittenAsItDoes) {
     EXPECT_EQ(again(text), "refused") << text;
 }
 
-TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {
+TEST(Matchers, WarnsAboutAnUnknownAlertName) {
   for (const char* text : {"NodeDown", "alertname=Node*", "alertname=~\"Node\"", "alertname~x*"}) {
     EXPECT_NE(doubt_of(read(text).value(), kRegex).find("there are AddressConflict BrakeEngaged"),
               std::string::npos)
@@ -95,7 +97,7 @@ TEST(Matchers, AnAlertThatThereIsNotIsDoubted) {
   }
 }
 
-TEST(Matchers, ASeverityThatThereIsNotIsDoubted) {
+TEST(Matchers, WarnsAboutAnUnknownSeverity) {
   for (const char* text : {"severity=page", "severity=Critical", "severity~err*"}) {
     EXPECT_NE(doubt_of(read(text).value(), kRegex).find("there are critical warning"),
               std::string::npos)
@@ -106,7 +108,7 @@ TEST(Matchers, ASeverityThatThereIsNotIsDoubted) {
   }
 }
 
-TEST(Matchers, ABareRegularExpressionAfterNotLikeMayMeanTwoThings) {
+TEST(Matchers, RejectsAnUnquotedRegularExpressionAfterNotLike) {
   for (const char* text : {"workload!~web.*", "workload!~(a|b)", "workload !~ ^web"}) {
     const auto matcher = read(text);
     ASSERT_FALSE(matcher) << text;
@@ -115,7 +117,7 @@ TEST(Matchers, ABareRegularExpressionAfterNotLikeMayMeanTwoThings) {
   }
 }
 
-TEST(Matchers, ARegularExpressionIsOfTheWholeValue) {
+TEST(Matchers, ARegularExpressionMustMatchTheWholeValue) {
   const auto mutes = [](const char* text, const char* workload) {
     SilenceRecord silence;
     silence.matchers = {read(text).value()};
@@ -127,7 +129,7 @@ TEST(Matchers, ARegularExpressionIsOfTheWholeValue) {
   EXPECT_TRUE(mutes("workload!~\"web\"", "web-1"));
 }
 
-TEST(Matchers, WhatMatchesTheEmptyTextMatchesAlertsWithoutTheLabel) {
+TEST(Matchers, AMatcherOfTheEmptyValueMatchesAlertsWithoutTheLabel) {
   const auto wide = [](std::initializer_list<const char*> texts) {
     SilenceRecord silence;
     for (const char* text : texts) silence.matchers.push_back(read(text).value());

@@ -1,3 +1,4 @@
+// Tests how silences, inhibition rules and failed nodes mute alerts.
 #include "alerting/muting.h"
 
 #include <gtest/gtest.h>
@@ -40,7 +41,7 @@ TEST_F(MutingTest, ASilenceMutesFromItsStartUntilItsEnd) {
   EXPECT_FALSE(muting.holds_for(state, kNow + hours(1)));
 }
 
-TEST_F(MutingTest, ASourceMutesTargetsWithItsValuesAlsoWhileItIsSilenced) {
+TEST_F(MutingTest, ASilencedSourceStillInhibitsTargetsWithEqualLabels) {
   document.inhibit_rules = {{{{"severity", MatchKind::Equal, "critical"}},
                              {{"severity", MatchKind::Equal, "warning"}},
                              {"node"}}};
@@ -55,7 +56,7 @@ TEST_F(MutingTest, ASourceMutesTargetsWithItsValuesAlsoWhileItIsSilenced) {
       << "missing in both is equal";
 }
 
-TEST_F(MutingTest, TheInstanceOfAnOwnAlertIsWhatItIsAbout) {
+TEST_F(MutingTest, TheInstanceLabelOfAMusterAlertDefaultsToItsSubject) {
   document.inhibit_rules = {
       {{{"s", MatchKind::Equal, "1"}}, {{"t", MatchKind::Equal, "1"}}, {"instance"}}};
   const std::vector<Labels> firing{{{"s", "1"}, {"node", "a"}}, {{"s", "1"}, {"workload", "web"}}};
@@ -69,7 +70,7 @@ TEST_F(MutingTest, TheInstanceOfAnOwnAlertIsWhatItIsAbout) {
   EXPECT_TRUE(of({{"t", "1"}, {"instance", "a"}}, firing).any());
 }
 
-TEST_F(MutingTest, WhatMatchesBothSidesIsNotMutedByWhatDoesToo) {
+TEST_F(MutingTest, AlertsThatAreBothSourceAndTargetDoNotInhibitEachOther) {
   document.inhibit_rules = {{{{"s", MatchKind::Equal, "1"}}, {{"t", MatchKind::Equal, "1"}}, {}}};
   const Labels both{{"s", "1"}, {"t", "1"}};
   const Labels twin{{"s", "1"}, {"t", "1"}, {"x", "1"}};

@@ -113,23 +113,24 @@ struct PipelineTest : testing::Test {
   }
   void write(const Note& note) {
     notes.push_back(note);
-    if (note.what == Telling::Failed) return;
+    if (note.what == NotificationStep::Failed) return;
     for (const std::string& id : note.fingerprints) {
-      if (!replicated.contains(id) && note.what == Telling::Over) continue;
-      if (!replicated.contains(id)) replicated[id] = pipeline->in_old_words(id).value();
+      if (!replicated.contains(id) && note.what == NotificationStep::Finished) continue;
+      if (!replicated.contains(id)) replicated[id] = pipeline->legacy_record(id).value();
       replicated[id].source = AlertSource::Cluster;
-      std::vector<AlertTold>& all = replicated[id].told;
-      const auto same = [&](const AlertTold& one) { return one.flow == note.flow; };
+      std::vector<NotificationRecord>& all = replicated[id].notifications;
+      const auto same = [&](const NotificationRecord& one) { return one.flow == note.flow; };
       if (std::none_of(all.begin(), all.end(), same)) all.push_back({note.flow, note.at});
-      AlertTold& told = *std::find_if(all.begin(), all.end(), same);
-      told.accepted_at = note.what == Telling::Accepted ? note.at : WallTime{};
+      NotificationRecord& told = *std::find_if(all.begin(), all.end(), same);
+      told.accepted_at = note.what == NotificationStep::Accepted ? note.at : WallTime{};
       told.problem = note.why;
-      if (note.what == Telling::Over) std::erase_if(all, same);
+      if (note.what == NotificationStep::Finished) std::erase_if(all, same);
     }
-    if (note.what == Telling::Begins && writable) pipeline->on_noted(note.flow, wall(), now);
+    if (note.what == NotificationStep::Started && writable)
+      pipeline->on_noted(note.flow, wall(), now);
   }
   [[nodiscard]] WallTime accepted_at(const std::string& node) const {
-    return replicated.at(id_of(node_failed(node))).told.at(0).accepted_at;
+    return replicated.at(id_of(node_failed(node))).notifications.at(0).accepted_at;
   }
   static std::vector<std::string> told(const Deliver& deliver) {  // "+n1": fires, "-n1": is over
     std::vector<std::string> out;

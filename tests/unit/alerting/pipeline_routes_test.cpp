@@ -1,4 +1,4 @@
-// Who hears of an alert later, or not now? Escalation, acknowledging, time intervals.
+// Tests escalation, acknowledgements, time intervals and route changes in Pipeline.
 #include "pipeline_fixture.h"
 
 namespace muster::alerting {
@@ -10,8 +10,8 @@ struct Escalating : PipelineTest {
     document.route.escalate = {{minutes(15), 1}};
     begin_anew();
   }
-  // Ops has it; returns when that was.
-  Instant begun() {
+  // Fires an alert and delivers it to ops. Returns the time of the delivery.
+  Instant notify_ops() {
     active({node_failed("n1")});
     answer(next().id, 200);
     return now;
@@ -23,8 +23,8 @@ struct Escalating : PipelineTest {
   }
 };
 
-TEST_F(Escalating, TheNextOneIsToldAfterItsTimeAndThenOfTheEnd) {
-  const Instant first = begun();
+TEST_F(Escalating, NotifiesTheNextReceiverAfterTheDelayAndOnResolution) {
+  const Instant first = notify_ops();
   const Deliver up = next();
   EXPECT_EQ(now, first + minutes(15));
   EXPECT_EQ(up.to->receiver, "boss");
@@ -33,8 +33,8 @@ TEST_F(Escalating, TheNextOneIsToldAfterItsTimeAndThenOfTheEnd) {
   EXPECT_NE(next().to->receiver, next().to->receiver);
 }
 
-TEST_F(Escalating, WhatEndsInTimeIsNothingToTheNextOne) {
-  begun();
+TEST_F(Escalating, AnAlertThatResolvesInTimeIsNotEscalated) {
+  notify_ops();
   ASSERT_TRUE(quiet_for(minutes(14)));
   active({});
   const Deliver over = next();
@@ -44,7 +44,7 @@ TEST_F(Escalating, WhatEndsInTimeIsNothingToTheNextOne) {
   EXPECT_EQ(pipeline->tracked(), 0U);
 }
 
-TEST_F(Escalating, AReceiverThatIsDownIsEscalatedPast) {
+TEST_F(Escalating, EscalatesEvenIfTheFirstReceiverIsDown) {
   active({node_failed("n1")});
   Deliver one = next();
   const Instant first = now;
@@ -55,16 +55,16 @@ TEST_F(Escalating, AReceiverThatIsDownIsEscalatedPast) {
   EXPECT_EQ(std::chrono::floor<seconds>(now - first), minutes(15));
 }
 
-TEST_F(Escalating, AnAcknowledgementHoldsBackEscalationAndRemindersUntilItsEnd) {
-  const Instant first = begun();
+TEST_F(Escalating, AnAcknowledgementDelaysEscalationAndRemindersUntilItExpires) {
+  const Instant first = notify_ops();
   acknowledge(hours(6));
   const Deliver one = next(hours(7));
   EXPECT_NE(one.to->receiver, next().to->receiver);
   EXPECT_EQ(now, first + hours(6));
 }
 
-TEST_F(Escalating, AnAcknowledgementHoldsBackAStepThatIsBeingTriedButNotItsEnd) {
-  begun();
+TEST_F(Escalating, AnAcknowledgementDelaysRetriesOfAStepButNotTheResolvedNotification) {
+  notify_ops();
   answer(next().id, 503);
   acknowledge(hours(1));
   ASSERT_TRUE(quiet_for(minutes(59)));
@@ -76,8 +76,8 @@ TEST_F(Escalating, AnAcknowledgementHoldsBackAStepThatIsBeingTriedButNotItsEnd) 
   EXPECT_NE(next(seconds(2)).to->receiver, next(seconds(2)).to->receiver);
 }
 
-TEST_F(Escalating, ACorrectedReceiverIsNotPagedForWhatIsAcknowledged) {
-  begun();
+TEST_F(Escalating, ACorrectedReceiverIsNotPagedForAnAcknowledgedAlert) {
+  notify_ops();
   answer(next().id, 404);
   acknowledge(hours(1));
   document.receivers[1].integrations[0].url = {"http://right/"};
@@ -85,21 +85,21 @@ TEST_F(Escalating, ACorrectedReceiverIsNotPagedForWhatIsAcknowledged) {
   EXPECT_TRUE(quiet_for(minutes(59)));
 }
 
-TEST_F(Escalating, AnotherTimeForAStepPagesNobodyAgain) {
-  begun();
+TEST_F(Escalating, ChangingTheDelayOfAStepDoesNotPageAgain) {
+  notify_ops();
   answer(next().id, 200);
   document.route.escalate = {{minutes(5), 1}};
   configure();
   EXPECT_TRUE(quiet_for(hours(3)));
 }
 
-TEST_F(Escalating, APagersIncidentIsResolvedByTheLastWayOnWhichSomethingFires) {
+TEST_F(Escalating, APagerIncidentIsResolvedByTheLastPathWithAFiringAlert) {
   document.receivers[0].integrations[0].channel = Channel::PagerDuty;
   document.route.groups_by_default = false;
   document.route.escalate = {{minutes(15), 0}};
   begin_anew();
-  begun();
-  answer(next().id, 200);  // the step
+  notify_ops();
+  answer(next().id, 200);  // the escalation step
   active({node_failed("n1"), node_failed("n2")});
   answer(next().id, 200);
   active({node_failed("n2")});
@@ -112,16 +112,16 @@ TEST_F(Escalating, APagersIncidentIsResolvedByTheLastWayOnWhichSomethingFires) {
   EXPECT_EQ(told(next()), Told{"-n2"});
 }
 
-TEST_F(Escalating, TheEndOfWhatIsAcknowledgedIsTold) {
-  begun();
+TEST_F(Escalating, AnAcknowledgedAlertStillGetsAResolvedNotification) {
+  notify_ops();
   acknowledge(hours(6));
   ASSERT_TRUE(quiet_for(hours(1)));
   active({});
   EXPECT_EQ(told(next(seconds(1))), Told{"-n1"});
 }
 
-TEST_F(Escalating, AFailoverNeitherForgetsNorRepeatsIt) {
-  const Instant first = begun();
+TEST_F(Escalating, AFailoverNeitherLosesNorRepeatsAnEscalation) {
+  const Instant first = notify_ops();
   ASSERT_TRUE(quiet_for(minutes(10)));
   fail_over();
   const Deliver up = next();
@@ -131,7 +131,7 @@ TEST_F(Escalating, AFailoverNeitherForgetsNorRepeatsIt) {
   EXPECT_TRUE(quiet_for(hours(3)));
 }
 
-TEST_F(PipelineTest, OutsideOfItsHoursARouteHoldsBeginsAndEnds) {
+TEST_F(PipelineTest, ARouteDelaysNotificationsOutsideItsTimeInterval) {
   // kWall is 22:13:20 UTC.
   document.time_intervals["office"] = {{.minutes = {{9 * 60, 17 * 60 - 1}}}};
   document.route.active_during = {"office"};
@@ -146,7 +146,7 @@ TEST_F(PipelineTest, OutsideOfItsHoursARouteHoldsBeginsAndEnds) {
   EXPECT_EQ(rfc3339(wall()), "2023-11-16T09:00:00.000Z");
 }
 
-TEST_F(PipelineTest, WhoAsksForAPauseGetsItForAllGroups) {
+TEST_F(PipelineTest, RetryAfterPausesAllGroupsOfAnIntegration) {
   document.route.group_by = {"node"};
   begin_anew();
   active({node_failed("n1")});
@@ -157,7 +157,7 @@ TEST_F(PipelineTest, WhoAsksForAPauseGetsItForAllGroups) {
 }
 
 struct Rerouted : PipelineTest {
-  // Ops has heard of n1 and n2; then n1 goes to boss, who has heard of it too.
+  // ops was notified of n1 and n2. Then n1 is rerouted to boss, which is notified too.
   Rerouted() : PipelineTest({"ops", "boss"}) {
     document.route.receivers = {0};
     begin_anew();
@@ -171,45 +171,45 @@ struct Rerouted : PipelineTest {
     configure();
     answer(next().id, 200);
   }
-  std::multiset<std::string> heard_within(Duration time) {
-    std::multiset<std::string> heard;
+  std::multiset<std::string> received_within(Duration time) {
+    std::multiset<std::string> received;
     const Instant end = now + time;
     do {
       for (const Deliver& one : std::exchange(sent, {})) {
-        for (const std::string& what : told(one)) heard.insert(one.to->receiver + what);
+        for (const std::string& what : told(one)) received.insert(one.to->receiver + what);
         answer(one.id, 200);
       }
     } while (advance(end - now));
-    return heard;
+    return received;
   }
-  using Heard = std::multiset<std::string>;
+  using Received = std::multiset<std::string>;
 };
 
-TEST_F(Rerouted, WhoHeardOfTheBeginHearsOfTheEnd) {
+TEST_F(Rerouted, EveryNotifiedReceiverGetsTheResolvedNotification) {
   active({node_failed("n2")});
-  EXPECT_EQ(heard_within(minutes(1)), (Heard{"ops-n1", "ops+n2", "boss-n1"}));
+  EXPECT_EQ(received_within(minutes(1)), (Received{"ops-n1", "ops+n2", "boss-n1"}));
   active({});
-  EXPECT_EQ(heard_within(minutes(1)), Heard{"ops-n2"});
+  EXPECT_EQ(received_within(minutes(1)), Received{"ops-n2"});
   EXPECT_EQ(pipeline->tracked(), 0U);
 }
 
-TEST_F(Rerouted, TheOldReceiverGetsNoRemindersAndNoNewBegin) {
+TEST_F(Rerouted, TheOldReceiverGetsNoRemindersAndNoNewFiringNotification) {
   active({node_failed("n1")});
-  heard_within(minutes(1));
-  EXPECT_EQ(heard_within(hours(5)), Heard{"boss+n1"});
+  received_within(minutes(1));
+  EXPECT_EQ(received_within(hours(5)), Received{"boss+n1"});
   active({});
-  active({node_failed("n1")});  // back before its end was told
+  active({node_failed("n1")});  // fires again before the resolved notification
   active({});
-  EXPECT_EQ(heard_within(minutes(1)), (Heard{"ops-n1", "boss-n1"}));
+  EXPECT_EQ(received_within(minutes(1)), (Received{"ops-n1", "boss-n1"}));
   active({node_failed("n1")});
-  EXPECT_EQ(heard_within(minutes(1)), Heard{"boss+n1"});
+  EXPECT_EQ(received_within(minutes(1)), Received{"boss+n1"});
 }
 
-TEST_F(Rerouted, ARouteThatIsBackGoesOnWhereItWas) {
+TEST_F(Rerouted, ARestoredRouteKeepsItsState) {
   document.route.routes.clear();
   configure();
-  EXPECT_EQ(heard_within(minutes(1)), Heard{});
-  EXPECT_EQ(heard_within(hours(5)), (Heard{"ops+n1", "ops+n2"}));
+  EXPECT_EQ(received_within(minutes(1)), Received{});
+  EXPECT_EQ(received_within(hours(5)), (Received{"ops+n1", "ops+n2"}));
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// What do receivers hear when they, or the intervals, change while alerts fire?
+// Tests what Pipeline sends when receivers or intervals change while alerts are firing.
 #include "pipeline_fixture.h"
 
 namespace muster::alerting {
@@ -6,7 +6,7 @@ namespace {
 
 using PipelineSettings = PipelineTest;
 
-TEST_F(PipelineSettings, ANewReceiverHearsOfWhatFiresAndTheOthersNothingAgain) {
+TEST_F(PipelineSettings, OnlyANewReceiverIsNotifiedOfAlertsThatAlreadyFire) {
   active({node_failed("n1")});
   answer(next().id, 200);
   document = *webhooks_to({"dev", "ops"});
@@ -21,7 +21,7 @@ TEST_F(PipelineSettings, ANewReceiverHearsOfWhatFiresAndTheOthersNothingAgain) {
   EXPECT_EQ(told(next()), Told{"-n1"}) << "both hear of the end";
 }
 
-TEST_F(PipelineSettings, OneThatIsGoneHearsNothingAndHoldsNothingUp) {
+TEST_F(PipelineSettings, ARemovedReceiverGetsNothingAndBlocksNothing) {
   active({node_failed("n1")});
   const Deliver unanswered = next();
   document = *webhooks_to({"dev"});
@@ -38,7 +38,7 @@ TEST_F(PipelineSettings, OneThatIsGoneHearsNothingAndHoldsNothingUp) {
   EXPECT_TRUE(quiet_for(hours(5)));
 }
 
-TEST_F(PipelineSettings, ADeliveryThatIsUnderWayEndsAtItsReceiver) {
+TEST_F(PipelineSettings, ADeliveryInFlightStillCountsForItsReceiver) {
   active({node_failed("n1")});
   const Deliver sent_before = next();
   document = *webhooks_to({"dev", "ops"});
@@ -60,7 +60,7 @@ struct Corrected : PipelineTest {
   }
 };
 
-TEST_F(Corrected, AReceiverGetsWhatItHadRefusedOnceAndUnderTheSameKey) {
+TEST_F(Corrected, ARejectedNotificationIsResentOnceWithTheSameKey) {
   const Deliver refused = next();
   answer(refused.id, 404);
   document.route.repeat_interval = hours(3);
@@ -74,7 +74,7 @@ TEST_F(Corrected, AReceiverGetsWhatItHadRefusedOnceAndUnderTheSameKey) {
   EXPECT_TRUE(quiet_for(hours(2)));
 }
 
-TEST_F(Corrected, SoItDoesUnderTheNextCoordinator) {
+TEST_F(Corrected, TheNextCoordinatorAlsoResendsARejectedNotification) {
   answer(next().id, 404);
   fail_over();
   ASSERT_TRUE(quiet_for(minutes(1)));
@@ -89,13 +89,13 @@ TEST_F(Corrected, ALateRefusalOfTheOldUrlDoesNotCount) {
   EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
 }
 
-TEST_F(Corrected, WhatWasRefusedDoesNotWaitForTheGroupsInterval) {
+TEST_F(Corrected, ARejectedNotificationDoesNotWaitForTheGroupInterval) {
   answer(next().id, 404);
   correct();
   EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
 }
 
-TEST_F(Corrected, ThePauseIsOverAlsoWhenNothingWaitedForItsEnd) {
+TEST_F(Corrected, RetryAfterIsClearedEvenIfNothingIsPending) {
   document.receivers[0].integrations[0].send_resolved = false;
   configure();
   answer(next().id, 429, minutes(10));
@@ -106,13 +106,13 @@ TEST_F(Corrected, ThePauseIsOverAlsoWhenNothingWaitedForItsEnd) {
   EXPECT_EQ(told(next(seconds(1))), Told{"+n2"});
 }
 
-TEST_F(Corrected, ThePauseThatTheOldUrlAskedForIsOver) {
+TEST_F(Corrected, RetryAfterOfTheOldUrlIsCleared) {
   answer(next().id, 429, minutes(10));
   correct();
   EXPECT_EQ(told(next(seconds(1))), Told{"+n1"});
 }
 
-TEST_F(PipelineSettings, NewIntervalsCountFromWhatWasToldLast) {
+TEST_F(PipelineSettings, NewIntervalsCountFromTheLastNotification) {
   active({node_failed("n1")});
   answer(next().id, 200);
   const Instant at = now;

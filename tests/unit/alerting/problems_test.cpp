@@ -1,3 +1,4 @@
+// Tests how problems are grouped, explained and ranked.
 #include <chrono>
 
 #include <gtest/gtest.h>
@@ -10,7 +11,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// tests/e2e/incidents.py stages each kind of problem in a real cluster.
+// tests/e2e/incidents.py reproduces each kind of problem in a real cluster.
 struct ProblemsTest : testing::Test {
   NodeRecord& node(const NodeName& name) {
     NodeRecord& record = state.nodes[name];
@@ -61,7 +62,7 @@ TEST_F(ProblemsTest, FailuresLongApartAreSeparateAndTheLatestComesFirst) {
   EXPECT_EQ(titles(), "2 nodes failed; node n1 failed; ");
 }
 
-TEST_F(ProblemsTest, ATotalOutageComesFirstAndWhatIsSilencedAfterItsLike) {
+TEST_F(ProblemsTest, OutagesComeFirstAndSilencedProblemsFollowOthersOfTheirRank) {
   fail("n9", 1s);
   place("half", "n1", Phase::Ready);
   place("half", "n2", Phase::Backoff);
@@ -73,7 +74,7 @@ TEST_F(ProblemsTest, ATotalOutageComesFirstAndWhatIsSilencedAfterItsLike) {
             "app2 keeps crashing; app1 keeps crashing; node n9 failed; half keeps crashing; ");
 }
 
-TEST_F(ProblemsTest, WhatIsDownWithItsNodeIsPartOfThatProblem) {
+TEST_F(ProblemsTest, AWorkloadLostWithItsNodeIsPartOfTheNodesProblem) {
   place("web", "n1", Phase::Ready).lost = true;
   fail("n1", 5s);
   const std::vector<ClusterProblem> all = problems();
@@ -82,7 +83,7 @@ TEST_F(ProblemsTest, WhatIsDownWithItsNodeIsPartOfThatProblem) {
   EXPECT_EQ(all[0].affected.at(0).name + ": " + all[0].affected.at(0).note, "web: 0 of 1 ready");
 }
 
-TEST_F(ProblemsTest, TheCauseOfAnUnplaceableWorkloadIsThatOfTheNodesItMayRunOn) {
+TEST_F(ProblemsTest, TheCauseOfAnUnplaceableWorkloadNamesOnlyEligibleNodes) {
   for (const char* name : {"n1", "n2", "n3", "n4", "n5"}) node(name).info.zone = "a";
   node("n4").info.zone = node("n5").info.zone = "b";
   WorkloadSpec& spec = state.workloads["big"].spec;
@@ -93,7 +94,7 @@ TEST_F(ProblemsTest, TheCauseOfAnUnplaceableWorkloadIsThatOfTheNodesItMayRunOn) 
   EXPECT_EQ(problems().at(0).cause, "n4, n5: memory");
 }
 
-TEST_F(ProblemsTest, DifferentVersionsOfLivingNodesAreOnlyANote) {
+TEST_F(ProblemsTest, MixedVersionsOfLiveNodesAreOnlyANote) {
   node("a").info.version = "0.10.0";
   node("b").info.version = "0.9.0";
   const ClusterProblem note = problems().at(0);

@@ -1,3 +1,4 @@
+// Tests recurring silences and the search for the next occurrence of a time interval.
 #include "alerting/recurring_silences.h"
 
 #include <gtest/gtest.h>
@@ -13,7 +14,7 @@ constexpr WallTime kSunday = sys_days(2030y / February / 3);
 TimeSpan span_of(WallTime from, WallTime until) { return {from, until}; }
 TimeIntervals sunday_night() { return {{.minutes = {{120, 239}}, .weekdays = {{0, 0}}}}; }
 
-TEST(NextOccurrence, IsTheRestOfThePresentOneOrTheNext) {
+TEST(NextOccurrence, ReturnsTheRestOfTheCurrentOccurrenceOrTheNext) {
   EXPECT_EQ(next_occurrence(sunday_night(), kSunday), span_of(kSunday + 2h, kSunday + 4h));
   EXPECT_EQ(next_occurrence(sunday_night(), kSunday + 3h), span_of(kSunday + 3h, kSunday + 4h));
   EXPECT_EQ(next_occurrence(sunday_night(), kSunday + 4h), span_of(kSunday + 170h, kSunday + 172h));
@@ -27,7 +28,7 @@ TEST(NextOccurrence, JoinsEntriesAndFollowsAChangeOfTheClocks) {
   EXPECT_EQ(next_occurrence(night, kSunday - 48h), span_of(kSunday - 3h, kSunday + 3h));
 }
 
-TEST(NextOccurrence, LooksAtEachDayOnce) {
+TEST(NextOccurrence, ExaminesEachDayOnce) {
   int lookups = 0;
   const Zone counted = [&](WallTime) { return 0s * ++lookups; };
   EXPECT_EQ(next_occurrence({{.years = {{2020, 2020}}, .zone = counted}}, kSunday), std::nullopt);

@@ -167,7 +167,7 @@ struct FiringWorkloadFailing : RulesTest {
       return text_in(alert.labels, "alertname") == "WorkloadFailing";
     });
   }
-  Notables known;
+  RuleCandidates known;
   std::string id;
 };
 
@@ -202,7 +202,7 @@ TEST_F(FiringWorkloadFailing, EndsWhenNoInstanceIsWanted) {
 }
 
 TEST_F(RulesTest, WhatWasKnownOfCopiesFollowsTheirChanges) {
-  Notables known;
+  RuleCandidates known;
   const auto told = [&] {
     std::string text;
     for (const Alert& alert : evaluate(state, kNow, options, &known))
@@ -224,7 +224,7 @@ TEST_F(RulesTest, WhatWasKnownOfCopiesFollowsTheirChanges) {
   state.placements.erase(InstanceId{2});
   state.placements.erase(InstanceId{1});
   EXPECT_NE(told().find("no workload ran there"), std::string::npos);
-  EXPECT_TRUE(known.copies().empty());
+  EXPECT_TRUE(known.instances().empty());
 }
 
 TEST_F(RulesTest, AnAgentsClockFarAheadKeepsNoAlertForEver) {

@@ -1,3 +1,4 @@
+// Tests the index of silences, and the analysis of patterns that it relies on.
 #include "alerting/silence_index.h"
 
 #include <regex>
@@ -24,7 +25,7 @@ TEST(SilenceIndex, OnlySilencesWhosePrefixFitsAreTried) {
   EXPECT_EQ(tried, 2);
 }
 
-TEST(SilenceIndex, APrefixHasNothingThatAMatchMayLack) {
+TEST(SilenceIndex, TheRequiredPrefixOmitsOptionalCharacters) {
   for (const auto& [pattern, prefix] :
        std::vector<std::pair<std::string, std::string>>{{"web.*", "web"},
                                                         {"web", "web"},
@@ -40,7 +41,7 @@ TEST(SilenceIndex, APrefixHasNothingThatAMatchMayLack) {
   EXPECT_EQ(required_prefix({"node", MatchKind::NotRegex, "web.*"}), "");
 }
 
-TEST(SilenceIndex, TheRequiredTextHasNothingThatAMatchMayLack) {
+TEST(SilenceIndex, TheRequiredTextOmitsOptionalCharacters) {
   for (const auto& [pattern, text] :
        std::vector<std::pair<std::string, std::string>>{{R"(.*(web|db)-17\.[a-z]+.*)", "-17."},
                                                         {".*webs?", "web"},

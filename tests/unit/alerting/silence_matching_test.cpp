@@ -1,3 +1,4 @@
+// Tests the incremental matching of alerts against silences.
 #include "alerting/silence_matching.h"
 
 #include <gtest/gtest.h>
@@ -7,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The pattern ".*|N" stands for the alert N alone, and no index helps with it.
+// In these tests, the pattern ".*|N" matches only the alert N, and the index cannot speed it up.
 struct SilenceMatchingTest : testing::Test {
   static constexpr int kAlerts = 1000;
 
@@ -66,7 +67,7 @@ TEST_F(SilenceMatchingTest, AChangeOfOneSilenceCostsOnlyItsOwnMatches) {
   EXPECT_EQ(tried, 100U);
 }
 
-TEST_F(SilenceMatchingTest, ASliceThatTookLongIsFollowedByAPauseAndOwnAlertsComeFirst) {
+TEST_F(SilenceMatchingTest, ALongSliceIsFollowedByAPauseAndPostedAlertsComeLast) {
   for (int i = 0; i < 100; ++i) silence(i);
   follow();
   matching.add("own", numbered(kAlerts, AlertSource::Cluster));

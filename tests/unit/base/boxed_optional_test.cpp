@@ -9,7 +9,7 @@ namespace {
 
 using BoxedText = BoxedOptional<std::string>;
 
-TEST(BoxedOptional, CopiesAreIndependentAndCompareByValue) {
+TEST(BoxedOptional, ACopiedValueIsIndependentAndComparesByValue) {
   const BoxedText first = std::string("a");
   BoxedText second = first;
   EXPECT_EQ(first, second);
@@ -22,7 +22,7 @@ TEST(BoxedOptional, CopiesAreIndependentAndCompareByValue) {
   EXPECT_EQ(second.value_or("none"), "none");
 }
 
-TEST(BoxedOptional, AReferenceSeesTheValueThatIsAssigned) {
+TEST(BoxedOptional, AssignmentKeepsReferencesValid) {
   BoxedText text = std::string("a");
   const std::string* const value = &*text;
   const BoxedText other = std::string("b");

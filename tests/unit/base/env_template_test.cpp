@@ -24,7 +24,7 @@ TEST(EnvTemplate, NoErrorContainsTheSecret) {
   EXPECT_EQ((missing.error().text + too_long.error().text).find("p@ss"), std::string::npos);
 }
 
-TEST(EnvTemplate, OnlySecretsAreTags) {
+TEST(EnvTemplate, OnlySecretTagsAreAccepted) {
   for (const char* text : {"plain", "{{key a}}", "{{secret}}", "{{secret a | b}}", "{{secret a"})
     EXPECT_FALSE(check_env_template(text)) << text;
   EXPECT_EQ(secrets_in_template("{{secret a}}:{{secret b | url}}"),

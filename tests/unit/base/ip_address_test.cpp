@@ -7,22 +7,22 @@
 namespace muster {
 namespace {
 
-TEST(IpAddress, HasItsBytesInTheOrderOfTheNetwork) {
+TEST(IpAddress, StoresBytesInNetworkOrder) {
   EXPECT_EQ(parse_ip("10.1.2.255"), (IpAddress{false, {10, 1, 2, 255}}));
   EXPECT_EQ(parse_ip("fd00:102::a0b"),
             (IpAddress{true, {0xfd, 0, 1, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 10, 11}}));
   EXPECT_NE(parse_ip("0.0.0.0"), parse_ip("::"));
 }
 
-TEST(IpAddress, IsWrittenInOneWay) {
+TEST(IpAddress, IsFormattedCanonically) {
   for (const auto& [given, written] : {
            std::pair("0.0.0.0", "0.0.0.0"),
            std::pair("0:0:0:0:0:0:0:0", "::"),
            std::pair("0::01", "::1"),
            std::pair("FD00:0:0:0:0:0:0:0", "fd00::"),
-           std::pair("1:2:3::5:6:7:8", "1:2:3:0:5:6:7:8"),  // one zero is no gap
-           std::pair("1:0:0:4:0:0:0:8", "1:0:0:4::8"),      // the longest
-           std::pair("1:0:0:4:5:0:0:8", "1::4:5:0:0:8"),    // the first
+           std::pair("1:2:3::5:6:7:8", "1:2:3:0:5:6:7:8"),  // a single zero group is not compressed
+           std::pair("1:0:0:4:0:0:0:8", "1:0:0:4::8"),      // the longest run is compressed
+           std::pair("1:0:0:4:5:0:0:8", "1::4:5:0:0:8"),    // the first of equal runs is compressed
            std::pair("64:ff9b::10.0.0.1", "64:ff9b::a00:1"),
            std::pair("ffff:ffff:ffff:ffff:ffff:ffff:255.255.255.255",
                      "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff"),
@@ -33,7 +33,7 @@ TEST(IpAddress, IsWrittenInOneWay) {
   }
 }
 
-TEST(IpAddress, NothingElseIsOne) {
+TEST(IpAddress, RejectsMalformedAddresses) {
   for (const char* bad :
        {"", "1.2.3", "1.2.3.4.", "1.2.3.256", "1.2.3.04", "1.2.3.-4", "a.b.c.d"}) {
     EXPECT_FALSE(parse_ip(bad)) << bad;

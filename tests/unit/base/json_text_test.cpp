@@ -8,14 +8,14 @@ namespace {
 
 using nlohmann::json;
 
-TEST(JsonText, WhatIsNoJsonIsDiscarded) {
+TEST(JsonText, InvalidJsonIsDiscarded) {
   EXPECT_TRUE(read_json("").is_discarded());
   EXPECT_TRUE(read_json("{\"a\":").is_discarded());
   EXPECT_EQ(read_json(" [1] "), json::array({1}));
 }
 
-// Whoever types a name may type any bytes.
-TEST(JsonText, BytesThatAreNoTextBecomeACharacterThatSaysSo) {
+// A name from a user may contain any bytes.
+TEST(JsonText, InvalidUtf8BecomesTheReplacementCharacter) {
   const json value{{"holder", "caf\xe9"}};
   EXPECT_EQ(write_json(value), "{\"holder\":\"caf\xef\xbf\xbd\"}");
   EXPECT_EQ(write_ascii_json(value), "{\"holder\":\"caf\\ufffd\"}");

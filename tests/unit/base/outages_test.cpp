@@ -9,7 +9,7 @@ using namespace std::chrono_literals;
 
 constexpr WallTime kOutageDay{std::chrono::days(20'000)};
 
-TEST(OutageLog, AnOpenOutageIsReplacedAndOneThatIsReportedTwiceCountsOnce) {
+TEST(OutageLog, AnOpenOutageIsReplacedAndDuplicatesCountOnce) {
   OutageLog log;
   log.merge({{kOutageDay, {}, "exit 1"}}, kOutagesMax);
   ASSERT_NE(log.open(), nullptr);

@@ -43,7 +43,7 @@ TEST(PackedList, ReturnsItsItemsInOrderWhateverTheirSize) {
   EXPECT_EQ(list.back(), notes.back());
 }
 
-TEST(PackedList, ErasesOneItemAndLeavesCopiesAlone) {
+TEST(PackedList, ErasesOneItemWithoutChangingTheOriginalList) {
   const PackedList<PackedNote> all{{1, "a"}, {2, "bb"}, {3, "ccc"}};
   for (std::size_t index = 0; index < all.size(); ++index) {
     PackedList<PackedNote> list = all;

@@ -28,7 +28,7 @@ struct Wrapper {
 using Owner = std::shared_ptr<int>;
 using Mixed = Variant<Nothing, std::string, Owner, Aligned, Wrapper>;
 
-const std::string kLongText(100, 'x');  // on the heap
+const std::string kLongText(100, 'x');  // long enough to be stored on the heap
 
 static_assert(std::is_nothrow_move_constructible_v<Mixed>);
 static_assert(!std::is_convertible_v<const char*, Mixed>, "only exact alternatives convert");
@@ -53,7 +53,7 @@ TEST(Variant, GivesOnlyTheAlternativeThatItHolds) {
   EXPECT_DEATH(static_cast<void>(get<Owner>(value)), "holds");
 }
 
-TEST(Variant, CopiesMovesAndDestroysItsValueExactlyOnce) {
+TEST(Variant, ItsValueIsCopiedMovedAndDestroyedExactlyOnce) {
   const Owner owner = std::make_shared<int>(7);
   {
     Mixed first = owner;

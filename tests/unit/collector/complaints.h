@@ -1,4 +1,4 @@
-// Where a collector complains while a test asks it.
+// Captures the complaints of a collector during a test.
 #pragma once
 
 #include <string>
@@ -12,13 +12,13 @@ inline Complaints& last_complaints() {
   return complaints;
 }
 
-// For one call: what the one before complained of is forgotten.
+// Clears the previous complaints, and returns the list to pass to the next call.
 inline Complaints& complaints() {
   last_complaints().clear();
   return last_complaints();
 }
 
-// One line each.
+// The captured complaints, one per line.
 inline std::string complained() {
   std::string text;
   for (const std::string& complaint : last_complaints()) (text += complaint) += '\n';

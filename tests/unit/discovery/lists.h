@@ -1,4 +1,4 @@
-// Lists of services for tests.
+// Helpers that build service lists for tests.
 #pragma once
 
 #include <string>
@@ -7,21 +7,22 @@
 
 namespace muster::discovery {
 
-// Copy `number` of `workload`, on node nNUMBER at 10.0.0.NUMBER.
-inline void list_copy(Services& to, const std::string& workload, int number,
-                      std::uint32_t weight = 10, std::uint16_t port = 80) {
+// Adds instance `number` of `workload`, on node nNUMBER at 10.0.0.NUMBER.
+inline void add_instance(Services& to, const std::string& workload, int number,
+                         std::uint32_t weight = 10, std::uint16_t port = 80) {
   const std::string digits = std::to_string(number);
   to[workload].endpoints.put(static_cast<EndpointId>(number),
                              {workload, "n" + digits, {"10.0.0." + digits, port}, weight});
 }
 
-// Tells one list after another, and gossip.
-struct Told {
-  const ServiceList& tell() {
-    directory.on_news({true, services}, {});
+// Feeds a Directory with service lists and gossip updates.
+struct DirectoryFixture {
+  const ServiceList& send_list() {
+    directory.on_services({true, services}, {});
     return directory.list();
   }
-  const ServiceList& hear(const NodeName& node, gossip::MemberState state, std::size_t live = 4) {
+  const ServiceList& report_member(const NodeName& node, gossip::MemberState state,
+                                   std::size_t live = 4) {
     directory.on_member({node, state, true, false, live}, {}, now);
     return directory.list();
   }

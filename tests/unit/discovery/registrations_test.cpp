@@ -1,7 +1,7 @@
-// The commands about registered services, and how the service list follows them.
+// Tests the commands for registered services, and how the service list follows them.
 #include "discovery/directory.h"
 #include "discovery/listing.h"
-#include "discovery/news.h"
+#include "discovery/updates.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {
@@ -24,7 +24,7 @@ struct RegistrationCommands : StateTest {
   void report(const CheckSpec& check, CheckState result) {
     ASSERT_TRUE(put(ChangeChecks{{{check.name, state.checks.at(check.name).version, result}}}));
   }
-  // By a listing that has followed every step, which must equal a new one.
+  // Returns the services of the incrementally updated listing, which must equal a new listing.
   const Services& listed() {
     listing.follow(state);
     discovery::Listing fresh;
@@ -124,7 +124,7 @@ TEST_F(RegistrationCommands, ALongListOfNodesIsSeenOnlyWhenItIsComplete) {
   for (std::size_t i = 0; i < kNodesAtOnceMax; ++i) node("w" + std::to_string(i));
   listed();
   discovery::Directory directory(discovery::StoredServices{}, {});
-  const std::vector<NodeUpdate> frames = discovery::node_news({}, listing.nodes(), true);
+  const std::vector<NodeUpdate> frames = discovery::node_updates({}, listing.nodes(), true);
   ASSERT_EQ(frames.size(), 2U);
   directory.on_nodes(frames[0], {});
   EXPECT_TRUE(directory.list().nodes.empty());

@@ -1,6 +1,6 @@
-// How do the tests of exclusive copies, groups, drains, priorities and brakes plan?
+// The fixture for planning tests of exclusive instances, groups, drains, priorities and brakes.
 //
-// With nodes that know every key, and a clock that moves only when it is told to.
+// Its nodes support every workload key, and its clock moves only when a test advances it.
 #pragma once
 
 #include "tests/unit/failover/state/state_fixture.h"
@@ -10,7 +10,7 @@ namespace muster::failover {
 struct PlanTest : StateTest {
   using Names = std::vector<NodeName>;
   using Ids = std::vector<InstanceId>;
-  bool patient = true;  // finish() lets minReady pass
+  bool waits_min_ready = true;  // if true, finish() lets minReady pass
 
   void now(CommandBody body) {
     Command command{std::move(body), wall, {}};
@@ -37,18 +37,18 @@ struct PlanTest : StateTest {
     for (int i = 1; i <= count; ++i) up("n" + std::to_string(i), cpu_millis);
   }
   void fails(const NodeName& name) { now(NodeFailed{name, ""}); }
-  void returns(const NodeName& name) {  // with all that it ran
+  void returns(const NodeName& name) {  // the node returns with all its instances
     now(NodeUp{state.nodes.at(name).info});
     const ClusterState before = state;
-    for (const auto& [id, copy] : before.placements) {
-      if (copy.node == name) now(KeepInstance{id});
+    for (const auto& [id, placement] : before.placements) {
+      if (placement.node == name) now(KeepInstance{id});
     }
   }
   void drain(const NodeName& name) { now(MaintainNode{name, Maintenance::Draining, 5min}); }
 
   // Plans once and applies the decisions.
   const Plan& turn() {
-    last = plan(state, wall, beside);
+    last = plan(state, wall, context);
     for (const CommandBody& body : last.commands) now(body);
     return last;
   }
@@ -61,7 +61,7 @@ struct PlanTest : StateTest {
     for (const StopInstance& stop : decided<StopInstance>()) ids.push_back(stop.instance);
     return ids;
   }
-  bool rests() { return turn().commands.empty(); }
+  bool plans_nothing() { return turn().commands.empty(); }
 
   void is(InstanceId id, Phase phase, Standing standing = Standing::Standby) {
     InstanceStatus status = state.placements.at(id).status;
@@ -69,28 +69,29 @@ struct PlanTest : StateTest {
     status.standing = standing;
     now(ReportInstances{{status}});
   }
-  // Every agent that can be reached does what it is told.
-  void obey() {
+  // Every reachable agent carries out its assignments.
+  void simulate_agents() {
     const ClusterState before = state;
-    for (const auto& [id, copy] : before.placements) {
-      if (copy.lost || before.nodes.at(copy.node).cut_off) continue;
-      if (copy.status.phase == Phase::Done) continue;
-      const bool runs = copy.wanted == Wanted::Run;
+    for (const auto& [id, placement] : before.placements) {
+      if (placement.lost || before.nodes.at(placement.node).cut_off) continue;
+      if (placement.status.phase == Phase::Done) continue;
+      const bool runs = placement.wanted == Wanted::Run;
       is(id, runs ? Phase::Ready : Phase::Stopped,
-         runs && copy.active ? Standing::Active : Standing::Standby);
+         runs && placement.active ? Standing::Active : Standing::Standby);
     }
   }
-  // Plans and obeys until nothing is left to decide. Returns what was stopped, in its order.
+  // Plans and simulates the agents until nothing is left to decide. Returns the stopped instances,
+  // in order.
   Ids finish() {
     Ids ids;
     for (int round = 0; round < 100; ++round) {
-      obey();
+      simulate_agents();
       const InstanceId serving = active();
       for (const InstanceId id : stopped()) {
         EXPECT_NE(id, serving) << "the active copy is stopped";
         ids.push_back(id);
       }
-      if (last.commands.empty() && !(patient && prove())) return ids;
+      if (last.commands.empty() && !(waits_min_ready && prove())) return ids;
     }
     ADD_FAILURE() << "the plan never comes to rest";
     return ids;
@@ -106,9 +107,9 @@ struct PlanTest : StateTest {
     std::sort(names.begin(), names.end());
     return names;
   }
-  [[nodiscard]] InstanceId active() const {  // 0: none
-    for (const auto& [id, copy] : state.placements) {
-      if (copy.active) return id;
+  [[nodiscard]] InstanceId active() const {  // 0 if no instance is active
+    for (const auto& [id, placement] : state.placements) {
+      if (placement.active) return id;
     }
     return 0;
   }
@@ -131,7 +132,7 @@ struct PlanTest : StateTest {
     return made;
   }
 
-  Circumstances beside;
+  PlanContext context;
   Plan last;
 };
 

@@ -1,4 +1,4 @@
-// An instance whose exit status nobody saw has failed, also when an older agent reports it.
+// Tests that an instance with an unknown exit status has failed, even if an older agent reports it.
 #include "base/model/legacy_texts.h"
 #include "tests/unit/failover/plan_fixture.h"
 
@@ -7,7 +7,7 @@ namespace {
 
 using UnknownOutcomeTest = PlanTest;
 
-TEST_F(UnknownOutcomeTest, ItReleasesNothingThatStartsAfterIt) {
+TEST_F(UnknownOutcomeTest, DependentWorkloadsDoNotStart) {
   nodes(1);
   WorkloadSpec migrate = spec("migrate", 1);
   migrate.restart.when = RestartWhen::Never;

@@ -32,7 +32,7 @@ struct WhatIfTest : testing::Test {
     command.version = kStateVersion;
     ASSERT_TRUE(apply(state, state.index + 1, command));
   }
-  // Its copies are ready after 3 s.
+  // Returns a spec whose instances become ready after 3 s.
   static WorkloadSpec spec_in(const std::string& zone) {
     WorkloadSpec spec;
     spec.name = "db";
@@ -44,16 +44,16 @@ struct WhatIfTest : testing::Test {
   void run(const WorkloadSpec& spec) {
     state = what_if(state, kBegin, {.apply = {spec}}).value().state;
   }
-  Forecast foresee(const Supposition& supposed) {
-    return what_if(state, kBegin + std::chrono::hours(1), supposed, premises).value();
+  Forecast forecast(const WhatIfScenario& scenario) {
+    return what_if(state, kBegin + std::chrono::hours(1), scenario, options).value();
   }
-  // "place n5 800 3800": in milliseconds.
-  Lines steps(const Supposition& supposed) {
+  // Returns lines such as "place n5 800 3800", with the times in milliseconds.
+  Lines steps(const WhatIfScenario& scenario) {
     const auto ms = [](Duration time) {
       return " " + std::to_string(time / std::chrono::milliseconds(1));
     };
     Lines lines;
-    for (const ForeseenStep& step : foresee(supposed).steps) {
+    for (const ForecastStep& step : forecast(scenario).steps) {
       lines.push_back(std::string(to_text(step.action)) + " " + step.node + ms(step.at) +
                       (step.ready ? ms(*step.ready) : ""));
     }
@@ -61,10 +61,10 @@ struct WhatIfTest : testing::Test {
   }
 
   ClusterState state;
-  Premises premises;
+  ForecastOptions options;
 };
 
-TEST_F(WhatIfTest, ACopyIsReadyAfterTheDetectionAndAsLongAsTheOneBeforeTook) {
+TEST_F(WhatIfTest, AReplacementIsReadyAfterDetectionPlusTheMeasuredStartTime) {
   run(spec_in("b"));
   state.workloads["db"].spec.readiness.reset();
   EXPECT_EQ(steps({.fail = {"n4"}}), (Lines{"lose n4 0", "place n5 800 3800"}));
@@ -72,7 +72,7 @@ TEST_F(WhatIfTest, ACopyIsReadyAfterTheDetectionAndAsLongAsTheOneBeforeTook) {
   EXPECT_EQ(steps({.fail = {"n5"}}), Lines{});
 }
 
-TEST_F(WhatIfTest, AnExclusiveCopyWaitsForTheLeaseAndUnderANewCoordinatorForAllOfIt) {
+TEST_F(WhatIfTest, AnExclusiveInstanceWaitsForTheLeaseWhichAnElectionRestarts) {
   WorkloadSpec spec = spec_in("b");
   spec.exclusive = true;
   run(spec);
@@ -92,22 +92,23 @@ TEST_F(WhatIfTest, AStandbyTakesOverOrTheActiveOneIsDemotedWithoutAQuorum) {
   EXPECT_EQ(steps({.fail = {"n1", "n2"}}), (Lines{"demote n4 1500"}));
 }
 
-TEST_F(WhatIfTest, ItSaysWhenItWasCutOff) {
+TEST_F(WhatIfTest, AnAbortedForecastIsMarkedIncomplete) {
   WorkloadSpec spec = spec_in("a");
   spec.replicas = 3;
   run(spec);
   spec.env["NEW"] = "1";
-  EXPECT_TRUE(foresee({.apply = {spec}}).complete);
-  premises.rounds_max = 3;
-  EXPECT_FALSE(foresee({.apply = {spec}}).complete);
-  premises = {.enough = [] { return true; }};
-  EXPECT_FALSE(foresee({.apply = {spec}}).complete);
+  EXPECT_TRUE(forecast({.apply = {spec}}).complete);
+  options.rounds_max = 3;
+  EXPECT_FALSE(forecast({.apply = {spec}}).complete);
+  options = {.should_abort = [] { return true; }};
+  EXPECT_FALSE(forecast({.apply = {spec}}).complete);
 }
 
-TEST_F(WhatIfTest, WhatIsNotThereIsRefused) {
-  for (const Supposition& supposed :
-       {Supposition{.fail = {"n9"}}, Supposition{.zone = "c"}, Supposition{.drain = "n9"}}) {
-    EXPECT_EQ(what_if(state, kBegin, supposed).error().code, Code::NotFound);
+TEST_F(WhatIfTest, UnknownNodesAndZonesAreRefused) {
+  for (const WhatIfScenario& scenario :
+       {WhatIfScenario{.fail = {"n9"}}, WhatIfScenario{.zone = "c"},
+        WhatIfScenario{.drain = "n9"}}) {
+    EXPECT_EQ(what_if(state, kBegin, scenario).error().code, Code::NotFound);
   }
 }
 

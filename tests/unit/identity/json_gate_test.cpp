@@ -8,7 +8,7 @@ namespace {
 
 using nlohmann::json;
 
-// Why it is not let in; empty: it is.
+// Returns why `text` is rejected, or an empty string if it is accepted.
 std::string refused(const std::string& text) {
   std::string why;
   const json parsed = parse_json<json>(text, &why);
@@ -19,7 +19,7 @@ std::string refused(const std::string& text) {
   return why;
 }
 
-TEST(JsonGate, WhatMeansOneThingIsTaken) {
+TEST(JsonGate, AcceptsUnambiguousJson) {
   for (const char* text :
        {"{}", "[]", "1", "null", R"({"a": {"a": [1, -2, 3.5, true, "a"]}, "b": {}})",
         R"([{"a": 1}, {"a": 2}])"}) {
@@ -27,13 +27,13 @@ TEST(JsonGate, WhatMeansOneThingIsTaken) {
   }
 }
 
-TEST(JsonGate, AKeyThatIsThereTwiceMeansTwoThings) {
+TEST(JsonGate, RejectsDuplicateKeys) {
   EXPECT_EQ(refused(R"({"role": "viewer", "role": "admin"})"), "\"role\" stands there twice");
   EXPECT_EQ(refused(R"({"role": "viewer", "r\u006fle": "admin"})"), "\"role\" stands there twice");
   EXPECT_EQ(refused(R"([{"a": {"b": 1, "c": 2, "b": 1}}])"), "\"b\" stands there twice");
 }
 
-TEST(JsonGate, WhatIsNoJsonOrTooMuchIsRefusedWithItsReason) {
+TEST(JsonGate, RejectsInvalidOrOversizedJsonWithAReason) {
   EXPECT_EQ(refused(R"({"a": 1)"), "no JSON at byte 8");
   EXPECT_NE(refused("").find("no JSON"), std::string::npos);
   EXPECT_EQ(refused(std::string(500'000, '[')), "nested deeper than 16 levels");

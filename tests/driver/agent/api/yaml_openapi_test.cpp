@@ -7,8 +7,8 @@
 #include <yaml-cpp/yaml.h>
 
 #include "agent/api/exec.h"
-#include "agent/api/page.h"
 #include "agent/api/routes.h"
+#include "agent/api/web_ui.h"
 #include "collector/exposition/isal_gzip.h"
 
 namespace muster::agent {

@@ -1,4 +1,4 @@
-// What does the command line make of an agent that cannot answer yet?
+// Tests how AgentClient handles an agent that is not ready or refuses a request.
 #include "agent/cli/cli_client.h"
 
 #include <atomic>
@@ -21,7 +21,7 @@ Target at(const HttpFixture& server) {
   return target;
 }
 
-TEST(AgentClientTest, AsksAgainWhenTheAgentSaysThatItWillSoonBeReady) {
+TEST(AgentClientTest, RetriesWhenTheAgentSendsRetryAfter) {
   std::atomic<int> asked = 0;
   HttpFixture server([&](const std::string&) {
     return ++asked < 3 ? http_reply(503, R"({"detail": "just started"})", "Retry-After: 1\r\n")
@@ -31,7 +31,7 @@ TEST(AgentClientTest, AsksAgainWhenTheAgentSaysThatItWillSoonBeReady) {
   EXPECT_EQ(asked, 3);
 }
 
-TEST(AgentClientTest, SaysAtOnceWhatTheAgentDoesNotExpectToChange) {
+TEST(AgentClientTest, FailsImmediatelyWithoutRetryAfter) {
   HttpFixture server(
       [&](const std::string&) { return http_reply(503, R"({"detail": "no quorum"})"); });
   const auto answer = AgentClient(at(server)).post("/v1/masters/n1/lead", "");
@@ -40,17 +40,17 @@ TEST(AgentClientTest, SaysAtOnceWhatTheAgentDoesNotExpectToChange) {
   EXPECT_EQ(server.requests().size(), 1U);
 }
 
-TEST(AgentClientTest, EndsWhenTheAgentNeverGetsReady) {
+TEST(AgentClientTest, GivesUpWhenTheAgentNeverBecomesReady) {
   HttpFixture server([&](const std::string&) {
     return http_reply(503, R"({"detail": "just started"})", "Retry-After: 3\r\n");
   });
   const auto answer = AgentClient(at(server)).get("/v1/nodes");
   ASSERT_FALSE(answer);
   EXPECT_EQ(answer.error().code, Code::Unavailable);
-  EXPECT_EQ(server.requests().size(), 3U);  // twice, and once for what it has itself
+  EXPECT_EQ(server.requests().size(), 3U);  // two attempts, and one request for stale data
 }
 
-TEST(AgentClientTest, WhoShowsNothingIsToldHowToShowIt) {
+TEST(AgentClientTest, MissingTokenErrorNamesTheTokenFileOption) {
   HttpFixture server([](const std::string&) {
     return http_reply(401, R"({"detail": "no token: send Authorization"})");
   });
@@ -61,13 +61,13 @@ TEST(AgentClientTest, WhoShowsNothingIsToldHowToShowIt) {
   EXPECT_EQ(answer.error().text.find("Authorization"), std::string::npos);
 }
 
-TEST(AgentClientTest, WhoMayNotReadTheConfigurationIsToldSo) {
+TEST(AgentClientTest, ReportsAnUnreadableConfiguration) {
   const TempDir dir;
   Target target;
   target.config = dir.file("muster.yaml");
   ASSERT_TRUE(resolve(target));
   EXPECT_EQ(target.unread, "") << "there is none";
-  std::filesystem::create_symlink(target.config, target.config);  // root is denied nothing else
+  std::filesystem::create_symlink(target.config, target.config);  // an error that even root gets
   ASSERT_TRUE(resolve(target));
   EXPECT_TRUE(target.unread.starts_with(target.config + ": ")) << target.unread;
 }

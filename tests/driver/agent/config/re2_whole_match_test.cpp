@@ -5,7 +5,7 @@
 namespace muster::agent {
 namespace {
 
-TEST(WholeMatchTest, FindsTheWholeTextOrSaysThatItIsNoPattern) {
+TEST(WholeMatchTest, MatchesOnlyTheWholeTextAndRejectsInvalidPatterns) {
   const alerting::WholeMatch match = make_whole_match();
   for (int again = 0; again < 2; ++again) {
     EXPECT_EQ(match("web-1", "web.*"), true);

@@ -11,18 +11,18 @@ std::string with_receiver(const std::string& keys) {
   return "route: {receiver: a}\nreceivers: [{name: a, " + keys + "}]\n";
 }
 
-std::string novelty_of(const std::string& text) {
+std::string new_feature_in(const std::string& text) {
   const auto document = read_alert_document(text, {});
   EXPECT_TRUE(document) << text << document.error().text;
-  return document ? (*document)->novelty : "";
+  return document ? (*document)->first_new_feature : "";
 }
 
-std::string refusal_of(const std::string& text) {
+std::string error_in(const std::string& text) {
   const auto document = read_alert_document(text, {});
   return document ? "" : document.error().text;
 }
 
-TEST(YamlAlerts, WhatVersion10ReadsIsNotNew) {
+TEST(YamlAlerts, FeaturesThatStateVersion10ReadsAreNotMarkedAsNew) {
   for (const char* keys :
        {"slack_configs: [{api_url: 'http://a', text: '{{#alerts}}{{labels.x}}{{/alerts}}', footer: "
         "''}]",
@@ -30,11 +30,11 @@ TEST(YamlAlerts, WhatVersion10ReadsIsNotNew) {
         "telegram_configs: [{bot_token: t, chat_id: 1, parse_mode: ''}]",
         "email_configs: [{to: 'a@b, C <c@b>', from: a@b, smarthost: 'b:25', tls_config: {ca_file: "
         "/c}}]"}) {
-    EXPECT_EQ(novelty_of(with_receiver(keys)), "") << keys;
+    EXPECT_EQ(new_feature_in(with_receiver(keys)), "") << keys;
   }
 }
 
-TEST(YamlAlerts, WhatVersion10RefusesIsNew) {
+TEST(YamlAlerts, FeaturesThatStateVersion10RefusesAreMarkedAsNew) {
   for (const char* keys :
        {"slack_configs: [{api_url: 'http://a', text: '{{ .Status }}'}]",
         "slack_configs: [{api_url: 'http://a', text: }]",
@@ -52,25 +52,25 @@ TEST(YamlAlerts, WhatVersion10RefusesIsNew) {
         "email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', auth_password: ''}]",
         "email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', auth_username: u}]",
         "email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', headers: {To: c@b}}]"}) {
-    EXPECT_NE(novelty_of(with_receiver(keys)), "") << keys;
+    EXPECT_NE(new_feature_in(with_receiver(keys)), "") << keys;
   }
   for (const char* text : {"templates: []", "global: {http_config: {}}", "mute_time_intervals: []",
                            "global: {resolve_timeout: 1y}", "rules: []\n---\ntemplate_files:\n"}) {
-    EXPECT_NE(novelty_of(text), "") << text;
+    EXPECT_NE(new_feature_in(text), "") << text;
   }
 }
 
-TEST(YamlAlerts, APasswordIsNeverSentInTheClear) {
+TEST(YamlAlerts, APasswordIsNeverSentUnencrypted) {
   const auto document = read_alert_document(
       with_receiver("email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', require_tls: false, "
                     "auth_username: u, auth_password: p}]"),
-      {.advises = true});
+      {.wants_advice = true});
   ASSERT_TRUE(document);
   EXPECT_TRUE((*document)->receivers.at(0).integrations.at(0).require_tls);
   EXPECT_EQ((*document)->advice.size(), 1U);
 }
 
-TEST(YamlAlerts, OwnKeysWinOverMergedOnesAndEarlierOnesOverLater) {
+TEST(YamlAlerts, ExplicitKeysOverrideMergedKeysAndEarlierMergesOverrideLaterOnes) {
   const auto document = read_alert_document(
       with_receiver("webhook_configs: [&a {url: 'http://a'}, &b {url: 'http://b', max_alerts: 2}, "
                     "{<<: [*a, *b]}, {url: 'http://c', <<: *b}]"),
@@ -90,12 +90,12 @@ TEST(YamlAlerts, AliasesAreBounded) {
     const std::string before = "*a" + std::to_string(i - 1);
     doubling += own + ": &" + own + " [" + before + ", " + before + "]\n";
   }
-  EXPECT_NE(refusal_of(doubling).find("more than 65536 values"), std::string::npos);
-  EXPECT_NE(refusal_of("a: &a [*a]").find("a complete value"), std::string::npos);
-  EXPECT_NE(refusal_of("a: {<<: 1}").find("takes mappings"), std::string::npos);
+  EXPECT_NE(error_in(doubling).find("more than 65536 values"), std::string::npos);
+  EXPECT_NE(error_in("a: &a [*a]").find("a complete value"), std::string::npos);
+  EXPECT_NE(error_in("a: {<<: 1}").find("takes mappings"), std::string::npos);
   const std::string large = "a: &a " + std::string(100'000, 'x');
-  EXPECT_NE(refusal_of(large + "\nb: *a").find("aliases written out"), std::string::npos);
-  EXPECT_NE(refusal_of(large + "\nb: [*a, *a, *a]").find("aliases repeat"), std::string::npos);
+  EXPECT_NE(error_in(large + "\nb: *a").find("aliases written out"), std::string::npos);
+  EXPECT_NE(error_in(large + "\nb: [*a, *a, *a]").find("aliases repeat"), std::string::npos);
 }
 
 }  // namespace

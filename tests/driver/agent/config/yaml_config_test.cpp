@@ -113,7 +113,7 @@ TEST(YamlConfig, AReloadTakesOrNamesEveryKeyThatHasChanged) {
   ASSERT_TRUE(read) << read.error().text;
   Config running;
   running.node.name = "n1";
-  const Renewed renewed = renew(running, *read);
+  const ReloadedConfig renewed = reload_config(running, *read);
   std::set<std::string> named(renewed.applied.begin(), renewed.applied.end());
   named.insert(renewed.restarts.begin(), renewed.restarts.end());
   const auto keys = unset_keys("{}");  // a section as well as what is in it

@@ -1,4 +1,4 @@
-// The wording of an event changes nothing but what people read.
+// Tests that the wording of an event affects only the text that people read.
 #include "alerting/rules.h"
 #include "base/model/legacy_texts.h"
 #include "base/wire/protobuf_codec.h"
@@ -22,7 +22,7 @@ struct EventWordingTest : StateTest {
     agents_obey();
   }
 
-  // The same state with another text for each event.
+  // Returns the same state with a different text for each event.
   [[nodiscard]] ClusterState reworded() const {
     ClusterState other = state;
     other.events.clear();

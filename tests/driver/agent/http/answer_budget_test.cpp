@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(AnswerBudget, StalledClientsGiveWayAndReadingOnesDoNot) {
+TEST(AnswerBudget, EvictsStalledClientsButNotReadingClients) {
   AnswerBudget budget;
   std::array<int, 4> answers{};
   std::vector<std::size_t> evicted;

@@ -218,7 +218,7 @@ class AsioTlsFrontTest : public testing::Test {
     server_ = std::make_unique<Server>(std::move(answer));
     FrontOptions options;
     options.listen = {"127.0.0.1", 0};
-    options.server.vacancy = [at = server_->address()] { return at; };
+    options.server.reserve_thread = [at = server_->address()] { return at; };
     options.server.secret = "s3cret";
     options.server.connections = connections;
     options.client_patience = 500ms;
@@ -278,7 +278,7 @@ TEST_F(AsioTlsFrontTest, ListensAtASecondAddressIfItCan) {
   FrontOptions options;
   options.listen = {"127.0.0.2", 0};
   options.also = Address{"127.0.0.1", 0};
-  options.server.vacancy = [at = server_->address()] { return at; };
+  options.server.reserve_thread = [at = server_->address()] { return at; };
   const auto tls = [this] { return identity::tls(town_.issue(node("n1"))); };
   const auto both = AsioTlsFront::open(options, tls(), [](const AsioTlsFront::Dropped&) {});
   ASSERT_TRUE(both) << both.error().text;

@@ -103,7 +103,7 @@ class CivetwebServerTest : public testing::Test {
       if (!query.lines) return LogText{"after " + query.after + "\n", "7-9"};
       return LogText{std::to_string(*query.lines) + " lines\n", "7-2"};
     };
-    ports_.logs_kept = [] { return std::vector<KeptLog>{{3, "web", 17, WallTime{}, true}}; };
+    ports_.logs_kept = [] { return std::vector<StoredLog>{{3, "web", 17, WallTime{}, true}}; };
     ports_.audit = [this](const AuditRecord& record) {
       const std::lock_guard lock(mutex_);
       audited_.push_back(record);
@@ -118,7 +118,7 @@ class CivetwebServerTest : public testing::Test {
     ASSERT_TRUE(server) << server.error().text;
     server_ = std::move(*server);
     if (!front_.empty()) {
-      port_ = server_->for_front().vacancy().port;
+      port_ = server_->for_proxy().reserve_thread().port;
       return;
     }
     auto front = open_front();
@@ -128,7 +128,7 @@ class CivetwebServerTest : public testing::Test {
   }
   Result<std::unique_ptr<AsioTlsFront>> open_front() {
     return AsioTlsFront::open({.listen = {"127.0.0.1", port_},
-                               .server = server_->for_front(),
+                               .server = server_->for_proxy(),
                                .client_patience = std::chrono::seconds(5)},
                               nullptr, [](const AsioTlsFront::Dropped&) {});
   }

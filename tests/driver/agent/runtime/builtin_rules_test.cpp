@@ -1,7 +1,7 @@
-// Do the built-in rules fire on the same values as dashboards/prometheus/node_alerts.yml?
+// Tests that the built-in rules fire on the same values as dashboards/prometheus/node_alerts.yml.
 //
-// Each case runs here; promtool is then asked whether Prometheus has the same alerts, minute for
-// minute.
+// Each case runs in muster's evaluator. promtool then verifies that Prometheus has the same alerts,
+// minute for minute.
 #include "alerting/node/builtin_rules.h"
 
 #include <cstdlib>
@@ -22,12 +22,12 @@ namespace {
 using nlohmann::json;
 using Pairs = std::vector<std::pair<std::string, std::string>>;
 
-struct Line {  // begin + step x minute
+struct Line {  // a series with the value begin + step * minute
   std::string name;
   Pairs labels;
   double begin = 0;
   double step = 0;
-  double jump = 0;  // and so much more from minute 30 on
+  double jump = 0;  // added from minute 30 on
   [[nodiscard]] double at(int minute) const {
     return begin + step * minute + (minute >= 30 ? jump : 0);
   }
@@ -39,7 +39,7 @@ struct Case {
 
 const Pairs kRoot{{"device", "/dev/sda1"}, {"fstype", "ext4"}, {"mountpoint", "/"}};
 
-// Those that lie `by` times as far as a threshold, or as a share of the whole: 0.9 is harmless.
+// Cases whose values are `by` times a rule's threshold. 0.9 is harmless.
 std::vector<Case> cases(double by) {
   const auto cpu = [](const char* mode, double share) {
     return Line{"node_cpu_seconds_total", {{"cpu", "0"}, {"mode", mode}}, 0, 60 * share};
@@ -138,8 +138,8 @@ json expectations_of(const Case& one, std::set<std::string>& fired) {
     const Families families = families_at(one, minute);
     const std::chrono::minutes at(minute + 1000);
     evaluator.evaluate(WallTime(at), reader.read(families, Instant(at)), families);
-    // Prometheus takes a rate over time that it has no values of, and draws a trend through any
-    // two.
+    // Skip the start: Prometheus computes a rate over an incomplete window, and a trend from any
+    // two samples.
     if (minute < (one.minutes > 40 ? 245 : 36)) continue;
     json samples = json::array();
     for (const AlertRecord& alert : evaluator.firing()) {
@@ -177,11 +177,11 @@ TEST(BuiltinRules, FireOnTheSameValuesAsPrometheus) {
        {"group_eval_order", {"node.rules", "node.alerts"}},
        {"tests", tests}});
   EXPECT_EQ(std::system(("promtool test rules " + path).c_str()),
-            0);  // NOLINT(cert-env33-c): all of it is ours
+            0);  // NOLINT(cert-env33-c): no outside input
   EXPECT_EQ(std::remove(path.c_str()), 0);
 }
 
-TEST(BuiltinRules, AreAllThatPrometheusGets) {
+TEST(BuiltinRules, HaveTheSameNamesAsThePrometheusRules) {
   std::set<std::string> theirs;
   std::ifstream file(PROMETHEUS_RULES "/node_alerts.yml");
   for (std::string word; file >> word;) {

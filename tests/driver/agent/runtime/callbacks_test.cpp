@@ -27,7 +27,7 @@ using namespace std::chrono_literals;
 TEST(AsioProcesses, TellsOfAProcessThatIsGoneOnlyAfterTheCall) {
   asio::io_context io;
   std::size_t told = 0;
-  AsioProcesses processes(io, Surroundings{}, [&](const Event& event) {
+  AsioProcesses processes(io, WorkloadContext{}, [&](const Event& event) {
     told += holds_alternative<ProcessExited>(event) ? 1 : 0;
   });
   processes.signal({7, 999'999'999, 1, Signal::Terminate, {}});
@@ -42,7 +42,7 @@ TEST(AsioProcesses, TellsOfAProcessThatIsGoneOnlyAfterTheCall) {
 TEST(AsioProcesses, AnEventOfAClosedDescriptorEndsNoProcess) {
   asio::io_context io;
   std::size_t ended = 0;
-  AsioProcesses processes(io, Surroundings{}, [&](const Event& event) {
+  AsioProcesses processes(io, WorkloadContext{}, [&](const Event& event) {
     ended += holds_alternative<ProcessExited>(event) ? 1 : 0;
   });
   workloads::ProcessStart start;

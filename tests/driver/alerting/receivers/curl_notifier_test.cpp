@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
 
-#include "alerting/lone_alert.h"
+#include "alerting/quorum_alert_sender.h"
 #include "alerting/receivers/curl_transport.h"
 #include "tests/driver/posix_http_fixture.h"
 #include "tests/unit/alerting/documents.h"
@@ -56,7 +56,7 @@ struct CurlNotifierTest : testing::Test {
 
   Instant now{seconds(100)};
   CurlNotifier notifier;
-  std::optional<LoneAlert> pipeline;
+  std::optional<QuorumAlertSender> pipeline;
 };
 
 TEST_F(CurlNotifierTest, PostsThePayloadWithItsHeaders) {

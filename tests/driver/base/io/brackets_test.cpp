@@ -1,4 +1,5 @@
-// Held against yaml-cpp itself: what it takes for brackets, and what for text.
+// Compares the bracket scanner with yaml-cpp: both must agree on which brackets are syntax and
+// which are text.
 #include "base/io/brackets.h"
 
 #include <algorithm>
@@ -18,13 +19,13 @@ namespace {
 
 constexpr std::size_t kAny = 1'000'000;
 
-// How deep lists and mappings in brackets stand in one another.
+// Measures the nesting depth of lists and mappings in brackets.
 class Depth final : public YAML::EventHandler {
  public:
   std::size_t most = 0;
 
   void OnDocumentStart(const YAML::Mark& mark) override {
-    // A comma in front of everything is an empty document to yaml-cpp, again and again.
+    // After a leading comma, yaml-cpp reports empty documents forever.
     if (++documents_ > 100) throw YAML::ParserException(mark, "no end");
   }
   void OnDocumentEnd() override {}
@@ -45,7 +46,7 @@ class Depth final : public YAML::EventHandler {
 
  private:
   void open(YAML::EmitterStyle::value style) {
-    // Within brackets `a: b` alone is a mapping, too; one that has none of its own.
+    // Within brackets, a bare `a: b` is a mapping too, although it has no brackets of its own.
     flow_.push_back(style == YAML::EmitterStyle::Flow);
     most = std::max(most, static_cast<std::size_t>(std::count(flow_.begin(), flow_.end(), true)));
   }
@@ -67,13 +68,13 @@ std::optional<std::size_t> depth_by_parser(const std::string& text) {
   return depth.most;
 }
 
-std::size_t depth_by_survey(const std::string& text) {
+std::size_t depth_by_scanner(const std::string& text) {
   std::size_t depth = 0;
-  while (too_much_in_brackets(text, {depth, kAny, kAny})) ++depth;
+  while (find_bracket_excess(text, {depth, kAny, kAny})) ++depth;
   return depth;
 }
 
-TEST(Brackets, AreToldFromTextAsTheParserTellsThem) {
+TEST(Brackets, AreDistinguishedFromTextAsInTheParser) {
   constexpr std::array kPieces{"[",
                                "]",
                                "{",
@@ -116,40 +117,40 @@ TEST(Brackets, AreToldFromTextAsTheParserTellsThem) {
     }
     const auto depth = depth_by_parser(text);
     if (!depth) continue;
-    const std::size_t surveyed = depth_by_survey(text);
-    ASSERT_LE(surveyed, *depth) << text;  // or text that is well would be refused
+    const std::size_t scanned = depth_by_scanner(text);
+    ASSERT_LE(scanned, *depth) << text;  // otherwise valid text would be refused
     with_any += *depth > 0 ? 1 : 0;
-    found += surveyed > 0 ? 1 : 0;
+    found += scanned > 0 ? 1 : 0;
   }
   EXPECT_GT(with_any, 10'000);
-  EXPECT_GT(found, with_any * 9 / 10);  // yaml-cpp takes some texts that are no YAML
+  EXPECT_GT(found, with_any * 9 / 10);  // yaml-cpp accepts some invalid YAML
 }
 
-TEST(Brackets, AreMeasuredWhereverTheyStand) {
+TEST(Brackets, AreMeasuredInEveryPosition) {
   const std::string many(50, '[');
   for (const std::string begin :
        {"", "a: ", "- ", "- - a: ", "a:\n  ", "a: |\n  text\nb: ", "a: text\n  more\nb: ",
         "\"a\": ", "a: \"x\ny\"\nb: ", "--- ", "x: y\n---\n", "a: [1, '['] # '\nb: ", "&a ",
         "{\"a\":", "[\"a\", ", "[a'b, ", "[ # \"\n"}) {
-    const auto excess = too_much_in_brackets(begin + many, {32, kAny, kAny});
+    const auto excess = find_bracket_excess(begin + many, {32, kAny, kAny});
     ASSERT_TRUE(excess) << begin;
     EXPECT_EQ(excess->of, BracketExcess::Of::Depth);
   }
   for (const std::string begin :
        {"a: |\n  ", "a: >-\n\n  x\n   ", "- |2\n     x\n   ", "a: 'it''s ", "a: \"\\\" ", "a: b ",
         "a: b\n  ", "# ", "a: b # "}) {
-    EXPECT_FALSE(too_much_in_brackets(begin + many, {32, kAny, kAny})) << begin;
+    EXPECT_FALSE(find_bracket_excess(begin + many, {32, kAny, kAny})) << begin;
   }
 }
 
-TEST(Brackets, KeysAndMarksAreCountedInOnePair) {
+TEST(Brackets, KeysAndMarksAreCountedPerPair) {
   const BracketLimits limits{32, 3, 10};
-  EXPECT_FALSE(too_much_in_brackets("{a: 1, b: 2, c: 3,}", limits));
-  EXPECT_EQ(too_much_in_brackets("{a: 1, b: 2, c: 3, d: 4, e: 5}", limits)->of,
+  EXPECT_FALSE(find_bracket_excess("{a: 1, b: 2, c: 3,}", limits));
+  EXPECT_EQ(find_bracket_excess("{a: 1, b: 2, c: 3, d: 4, e: 5}", limits)->of,
             BracketExcess::Of::Keys);
-  EXPECT_FALSE(too_much_in_brackets("[1,2,3,4,5,6,7,8,9]\n", limits));
-  EXPECT_FALSE(too_much_in_brackets("- [1,2,3,4,5,6]\n- [1,2,3,4,5,6]\n", limits));
-  const auto marks = too_much_in_brackets("- [1,2,3,4,5,6,7,8,9,10,11]\n", limits);
+  EXPECT_FALSE(find_bracket_excess("[1,2,3,4,5,6,7,8,9]\n", limits));
+  EXPECT_FALSE(find_bracket_excess("- [1,2,3,4,5,6]\n- [1,2,3,4,5,6]\n", limits));
+  const auto marks = find_bracket_excess("- [1,2,3,4,5,6,7,8,9,10,11]\n", limits);
   ASSERT_TRUE(marks);
   EXPECT_EQ(marks->of, BracketExcess::Of::Marks);
   EXPECT_EQ(marks->at, 23U);

@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(PosixLane, DoesItsWorkInOrder) {
+TEST(PosixLane, RunsTasksInOrder) {
   std::vector<int> done;
   PosixLane lane(1min);
   for (int i = 0; i < 100; ++i)
@@ -20,7 +20,7 @@ TEST(PosixLane, DoesItsWorkInOrder) {
   EXPECT_TRUE(std::ranges::is_sorted(done));
 }
 
-TEST(PosixLane, GoesOnWithoutWorkThatHangsAndDoesNotFinishItOnceClosed) {
+TEST(PosixLane, OvertakesHangingTasksAndDoesNotFinishThemAfterClose) {
   std::promise<void> release;
   const std::shared_future<void> released = release.get_future();
   const auto finished = std::make_shared<std::promise<void>>();

@@ -11,7 +11,7 @@
 namespace muster {
 namespace {
 
-TEST(SendAll, APeerThatHasClosedIsAnErrorAndNoSignal) {
+TEST(SendAll, AClosedPeerCausesAnErrorInsteadOfASignal) {
   std::array<int, 2> ends{};
   ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()), 0);
   const Descriptor own(ends[0]);

@@ -10,19 +10,19 @@
 namespace muster {
 namespace {
 
-void work_at(PosixWorkers& workers, std::function<void()> work) {
+void run_and_wait(PosixWorkers& workers, std::function<void()> work) {
   ASSERT_TRUE(workers.run(std::move(work)));
   while (workers.busy() > 0) std::this_thread::yield();
 }
 
-TEST(PosixWorkersTest, WorkInTurnHasOneThread) {
+TEST(PosixWorkersTest, SequentialTasksReuseOneThread) {
   PosixWorkers workers;
   std::set<pid_t> threads;
-  for (int i = 0; i < 20; ++i) work_at(workers, [&] { threads.insert(::gettid()); });
+  for (int i = 0; i < 20; ++i) run_and_wait(workers, [&] { threads.insert(::gettid()); });
   EXPECT_EQ(threads.size(), 1U);
 }
 
-TEST(PosixWorkersTest, AllWorkIsDoneBeforeTheEnd) {
+TEST(PosixWorkersTest, TheDestructorWaitsForAllTasks) {
   std::atomic<int> done = 0;
   {
     PosixWorkers workers;
@@ -31,7 +31,7 @@ TEST(PosixWorkersTest, AllWorkIsDoneBeforeTheEnd) {
   EXPECT_EQ(done, 20);
 }
 
-TEST(PosixWorkersTest, ThreadsOfABurstEndAlthoughSomeWorkGoesOn) {
+TEST(PosixWorkersTest, ExtraThreadsExitAfterABurstWhileLightWorkContinues) {
   std::atomic<int> living = 0;
   std::latch all(8);
   PosixWorkers workers(std::chrono::milliseconds(100));
@@ -44,7 +44,7 @@ TEST(PosixWorkersTest, ThreadsOfABurstEndAlthoughSomeWorkGoesOn) {
   }
   all.wait();
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-  while (living > 1 && std::chrono::steady_clock::now() < end) work_at(workers, [] {});
+  while (living > 1 && std::chrono::steady_clock::now() < end) run_and_wait(workers, [] {});
   EXPECT_LE(living, 1);
 }
 

@@ -1,4 +1,5 @@
-// A state opens whatever its size: earlier releases accepted more than they could load.
+// Tests that a cluster state of any size can be decoded. Earlier releases accepted more than they
+// could load.
 #include <gtest/gtest.h>
 
 #include "base/wire/protobuf_codec.h"
@@ -6,7 +7,7 @@
 namespace muster {
 namespace {
 
-testing::AssertionResult opens_whole(const ClusterState& state) {
+testing::AssertionResult survives_round_trip(const ClusterState& state) {
   const Codec codec = protobuf_codec();
   const Result<ClusterState> loaded = codec.decode_state(codec.encode_state(state));
   if (!loaded) return testing::AssertionFailure() << loaded.error().text;
@@ -14,7 +15,7 @@ testing::AssertionResult opens_whole(const ClusterState& state) {
                           : testing::AssertionFailure() << "it differs";
 }
 
-TEST(LargeState, OpensWithMoreWorkloadsAndInstancesThanEarlierReleasesRead) {
+TEST(LargeState, LoadsMoreWorkloadsAndInstancesThanEarlierReleasesCould) {
   ClusterState state;
   for (std::size_t i = 0; i <= kWorkloadsMaxOfOlderMasters; ++i) {
     const std::string name = "w" + std::to_string(i);
@@ -26,19 +27,19 @@ TEST(LargeState, OpensWithMoreWorkloadsAndInstancesThanEarlierReleasesRead) {
     Placement& placement = state.placements[id];
     placement.workload = placement.node = "w1";
   }
-  EXPECT_TRUE(opens_whole(state));
+  EXPECT_TRUE(survives_round_trip(state));
 }
 
-TEST(LargeState, OpensWithManyShortElementsAndWithLongTexts) {
+TEST(LargeState, LoadsManyShortElementsAndLongStrings) {
   ClusterState state;
   for (int i = 0; i < 2000; ++i) {
     WorkloadSpec& spec = state.workloads["w" + std::to_string(i)].spec;
     spec.name = "w";
     spec.command.resize(256);
   }
-  EXPECT_TRUE(opens_whole(state));
+  EXPECT_TRUE(survives_round_trip(state));
   state.workloads["w1"].roll.why = std::string(100'000, 'x');
-  EXPECT_TRUE(opens_whole(state));
+  EXPECT_TRUE(survives_round_trip(state));
 }
 
 }  // namespace

@@ -1,4 +1,5 @@
-// The round trips of whole states cannot show what packing loses: both sides are packed.
+// Tests the packing of single values. A round trip of a whole state cannot reveal a member that
+// packing loses, because both compared states are packed.
 #include <gtest/gtest.h>
 
 #include "base/model/cluster_state.h"

@@ -51,8 +51,8 @@ class RandomValues {
       state.requests.remember(request, kRequestsMax);
     }
     RequestClock clock;
-    fill_value(clock.ms, Usual{});
-    fill_value(clock.last, Usual{});
+    fill_value(clock.ms, Plain{});
+    fill_value(clock.last, Plain{});
     state.requests.set_clock(clock);
     return state;
   }
@@ -72,7 +72,7 @@ class RandomValues {
   }
 
  private:
-  using Usual = protobuf::Usual;
+  using Plain = protobuf::Plain;
 
   std::size_t below(std::size_t n) { return static_cast<std::size_t>(rng_.below(n)); }
   bool flag() { return rng_.chance(50); }
@@ -122,7 +122,7 @@ class RandomValues {
       value = static_cast<V>(rule.least + static_cast<std::int64_t>(number() % values));
     } else if constexpr (std::is_same_v<Rule, protobuf::Version>) {
       value = 1 + static_cast<V>(below(rule.most));
-    } else if constexpr (std::is_same_v<Rule, protobuf::Unsaid>) {
+    } else if constexpr (std::is_same_v<Rule, protobuf::DefaultsTo>) {
       value = flag() ? rule.value : 1 + static_cast<V>(number()) / 2;
     } else {
       value = std::is_same_v<Rule, protobuf::Fixed> && flag() ? 0 : static_cast<V>(number());
@@ -180,7 +180,7 @@ class RandomValues {
         member.push_back(one);
       }
     } else if constexpr (requires { part.rule.flag; }) {
-      if (!(value.*part.rule.flag)) fill_value(member, Usual{});
+      if (!(value.*part.rule.flag)) fill_value(member, Plain{});
     } else if constexpr (requires { part.number; }) {
       fill_value(member, part.rule);
     }
@@ -196,10 +196,10 @@ class RandomValues {
   void fill(T& value, Key& key) {
     fill_parts(protobuf::Message<M>::kFields.parts, value, key);
     if constexpr (requires(protobuf::Reader reader) {
-                    protobuf::Quirk<M>::arrive(value, key, reader);
+                    protobuf::Hooks<M>::arrive(value, key, reader);
                   }) {
       protobuf::Reader reader(Code::Internal, "random value");
-      protobuf::Quirk<M>::arrive(value, key, reader);
+      protobuf::Hooks<M>::arrive(value, key, reader);
       CHECK(!reader.failed());
     }
   }

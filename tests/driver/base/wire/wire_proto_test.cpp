@@ -1,4 +1,4 @@
-// Do the lists of fields say what base/wire/wire.proto says?
+// Tests that the field lists agree with base/wire/wire.proto.
 #include <fstream>
 #include <map>
 #include <regex>
@@ -17,12 +17,12 @@
 namespace muster::protobuf {
 namespace {
 
-struct Said {
+struct ProtoField {
   std::string type;
   std::string name;
   bool repeated = false;
 };
-using Messages = std::map<std::string, std::map<std::size_t, Said>>;
+using Messages = std::map<std::string, std::map<std::size_t, ProtoField>>;
 
 Messages read_wire_proto() {
   const std::regex begins(R"(^message (\w+) \{.*)");
@@ -44,13 +44,13 @@ class Comparison {
  public:
   void compare(const Shape& shape, const std::string& message) {
     if (!done_.insert(message).second) return;
-    const auto& said = messages_.at(message);
+    const auto& declared = messages_.at(message);
     for (std::size_t number = 1; number < shape.fields.size(); ++number) {
       const Expected& listed = shape.fields[number];
-      const auto field = said.find(number);
+      const auto field = declared.find(number);
       SCOPED_TRACE(message + ", field " + std::to_string(number));
-      ASSERT_EQ(listed.form != Form::Unknown, field != said.end());
-      if (field == said.end()) continue;
+      ASSERT_EQ(listed.form != Form::Unknown, field != declared.end());
+      if (field == declared.end()) continue;
       const auto& [type, name, repeated] = field->second;
       EXPECT_EQ(listed.one_of ? name : std::string(listed.name), name);
       EXPECT_TRUE(!repeated || listed.most > 1) << "it is repeated";
@@ -62,7 +62,7 @@ class Comparison {
       ASSERT_EQ(listed.inside != nullptr, submessage) << type;
       if (submessage) compare(*listed.inside, type);
     }
-    EXPECT_LT(said.rbegin()->first, shape.fields.size()) << message << " has more fields";
+    EXPECT_LT(declared.rbegin()->first, shape.fields.size()) << message << " has more fields";
   }
   void expect_all() const { EXPECT_EQ(done_.size(), messages_.size()); }
 
@@ -71,7 +71,7 @@ class Comparison {
   std::set<std::string> done_;
 };
 
-TEST(WireProto, HasTheFieldsOfTheLists) {
+TEST(WireProto, DeclaresTheSameFieldsAsTheFieldLists) {
   Comparison comparison;
   comparison.compare(ShapeOf<gossip::Packet, gossip::Packet, NoKey>::kShape, "Packet");
   comparison.compare(ShapeOf<gossip::Sync, gossip::Sync, NoKey>::kShape, "Sync");
@@ -83,31 +83,31 @@ TEST(WireProto, HasTheFieldsOfTheLists) {
   comparison.expect_all();
 }
 
-// libprotobuf, which knows wire.proto alone, reads it and writes the same.
+// libprotobuf, which knows only wire.proto, must parse the bytes and write the same bytes again.
 template <class Wire>
-void agrees(const std::string& bytes) {
+void expect_same_bytes(const std::string& bytes) {
   Wire message;
   ASSERT_TRUE(message.ParseFromString(bytes));
   EXPECT_EQ(message.SerializeAsString(), bytes);
 }
 
-TEST(WireProto, IsWhatIsWritten) {
+TEST(WireProto, LibprotobufReproducesTheEncodedBytes) {
   Rng rng(20261224);
   RandomValues random(rng);
   const Codec codec = protobuf_codec();
   for (int round = 0; round < 100; ++round) {
-    agrees<wire::Packet>(encode(random.packet()));
-    agrees<wire::Sync>(encode(random.sync()));
-    agrees<wire::StoredAssignment>(encode(random.assignment()));
+    expect_same_bytes<wire::Packet>(encode(random.packet()));
+    expect_same_bytes<wire::Sync>(encode(random.sync()));
+    expect_same_bytes<wire::StoredAssignment>(encode(random.assignment()));
     for (std::size_t i = 0; i < RandomValues::kCommands; ++i) {
-      agrees<wire::Command>(codec.encode_command(random.command(i)));
+      expect_same_bytes<wire::Command>(codec.encode_command(random.command(i)));
     }
     for (std::size_t i = 0; i < RandomValues::kFrames; ++i) {
-      agrees<wire::Frame>(encode(random.frame(i)));
+      expect_same_bytes<wire::Frame>(encode(random.frame(i)));
     }
     ClusterState state = random.state();
-    state.kv.clear();  // keys come last there, whatever their number
-    agrees<wire::ClusterState>(codec.encode_state(state));
+    state.kv.clear();  // muster writes the keys last, out of field number order
+    expect_same_bytes<wire::ClusterState>(codec.encode_state(state));
   }
 }
 

@@ -38,9 +38,9 @@ bool is_ready(const Descriptor& socket, short events, int millis) {
   return ::poll(&wanted, 1, millis) == 1;
 }
 
-// The next packet of IPv4 on the wire, turned around: so this node also plays its own neighbours.
-// The checksums stay right.
-std::string turned(const Descriptor& wire) {
+// Returns the next IPv4 packet on the wire with its addresses swapped, so that this node also acts
+// as its own neighbours. The checksums stay valid.
+std::string reflected(const Descriptor& wire) {
   std::string packet(2000, '\0');
   while (packet[0] != 0x45 && is_ready(wire, POLLIN, 5000)) {
     const ssize_t size = ::read(wire.get(), packet.data(), packet.size());
@@ -50,10 +50,11 @@ std::string turned(const Descriptor& wire) {
   return packet;
 }
 
-// Whether a connection to a virtual address goes on to its first endpoint, whose answer is under
-// way for 20 ms as `meddle` begins. Nothing: there is no network namespace, TUN or nft.
-std::optional<bool> connects_during(const std::function<bool()>& meddle) {
-  if (::unshare(CLONE_NEWNET) != 0) return std::nullopt;  // for this thread, and those of it
+// Returns whether a connection to a service IP stays with its first endpoint, whose answer arrives
+// 20 ms after `interfere` starts. Returns nothing without network namespaces, TUN or nft.
+std::optional<bool> connects_during(const std::function<bool()>& interfere) {
+  // affects this thread and the threads that it starts
+  if (::unshare(CLONE_NEWNET) != 0) return std::nullopt;
   const Descriptor wire(::open("/dev/net/tun", O_RDWR | O_CLOEXEC));
   ifreq link{};
   link.ifr_name[0] = 'w';
@@ -68,30 +69,31 @@ std::optional<bool> connects_during(const std::function<bool()>& meddle) {
   EXPECT_EQ(::listen(server.get(), 1), 0);
   const Descriptor client(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0));
   at_address(::connect, client, "10.96.0.1", 80);
-  EXPECT_TRUE(write_all(wire.get(), turned(wire)));
-  const std::string answer = turned(wire);
+  EXPECT_TRUE(write_all(wire.get(), reflected(wire)));
+  const std::string answer = reflected(wire);
   EXPECT_TRUE(run("nft insert rule t c ip daddr 10.96.0.1 dnat to 10.9.0.3"));
-  auto meddled = std::async(std::launch::async, meddle);
-  meddled.wait_for(20ms);
+  auto interfered = std::async(std::launch::async, interfere);
+  interfered.wait_for(20ms);
   EXPECT_TRUE(write_all(wire.get(), answer));
-  EXPECT_TRUE(meddled.get());
+  EXPECT_TRUE(interfered.get());
   if (!is_ready(client, POLLOUT, 100)) return false;
-  EXPECT_TRUE(write_all(wire.get(), turned(wire)));  // the handshake's end
+  EXPECT_TRUE(write_all(wire.get(), reflected(wire)));  // completes the handshake
   EXPECT_TRUE(write_all(client.get(), "?"));
-  return turned(wire).substr(12, 4) == std::string({10, 9, 0, 2});
+  return reflected(wire).substr(12, 4) == std::string({10, 9, 0, 2});
 }
 
-TEST(Flows, AConnectionWhoseAnswerIsUnderWayStaysWhereItIs) {
+TEST(Flows, AConnectionKeepsItsEndpointIfTheAnswerIsInTransit) {
   const IpPrefix range = parse_prefix("10.96.0.0/16").value();
   const Peer endpoint = peer("10.9.0.2", 8080);
   const Detours detours{{peer("10.96.0.1", 80), {{endpoint}, {peer("10.9.0.3", 8080)}}}};
-  const std::function<bool()> ways[]{
+  const std::function<bool()> operations[]{
       [&] { return divert_flows(range, detours).has_value(); },
       [&] { return forget_flows(range, {.dead = {}, .unlisted = {endpoint}}).has_value(); }};
-  for (const auto& meddle : ways) {
+  for (const auto& interfere : operations) {
     std::optional<bool> connected = false;
-    for (int trial = 0; trial < 5 && connected == false; ++trial)  // on a busy machine it is late
-      connected = std::async(std::launch::async, connects_during, meddle).get();
+    // a busy machine may miss the timing
+    for (int attempt = 0; attempt < 5 && connected == false; ++attempt)
+      connected = std::async(std::launch::async, connects_during, interfere).get();
     if (!connected) GTEST_SKIP() << "needs a network namespace, TUN and nft";
     EXPECT_TRUE(*connected);
   }
@@ -99,7 +101,7 @@ TEST(Flows, AConnectionWhoseAnswerIsUnderWayStaysWhereItIs) {
 
 struct Family {
   const char* range;
-  const char* service;  // a service IP, whose port 80 leads to port 81 of `silent`
+  const char* service;  // a service IP, whose port 80 is forwarded to port 81 of `silent`
   const char* silent;
   const char* local;
   const char* set_up;
@@ -115,7 +117,7 @@ Descriptor socket_at(const Call& call, const char* ip, const char* port) {
   return made;
 }
 
-// False: there is no network namespace or nft.
+// Returns false without network namespaces or nft.
 bool divert_and_forget(const Family& family) {
   if (::unshare(CLONE_NEWNET) != 0 || !run("ip link set lo up") || !run(family.set_up) ||
       !run("nft 'table inet f { chain c { type filter hook input priority 0; "
@@ -132,7 +134,9 @@ bool divert_and_forget(const Family& family) {
   EXPECT_TRUE(divert_flows(range, {{service, {{silent}, {other}}}}).has_value());
   EXPECT_TRUE(is_ready(server, POLLIN, 5000));  // with the second SYN
 
-  const auto forgotten = [&](const Ending& ending) { return forget_flows(range, ending).value(); };
+  const auto forgotten = [&](const StalePeers& stale) {
+    return forget_flows(range, stale).value();
+  };
   EXPECT_TRUE(forgotten({.dead = {silent}, .unlisted = {other}}).empty());
   const std::set<Flow> flows = forgotten({.dead = {other}, .unlisted = {}});
   EXPECT_TRUE(flows.size() == 1 && flows.begin()->to == service);

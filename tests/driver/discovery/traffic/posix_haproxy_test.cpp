@@ -12,8 +12,8 @@
 namespace muster::discovery {
 namespace {
 
-// The answers of HAProxy 3.2.26. A new worker is listed at once, and has read its configuration
-// after three more commands.
+// Mimics the answers of HAProxy 3.2.26. A new worker is listed at once, and has read its
+// configuration after three more commands.
 constexpr const char* kMasterOf32 = R"py(#!/usr/bin/python3
 import os, signal, socket, sys
 reloads, failed, serving, new, loading = -1, 0, None, None, 0
@@ -62,7 +62,8 @@ class HaproxyLoad : public testing::TestWithParam<Program> {
     return mock;
   }
 
-  // The many servers keep a real worker reading for longer than the driver needs to look.
+  // With this many servers, a real worker is still reading the configuration when the driver polls
+  // it.
   void configure(const std::string& last_line) {
     std::string text =
         "global\n maxconn 16\n nbthread 1\ndefaults\n timeout client 1s\n timeout server 1s\n"
@@ -73,7 +74,7 @@ class HaproxyLoad : public testing::TestWithParam<Program> {
   }
 
   std::string worker_pid() {
-    const std::string info = haproxy_.tell({"show info"}).value_or("");
+    const std::string info = haproxy_.send_commands({"show info"}).value_or("");
     const std::size_t at = info.find("\nPid: ");
     return at == std::string::npos ? "" : info.substr(at, info.find('\n', at + 1) - at);
   }

@@ -1,4 +1,4 @@
-// Which commands of version 7 does the golden log have? As golden_examples.h: only ever more.
+// The commands of version 7 in the golden log. As in golden_examples.h, commands may only be added.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace muster::golden {
 
-// `at`: about when they are proposed.
+// `at` is the approximate time at which they are proposed.
 inline std::vector<CommandBody> alert_examples(WallTime at) {
   const AlertRecord full{
       {{"alertname", "DiskFull"}, {"node", "f1"}}, {{"summary", "/var is full"}}, at};
@@ -15,22 +15,22 @@ inline std::vector<CommandBody> alert_examples(WallTime at) {
   posted.ends_at = at + std::chrono::hours(1);
   posted.generator_url = "http://prometheus/graph";
   const std::string id = fingerprint(full.labels);
-  return {PutAlertDocument{"rules: []\n"},
-          PutAlertDocument{"rules: []\n"},
+  return {PutAlertingConfig{"rules: []\n"},
+          PutAlertingConfig{"rules: []\n"},
           ChangeAlerts{AlertSource::Node, {full}},
           PostAlerts{{posted}},
           PostAlerts{{{}}},
-          NoteTelling{Telling::Begins, 7, {id}, "ops", false, "", at},
-          NoteTelling{Telling::Accepted, 7, {id}, "ops", false, "", at},
-          NoteTelling{Telling::Begins, 8, {id}, "boss", true, "", at},
-          NoteTelling{Telling::Failed, 8, {}, "boss", true, "HTTP 500", at},
+          RecordNotification{NotificationStep::Started, 7, {id}, "ops", false, "", at},
+          RecordNotification{NotificationStep::Accepted, 7, {id}, "ops", false, "", at},
+          RecordNotification{NotificationStep::Started, 8, {id}, "boss", true, "", at},
+          RecordNotification{NotificationStep::Failed, 8, {}, "boss", true, "HTTP 500", at},
           AcknowledgeAlert{id.substr(0, 6), std::chrono::hours(2), "on it"},
           AcknowledgeAlert{"none", std::chrono::hours(2), ""},
           ChangeAlerts{AlertSource::Outside, {}, {fingerprint(posted.labels)}},
           ChangeAlerts{AlertSource::Node, {}, {id}},
-          NoteTelling{Telling::Over, 7, {id}, "ops", false, "", at},
+          RecordNotification{NotificationStep::Finished, 7, {id}, "ops", false, "", at},
           ChangeAlerts{AlertSource::Cluster, {}, {}, {id}},
-          PutAlertDocument{}};
+          PutAlertingConfig{}};
 }
 
 }  // namespace muster::golden

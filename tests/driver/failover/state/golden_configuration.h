@@ -1,4 +1,4 @@
-// Which commands of version 9 are in the golden log? A part of golden_examples.h.
+// The commands of version 9 in the golden log; a part of golden_examples.h.
 #pragma once
 
 #include <string>
@@ -8,10 +8,10 @@
 
 namespace muster::golden {
 
-// `index`: that of the first one in the log.
+// `index` is the log index of the first command.
 inline std::vector<CommandBody> configuration_examples(std::uint64_t index) {
   const auto value = [](const char* key, const char* bytes) {
-    return Sealed{key, std::make_shared<const std::string>(bytes)};
+    return EncryptedValue{key, std::make_shared<const std::string>(bytes)};
   };
   const auto site = [](const char* text, char digit) {
     return PutConfig{
@@ -30,14 +30,14 @@ inline std::vector<CommandBody> configuration_examples(std::uint64_t index) {
   return {PutConfig{"agents", {{"all.yaml", "logs: {keep: 4}", std::string(64, 'a')}}},
           NodeUp{node},
           StepConfig{index, Stage::Canary, {"n21"}, "one node first"},
-          SteerConfig{Steering::Pause},
+          SteerConfig{ConfigRolloutOrder::Pause},
           StepConfig{index, Stage::All, {}, "paused"},
-          SteerConfig{Steering::Promote},
+          SteerConfig{ConfigRolloutOrder::Promote},
           StepConfig{index, Stage::All, {}, "it was promoted"},
           StepConfig{index, Stage::Reverted, {}, "n21 refuses it"},
           PutSecret{"db", value("0a1b2c3d", "sealed")},
           PutSecret{"db", value("0a1b2c3d", "again"), 1},
-          Reseal{"db", 1, {}, value("4e5f6a7b", "too late")},
+          Reencrypt{"db", 1, {}, value("4e5f6a7b", "too late")},
           site("one", 'b'),
           PutWorkload{spec},
           PlaceInstance{"site", 1, "n21", 0, "room"},

@@ -268,14 +268,14 @@ class Examples {
     node.name = "n8";
     node.state_version = 4;
     add4(NodeUp{node});
-    add4(NodeParting{"n8", {10'000}});
-    add4(NodeParting{"n8", {10'000}});
+    add4(NodeShutdownNotice{"n8", {10'000}});
+    add4(NodeShutdownNotice{"n8", {10'000}});
     node.boot = "next";
     add4(NodeUp{node});
-    add4(NodeParting{"n8", {}});
+    add4(NodeShutdownNotice{"n8", {}});
     add4(NodeLeft{"n8"});
-    add4(NodeParting{"n8", {}});
-    add4(NodeParting{"n9", {}});
+    add4(NodeShutdownNotice{"n8", {}});
+    add4(NodeShutdownNotice{"n9", {}});
   }
 
   void later_probes() {

@@ -1,4 +1,4 @@
-// Which commands of version 6 does the golden log have? As golden_examples.h: only ever more.
+// The commands of version 6 in the golden log. As in golden_examples.h, commands may only be added.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace muster::golden {
 
-// They follow a log that has placed kPlacedBefore copies.
+// These commands follow a log that has placed kPlacedBefore instances.
 inline std::vector<CommandBody> failover_examples() {
   constexpr InstanceId kPlacedBefore = 6;
   constexpr InstanceId kFirst = kPlacedBefore + 1;

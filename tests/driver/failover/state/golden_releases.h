@@ -64,7 +64,7 @@ inline std::vector<CommandBody> monitoring_examples(WallTime now) {
           PutSilence{"nights", downtime},
           PingCheck{"nightly", JobEvent::Started},
           PingCheck{"nightly", JobEvent::Failed, "no space"},
-          PingCheck{"nightly", JobEvent::Succeeded, "", 1min},  // it is older
+          PingCheck{"nightly", JobEvent::Succeeded, "", 1min},  // older than the last ping
           MoveSilence{"nights", now + 24h, now + 25h},
           PingCheck{"nightly"}};
 }

@@ -1,4 +1,4 @@
-// Which commands of version 10 are in the golden log? A part of golden_examples.h.
+// The commands of version 10 in the golden log; a part of golden_examples.h.
 #pragma once
 
 #include <vector>
@@ -7,7 +7,7 @@
 
 namespace muster::golden {
 
-// `instance`: the number of the next copy.
+// `instance` is the ID that the next instance gets.
 inline std::vector<CommandBody> rollout_examples(InstanceId instance) {
   NodeInfo node;
   node.name = "n22";
@@ -38,15 +38,15 @@ inline std::vector<CommandBody> rollout_examples(InstanceId instance) {
           PlaceInstance{"rolled", 1, "n22", 0, "stable"},
           ready(instance + 1),
           NoteHealthy{"rolled", 2, instance + 1},
-          StepRollout{"rolled", 2, RollStep::PassOver, "refused", "n21"},
-          StepRollout{"rolled", 2, RollStep::Await},
-          SteerRollout{"rolled", RollOrder::Pause, 0, "lunch"},
-          SteerRollout{"rolled", RollOrder::Promote},
-          StepRollout{"rolled", 2, RollStep::Fail, "its deadline"},
+          StepRollout{"rolled", 2, RolloutStep::PassOver, "refused", "n21"},
+          StepRollout{"rolled", 2, RolloutStep::Await},
+          SteerRollout{"rolled", RolloutOrder::Pause, 0, "lunch"},
+          SteerRollout{"rolled", RolloutOrder::Promote},
+          StepRollout{"rolled", 2, RolloutStep::Fail, "its deadline"},
           PutWorkload{two},
-          StepRollout{"rolled", 3, RollStep::Finish},
+          StepRollout{"rolled", 3, RolloutStep::Finish},
           PutWorkload{two, "", true},
-          SteerRollout{"rolled", RollOrder::Revert, 1},
+          SteerRollout{"rolled", RolloutOrder::Revert, 1},
           RestartWorkload{"rolled"},
           Autoscale{"rolled", 1, 3, "load"},
           ScaleWorkload{"rolled", 7},

@@ -1,4 +1,4 @@
-// Which commands of version 8 does the golden log have? As golden_examples.h: only ever more.
+// The commands of version 8 in the golden log. As in golden_examples.h, commands may only be added.
 #pragma once
 
 #include <vector>
@@ -36,7 +36,7 @@ inline std::vector<CommandBody> service_examples() {
                                PlaceInstance{"front", 1, "r1", 0, "the only one", {}, 20001},
                                PutWorkload{store}};  // another port of the same service
   store.service->name.clear();
-  all.emplace_back(PutWorkload{store});  // another's route
+  all.emplace_back(PutWorkload{store});  // the route of another service
   store.service->routes.clear();
   all.emplace_back(PutWorkload{store});
   return all;

@@ -14,7 +14,7 @@ TEST(HealthCheck, AsksForAServiceOrForTheWholeServer) {
   EXPECT_EQ(health_check_request(""), frame(""));
 }
 
-TEST(HealthCheck, OnlyServingIsWell) {
+TEST(HealthCheck, OnlyServingIsHealthy) {
   EXPECT_TRUE(check_serving(frame("\x08\x01")));
   EXPECT_TRUE(check_serving(frame("\x12\x01x\x08\x01"))) << "a field that came later";
   for (const auto& [answer, why] : std::vector<std::pair<std::string, std::string>>{

@@ -17,7 +17,7 @@ ProbeResult asserted(const std::string& assertion, std::string_view body = kAsse
   return result;
 }
 
-TEST(Assertions, ThoseThatHoldPass) {
+TEST(Assertions, TrueAssertionsPass) {
   for (const char* one :
        {".status == UP", R"(.status == "UP")", ".status != DOWN", ".count == 7", ".count >= 7",
         ".count < 7.5", ".load == 0.5", ".ok == true", ".text > 6", ".status =~ ^U", ".status !~ N",
@@ -27,7 +27,7 @@ TEST(Assertions, ThoseThatHoldPass) {
     EXPECT_EQ(asserted(one).state, CheckState::Passing) << one << ": " << asserted(one).message;
 }
 
-TEST(Assertions, ThoseThatDoNotHoldSayWhatWasFound) {
+TEST(Assertions, FalseAssertionsReportWhatWasFound) {
   for (const auto& [one, found] : {std::pair{".status == DOWN", R"(it is "UP")"},
                                    {R"(.count == "7")", "it is 7"},
                                    {".status > 1", R"(it is "UP")"},
@@ -63,7 +63,7 @@ TEST(Assertions, HeadersIgnoreCaseAndAreJoined) {
   EXPECT_EQ(result.message, R"(expected Age < 60, but it is "61")");
 }
 
-TEST(Assertions, MalformedOnesAreRefused) {
+TEST(Assertions, MalformedAssertionsAreRefused) {
   for (const char* one : {"", ".a", ".a = 1", ".a ==", ".a[ == 1", ".a[x] == 1", ".a < many",
                           "len(.a == 1", "has(.a) > 1", R"(.a != "x" && .b != "x")",
                           ".a != x and .b != x", ".a != [BODY].b", ".a !~ x && .b !~ x"})

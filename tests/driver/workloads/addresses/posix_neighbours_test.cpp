@@ -11,9 +11,9 @@
 namespace muster::workloads {
 namespace {
 
-TEST(Neighbours, WhoChecksAnIpv6AddressHasItsCardLetTheProbesOfOthersIn) {
+TEST(Neighbours, ListeningForAnIpv6AddressJoinsTheMulticastGroupOfItsProbes) {
   const auto groups_while_listening = []() -> std::optional<std::string> {
-    if (::unshare(CLONE_NEWNET) != 0) return std::nullopt;  // for this thread
+    if (::unshare(CLONE_NEWNET) != 0) return std::nullopt;  // this thread only
     const Result<Descriptor> listener =
         listen_to_neighbours(find_interface("lo").value(), parse_prefix("fd00::12:3456/64")->ip);
     if (!listener) return listener.error().text;

@@ -20,7 +20,7 @@ class KeptOutputs : public testing::Test {
   WallTime now_{std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now())};
 };
 
-TEST_F(KeptOutputs, AreListedWithWhoseTheyAre) {
+TEST_F(KeptOutputs, AreListedWithTheirWorkload) {
   write_file(dir_.file("7.name"), "web\n");
   write_file(dir_.file("7.log"), "new");
   write_file(dir_.file("7.log.1"), "older");
@@ -38,7 +38,7 @@ TEST_F(KeptOutputs, AreListedWithWhoseTheyAre) {
   EXPECT_FALSE(all[1].ended);
 }
 
-TEST_F(KeptOutputs, GoADayAfterTheCopyHasEndedHoweverOldTheyAre) {
+TEST_F(KeptOutputs, ExpireADayAfterTheInstanceEndedRegardlessOfTheirAge) {
   write_file(dir_.file("7.name"), "web\n");
   for (const char* name : {"7.log", "7.log.1", "8.log"}) write_file(dir_.file(name), "x");
   now_ += 240h;  // nothing was printed for ten days
@@ -59,7 +59,7 @@ TEST_F(KeptOutputs, GoADayAfterTheCopyHasEndedHoweverOldTheyAre) {
   EXPECT_TRUE(std::filesystem::is_empty(dir_.path()));
 }
 
-TEST_F(KeptOutputs, OfACopyThatIsBackAreThoseOfOneThatRuns) {
+TEST_F(KeptOutputs, LoseTheEndedMarkWhenTheInstanceRunsAgain) {
   write_file(dir_.file("7.name"), "web\n");
   write_file(dir_.file("7.log"), "x");
   expire({});
@@ -68,7 +68,7 @@ TEST_F(KeptOutputs, OfACopyThatIsBackAreThoseOfOneThatRuns) {
   EXPECT_EQ(kept_outputs(dir_.path()).front().workload, "web");
 }
 
-TEST_F(KeptOutputs, FitTogetherWhatEndedFirstGoesFirst) {
+TEST_F(KeptOutputs, SizeLimitRemovesTheEarliestEndedInstanceFirst) {
   for (const char* name : {"1.log", "1.log.1", "2.log", "5.log"}) {
     write_file(dir_.file(name), std::string(400, 'x'));
   }

@@ -20,7 +20,7 @@ class LogReader : public testing::Test {
   std::string path_ = dir_.file("3.log");
 
   void print(const std::string& text) const { std::ofstream(path_, std::ios::app) << text; }
-  // As whoever writes the output does it: older files move up, a new one begins.
+  // Rotates the files as the writer does: each is renamed to the next higher number.
   void rename_files(int keep = 3) const {
     std::filesystem::remove(path_ + "." + std::to_string(keep));
     for (int age = keep; age > 1; --age) {
@@ -41,7 +41,7 @@ class LogReader : public testing::Test {
   }
 };
 
-TEST_F(LogReader, TheLastLinesComeFromAsManyFilesAsItTakes) {
+TEST_F(LogReader, TailSpansRotatedFiles) {
   print("one\ntwo\n");
   rename_files();
   print("three\n");
@@ -54,7 +54,7 @@ TEST_F(LogReader, TheLastLinesComeFromAsManyFilesAsItTakes) {
   EXPECT_EQ(tail(0), "");
 }
 
-TEST_F(LogReader, ManyLinesAreReadInGrowingLooks) {
+TEST_F(LogReader, ALongTailIsReadInGrowingChunks) {
   std::string all;
   for (int i = 0; i < 50'000; ++i) all += "line " + std::to_string(i) + "\n";
   print(all);
@@ -62,7 +62,7 @@ TEST_F(LogReader, ManyLinesAreReadInGrowingLooks) {
   EXPECT_EQ(tail(20'000), all.substr(all.find("line 30000\n")));
 }
 
-TEST_F(LogReader, OfTooMuchTheLastBytesComeFromALinesBeginOn) {
+TEST_F(LogReader, ATailOverTheByteLimitStartsAtALineBoundary) {
   print("first\nsecond\nthird\n");
   EXPECT_EQ(tail(10, 14), "second\nthird\n");
   EXPECT_EQ(tail(10, 13), "third\n");
@@ -70,14 +70,14 @@ TEST_F(LogReader, OfTooMuchTheLastBytesComeFromALinesBeginOn) {
   EXPECT_EQ(tail(1, 20), std::string(20, 'x'));
 }
 
-TEST_F(LogReader, APositionGoesOnOverEveryRenameWithoutLossOrRepetition) {
+TEST_F(LogReader, APositionSurvivesRotationWithoutLossOrRepetition) {
   print("a1\na2\n");
   LogPiece piece = read({"", 1});
   EXPECT_EQ(piece.text, "a2\n");
   EXPECT_EQ(read({piece.position, std::nullopt}).text, "");
   print("a3\n");
   rename_files();
-  EXPECT_EQ(read({piece.position, std::nullopt}).text, "a3\n");  // before the next file begins
+  EXPECT_EQ(read({piece.position, std::nullopt}).text, "a3\n");  // no new file exists yet
   print("b1\n");
   rename_files();
   print("c1\n");
@@ -88,7 +88,7 @@ TEST_F(LogReader, APositionGoesOnOverEveryRenameWithoutLossOrRepetition) {
   EXPECT_EQ(read({piece.position, std::nullopt}).text, "c2\n");
 }
 
-TEST_F(LogReader, APositionGoesOnInACopyWhenTheFileWasCut) {
+TEST_F(LogReader, APositionSurvivesCopyAndTruncate) {
   print("a1\n");
   const LogPiece piece = read({"", 10});
   print("a2 is longer\n");
@@ -97,7 +97,7 @@ TEST_F(LogReader, APositionGoesOnInACopyWhenTheFileWasCut) {
   EXPECT_EQ(read({piece.position, std::nullopt}).text, "a2 is longer\nb");
 }
 
-TEST_F(LogReader, MoreThanFitsComesWithTheNextRead) {
+TEST_F(LogReader, BytesOverTheLimitComeWithTheNextRead) {
   print("123456");
   rename_files();
   print("789");
@@ -112,7 +112,7 @@ TEST_F(LogReader, MoreThanFitsComesWithTheNextRead) {
   EXPECT_EQ(all, "abcdef");
 }
 
-TEST_F(LogReader, WhoIsOutrunGoesOnWithTheOldestThatIsThere) {
+TEST_F(LogReader, AReaderThatFallsBehindResumesAtTheOldestFile) {
   print("a");
   const std::string position = read({"", 10}).position;
   for (const char* text : {"b", "c", "d", "e"}) {
@@ -125,7 +125,7 @@ TEST_F(LogReader, WhoIsOutrunGoesOnWithTheOldestThatIsThere) {
   EXPECT_FALSE(read({rest.position, std::nullopt}).skipped);
 }
 
-TEST_F(LogReader, NoFileNoPositionAndNoRegularFileAreErrors) {
+TEST_F(LogReader, RejectsAMissingFileAnInvalidPositionAndANonRegularFile) {
   EXPECT_EQ(read_log(path_, {}, kEnough).error().code, Code::NotFound);
   print("a");
   for (const char* wrong : {"x", "1", "1-", "-1", "1-2-3", "1-x", "99999999999999999999-1"}) {
@@ -138,10 +138,10 @@ TEST_F(LogReader, NoFileNoPositionAndNoRegularFileAreErrors) {
   EXPECT_EQ(read_log(pipe, {}, kEnough).error().code, Code::PermissionDenied);
 }
 
-TEST_F(LogReader, MarksSayWhereAnOutputStood) {
+TEST_F(LogReader, MarksMapATimeToAPosition) {
   const auto at = [](int s) { return Instant{} + std::chrono::seconds(s); };
   LogMarks marks;
-  marks.note(3, path_, at(0));  // not there yet
+  marks.note(3, path_, at(0));  // the file does not exist yet
   print("old\n");
   marks.note(3, path_, at(10));
   marks.note(3, path_, at(20));
@@ -156,7 +156,7 @@ TEST_F(LogReader, MarksSayWhereAnOutputStood) {
   EXPECT_EQ(marks.position(3, at(30)), "");
 }
 
-TEST_F(LogReader, MarksOfALongLifeStandFartherApartAndAreBounded) {
+TEST_F(LogReader, OldMarksAreThinnedOut) {
   LogMarks marks;
   for (int i = 0; i < 3000; ++i) {
     print("x");
@@ -168,7 +168,7 @@ TEST_F(LogReader, MarksOfALongLifeStandFartherApartAndAreBounded) {
   };
   EXPECT_EQ(printed_since(2999), 0U);
   EXPECT_EQ(printed_since(2900), 99U);
-  // The oldest were thinned several times, and none is later than what was asked for.
+  // The oldest marks were thinned several times. The mark used is never later than the given time.
   EXPECT_GE(printed_since(100), 2899U);
 }
 

@@ -20,7 +20,7 @@ class OutputFiles : public testing::Test {
   std::string path_ = dir_.file("1.log");
 };
 
-TEST_F(OutputFiles, MoveUpAtTheEndOfALineAndTheOldestGoes) {
+TEST_F(OutputFiles, RotateAtALineEndAndDropTheOldestFile) {
   OutputFile file(path_, 8, 2);
   EXPECT_TRUE(file.append("one\ntwo\nthree\n"));
   EXPECT_EQ(at(".1"), "one\ntwo\n");
@@ -35,11 +35,11 @@ TEST_F(OutputFiles, MoveUpAtTheEndOfALineAndTheOldestGoes) {
   EXPECT_FALSE(exists(".3"));
 }
 
-TEST_F(OutputFiles, NeverHaveMoreThanTheirBoundHoweverMuchComesAtOnce) {
+TEST_F(OutputFiles, StayWithinTheSizeLimitDuringABurst) {
   OutputFile file(path_, 1000, 3);
   std::string burst;
   for (int i = 0; i < 5000; ++i) burst += "line " + std::to_string(i) + "\n";
-  burst += std::string(2500, 'x');  // and one line that fits into no file
+  burst += std::string(2500, 'x');  // plus one line that is longer than a file
   EXPECT_TRUE(file.append(burst));
   std::string kept;
   for (const char* ending : {".3", ".2", ".1", ""}) {
@@ -50,7 +50,7 @@ TEST_F(OutputFiles, NeverHaveMoreThanTheirBoundHoweverMuchComesAtOnce) {
   EXPECT_GT(kept.size(), 3000U);
 }
 
-TEST_F(OutputFiles, AreMadeAnewWhenSomebodyTookThemAway) {
+TEST_F(OutputFiles, AreRecreatedAfterRemovalOrRename) {
   OutputFile file(path_, 1000, 2);
   EXPECT_TRUE(file.append("one\n"));
   std::filesystem::remove(path_);
@@ -60,12 +60,12 @@ TEST_F(OutputFiles, AreMadeAnewWhenSomebodyTookThemAway) {
   EXPECT_TRUE(file.append("three\n"));
   EXPECT_EQ(at(""), "three\n");
   EXPECT_EQ(at(".mine"), "two\n");
-  write_file(path_, "");  // cut
+  write_file(path_, "");  // truncate
   EXPECT_TRUE(file.append("four\n"));
   EXPECT_EQ(at(""), "four\n");
 }
 
-TEST_F(OutputFiles, SayWhereSomethingIsMissing) {
+TEST_F(OutputFiles, MarkWhereOutputWasLost) {
   OutputFile file(path_, 1 << 20, 2);
   rlimit before{};
   ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &before), 0);
@@ -73,13 +73,13 @@ TEST_F(OutputFiles, SayWhereSomethingIsMissing) {
   const rlimit small{4, before.rlim_max};
   EXPECT_TRUE(file.append("one\n"));
   ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &small), 0);
-  const bool told = !file.append("two\n");
+  const bool reported = !file.append("two\n");
   const int why = file.error();
   const bool repeated = !file.append("three\n");
   ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &before), 0);
-  EXPECT_TRUE(told);
+  EXPECT_TRUE(reported);
   EXPECT_EQ(why, EFBIG);
-  EXPECT_FALSE(repeated) << "it is told once";
+  EXPECT_FALSE(repeated) << "the loss is reported once";
   EXPECT_TRUE(file.append("four\n"));
   EXPECT_EQ(file.error(), 0);
   EXPECT_EQ(at(""), "one\nmuster: 10 bytes of output are lost here: File too large\nfour\n");

@@ -16,7 +16,7 @@ namespace {
 
 class Outputs : public testing::Test {
  protected:
-  static constexpr InstanceId kCopy = 17;
+  static constexpr InstanceId kInstanceId = 17;
 
   Outputs() { ::chmod(dir_.path().c_str(), 0755); }
   ~Outputs() override {
@@ -29,7 +29,7 @@ class Outputs : public testing::Test {
   std::string log() const { return read_file(dir_.file("17.log")); }
 
   Process run(PosixOutputs& outputs, const std::string& script, const std::string& user = "") {
-    const Result<Descriptor> output = outputs.open(kCopy, "web");
+    const Result<Descriptor> output = outputs.open(kInstanceId, "web");
     EXPECT_TRUE(output) << output.error().text;
     ProcessStart start;
     start.command = {"sh", "-c", script};
@@ -40,7 +40,7 @@ class Outputs : public testing::Test {
     started_.push_back(process.value_or(Process{}));
     return started_.back();
   }
-  // Keeps hold of the pipe that is there now, neither as a reader nor as a writer.
+  // Holds a reference to the current pipe, without being a reader or a writer.
   Descriptor pin_pipe() const {
     return Descriptor(::open(dir_.file("17.pipe").c_str(), O_PATH | O_CLOEXEC));
   }
@@ -49,7 +49,7 @@ class Outputs : public testing::Test {
     EXPECT_EQ(::fstat(file.get(), &info), 0);
     return info.st_nlink > 0;
   }
-  // Ids of relays that write here.
+  // The pids of the relays that write into this test's directory.
   std::vector<std::int64_t> relays() const {
     std::vector<std::int64_t> found;
     for (const std::int64_t pid : process_ids()) {
@@ -68,7 +68,7 @@ class Outputs : public testing::Test {
   std::vector<Process> started_;
 };
 
-TEST_F(Outputs, KeepWhatWasWrittenBeforeWhenAProgramOpensItsStderrAgain) {
+TEST_F(Outputs, KeepEarlierOutputWhenAProgramReopensStderr) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
   for (const char* user : {"", "nobody"}) {
     if (::geteuid() != 0 && *user != '\0') continue;
@@ -80,7 +80,7 @@ TEST_F(Outputs, KeepWhatWasWrittenBeforeWhenAProgramOpensItsStderrAgain) {
   }
 }
 
-TEST_F(Outputs, GoOnWithoutTheirAgentAndEndWithTheLastWriter) {
+TEST_F(Outputs, RelayOutlivesTheAgentAndExitsWithTheLastWriter) {
   Process process;
   {
     PosixOutputs outputs(OUTPUT_RELAY, options());
@@ -95,22 +95,23 @@ TEST_F(Outputs, GoOnWithoutTheirAgentAndEndWithTheLastWriter) {
   EXPECT_TRUE(eventually([&] { return relays().empty(); }));
 }
 
-TEST_F(Outputs, AreReadByAnotherWhenTheirRelayWasKilled) {
+TEST_F(Outputs, AreHandedToANewRelayWhenTheOldOneIsKilled) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
   const Process process = run(outputs, "i=0; while [ ! -e " + dir_.file("stop") +
                                            " ]; do echo $((i+=1)); sleep 0.001; done");
   ASSERT_TRUE(eventually([&] { return log().size() > 100; }));
   const std::vector<std::int64_t> before = relays();
   ASSERT_EQ(before.size(), 1U);
-  outputs.attend({kCopy});  // it is read: nothing to do
+  outputs.reconnect_pipes({kInstanceId});  // the pipe has a reader: nothing to do
   EXPECT_EQ(relays(), before);
   ::kill(static_cast<pid_t>(before.front()), SIGKILL);
   ASSERT_TRUE(eventually([&] { return relays().empty(); }));
-  PosixOutputs next(OUTPUT_RELAY, options());  // of the agent after that
+  PosixOutputs next(OUTPUT_RELAY, options());  // as the next agent
   EXPECT_TRUE(is_running(process.pid, process.start_time));
   const std::size_t size = log().size();
   EXPECT_TRUE(eventually([&] {
-    next.attend({kCopy, 18});  // as the agent does: a relay that dies reads for a while yet
+    // repeated as in the agent: a dying relay still holds the pipe briefly
+    next.reconnect_pipes({kInstanceId, 18});
     return log().size() > size + 100;
   }));
   write_file(dir_.file("stop"), "");
@@ -119,12 +120,12 @@ TEST_F(Outputs, AreReadByAnotherWhenTheirRelayWasKilled) {
   EXPECT_EQ(exit, (Exit{0, 0})) << "no SIGPIPE";
 }
 
-TEST_F(Outputs, AreReadAgainWhenTheirRelayDiesWhileTheyAreAttended) {
+TEST_F(Outputs, AreReadAgainWhenTheRelayDiesDuringAHandOver) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
-  const Result<Descriptor> pipe = outputs.open(kCopy, "web");
+  const Result<Descriptor> pipe = outputs.open(kInstanceId, "web");
   ASSERT_TRUE(pipe) << pipe.error().text;
   ASSERT_TRUE(eventually([&] { return relays().size() == 1; }));
-  // Who hands 16 over reads its name first, and waits there until the relay is dead.
+  // The hand-over of instance 16 first reads 16.name, and blocks there until the relay is dead.
   for (const char* name : {"16.pipe", "16.name"})
     ASSERT_EQ(::mkfifo(dir_.file(name).c_str(), 0600), 0);
   std::thread killer([&] {
@@ -133,18 +134,18 @@ TEST_F(Outputs, AreReadAgainWhenTheirRelayDiesWhileTheyAreAttended) {
     ::kill(static_cast<pid_t>(relay), SIGKILL);
     EXPECT_TRUE(eventually([&] { return !read_stat(relay)->runs(); }));
   });
-  outputs.attend({16, kCopy});
+  outputs.reconnect_pipes({16, kInstanceId});
   killer.join();
   ASSERT_TRUE(write_all(pipe->get(), "later\n"));
   EXPECT_TRUE(eventually([&] {
-    outputs.attend({kCopy});
+    outputs.reconnect_pipes({kInstanceId});
     return log() == "later\n";
   })) << log();
 }
 
-TEST_F(Outputs, OfAContainerAreWhatItPrintedAlsoForTheNextRelay) {
+TEST_F(Outputs, ConmonLinesAreDecodedByTheNextRelayToo) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
-  const Result<Descriptor> pipe = outputs.open(kCopy, "web", OutputForm::Conmon);
+  const Result<Descriptor> pipe = outputs.open(kInstanceId, "web", OutputForm::Conmon);
   ASSERT_TRUE(pipe) << pipe.error().text;
   const std::string head = "2026-12-24T20:55:27.229651852+00:00 std";
   ASSERT_TRUE(write_all(pipe->get(), head + "out F one\n" + head + "err P tw"));
@@ -154,13 +155,13 @@ TEST_F(Outputs, OfAContainerAreWhatItPrintedAlsoForTheNextRelay) {
   ASSERT_TRUE(eventually([&] { return relays().empty(); }));
   ASSERT_TRUE(write_all(pipe->get(), head + "out F three\n"));
   EXPECT_TRUE(eventually([&] {
-    outputs.attend({kCopy});
+    outputs.reconnect_pipes({kInstanceId});
     return log() == "one\ntwo\nthree\n";
   })) << log();
   EXPECT_EQ(read_file(dir_.file("17.name")), "web\n\nconmon\n");
 }
 
-TEST_F(Outputs, WhoWaitsForAReaderThatDiedWaitsNoLonger) {
+TEST_F(Outputs, ReleaseWriterUnblocksAWriterThatWaitsForAReader) {
   const std::string pipe = dir_.file("17.pipe");
   ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
   ProcessStart start;
@@ -170,86 +171,86 @@ TEST_F(Outputs, WhoWaitsForAReaderThatDiedWaitsNoLonger) {
   ASSERT_TRUE(writer) << writer.error().text;
   EXPECT_FALSE(reap(writer->pid));
   std::optional<Exit> exit;
-  EXPECT_TRUE(eventually([&] {  // it may not wait there yet
+  EXPECT_TRUE(eventually([&] {  // the writer may not be blocked yet
     release_writer(pipe);
     return (exit = reap(writer->pid)).has_value();
   }));
   EXPECT_EQ(exit, (Exit{7, 0}));
 }
 
-TEST_F(Outputs, OfAProcessThatStartsLaterHaveTheNewBounds) {
+TEST_F(Outputs, NewSizeLimitsApplyToProcessesStartedLater) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
   run(outputs, "while [ ! -e " + dir_.file("go") + " ]; do sleep 0.01; done; echo end");
-  const std::vector<std::int64_t> dismissed = relays();
-  ASSERT_EQ(dismissed.size(), 1U);
+  const std::vector<std::int64_t> retired = relays();
+  ASSERT_EQ(retired.size(), 1U);
   outputs.set_bounds(64, 1);
   write_file(dir_.file("go"), "");
-  EXPECT_TRUE(eventually([&] { return log() == "end\n"; })) << "who runs is still read: " << log();
+  EXPECT_TRUE(eventually([&] { return log() == "end\n"; })) << "running process is read: " << log();
   EXPECT_TRUE(eventually([&] { return relays().empty(); }));
   run(outputs, "seq 1000");
   EXPECT_TRUE(eventually([&] { return log().ends_with("1000\n"); })) << log();
   EXPECT_LE(log().size(), 64U);
   EXPECT_TRUE(std::filesystem::exists(dir_.file("17.log.1")));
   EXPECT_FALSE(std::filesystem::exists(dir_.file("17.log.2")));
-  outputs.attend({kCopy});
-  EXPECT_FALSE(read_stat(dismissed.front())) << "who was dismissed is a zombie";
+  outputs.reconnect_pipes({kInstanceId});
+  EXPECT_FALSE(read_stat(retired.front())) << "the retired relay is a zombie";
 }
 
-TEST_F(Outputs, ThatNobodyWritesIntoAnyMoreKeepNoRelay) {
+TEST_F(Outputs, APipeWithoutWritersDoesNotKeepTheRelayAlive) {
   {
     PosixOutputs outputs(OUTPUT_RELAY, options());
     const Process process = run(outputs, "echo done");
     EXPECT_TRUE(eventually([&] { return !is_running(process.pid, process.start_time); }));
     EXPECT_TRUE(eventually([&] { return log() == "done\n"; }));
-    outputs.attend({kCopy});
-    outputs.attend({kCopy});
+    outputs.reconnect_pipes({kInstanceId});
+    outputs.reconnect_pipes({kInstanceId});
     EXPECT_EQ(relays().size(), 1U);
   }
   EXPECT_TRUE(eventually([&] { return relays().empty(); }));
 }
 
-// To remove or make a file waits for a busy disk, and the restart with it.
-TEST_F(Outputs, OfARestartGoThroughTheSamePipe) {
+// Removing or creating a file blocks on a busy disk, which would delay the restart.
+TEST_F(Outputs, ARestartReusesThePipe) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
-  std::string said;
+  std::string expected;
   for (const std::string word : {"one", "two", "three"}) {
     const Descriptor before = pin_pipe();
     const Process process = run(outputs, "echo " + word + " >/dev/stderr");
-    EXPECT_TRUE(said.empty() || is_linked(before)) << word;
+    EXPECT_TRUE(expected.empty() || is_linked(before)) << word;
     ASSERT_TRUE(eventually([&] { return !is_running(process.pid, process.start_time); }));
     await_last_output(dir_.file("17.log"));
-    EXPECT_EQ(log(), said += word + "\n");
-    ASSERT_TRUE(eventually([&] {  // the relay's lock goes a moment before its end of the pipe
+    EXPECT_EQ(log(), expected += word + "\n");
+    ASSERT_TRUE(eventually([&] {  // the relay unlocks the pipe just before closing it
       const int flags = O_WRONLY | O_NONBLOCK | O_CLOEXEC;
       return !Descriptor(::open(dir_.file("17.pipe").c_str(), flags)).good();
     }));
   }
 }
 
-TEST_F(Outputs, GetANewPipeWhileSomebodyHasTheOneBefore) {
+TEST_F(Outputs, GetANewPipeWhileTheOldOneIsStillOpen) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
   const std::string pipe = dir_.file("17.pipe");
   for (const int access : {O_RDONLY, O_WRONLY, O_RDWR}) {
     ::unlink(pipe.c_str());
     ASSERT_EQ(::mkfifo(pipe.c_str(), 0600), 0);
     ASSERT_EQ(::chmod(pipe.c_str(), 0666), 0);
-    Descriptor both(::open(pipe.c_str(), O_RDWR | O_CLOEXEC));  // else opening one end waits
+    Descriptor both(::open(pipe.c_str(), O_RDWR | O_CLOEXEC));  // else opening one end blocks
     const Descriptor left(::open(pipe.c_str(), access | O_CLOEXEC));
     both.reset();
-    EXPECT_TRUE(outputs.open(kCopy, "web"));
+    EXPECT_TRUE(outputs.open(kInstanceId, "web"));
     EXPECT_FALSE(is_linked(left)) << access;
   }
 }
 
-TEST_F(Outputs, GetANewPipeWhenAProgramHasChangedTheModeOfTheOneBefore) {
+TEST_F(Outputs, GetANewPipeWhenTheModeOfTheOldOneWasChanged) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
   ASSERT_EQ(::mkfifo(dir_.file("17.pipe").c_str(), 0600), 0);
   const Descriptor before = pin_pipe();
-  EXPECT_TRUE(outputs.open(kCopy, "web"));
+  EXPECT_TRUE(outputs.open(kInstanceId, "web"));
   EXPECT_FALSE(is_linked(before));
 }
 
-TEST_F(Outputs, AreWrittenWhenTheyAreAskedFor) {
+TEST_F(Outputs, AreInTheFileOnceAwaited) {
   PosixOutputs outputs(OUTPUT_RELAY, options());
   const Process process = run(outputs, "yes muster | head -c 600000");
   EXPECT_TRUE(eventually([&] { return !is_running(process.pid, process.start_time); }));

@@ -16,14 +16,14 @@ ControlGroupPaths directories(const std::string& cgroup, const std::string& moun
   return control_group_directories(control_group_paths(cgroup), mountinfo);
 }
 
-TEST(ControlGroups, AreThoseOfVersion2WhereThatIsAlone) {
+TEST(ControlGroups, AreFoundOnAVersion2OnlySystem) {
   EXPECT_EQ(directories(
                 "0::/system.slice/muster.service\n",
                 "30 23 0:26 / /sys/fs/cgroup rw,nosuid shared:9 - cgroup2 cgroup2 rw,nsdelegate\n"),
             (ControlGroupPaths{{kUnified, "/sys/fs/cgroup/system.slice/muster.service"}}));
 }
 
-TEST(ControlGroups, OfVersion1AreInATreeOfEachController) {
+TEST(ControlGroups, Version1HasOneTreePerController) {
   const std::string cgroup =
       "4:cpu,cpuacct:/\n3:pids:/system.slice\n1:name=systemd:/system.slice/muster.service\n"
       "0::/system.slice/new\n";
@@ -42,7 +42,7 @@ TEST(ControlGroups, OfVersion1AreInATreeOfEachController) {
       expected);
 }
 
-TEST(ControlGroups, OfAContainerAreBelowWhatItSees) {
+TEST(ControlGroups, PathsInAContainerAreRelativeToTheMountRoot) {
   const std::string cgroup = "1:name=systemd:/docker/4711/inner\n";
   const auto with_root = [&](const std::string& root) {
     return directories(
@@ -50,13 +50,13 @@ TEST(ControlGroups, OfAContainerAreBelowWhatItSees) {
   };
   EXPECT_EQ(with_root("/docker/4711"), (ControlGroupPaths{{kNamed, "/sys/fs/cg roup/inner"}}));
   EXPECT_EQ(with_root("/docker/4711/inner"), (ControlGroupPaths{{kNamed, "/sys/fs/cg roup"}}));
-  EXPECT_TRUE(with_root("/docker/47").empty());  // another's
+  EXPECT_TRUE(with_root("/docker/47").empty());  // the group of another container
   EXPECT_TRUE(directories("0::/../outside\n", "1 2 0:3 / /c rw - cgroup2 c rw\n").empty());
   EXPECT_TRUE(directories("", "").empty());
   EXPECT_TRUE(directories("0\n:\n::", "a - cgroup2\n- \n").empty());
 }
 
-TEST(ControlGroups, NameEachMemberOnce) {
+TEST(ControlGroups, ListEachMemberOnce) {
   const TempDir dir;
   std::filesystem::create_directories(dir.file("below/further"));
   write_file(dir.file("cgroup.procs"), "12\n7\n12\n");
@@ -64,8 +64,8 @@ TEST(ControlGroups, NameEachMemberOnce) {
   EXPECT_EQ(control_group_members(dir.path()), (std::vector<std::int64_t>{7, 8, 12}));
 }
 
-// Where this machine lets us.
-TEST(ControlGroups, HoldWhatAProcessStartsUntilTheyAreKilled) {
+// Skipped if this machine does not allow creating control groups.
+TEST(ControlGroups, ContainAllDescendantsUntilTheyAreKilled) {
   TempDir dir;
   const std::string name = "muster-test-" + std::to_string(::getpid());
   const std::string own = find_control_groups(name).members;
@@ -82,7 +82,7 @@ TEST(ControlGroups, HoldWhatAProcessStartsUntilTheyAreKilled) {
   EXPECT_TRUE(eventually([&] { return control_group_members(start.control_group).size() == 2; }));
   ASSERT_EQ(::mkdir((start.control_group + "/below").c_str(), 0755), 0);
   EXPECT_EQ(control_groups_below(own, name), Directories{start.control_group});
-  remove_control_group(start.control_group);  // not while somebody is in it
+  remove_control_group(start.control_group);  // has no effect while the group has members
   EXPECT_EQ(control_group_members(start.control_group).size(), 2U);
   if (!kill_control_group(start.control_group)) {  // an older kernel
     for (const std::int64_t pid : control_group_members(start.control_group)) {

@@ -14,8 +14,8 @@ using Groups = std::vector<std::string>;
 
 constexpr Limits kAll{.cpu_millis = 1500, .memory_bytes = 64 << 20, .pids = 7};
 
-// What the kernel has in a group that was made: these files.
-class LimitsOnPaper : public testing::Test {
+// Simulates control groups with plain directories that have the kernel's files.
+class SimulatedLimits : public testing::Test {
  protected:
   std::string group(const std::string& path, const std::map<std::string, std::string>& files) {
     std::filesystem::create_directories(dir_.file(path));
@@ -26,16 +26,16 @@ class LimitsOnPaper : public testing::Test {
   TempDir dir_;
 };
 
-TEST_F(LimitsOnPaper, OfVersion2AreWrittenIntoOneGroup) {
-  const std::string copy = group("all/copy", {{"cpu.max", ""},
-                                              {"memory.max", ""},
-                                              {"memory.swap.max", ""},
-                                              {"memory.oom.group", ""},
-                                              {"pids.max", ""}});
+TEST_F(SimulatedLimits, Version2WritesAllLimitsIntoOneGroup) {
+  const std::string directory = group("all/copy", {{"cpu.max", ""},
+                                                   {"memory.max", ""},
+                                                   {"memory.swap.max", ""},
+                                                   {"memory.oom.group", ""},
+                                                   {"pids.max", ""}});
   const std::string all = dir_.file("all");
   const ControlGroups here{all, {{"cpu", all}, {"memory", all}, {"pids", all}}, {}};
   EXPECT_EQ(here.directories(), Groups{all});
-  EXPECT_EQ(make_limiting_groups(here, "copy", kAll).value_or(Groups{}), Groups{copy});
+  EXPECT_EQ(make_limiting_groups(here, "copy", kAll).value_or(Groups{}), Groups{directory});
   EXPECT_EQ(read("all/copy/cpu.max"), "150000 100000");
   EXPECT_EQ(read("all/copy/memory.max"), "67108864");
   EXPECT_EQ(read("all/copy/memory.swap.max"), "0");
@@ -43,7 +43,7 @@ TEST_F(LimitsOnPaper, OfVersion2AreWrittenIntoOneGroup) {
   EXPECT_EQ(read("all/copy/pids.max"), "7");
 }
 
-TEST_F(LimitsOnPaper, OfVersion1AreWrittenIntoThoseOfEachController) {
+TEST_F(SimulatedLimits, Version1WritesEachLimitIntoTheGroupOfItsController) {
   const std::string cpu = group("cpu/copy", {{"cpu.cfs_period_us", ""}, {"cpu.cfs_quota_us", ""}});
   const std::string memory =
       group("memory/copy", {{"memory.limit_in_bytes", ""}, {"memory.memsw.limit_in_bytes", ""}});
@@ -64,7 +64,7 @@ TEST_F(LimitsOnPaper, OfVersion1AreWrittenIntoThoseOfEachController) {
       << "what is killed there is counted without a limit, too";
 }
 
-TEST_F(LimitsOnPaper, ThatCannotBeKeptAreNoStart) {
+TEST_F(SimulatedLimits, ALimitThatCannotBeEnforcedIsAnError) {
   const ControlGroups here{"", {{"memory", dir_.path()}}, {{"cpu", "it is a toaster"}}};
   const auto cpu = make_limiting_groups(here, "copy", {.cpu_millis = 500});
   ASSERT_FALSE(cpu);
@@ -76,7 +76,7 @@ TEST_F(LimitsOnPaper, ThatCannotBeKeptAreNoStart) {
   EXPECT_TRUE(make_limiting_groups({}, "copy", {}).value_or(Groups{"none"}).empty());
 }
 
-TEST_F(LimitsOnPaper, AreSwitchedOnForGroupsBelow) {
+TEST_F(SimulatedLimits, ControllersAreEnabledForChildGroups) {
   const std::string root = group(
       "root", {{"cgroup.controllers", "cpuset cpu io memory\n"}, {"cgroup.subtree_control", ""}});
   EXPECT_EQ(enable_controllers(root), (Groups{"cpu", "memory"}));
@@ -91,7 +91,7 @@ TEST_F(LimitsOnPaper, AreSwitchedOnForGroupsBelow) {
   EXPECT_EQ(read("shared/cgroup.subtree_control"), "");
 }
 
-TEST_F(LimitsOnPaper, OfMemoryLeaveAMarkWhereTheyKilled) {
+TEST_F(SimulatedLimits, OutOfMemoryKillsAreDetected) {
   const std::string quiet = group(
       "quiet", {{"memory.max", "67108864\n"}, {"memory.events", "max 9\noom 1\noom_kill 0\n"}});
   const std::string held =
@@ -108,13 +108,13 @@ TEST_F(LimitsOnPaper, OfMemoryLeaveAMarkWhereTheyKilled) {
   EXPECT_EQ(out_of_memory({old}), "the node was out of memory");
 }
 
-// Where this machine lets us.
-class LimitsInForce : public testing::Test {
+// Uses real control groups. Skipped if this machine cannot enforce limits.
+class EnforcedLimits : public testing::Test {
  protected:
   void SetUp() override {
     here_ = find_control_groups(name_);
-    if (!here_.unkept.empty()) {
-      GTEST_SKIP() << "no limits are kept here: " << here_.unkept.begin()->second;
+    if (!here_.unenforced.empty()) {
+      GTEST_SKIP() << "no limits are kept here: " << here_.unenforced.begin()->second;
     }
   }
   void TearDown() override {
@@ -122,7 +122,7 @@ class LimitsInForce : public testing::Test {
       remove_control_group(directory + "/" + name_);
     }
   }
-  // How a shell ends that does this within `limits`.
+  // Runs `script` in a shell under `limits`, and returns its exit status.
   Exit run(const std::string& script, const Limits& limits) {
     auto groups = make_limiting_groups(here_, name_, limits);
     EXPECT_TRUE(groups) << groups.error().text;
@@ -142,16 +142,16 @@ class LimitsInForce : public testing::Test {
   Groups groups_;
 };
 
-TEST_F(LimitsInForce, OfMemoryKill) {
+TEST_F(EnforcedLimits, TheMemoryLimitKillsTheProcess) {
   EXPECT_EQ(run("exec tail /dev/zero", {.memory_bytes = 16 << 20}), (Exit{0, 9}));
   EXPECT_EQ(out_of_memory(groups_), "out of memory (limit 16MiB)");
 }
 
-TEST_F(LimitsInForce, LetAProgramStartWithTheLeast) {
+TEST_F(EnforcedLimits, AProgramStartsUnderTheSmallestLimits) {
   EXPECT_EQ(run("exec sleep 0.01", {.memory_bytes = 1 << 20, .pids = 1}), Exit{});
 }
 
-TEST_F(LimitsInForce, OfProcessesRefuseThem) {
+TEST_F(EnforcedLimits, ThePidsLimitMakesForkFail) {
   EXPECT_NE(run("sleep 0.01 & sleep 0.01 & wait", {.pids = 2}), Exit{});
   EXPECT_NE(read_file(dir_.file("out.log")).find("fork"), std::string::npos);
 }

@@ -12,7 +12,7 @@
 namespace muster::workloads {
 namespace {
 
-// With a control group where this machine lets us have one, and without.
+// Each test runs without a control group, and with one if this machine allows it.
 class Lineages : public testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
@@ -61,7 +61,7 @@ constexpr const char* kDaemon =
     "(setsid sh -c 'echo $$ >daemon; exec sleep 1000' &) ; "
     "while [ ! -s daemon ]; do sleep 0.01; done; ";
 
-TEST_P(Lineages, HoldADaemonWhoseStartHasEnded) {
+TEST_P(Lineages, IncludeADaemonAfterTheLeaderHasExited) {
   const Lineage lineage = run(shell(std::string(kDaemon) + "exit 0"));
   ASSERT_TRUE(
       eventually([&] { return !is_running(lineage.leader.pid, lineage.leader.start_time); }));
@@ -69,12 +69,12 @@ TEST_P(Lineages, HoldADaemonWhoseStartHasEnded) {
   ASSERT_EQ(left.size(), 1U);
   EXPECT_EQ(std::to_string(left.front().pid) + "\n", read_file(dir_.file("daemon")));
   EXPECT_NE(left.front().session, lineage.leader.pid);
-  EXPECT_TRUE(leaders_among(left, lineage).empty()) << "a daemon leads a session, not the copy";
+  EXPECT_TRUE(leaders_among(left, lineage).empty()) << "a daemon leads a session, not the instance";
   signal_each(left, SIGTERM);
   EXPECT_TRUE(eventually([&] { return members_of(lineage).empty(); }));
 }
 
-TEST_P(Lineages, AreKilledWhole) {
+TEST_P(Lineages, AreKilledCompletely) {
   const Lineage lineage = run(
       shell(std::string(kDaemon) + "env -i setsid sh -c 'sleep 1000; true' & sleep 1000 & wait"));
   ASSERT_TRUE(eventually([&] { return members_of(lineage).size() == 5; }));
@@ -83,12 +83,12 @@ TEST_P(Lineages, AreKilledWhole) {
   EXPECT_TRUE(eventually([&] { return members_of(lineage).empty(); }));
 }
 
-TEST_P(Lineages, GoOnWhenTheirFirstThreadHasEnded) {
+TEST_P(Lineages, StillRunAfterTheMainThreadHasExited) {
   write_file(dir_.file("threads.py"),
              "import ctypes, threading, time\n"
              "threading.Thread(target=lambda: (open('serving', 'w').write('x'), "
              "time.sleep(1000))).start()\n"
-             "ctypes.CDLL(None).syscall(60, 0)\n");  // exit(2), of this thread alone
+             "ctypes.CDLL(None).syscall(60, 0)\n");  // exit(2), for this thread only
 #ifndef __x86_64__
   GTEST_SKIP() << "exit(2) has another number here";
 #endif
@@ -113,7 +113,7 @@ TEST_P(Lineages, GoOnWhenTheirFirstThreadHasEnded) {
   EXPECT_EQ(exit, (Exit{0, SIGTERM}));
 }
 
-TEST_P(Lineages, LeaveOutWhatBelongsToAnotherAgent) {
+TEST_P(Lineages, ExcludeTheProcessesOfAnotherAgent) {
   const Lineage theirs = run(shell("exec sleep 1000", "theirs"));
   Lineage ours = theirs;
   ours.leader = {};
@@ -121,19 +121,19 @@ TEST_P(Lineages, LeaveOutWhatBelongsToAnotherAgent) {
   EXPECT_EQ(members_of(ours).size(), 1U);
   ours.owner = {{"AGENT", "ours"}};
   EXPECT_TRUE(members_of(ours).empty());
-  ours.owner = {{"UNHEARD_OF", "yet"}};  // started by an agent that did not say it
+  ours.owner = {{"UNHEARD_OF", "yet"}};  // the agent that started the process did not set it
   EXPECT_EQ(members_of(ours).size(), 1U);
   ours.marks["INSTANCE"] = "18";
   EXPECT_TRUE(members_of(ours).empty());
 }
 
-TEST_P(Lineages, HoldAProcessThatIsWithinAnExec) {
+TEST_P(Lineages, IncludeAProcessDuringExec) {
   Lineage lineage = run(shell("export again='exec sh -c \"$again\"'; eval \"$again\""));
   lineage.leader = {};
   lineage.control_group.clear();
-  constexpr int kLooks = 200;
+  constexpr int kScans = 200;
   int missed = 0;
-  for (int look = 0; look < kLooks; ++look) missed += members_of(lineage).empty() ? 1 : 0;
+  for (int scan = 0; scan < kScans; ++scan) missed += members_of(lineage).empty() ? 1 : 0;
   EXPECT_LE(missed, 4) << "on a crowded machine an exec may outlast the wait for it";
 }
 

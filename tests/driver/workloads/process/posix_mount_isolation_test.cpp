@@ -13,10 +13,10 @@
 namespace muster::workloads {
 namespace {
 
-class Seclusions : public testing::Test {
+class MountIsolationTest : public testing::Test {
  protected:
   void SetUp() override {
-    if (const Status may = can_seclude(); !may) GTEST_SKIP() << may.error().text;
+    if (const Status may = can_isolate_mounts(); !may) GTEST_SKIP() << may.error().text;
     for (const char* name :
          {"data", "data/identity", "data/apps", "data/apps/bin", "data/text", "elsewhere"}) {
       std::filesystem::create_directory(dir_.file(name));
@@ -30,7 +30,7 @@ class Seclusions : public testing::Test {
     ::chmod((data_ + "/apps/bin/tool").c_str(), 0755);
     start_.command = {"sh", "-c", "cd " + data_ + "; ls -A . identity " + dir_.file("elsewhere")};
     start_.output_path = dir_.file("out.log");
-    start_.seclusion = {{data_, dir_.file("elsewhere")}, {data_ + "/text"}, {data_ + "/identity"}};
+    start_.isolation = {{data_, dir_.file("elsewhere")}, {data_ + "/text"}, {data_ + "/identity"}};
   }
   std::string output() {
     std::filesystem::remove(start_.output_path);
@@ -46,7 +46,7 @@ class Seclusions : public testing::Test {
   ProcessStart start_;
 };
 
-TEST_F(Seclusions, HideDirectoriesButWhatIsShown) {
+TEST_F(MountIsolationTest, HidesDirectoriesExceptForShownPaths) {
   const std::string seen = output();
   EXPECT_EQ(seen.find("consensus"), std::string::npos) << seen;
   EXPECT_EQ(seen.find("node.key"), std::string::npos) << seen;
@@ -59,7 +59,7 @@ TEST_F(Seclusions, HideDirectoriesButWhatIsShown) {
   EXPECT_EQ(read_file(data_ + "/consensus.db"), "secret\n") << "the machine sees what it saw";
 }
 
-TEST_F(Seclusions, ShowAProgramWhatLiesBesideIt) {
+TEST_F(MountIsolationTest, ShowsTheDirectoryThatHoldsTheProgram) {
   start_.command = {data_ + "/apps/bin/tool"};
   EXPECT_EQ(output(), "its own\napps\ntext\n");
   start_.command = {"tool"};
@@ -75,8 +75,8 @@ TEST_F(Seclusions, ShowAProgramWhatLiesBesideIt) {
   EXPECT_EQ(refused.error().code, Code::NotFound) << refused.error().text;
 }
 
-TEST_F(Seclusions, LetLaterMountsOfTheMachineThrough) {
-  // In a view of our own, whose mounts spread as those of a machine with systemd do.
+TEST_F(MountIsolationTest, LaterMountsOfTheHostAreVisible) {
+  // The test uses its own mount namespace, with shared mounts as on a machine with systemd.
   const pid_t child = ::fork();
   if (child == 0) {
     const std::string place = dir_.file("later");
@@ -101,7 +101,7 @@ TEST_F(Seclusions, LetLaterMountsOfTheMachineThrough) {
   EXPECT_EQ(status, 0);
 }
 
-TEST_F(Seclusions, KeepRootFromProgramsWhereTheNodeSaysSo) {
+TEST_F(MountIsolationTest, RefusesRootIfTheNodeForbidsIt) {
   if (::geteuid() != 0) GTEST_SKIP() << "only root can be kept from being it";
   start_.as_root = false;
   for (const char* user : {"", "root"}) {

@@ -8,8 +8,8 @@
 namespace muster::workloads {
 namespace {
 
-// With nobody who waits for them they go at once, and some are looked at in that moment.
-TEST(ProcStats, AreNotThereOfAProcessWhoseGroupTheKernelHasForgotten) {
+// With SIGCHLD ignored, children are reaped at once, so some are read while they disappear.
+TEST(ProcStats, AreAbsentForAProcessThatIsBeingReaped) {
   constexpr int kProcesses = 500;
   const auto before = std::signal(SIGCHLD, SIG_IGN);
   int odd = 0;

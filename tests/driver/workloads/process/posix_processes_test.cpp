@@ -150,7 +150,7 @@ TEST_F(Processes, CostTheAgentNoFaultForEachOfItsPages) {
   EXPECT_GT(faults_of_writing(), kPages / 32);
   const TempDir hidden;
   ProcessStart secluded = shell("echo ran");  // as every copy and check is
-  secluded.seclusion.hidden = {hidden.path()};
+  secluded.isolation.hidden = {hidden.path()};
   EXPECT_EQ(output_of(secluded), "ran\n");
 #ifndef __SANITIZE_THREAD__  // which makes a fork of every vfork
   EXPECT_LT(faults_of_writing(), kPages / 32);

@@ -11,7 +11,7 @@
 namespace muster::workloads {
 namespace {
 
-TEST(Users, AreWhoTheListSaysAlsoByTheirNumber) {
+TEST(Users, AreFoundByNameAndByNumber) {
   const passwd* const daemon = ::getpwnam("daemon");
   if (daemon == nullptr) GTEST_SKIP() << "this machine has no user daemon";
   const std::string number = std::to_string(daemon->pw_uid);
@@ -24,11 +24,11 @@ TEST(Users, AreWhoTheListSaysAlsoByTheirNumber) {
   }
 }
 
-// Without its entry a number would run in another group than its own.
-TEST(Users, AreNotTakenForUnknownWhileTheListCannotBeRead) {
-  // What one service cannot read, another that was loaded before may call unknown.
+// If its entry were missed, a numeric user would run with the wrong group.
+TEST(Users, AnUnreadableUserDatabaseIsNotReportedAsAnUnknownUser) {
+  // Use one NSS service only: another that is already loaded might answer "no such user".
   ASSERT_EQ(::__nss_configure_lookup("passwd", "files"), 0);
-  // UBSan needs a pipe the first time that it checks a virtual call, and none is left below.
+  // UBSan needs a pipe for its first validation of a virtual call; no descriptor is free below.
   ASSERT_EQ(std::error_code(EMFILE, std::generic_category()).message(), "Too many open files");
   const Descriptor last(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   rlimit before{};

@@ -36,7 +36,7 @@ TEST(YamlCheck, IsReadBackFromItsJson) {
   }
 }
 
-TEST(YamlCheck, WhatCannotWorkIsRefusedWithLineAndColumn) {
+TEST(YamlCheck, InvalidChecksAreRefusedWithLineAndColumn) {
   for (const auto& [lines, message] : std::initializer_list<std::pair<const char*, const char*>>{
            {"smtp: {host: a}", "f:3:1: smtp: unknown key"},
            {"httpGet: {url: 'shop.example'}", "f:3:16: httpGet.url: \"shop.example\" is not a URL"},

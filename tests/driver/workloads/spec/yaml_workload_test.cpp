@@ -86,7 +86,7 @@ TEST(YamlWorkload, TheSettingsThatTheExampleLeavesOutAreTheDefaults) {
   EXPECT_EQ(spec.priority, defaults.priority);
   EXPECT_EQ(spec.on_return, defaults.on_return);
   EXPECT_EQ(spec.exclusive, defaults.exclusive);
-  EXPECT_EQ(spec.lease, kLeaseUsual);
+  EXPECT_EQ(spec.lease, kDefaultLeaseDuration);
 }
 
 TEST(YamlWorkload, ReadsEveryKeyOfSeveralDocuments) {

@@ -7,7 +7,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(AuditLimits, AFloodOfRefusalsIsCountedAndLeavesOthersAlone) {
+TEST(AuditLimits, AFloodOfRefusalsIsCountedAndDoesNotAffectOtherRecords) {
   AuditLimits limits;
   const Instant now{1h};
   const auto record_of = [](const char* who, int status) {

@@ -15,7 +15,7 @@ const LiveTopics kEveryTopic = LiveTopics().set();
 
 json all_rows(const LiveBoard& board) { return json::parse(board.since("", kEveryTopic).rows); }
 
-TEST(LiveBoard, TellsOnlyWhatChangedAfterACursorAndOnlyItsLastForm) {
+TEST(LiveBoard, ReturnsOnlyTheLatestVersionOfRowsChangedAfterACursor) {
   LiveBoard board("e");
   board.put(LiveTopic::Nodes, "a", R"({"v":1})");
   board.put(LiveTopic::Nodes, "b", R"({"v":1})");
@@ -26,25 +26,25 @@ TEST(LiveBoard, TellsOnlyWhatChangedAfterACursorAndOnlyItsLastForm) {
   board.put(LiveTopic::Nodes, "a", R"({"v":2})");
   board.put(LiveTopic::Nodes, "a", R"({"v":3})");
   board.put(LiveTopic::Nodes, "b", "");
-  const LiveBoard::News news = board.since(cursor, kEveryTopic);
-  EXPECT_FALSE(news.whole);
-  EXPECT_EQ(news.rows, R"({"nodes":{"a":{"v":3},"b":null}})");
+  const LiveBoard::Update update = board.since(cursor, kEveryTopic);
+  EXPECT_FALSE(update.whole);
+  EXPECT_EQ(update.rows, R"({"nodes":{"a":{"v":3},"b":null}})");
   EXPECT_EQ(board.since(cursor, *live_topics("alerts")).rows, "");
   EXPECT_EQ(board.since("", *live_topics("nodes")).rows, R"({"agent":{},"nodes":{"a":{"v":3}}})");
 }
 
-TEST(LiveBoard, ACursorThatIsNotItsOwnGetsEverything) {
+TEST(LiveBoard, AnUnknownCursorGetsAllRows) {
   LiveBoard board("e");
   board.put(LiveTopic::Nodes, "a", "{}");
   for (const char* cursor : {"", "e", "e-", "f-1", "e-2", "e-1x", "e--1", "e-99999999999999999999"})
     EXPECT_TRUE(board.since(cursor, kEveryTopic).whole) << cursor;
 }
 
-TEST(LiveBoard, WhoHasMissedWhatIsForgottenGetsEverythingAndWhoKeepsUpNever) {
+TEST(LiveBoard, OnlyAReaderThatMissedForgottenDeletionsGetsAllRows) {
   LiveBoard board("e");
   board.put(LiveTopic::Events, "stays", "{}");
   const std::string behind = board.cursor();
-  for (std::size_t i = 0; i < 3 * LiveBoard::kGoneMax; ++i) {
+  for (std::size_t i = 0; i < 3 * LiveBoard::kDeletedRowsMax; ++i) {
     const std::string cursor = board.cursor();
     board.put(LiveTopic::Events, std::to_string(i), "{}");
     board.put(LiveTopic::Events, std::to_string(i), "");
@@ -62,13 +62,13 @@ TEST(LiveBoard, AnotherCoordinatorsWholeStateChangesOnlyWhatDiffers) {
   first.replace(LiveTopic::Nodes, {{"same", "{}"}, {"gone", "{}"}});
   second.replace(LiveTopic::Nodes, {{"same", "{}"}, {"new", "{}"}});
   second.put(LiveTopic::Agent, "other", "{}");
-  const auto followed = follower.take(first.told(first.since("", kEveryTopic)));
+  const auto followed = follower.take(first.encode_update(first.since("", kEveryTopic)));
   const std::string cursor = follower.cursor();
-  ASSERT_TRUE(follower.take(second.told(second.since(*followed, kEveryTopic))));
+  ASSERT_TRUE(follower.take(second.encode_update(second.since(*followed, kEveryTopic))));
   EXPECT_EQ(follower.since(cursor, kEveryTopic).rows, R"({"nodes":{"gone":null,"new":{}}})");
 }
 
-TEST(LiveBoard, WhatIsNoAnswerChangesNothing) {
+TEST(LiveBoard, AMalformedUpdateChangesNothing) {
   LiveBoard board("e");
   const std::string deep = std::string(100'000, '[') + std::string(100'000, ']');
   for (const std::string& text :
@@ -80,24 +80,24 @@ TEST(LiveBoard, WhatIsNoAnswerChangesNothing) {
 
 struct LiveRowsTest : failover::StateTest {
   View view() const {
-    View made;
-    made.cluster = "blue";
-    made.now = wall;
+    View result;
+    result.cluster = "blue";
+    result.now = wall;
     MasterView master;
     master.has_leader = true;
     master.state = std::make_shared<const ClusterState>(state);
     Waits waits;
     for (const auto& [name, why] : failover::plan(state, wall, {}).waits) waits.put(name, why);
     master.waits = std::make_shared<const Waits>(waits);
-    made.master = std::make_shared<const MasterView>(std::move(master));
-    return made;
+    result.master = std::make_shared<const MasterView>(std::move(master));
+    return result;
   }
-  void anything(Rng& rng) {
+  void apply_random_change(Rng& rng) {
     const NodeName name = "n" + std::to_string(rng.below(6));
     WorkloadSpec wanted = spec("w" + std::to_string(rng.below(4)), 3);
     wanted.on_every_node = wanted.name == "w0";
     wanted.resources.cpu_millis = wanted.name == "w1" ? 3000 : 100;
-    switch (rng.below(8)) {  // what does not fit the state is refused, and changes nothing
+    switch (rng.below(8)) {  // an invalid command is rejected, and changes nothing
       case 0: return node(name);
       case 1: return void(put(NodeFailed{name, "silent"}));
       case 2: return void(put(ForgetNode{name}));
@@ -110,28 +110,28 @@ struct LiveRowsTest : failover::StateTest {
   }
 };
 
-TEST_F(LiveRowsTest, RowsThatFollowEachChangeAreThoseOfALookFromNothing) {
+TEST_F(LiveRowsTest, IncrementalRowsEqualRowsBuiltFromScratch) {
   Rng rng(7);
   LiveRows following("f");
   LiveBoard mirror("m");
   std::string cursor;
-  std::size_t copies = 0;
+  std::size_t instances = 0;
   for (int round = 0; round < 600; ++round) {
-    anything(rng);
-    wall += std::chrono::seconds(2);  // alerts that are not written down are looked for by time
+    apply_random_change(rng);
+    wall += std::chrono::seconds(2);  // alerts that are not stored are refreshed on a timer
     const View now = view();
     following.follow(now);
     const LiveBoard& board = following.board();
-    cursor = mirror.take(board.told(board.since(cursor, kEveryTopic))).value();
+    cursor = mirror.take(board.encode_update(board.since(cursor, kEveryTopic))).value();
     LiveRows fresh("n");
     fresh.follow(now);
     const json rows = all_rows(fresh.board());
     ASSERT_EQ(json::diff(all_rows(mirror), rows), json::array()) << "round " << round;
     ASSERT_EQ(rows["nodes"].size(), state.nodes.size());
     ASSERT_EQ(rows["copies"].size(), state.placements.size());
-    copies += state.placements.size();
+    instances += state.placements.size();
   }
-  EXPECT_GT(copies, 600U);
+  EXPECT_GT(instances, 600U);
 }
 
 }  // namespace

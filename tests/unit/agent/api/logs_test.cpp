@@ -7,7 +7,7 @@ namespace {
 
 Result<LogQuery> parsed(std::string_view raw) { return log_query(*Query::parse(raw)); }
 
-TEST(LogQuery, TheLastHundredLinesUnlessOtherwiseAsked) {
+TEST(LogQuery, DefaultsToTheLastHundredLines) {
   EXPECT_EQ(parsed("")->lines, 100U);
   EXPECT_EQ(parsed("lines=0")->lines, 0U);
   const auto since = parsed("lines=10000&since=5m");
@@ -15,20 +15,20 @@ TEST(LogQuery, TheLastHundredLinesUnlessOtherwiseAsked) {
   EXPECT_EQ(since->since, std::chrono::minutes(5));
 }
 
-TEST(LogQuery, APositionStandsAloneAndHasNoLimitOfLines) {
+TEST(LogQuery, APositionExcludesOtherParametersAndHasNoLineLimit) {
   EXPECT_EQ(parsed("after=7-12")->after, "7-12");
   EXPECT_FALSE(parsed("after=7-12")->lines);
   EXPECT_FALSE(parsed("after=7-12&lines=3"));
   EXPECT_FALSE(parsed("after=7-12&since=3s"));
 }
 
-TEST(LogQuery, WhatIsNoneIsRefused) {
+TEST(LogQuery, InvalidValuesAreRefused) {
   for (const char* wrong : {"lines=10001", "lines=-1", "since=5", "since=soon"}) {
     EXPECT_EQ(parsed(wrong).error().code, Code::InvalidArgument) << wrong;
   }
 }
 
-TEST(LogResponse, SaysWhereItEnded) {
+TEST(LogResponse, IncludesTheEndPosition) {
   const ApiResponse response = log_response({"a\nb", "7-3"}, {});
   EXPECT_EQ(response.body, "a\nb");
   EXPECT_EQ(response.header(kLogPositionHeader), "7-3");

@@ -1,4 +1,5 @@
-// What does `why` tell of each kind of decision, word for word, and for how long?
+// Tests the exact text that `muster why` shows for each kind of decision, and how long the steps
+// are kept.
 #include "agent/api/steps.h"
 
 #include <nlohmann/json.hpp>
@@ -25,7 +26,7 @@ struct Steps : failover::StateTest {
               .why = {},
               .standing = standing}}};
   }
-  static std::string told(const nlohmann::json& steps) {
+  static std::string steps_text(const nlohmann::json& steps) {
     std::string text;
     for (const auto& step : steps) {
       text += step["after_ms"].dump() + " " + step["text"].get<std::string>() + "\n";
@@ -35,7 +36,7 @@ struct Steps : failover::StateTest {
   }
 };
 
-TEST_F(Steps, OfAnExclusiveCopyThatIsMovedBehindABrake) {
+TEST_F(Steps, ListAnExclusiveInstanceThatMovesAfterTheBrakeIsReleased) {
   WorkloadSpec db = spec("db", 1);
   db.exclusive = true;
   put_all({PutWorkload{db}, PlaceInstance{"db", 1, "n1", 0, "room", {"n2: 1 % more reserved"}}});
@@ -44,7 +45,7 @@ TEST_F(Steps, OfAnExclusiveCopyThatIsMovedBehindABrake) {
            NodeFailed{"n1", "confirmed by n3"}, SetBrake{{"n1"}, "1 of 2 failed"}, ReleaseBrake{},
            PlaceInstance{"db", 1, "n2", 1, "the only one"}});
   EXPECT_EQ(
-      told(workload_steps(state, "db", "")),
+      steps_text(workload_steps(state, "db", "")),
       "null workload db created, revision 1\n"
       "1000 instance 1 of db on n1 placed: room\n"
       "  n2: 1 % more reserved\n"
@@ -57,7 +58,7 @@ TEST_F(Steps, OfAnExclusiveCopyThatIsMovedBehindABrake) {
       "0 instance 1 of db on n1 is being stopped: it is exclusive, and instance 2 follows it\n");
 }
 
-TEST_F(Steps, OfAGroupWhoseNodeIsDrained) {
+TEST_F(Steps, ListTheDrainOfAGroupMembersNode) {
   WorkloadSpec db = spec("db", 2);
   db.group.emplace();
   put_all({PutWorkload{db}, PlaceInstance{"db", 1, "n1", 0, "room"}});
@@ -66,7 +67,7 @@ TEST_F(Steps, OfAGroupWhoseNodeIsDrained) {
   put_all({ready(1, Standing::Active), MaintainNode{"n1", Maintenance::Draining, 5min},
            StopInstance{1, "n1 is drained"}, ForgetInstance{1, "stopped"},
            NodeFailed{"n1", "nothing of db is there"}});
-  EXPECT_EQ(told(workload_steps(state, "db", "1")),
+  EXPECT_EQ(steps_text(workload_steps(state, "db", "1")),
             "null workload db created, revision 1\n"
             "1000 instance 1 of db on n1 placed: room\n"
             "1000 instance 1 of db on n1 is ready\n"
@@ -78,19 +79,19 @@ TEST_F(Steps, OfAGroupWhoseNodeIsDrained) {
             "1000 instance 1 of db on n1 ended: stopped\n");
 }
 
-TEST_F(Steps, OfAnAlert) {
+TEST_F(Steps, ListAnAlertAndItsCauses) {
   const AlertRecord alert{{{"alertname", "NodeFailed"}, {"node", "n2"}},
                           {{"summary", "node n2 failed"}, {"description", "nothing ran there"}}};
   put_all({NodeFailed{"n2", "silent"}, AlertFiring{"f", alert}, AlertFiring{"f", alert},
            NodeLeft{"n1"}, AlertResolved{"f"}});
-  EXPECT_EQ(told(alert_steps(state, "NodeFailed")),
+  EXPECT_EQ(steps_text(alert_steps(state, "NodeFailed")),
             "null n2 joined at 10.0.0.1:7947, version \n"
             "1000 n2 failed: silent\n"
             "1000 NodeFailed fires: node n2 failed; nothing ran there\n"
             "3000 NodeFailed is over: node n2 failed\n");
 }
 
-TEST_F(Steps, OutlastTheEventsForSevenDays) {
+TEST_F(Steps, AreKeptForSevenDaysEvenAfterTheirEventsAreDropped) {
   put_all({PutWorkload{spec("web", 1)}});
   wall += 7 * 24h - 1h;
   for (std::size_t i = 0; i < kEventsMax; ++i) put_all({NodeSuspected{"n1", "late"}});

@@ -5,7 +5,7 @@
 namespace muster::agent {
 namespace {
 
-TEST(Differences, NameWhatChangedComesAndGoes) {
+TEST(Differences, ListsChangedAddedAndRemovedKeys) {
   const auto found = differences(R"({"replicas": 2, "env": {"A": "1", "B": "2"}, "port": 80})",
                                  R"({"replicas": 3, "env": {"A": "1", "C": "x"}, "port": 80})");
   const std::vector<Difference> expected{
@@ -13,7 +13,7 @@ TEST(Differences, NameWhatChangedComesAndGoes) {
   EXPECT_EQ(found, expected);
 }
 
-TEST(Differences, AListIsOneValueAndAnEmptyObjectToo) {
+TEST(Differences, ListsAndEmptyObjectsAreSingleValues) {
   const auto found = differences(R"({"command": ["a", "b"], "env": {}})",
                                  R"({"command": ["a", "c"], "env": {"A": "1"}})");
   const std::vector<Difference> expected{
@@ -21,7 +21,7 @@ TEST(Differences, AListIsOneValueAndAnEmptyObjectToo) {
   EXPECT_EQ(found, expected);
 }
 
-TEST(Differences, WhatIsNotThereYetIsAllNew) {
+TEST(Differences, ANonObjectCountsAsAnEmptyObject) {
   EXPECT_EQ(differences("null", R"({"name": "web"})"),
             (std::vector<Difference>{{"name", "", "\"web\""}}));
   EXPECT_TRUE(differences("", "no JSON").empty());

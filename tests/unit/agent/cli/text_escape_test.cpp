@@ -5,14 +5,14 @@
 namespace muster::agent {
 namespace {
 
-TEST(Escaped, ControlCharactersAreShownAndNotObeyed) {
+TEST(Escaped, ControlCharactersAreEscaped) {
   EXPECT_EQ(escaped("a\x1b[2J\n\tb\x7f\r"), "a\\x1b[2J\\n\\tb\\x7f\\r");
   EXPECT_EQ(escaped("\xc2\x9b"
                     "2J"),
             "\\u009b2J");
 }
 
-TEST(Escaped, WhatTurnsTheDirectionOfReadingIsShown) {
+TEST(Escaped, BidiControlsAreEscaped) {
   EXPECT_EQ(escaped("user\u202etxt.exe"), "user\\u202etxt.exe");
   EXPECT_EQ(escaped("\u2066\u2069\u200f\u061c\u2028"), "\\u2066\\u2069\\u200f\\u061c\\u2028");
 }
@@ -22,7 +22,7 @@ TEST(Escaped, LettersOfEveryScriptStayAsTheyAre) {
   EXPECT_EQ(escaped(text), text);
 }
 
-TEST(Escaped, BytesThatAreNoTextAreShownOneByOneAndSpoilNothingElse) {
+TEST(Escaped, InvalidUtf8IsEscapedByteByByte) {
   EXPECT_EQ(escaped("\xff\u00e4\xe2\x82"), "\\xff\u00e4\\xe2\\x82");
   EXPECT_EQ(escaped("\xed\xa0\x80"), "\\xed\\xa0\\x80");  // a surrogate
 }
@@ -31,7 +31,7 @@ TEST(Escaped, ADocumentKeepsItsLines) {
   EXPECT_EQ(escaped("a\tb\nc\x1b\r\n", Lines::Whole), "a\tb\nc\\x1b\\r\n");
 }
 
-TEST(Escaped, ACharacterThatComesInTwoPiecesIsWaitedFor) {
+TEST(Escaped, CountsTheBytesOfAnIncompleteLastCharacter) {
   EXPECT_EQ(unfinished_bytes(""), 0U);
   EXPECT_EQ(unfinished_bytes("abc"), 0U);
   EXPECT_EQ(unfinished_bytes("a\xc3"), 1U);

@@ -5,13 +5,13 @@
 namespace muster::agent {
 namespace {
 
-TEST(Nearest, CountsWhatFingersGetWrong) {
+TEST(Nearest, DistanceCountsTypingErrors) {
   EXPECT_EQ(distance("", "abc"), 3U);
   EXPECT_EQ(distance("status", "status"), 0U);
-  EXPECT_EQ(distance("satus", "status"), 1U);    // left out
-  EXPECT_EQ(distance("statuss", "status"), 1U);  // put in
-  EXPECT_EQ(distance("ststus", "status"), 1U);   // changed
-  EXPECT_EQ(distance("sttaus", "status"), 1U);   // exchanged
+  EXPECT_EQ(distance("satus", "status"), 1U);    // deletion
+  EXPECT_EQ(distance("statuss", "status"), 1U);  // insertion
+  EXPECT_EQ(distance("ststus", "status"), 1U);   // substitution
+  EXPECT_EQ(distance("sttaus", "status"), 1U);   // swap
   EXPECT_EQ(distance("kitten", "sitting"), 3U);
 }
 
@@ -19,11 +19,11 @@ TEST(Nearest, FindsTheWordThatWasMeant) {
   const std::vector<std::string> known{"status", "stop", "nodes", "node", "kv", "workloads"};
   EXPECT_EQ(nearest("statsu", known), "status");
   EXPECT_EQ(nearest("workload", known), "workloads");
-  EXPECT_EQ(nearest("work", known), "workloads");  // begun and not ended
+  EXPECT_EQ(nearest("work", known), "workloads");  // a prefix
   EXPECT_EQ(nearest("kb", known), "kv");
 }
 
-TEST(Nearest, SaysNothingRatherThanAnyWord) {
+TEST(Nearest, SuggestsNothingIfNoWordIsNear) {
   const std::vector<std::string> known{"status", "stop", "kv"};
   EXPECT_EQ(nearest("describe", known), "");
   EXPECT_EQ(nearest("xy", known), "");

@@ -19,7 +19,7 @@ struct Masters : testing::Test {
   ClusterState state;
 };
 
-TEST_F(Masters, OfOneReleaseReadAll) {
+TEST_F(Masters, OfTheSameReleaseReadAllCommands) {
   const CommonVersion common = common_version(state, kMasters);
   EXPECT_EQ(common.version, kStateVersion);
   EXPECT_EQ(common.oldest, "");
@@ -27,11 +27,11 @@ TEST_F(Masters, OfOneReleaseReadAll) {
   EXPECT_EQ(version_for(StopWorkload{"web"}, common.version), kStateVersion);
 }
 
-TEST_F(Masters, OneThatIsTooOldIsNamedToWhoeverAsks) {
-  runs("n2", kStateVersionUnsaid, "0.1.0");
-  runs("w1", kStateVersionUnsaid, "0.1.0");  // no master: it reads no log
+TEST_F(Masters, TheErrorNamesAMasterThatIsTooOld) {
+  runs("n2", kAssumedStateVersion, "0.1.0");
+  runs("w1", kAssumedStateVersion, "0.1.0");  // not a master, so it reads no log
   const CommonVersion common = common_version(state, kMasters);
-  EXPECT_EQ(common.version, kStateVersionUnsaid);
+  EXPECT_EQ(common.version, kAssumedStateVersion);
   const Status status = check_readable(RestartWorkload{"web"}, common);
   ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, Code::Conflict);
@@ -39,7 +39,7 @@ TEST_F(Masters, OneThatIsTooOldIsNamedToWhoeverAsks) {
       << status.error().text;
 }
 
-TEST_F(Masters, OneThatKnowsNoSetsIsNamedAtAPut) {
+TEST_F(Masters, TheErrorNamesAMasterThatIsTooOldForConfigSets) {
   runs("n2", kConfigSince - 1, "0.6.0");
   for (const CommandBody& body : {CommandBody(PutConfig{"web"}), CommandBody(PutSecret{"db"})}) {
     const Error error = check_readable(body, common_version(state, kMasters)).error();
@@ -47,23 +47,23 @@ TEST_F(Masters, OneThatKnowsNoSetsIsNamedAtAPut) {
   }
 }
 
-// It may be one that was down since before the others were upgraded.
-TEST_F(Masters, OneThatIsNotOnRecordCountsAsTooOld) {
+// Such a master may have been down since before the others were upgraded.
+TEST_F(Masters, AMasterThatIsNotInTheStateCountsAsTooOld) {
   state.nodes.erase("n3");
   const Status status = check_readable(ForgetNode{"w1"}, common_version(state, kMasters));
   ASSERT_FALSE(status);
   EXPECT_NE(status.error().text.find("master n3 has not registered yet"), std::string::npos);
 }
 
-TEST_F(Masters, OlderFormsAreWrittenForOlderOnes) {
-  EXPECT_EQ(version_for(PutWorkload{}, kStateVersionUnsaid), kCommandVersion);
-  EXPECT_EQ(version_for(RevokeUserCertificates{}, kStateVersionUnsaid), 3U);
+TEST_F(Masters, OlderFormsAreWrittenForOlderMasters) {
+  EXPECT_EQ(version_for(PutWorkload{}, kAssumedStateVersion), kCommandVersion);
+  EXPECT_EQ(version_for(RevokeUserCertificates{}, kAssumedStateVersion), 3U);
   EXPECT_EQ(version_for(PutWorkload{}, 4), 4U);
 }
 
-// The kind is older, and what is in it is not.
-TEST_F(Masters, ASilenceWithARegularExpressionIsNew) {
-  runs("n1", kStateVersionUnsaid, "0.1.0");
+// The kind of command is old, but this content is new.
+TEST_F(Masters, ASilenceWithARegularExpressionNeedsNewerMasters) {
+  runs("n1", kAssumedStateVersion, "0.1.0");
   const CommonVersion common = common_version(state, kMasters);
   PutSilence put{"s1",
                  {.matchers = {{"node", MatchKind::Like, "w*"}}, .created_by = {}, .comment = {}}};

@@ -40,12 +40,12 @@ rpc::ReadReply reply_of(std::size_t size, char last = 'z') {
   return {0, 200, std::move(body)};
 }
 
-// 10 Mbit/s and 50 ms, with a queue that has no limit.
+// A link with 10 Mbit/s, a round trip of 50 ms, and an unbounded queue.
 struct FramedStreamOnSlowLink : testing::Test {
   struct End {
     std::shared_ptr<StreamContext> context = test_context();
     std::unique_ptr<FramedStream> stream;
-    std::deque<std::pair<Instant, std::string>> on_the_way;
+    std::deque<std::pair<Instant, std::string>> in_transit;
     Instant sends_until{};
     std::size_t bytes_sent = 0;
     std::vector<rpc::Frame> frames;
@@ -57,7 +57,7 @@ struct FramedStreamOnSlowLink : testing::Test {
     for (End* end : {&sender, &receiver}) {
       if (end->stream) end->stream->close(now);
       end->stream = std::make_unique<FramedStream>(end->context);
-      end->on_the_way.clear();
+      end->in_transit.clear();
     }
     receiver.stream->set_peer(sender_name);
     send(rpc::Hello{});
@@ -69,16 +69,16 @@ struct FramedStreamOnSlowLink : testing::Test {
     for (std::string bytes; from.stream->fill(bytes, now), !bytes.empty(); bytes.clear()) {
       from.sends_until = std::max(from.sends_until, now) + 800ns * bytes.size();
       from.bytes_sent += bytes.size();
-      from.on_the_way.emplace_back(from.sends_until + 25ms + foreign_queue, bytes);
+      from.in_transit.emplace_back(from.sends_until + 25ms + foreign_queue, bytes);
     }
     const auto keep = [&](rpc::Frame frame) {
       to.frames.push_back(std::move(frame));
       return true;
     };
     const auto path = [] { return PathReading{0ms, 50ms}; };
-    for (; !from.on_the_way.empty() && from.on_the_way.front().first <= now;
-         from.on_the_way.pop_front()) {
-      EXPECT_FALSE(to.stream->receive(from.on_the_way.front().second, keep, path, now));
+    for (; !from.in_transit.empty() && from.in_transit.front().first <= now;
+         from.in_transit.pop_front()) {
+      EXPECT_FALSE(to.stream->receive(from.in_transit.front().second, keep, path, now));
       to.progress += to.stream->take_progress(now);
     }
   }
@@ -134,7 +134,7 @@ TEST_F(FramedStreamOnSlowLink, ASmallFrameOvertakesALargeOneOnlyIfThatIsSlow) {
   }
 }
 
-TEST_F(FramedStreamOnSlowLink, AQueueThatOthersFillDoesNotStarveIt) {
+TEST_F(FramedStreamOnSlowLink, OtherTrafficDoesNotStarveTheStream) {
   foreign_queue = 100ms;
   send(reply_of(1'000'000));
   EXPECT_LT(time_until_frames(1), 10s);
@@ -152,7 +152,7 @@ TEST_F(FramedStreamOnSlowLink, TheSameFrameContinuesOnTheNextStream) {
   EXPECT_LT(sender.bytes_sent, 5'800'000U);
 }
 
-TEST_F(FramedStreamOnSlowLink, OtherBytesAndOtherPeersBeginAgain) {
+TEST_F(FramedStreamOnSlowLink, ADifferentFrameOrPeerStartsFromTheBeginning) {
   for (const auto& [peer, last] : {std::pair("sender", 'y'), std::pair("stranger", 'z')}) {
     connect();
     send(reply_of(2'000'000));
@@ -166,26 +166,26 @@ TEST_F(FramedStreamOnSlowLink, OtherBytesAndOtherPeersBeginAgain) {
   }
 }
 
-std::optional<BrokenStream> hand_in(FramedStream& stream, const std::string& bytes) {
+std::optional<BrokenStream> receive_bytes(FramedStream& stream, const std::string& bytes) {
   return stream.receive(
       bytes, [](const rpc::Frame&) { return true; }, [] { return PathReading{}; }, {});
 }
 
 TEST(FramedStream, AnOlderPeerGetsWholeFramesInOrder) {
   FramedStream stream(test_context());
-  EXPECT_FALSE(hand_in(stream, with_length("H1")));
+  EXPECT_FALSE(receive_bytes(stream, with_length("H1")));
   EXPECT_TRUE(stream.send(reply_of(300'000), {}) && stream.send(rpc::Heartbeat{}, {}));
   std::string all;
   for (std::string bytes; stream.fill(bytes, {}), !bytes.empty(); bytes.clear()) all += bytes;
   EXPECT_TRUE(all == with_length(test_encode(reply_of(300'000))) + with_length("B"));
 }
 
-TEST(FramedStream, RecordsThatBreakTheRulesEndIt) {
+TEST(FramedStream, InvalidRecordsEndTheStream) {
   const auto reason_for = [](const char* hello, const std::vector<StreamRecord>& records) {
     FramedStream stream(test_context());
     std::string bytes = with_length(hello);
     for (const StreamRecord& record : records) append_record(bytes, record);
-    return hand_in(stream, bytes).value_or(BrokenStream{}).reason;
+    return receive_bytes(stream, bytes).value_or(BrokenStream{}).reason;
   };
   const FramePiece first{Lane::State, 4, 0, "Ra"};
   EXPECT_EQ(reason_for("H2", {first, FramePiece{Lane::State, 4, 2, "bc"}}), "");

@@ -5,7 +5,7 @@
 namespace muster::alerting::gotemplate::example {
 namespace {
 
-TEST(GoChecker, FindsAWrongFieldAlsoInABranchThatIsNotTaken) {
+TEST(GoChecker, FindsAnUnknownFieldEvenInABranchThatIsNotTaken) {
   EXPECT_EQ(
       fault_in("{{ if false }}{{ range .Alerts }}{{ .CommonLabels }}{{ end }}{{ end }}"),
       "t:1:37: template.Alert has no field \"CommonLabels\"; it has Status, Labels, Annotations, "
@@ -33,7 +33,7 @@ TEST(GoChecker, FindsWrongCalls) {
   EXPECT_EQ(fault_in("{{ .Status 1 }}"), "t:1:4: only a function or a method takes arguments");
 }
 
-TEST(GoChecker, AcceptsWhatDependsOnTheData) {
+TEST(GoChecker, AcceptsTypesThatDependOnTheData) {
   EXPECT_EQ(
       fault_in("{{ .CommonLabels.anything }}{{ (or .Alerts 1).Firing }}{{ index .Alerts 99 }}"),
       "");

@@ -19,7 +19,7 @@ TEST(GoFunctions, Comparisons) {
   EXPECT_EQ(rendered("{{ lt 1 1.5 }}"), "error t:1:4: lt: cannot compare int with float64");
 }
 
-TEST(GoFunctions, Texts) {
+TEST(GoFunctions, StringFunctions) {
   EXPECT_EQ(rendered(R"({{ title "it's éCOLE-day x_y" }} {{ toUpper "größe я" }})"),
             "It's École-Day X_y GRÖßE Я");
   EXPECT_EQ(rendered(R"([{{ trimSpace "\u00a0 a b\n" }}{{ trimSpace " " }}])"), "[a b]");
@@ -68,7 +68,7 @@ TEST(GoFunctions, Times) {
             "error t:1:30: AddDate: the time is out of range");
 }
 
-TEST(GoFunctions, ToDateReadsByALayout) {
+TEST(GoFunctions, ToDateParsesWithALayout) {
   EXPECT_EQ(rendered(R"({{ toDate "Jan _2 06 3:04pm -0700" "feb  3 24 12:30am +0530" }})"),
             "2024-02-03 00:30:00 +0530 +0530");
   EXPECT_EQ(rendered(R"({{ toDate "2006 002 15:04:05" "2024 060 01:02:03.5" }})"),

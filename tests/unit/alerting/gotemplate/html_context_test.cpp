@@ -32,7 +32,7 @@ TEST(GoHtml, AUrlIsFilteredAtItsStartAndEncodedInItsQuery) {
             R"(<a href="/a%20b/&amp;?q=a%20b%2f%26&r=a&#43;b">)");
 }
 
-TEST(GoHtml, CssTakesOnlyHarmlessValues) {
+TEST(GoHtml, CssAcceptsOnlySafeValues) {
   EXPECT_EQ(as_html(R"x(<p style="a: {{ "#c00" }}; b: {{ "x;y" }}; c: url({{ .runbook }})">)x"),
             R"x(<p style="a: #c00; b: ZgotmplZ; c: url(#ZgotmplZ)">)x");
   EXPECT_EQ(as_html(R"(<style>/* a */ p { f: "{{ "</" }}" }</style>)"),

@@ -17,7 +17,7 @@ TEST(GoParser, ReadsEveryKindOfLiteral) {
   EXPECT_EQ(rendered(R"({{ "\u00e9\x41\101\"}}" }}{{ `\n` }})"), "éAA\"}}\\n");
 }
 
-TEST(GoParser, AFaultHasItsLineAndColumn) {
+TEST(GoParser, AnErrorHasItsLineAndColumn) {
   EXPECT_EQ(fault_in("a\né {{ sprig 1 }}"), "t:2:6: the function \"sprig\" is not defined");
   EXPECT_EQ(fault_in("{{ if 1 }}\n"), "t:1:4: if has no {{ end }}");
   EXPECT_EQ(fault_in("{{ end }}"), "t:1:4: unexpected {{ end }}");
@@ -30,7 +30,7 @@ TEST(GoParser, AFaultHasItsLineAndColumn) {
             "t:1:29: the variable \"$a\" is not defined");
 }
 
-TEST(GoParser, RefusesATextBeyondItsLimits) {
+TEST(GoParser, RefusesATextThatExceedsALimit) {
   EXPECT_EQ(fault_in(std::string(kSourceBytesMax, 'a')), "");
   EXPECT_EQ(fault_in(std::string(kSourceBytesMax + 1, 'a')),
             "t:1:1: the text has more than 1048576 bytes");
@@ -42,7 +42,7 @@ TEST(GoParser, RefusesATextBeyondItsLimits) {
   EXPECT_TRUE(fault_in(repeated("{{$a := 1}}", 1001)).ends_with("more than 1000 variables"));
 }
 
-TEST(GoParser, AChainOfElseIfIsNoNesting) {
+TEST(GoParser, AChainOfElseIfDoesNotCountAsNesting) {
   EXPECT_EQ(rendered("{{ if 0 }}" + repeated("{{ else if 0 }}", 500) + "{{ else }}last{{ end }}"),
             "last");
 }

@@ -20,15 +20,16 @@ inline Notification notification() {
       kStart};
   const Alert second{
       {{"alertname", "DiskFull"}, {"job", "node"}, {"severity", "critical"}}, {}, kStart - 2h};
-  Notification made;
-  made.receiver = "team a";
-  made.group_labels = {{"alertname", "DiskFull"}};
-  made.alerts = {{first, "f1"}, {second, "f2", false, kStart + 90s}};
-  made.external_url = "http://m.example";
-  return made;
+  Notification result;
+  result.receiver = "team a";
+  result.group_labels = {{"alertname", "DiskFull"}};
+  result.alerts = {{first, "f1"}, {second, "f2", false, kStart + 90s}};
+  result.external_url = "http://m.example";
+  return result;
 }
 
-// An hour after kStart, without regular expressions, and with one zone under every name.
+// An environment whose time is an hour after kStart. It has no regular expressions, and every zone
+// name gives CET.
 inline Environment environment() {
   return {kStart + std::chrono::hours(1),
           [](const std::string&) -> Result<Regex> {
@@ -39,7 +40,7 @@ inline Environment environment() {
           }};
 }
 
-// The output, or "error " and the error's text.
+// Returns the output, or "error " followed by the error message.
 inline std::string rendered(std::string_view text, Format format = Format::Text,
                             const Templates& templates = {},
                             const Environment& outside = environment()) {
@@ -47,7 +48,7 @@ inline std::string rendered(std::string_view text, Format format = Format::Text,
   return result ? *result : "error " + result.error().text;
 }
 
-// The fault that a check finds; empty if there is none.
+// Returns the error that Templates::check() finds, or "".
 inline std::string fault_in(std::string_view text, Format format = Format::Text,
                             const Environment& outside = environment()) {
   const Status result = Templates().check("t", text, outside, format);

@@ -5,7 +5,7 @@
 namespace muster::alerting::gotemplate::example {
 namespace {
 
-TEST(GoTemplates, AFileReplacesADefaultTemplateForAllThatCallIt) {
+TEST(GoTemplates, AFileReplacesADefaultTemplateForAllItsCallers) {
   const Templates defaults;
   Templates own = defaults;
   ASSERT_TRUE(own.add("dir/own.tmpl", R"({{ define "__subject" }}own{{ end }}body)"));
@@ -31,7 +31,7 @@ TEST(GoTemplates, ADefinitionInAnInlineTextLastsForOneRendering) {
             "Alertmanager");
 }
 
-TEST(GoTemplates, EveryDefaultTemplatePassesTheCheckAndRenders) {
+TEST(GoTemplates, EveryDefaultTemplateIsValidAndRenders) {
   std::size_t tried = 0;
   for (const std::string& name : Templates().names()) {
     if (name.find(".default.") == std::string::npos) continue;
@@ -46,7 +46,7 @@ TEST(GoTemplates, EveryDefaultTemplatePassesTheCheckAndRenders) {
   EXPECT_GE(tried, 50U);
 }
 
-TEST(GoTemplates, TheDefaultMailEscapesAnnotationsAndJiraRatesWhatFires) {
+TEST(GoTemplates, TheDefaultMailEscapesAnnotationsAndTheJiraPriorityFollowsFiringAlerts) {
   const std::string mail = rendered(R"({{ template "email.default.html" . }})", Format::Html);
   EXPECT_NE(mail.find("&lt;b&gt;&#34;full&#34;"), std::string::npos);
   EXPECT_NE(mail.find("1 resolved"), std::string::npos);
@@ -60,7 +60,7 @@ TEST(GoTemplates, TheDataOfANotificationEqualsThatOfItsWebhookBody) {
             rendered("{{ toJson . }}"));
 }
 
-TEST(GoTemplates, JsonKeysMatchInAnyCaseAndWrongValuesAreNamed) {
+TEST(GoTemplates, JsonKeysAreCaseInsensitiveAndErrorsNameTheWrongValue) {
   const auto data =
       Data::from_json(R"({"Alerts": [{"STATUS": "firing", "labels": null}], "other": 1})");
   ASSERT_TRUE(data);

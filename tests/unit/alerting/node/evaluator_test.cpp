@@ -1,8 +1,9 @@
+// Tests the evaluation of node rules, including missing values and restarts.
 #include "alerting/node/evaluator.h"
 
 #include <gtest/gtest.h>
 
-#include "alerting/node/remembered.h"
+#include "alerting/node/rules_file.h"
 
 namespace muster::alerting {
 namespace {
@@ -11,22 +12,22 @@ using namespace std::chrono_literals;
 using Series = std::map<std::string, float>;
 
 struct EvaluatorTest : testing::Test {
-  void begin(Remembered remembered = {}) {
-    evaluator.emplace(options, std::move(remembered));
+  void begin(EvaluatorState state = {}) {
+    evaluator.emplace(options, std::move(state));
     evaluator->configure({rule});
   }
   void restart(Duration away) {
-    const std::string text = write_rules_file("{}", evaluator->remembered());
+    const std::string text = write_rules_file("{}", evaluator->state());
     const auto file = read_rules_file(text);
     ASSERT_TRUE(file);
-    Remembered kept = evaluator->remembered();
+    EvaluatorState kept = evaluator->state();
     std::erase_if(kept.progress, [](const auto& one) { return one.second.empty(); });
-    ASSERT_EQ(file->remembered, kept);
+    ASSERT_EQ(file->state, kept);
     EXPECT_FALSE(read_rules_file(text.substr(0, text.size() - 5)));
     at += std::chrono::floor<std::chrono::seconds>(away);
-    begin(file->remembered);
+    begin(file->state);
   }
-  // So many measurements; how many alerts fire after the last.
+  // Evaluates `count` measurements, and returns how many alerts are firing after the last.
   std::size_t after(int count, const Series& series, const Families& families = {}) {
     for (int i = 0; i < count; ++i) evaluator->evaluate(at += 10s, series, families);
     return evaluator->firing().size();
@@ -41,7 +42,7 @@ struct EvaluatorTest : testing::Test {
   const Series low{{"load1", 1}};
 };
 
-TEST_F(EvaluatorTest, ItFiresWhenItHasHeldForItsTimeWithoutABreak) {
+TEST_F(EvaluatorTest, FiresAfterTheConditionHoldsForTheWholeDuration) {
   rule.pending_for = 25s;
   begin();
   EXPECT_EQ(after(3, high), 0U);
@@ -58,7 +59,7 @@ TEST_F(EvaluatorTest, AValueAtItsThresholdIsNotBeyondIt) {
   EXPECT_EQ(after(1, {{"load1", 0.1F}}), 0U);
 }
 
-TEST_F(EvaluatorTest, TimeAwayAndAClockThatJumpsDoNotCount) {
+TEST_F(EvaluatorTest, DowntimeAndClockJumpsDoNotCountAsPendingTime) {
   rule.pending_for = 60s;
   begin();
   EXPECT_EQ(after(4, high), 0U);
@@ -70,7 +71,7 @@ TEST_F(EvaluatorTest, TimeAwayAndAClockThatJumpsDoNotCount) {
   EXPECT_EQ(after(1, high), 0U);
 }
 
-TEST_F(EvaluatorTest, AfterMoreThanAnHourWhatWasPendingBeginsAnewAndWhatFiredGoesOn) {
+TEST_F(EvaluatorTest, ALongOutageResetsPendingAlertsButKeepsFiringAlerts) {
   rule.pending_for = 60s;
   begin();
   after(6, high);
@@ -81,7 +82,7 @@ TEST_F(EvaluatorTest, AfterMoreThanAnHourWhatWasPendingBeginsAnewAndWhatFiredGoe
   EXPECT_EQ(after(1, high), 1U);
 }
 
-TEST_F(EvaluatorTest, ItKeepsFiringForItsTime) {
+TEST_F(EvaluatorTest, KeepFiringForDelaysResolution) {
   rule.keep_firing_for = 30s;
   begin();
   after(1, high);
@@ -90,7 +91,7 @@ TEST_F(EvaluatorTest, ItKeepsFiringForItsTime) {
   EXPECT_EQ(after(1, low), 0U);
 }
 
-TEST_F(EvaluatorTest, AMissingValueNeitherBeginsNorEndsAnythingUntilItsDeviceIsGoneForGood) {
+TEST_F(EvaluatorTest, AMissingValueChangesNothingUntilTheDeviceCountsAsGone) {
   rule.pending_for = 20s;
   begin();
   EXPECT_EQ(after(2, high) + after(100, {}) + after(1, high), 0U);
@@ -99,7 +100,7 @@ TEST_F(EvaluatorTest, AMissingValueNeitherBeginsNorEndsAnythingUntilItsDeviceIsG
   EXPECT_EQ(after(1, {}), 0U);
 }
 
-TEST_F(EvaluatorTest, WhatIsMissedFiresForEachDeviceOrForAll) {
+TEST_F(EvaluatorTest, AMissingValueFiresPerDeviceOrOnceForAll) {
   first().of.series = "disk_busy:*";
   rule.missing = Missing::Fire;
   begin();
@@ -110,7 +111,7 @@ TEST_F(EvaluatorTest, WhatIsMissedFiresForEachDeviceOrForAll) {
   EXPECT_EQ(after(9000, {}), 1U) << "for as long as it takes";
 }
 
-TEST_F(EvaluatorTest, WhatTheFirstMeasurementAfterARestartLacksIsNotMissing) {
+TEST_F(EvaluatorTest, NoValueCountsAsMissingInTheFirstMeasurementAfterARestart) {
   rule.missing = Missing::End;
   rule.pending_for = 30s;
   begin();
@@ -130,20 +131,22 @@ TEST_F(EvaluatorTest, WhatTheFirstMeasurementAfterARestartLacksIsNotMissing) {
   EXPECT_EQ(after(1, {}), 1U);
 }
 
-TEST_F(EvaluatorTest, AWindowThatFillsIsNotMissing) {
-  first().of = {.series = "load1", .take = Take::Trend, .over = 1h};
+TEST_F(EvaluatorTest, AWindowThatIsStillFillingIsNotAMissingValue) {
+  first().of = {.series = "load1", .take = Aggregation::Trend, .over = 1h};
   rule.missing = Missing::Fire;
   begin();
   for (int i = 0; i < 200; ++i) ASSERT_EQ(after(1, low), 0U) << i;
   EXPECT_EQ(after(1, {}), 1U);
 }
 
-TEST_F(EvaluatorTest, ATrendNeedsHalfOfItsTime) {
-  first() = {
-      .of = {.series = "filesystem_available:*", .take = Take::Trend, .over = 6h, .ahead = 4h},
-      .below = 0};
+TEST_F(EvaluatorTest, ATrendNeedsHalfOfItsWindow) {
+  first() = {.of = {.series = "filesystem_available:*",
+                    .take = Aggregation::Trend,
+                    .over = 6h,
+                    .ahead = 4h},
+             .below = 0};
   begin();
-  float left = 1e9F;  // gone after 5 h 33 min
+  float left = 1e9F;  // reaches zero after 5 h 33 min
   const auto fill = [&](int count) {
     for (int i = 0; i < count; ++i) after(1, {{"filesystem_available:/", left -= 5e5F}});
     return evaluator->firing().size();
@@ -151,11 +154,11 @@ TEST_F(EvaluatorTest, ATrendNeedsHalfOfItsTime) {
   EXPECT_EQ(fill(1079), 0U);
   restart(0s);
   EXPECT_EQ(fill(1), 1U);
-  EXPECT_LE(evaluator->remembered().windows.begin()->second.parts.size(), 61U);
+  EXPECT_LE(evaluator->state().windows.begin()->second.parts.size(), 61U);
 }
 
-TEST_F(EvaluatorTest, ANewRuleBeginsWithWhatTheHistoryHas) {
-  first().of = {.series = "load1", .take = Take::Max, .over = 1h};
+TEST_F(EvaluatorTest, ANewRuleFillsItsWindowFromTheHistory) {
+  first().of = {.series = "load1", .take = Aggregation::Max, .over = 1h};
   options.recorded = [](const std::string&, const Measure&, WallTime now, Duration) {
     return std::vector{std::pair(now - 30min, 9.0)};
   };
@@ -164,8 +167,9 @@ TEST_F(EvaluatorTest, ANewRuleBeginsWithWhatTheHistoryHas) {
   EXPECT_EQ(after(2, low), 0U);
 }
 
-TEST_F(EvaluatorTest, ACounterThatBeginsAnewHasNotFallen) {
-  first() = {.of = {.metric = "errors_total", .take = Take::Rate, .over = 1min}, .below = 0.5};
+TEST_F(EvaluatorTest, ACounterResetIsNotADecrease) {
+  first() = {.of = {.metric = "errors_total", .take = Aggregation::Rate, .over = 1min},
+             .below = 0.5};
   begin();
   for (const double value : {100, 110, 10, 20}) {
     EXPECT_EQ(after(1, {}, {{"errors_total", "", MetricType::Counter, {{{}, value}}}}), 0U)
@@ -174,13 +178,13 @@ TEST_F(EvaluatorTest, ACounterThatBeginsAnewHasNotFallen) {
   EXPECT_EQ(after(4, {}, {{"errors_total", "", MetricType::Counter, {{{}, 20}}}}), 1U);
 }
 
-TEST_F(EvaluatorTest, ItRunsOnlyOnItsNodes) {
+TEST_F(EvaluatorTest, ARuleRunsOnlyOnTheSelectedNodes) {
   rule.nodes = {{"disk", MatchKind::Equal, "hdd"}};
   begin();
   EXPECT_EQ(after(1, high), 0U);
 }
 
-TEST_F(EvaluatorTest, WhatIsBeyondTheLimitIsCounted) {
+TEST_F(EvaluatorTest, AlertsBeyondTheLimitAreCounted) {
   first().of.series = "disk_busy:*";
   begin();
   Series many;

@@ -7,7 +7,7 @@
 namespace muster {
 namespace {
 
-TEST(AlertTexts, AreSortedAndOfOneNameTheFirstCounts) {
+TEST(AlertTexts, AreSortedAndKeepTheFirstEntryOfEachName) {
   const AlertTexts texts{{"b", "1"}, {"", ""}, {"a", "2"}, {"b", "3"}};
   EXPECT_EQ(std::vector(texts.begin(), texts.end()),
             (std::vector<AlertTexts::value_type>{{"", ""}, {"a", "2"}, {"b", "1"}}));
@@ -15,7 +15,7 @@ TEST(AlertTexts, AreSortedAndOfOneNameTheFirstCounts) {
   EXPECT_NE((AlertTexts{{"a", "bc"}}), (AlertTexts{{"ab", "c"}}));
 }
 
-TEST(AlertTexts, DoWhatAMapDoesAndLeaveTheirCopiesAlone) {
+TEST(AlertTexts, BehaveLikeAMapAndAreIndependentAfterCopying) {
   Rng rng(1);
   AlertTexts texts;
   std::map<std::string, std::string> map;

@@ -21,7 +21,7 @@ TEST(EventText, ASectionIsShownOnlyWithAllItsFields) {
             "a 1-2 b!");
 }
 
-TEST(EventText, HasPluralsAndItsActor) {
+TEST(EventText, RendersPluralsAndTheActor) {
   EXPECT_EQ(rendered("{n} {n|move|moves}{actor}", {{"n", "1"}}), "1 move");
   EXPECT_EQ(rendered("{n} {n|move|moves}{actor}", {{"n", "2"}, {"by", "ann"}, {"from", "ip"}}),
             "2 moves by ann from ip");
@@ -36,7 +36,7 @@ TEST(EventText, AnEventOfANewerMasterShowsItsFields) {
   EXPECT_EQ(event.text(), "new-kind node=n1");
 }
 
-TEST(EventText, EachFrozenMessageHasOneThatIsShown) {
+TEST(EventText, EachFrozenMessageHasACurrentMessage) {
   std::set<std::string_view> keys;
   for (const EventMessage& message : event_messages())
     EXPECT_TRUE(keys.insert(message.key).second) << message.key;
@@ -73,7 +73,7 @@ TEST(LegacyEvent, GetsTheFieldsThatCodeReads) {
             (EventFields{{"node", "n2"}, {"previous", "n1"}, {"handed_over", "true"}}));
 }
 
-TEST(LegacyEvent, ATruncatedSentenceIsReadAsFarAsItGoes) {
+TEST(LegacyEvent, ATruncatedSentenceStillYieldsItsInstance) {
   const std::string whole = "instance 9 of web on n2 is backoff: exit 3, next start after 2s";
   for (std::size_t size = 0; size <= whole.size(); ++size) {
     const EventRecord event{1, {}, "instance-backoff", "instance/9", whole.substr(0, size)};

@@ -1,4 +1,4 @@
-// What is read of an answer, and what rate is made of it?
+// Tests how responses are parsed and how counters become rates.
 #include "collector/exposition/sampler.h"
 
 #include <cmath>
@@ -10,7 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-TEST(Sampler, SumsTheSeriesThatAreMeant) {
+TEST(Sampler, SumsTheMatchingSeries) {
   const char* text =
       "# TYPE hits counter\nhits{code=\"200\",x=\"a} \\\"\"} 5 1700\r\nhits{code=\"500\"} "
       "2\nhits_more 9\nbroken {\nqueue 3\n";
@@ -25,7 +25,7 @@ TEST(Sampler, SumsTheSeriesThatAreMeant) {
   EXPECT_EQ(metric_in(text, "rate(hits)").error().code, Code::InvalidArgument);
 }
 
-TEST(Sampler, TakesOneNumberOfPrometheus) {
+TEST(Sampler, AcceptsExactlyOneNumberFromPrometheus) {
   EXPECT_EQ(number_in(R"({"data":{"resultType":"scalar","result":[1,"2.5"]}})")->value, 2.5);
   EXPECT_EQ(number_in(R"({"data":{"resultType":"vector","result":[{"value":[1,"4"]}]}})")->value,
             4);
@@ -33,8 +33,8 @@ TEST(Sampler, TakesOneNumberOfPrometheus) {
   EXPECT_FALSE(number_in("<html>"));
 }
 
-TEST(Sampler, CountsNothingFromBeforeItWasAskedOrOverARestart) {
-  const SampleAsk cpu{1, {}, {500, 0}};
+TEST(Sampler, HasNoRateForTheFirstSampleOrAcrossACounterReset) {
+  const SampleRequest cpu{1, {}, {500, 0}};
   Sampler sampler;
   const auto read = [&](double value, Duration at) {
     sampler.on_sample(cpu, Sampled{value, true}, Instant(at));

@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 struct Balancing : testing::Test {
   struct Answer {
     bool fails = false;
-    std::uint64_t ms = 10;  // 0: none comes
+    std::uint64_t ms = 10;  // 0 if no answer comes
   };
 
   void serve(EndpointId count) {
@@ -41,7 +41,7 @@ struct Balancing : testing::Test {
     return best;
   }
 
-  // Returns the most endpoints that were out at once.
+  // Returns the largest number of endpoints that were out at once.
   std::size_t run(Duration time) {
     std::size_t most = 0;
     for (const Instant until = now + time; now < until; now += 500ms) {
@@ -113,7 +113,7 @@ TEST_F(Balancing, NeverMoreThanHalfAreOut) {
   EXPECT_EQ(outliers.applied_to(list).find("web")->endpoints.at(out).state, EndpointState::Ready);
 }
 
-TEST_F(Balancing, ChanceTakesNothingOutInSixHours) {
+TEST_F(Balancing, RandomFailuresTakeNothingOutInSixHours) {
   serve(3);
   // Errors, requests that are never answered, and a few very slow ones.
   answers = [this](EndpointId) {
@@ -124,7 +124,7 @@ TEST_F(Balancing, ChanceTakesNothingOutInSixHours) {
   EXPECT_EQ(run(6h), 0U);
 }
 
-TEST_F(Balancing, BadRequestsInStepWithTheRoundTakeNothingOut) {
+TEST_F(Balancing, BadRequestsInStepWithRoundRobinTakeNothingOut) {
   serve(3);
   answers = [this](EndpointId) { return Answer{sent % 3 == 0}; };
   EXPECT_EQ(run(1h), 0U);
@@ -168,7 +168,7 @@ TEST_F(Balancing, RequestsThatClientsGiveUpAtOnceAreNoFailures) {
   }
 }
 
-TEST_F(Balancing, AHangIsFoundAlsoIfClientsWaitForEver) {
+TEST_F(Balancing, AHangIsFoundEvenIfClientsWaitForever) {
   serve(3);
   client_timeout = 1h;
   run(10s);

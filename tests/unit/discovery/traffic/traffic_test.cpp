@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
-#include "discovery/traffic/endings.h"
 #include "discovery/traffic/nat_rules.h"
 #include "discovery/traffic/routing.h"
+#include "discovery/traffic/stale_peers.h"
 #include "tests/unit/discovery/lists.h"
 
 namespace muster::discovery {
@@ -12,10 +12,10 @@ namespace {
 
 using Commands = std::vector<std::string>;
 
-struct TrafficOfTwo : testing::Test, Told {
+struct TrafficOfTwo : testing::Test, DirectoryFixture {
   TrafficOfTwo() {
-    list_copy(services, "web", 1);
-    list_copy(services, "web", 2);
+    add_instance(services, "web", 1);
+    add_instance(services, "web", 2);
     services["web"].terms = {
         .port = 80, .address_number = 1, .address_port = 80, .routes = {{"a.example", "/api"}}};
   }
@@ -32,69 +32,71 @@ TEST(Turns, FollowTheWeightsAndAreSpread) {
   EXPECT_EQ(std::count(turns.begin(), turns.end(), 500U), 1);
 }
 
-TEST_F(TrafficOfTwo, NftIsToldOnlyWhatHasChanged) {
+TEST_F(TrafficOfTwo, NftScriptsContainOnlyTheChanges) {
   NatRules rules(naming);
-  EXPECT_NE(rules.whole(tell()).find("{ 10.96.0.1 . 80 : goto service_web }"), std::string::npos);
-  list_copy(services, "db", 3);
-  EXPECT_EQ(rules.changes(tell()), "");
-  EXPECT_EQ(rules.changes(hear("n1", gossip::MemberState::Failed)),
+  EXPECT_NE(rules.whole(send_list()).find("{ 10.96.0.1 . 80 : goto service_web }"),
+            std::string::npos);
+  add_instance(services, "db", 3);
+  EXPECT_EQ(rules.changes(send_list()), "");
+  EXPECT_EQ(rules.changes(report_member("n1", gossip::MemberState::Failed)),
             "flush chain ip muster service_web\n"
             "add rule ip muster service_web dnat to numgen inc mod 1 map { 0 : 10.0.0.2 }\n");
   services["db"].terms = services.at("web").terms;
   services.erase("web");
-  const std::string script = rules.changes(tell());
+  const std::string script = rules.changes(send_list());
   EXPECT_LT(script.find("delete chain ip muster service_web"), script.find("goto service_db"));
 }
 
 TEST_F(TrafficOfTwo, HaproxyIsReloadedOnlyForABackend) {
   Routing routing;
-  EXPECT_EQ(routing.load(tell()).routes, "a.example/api/ service_web\n");
-  EXPECT_EQ(routing.follow(hear("n1", gossip::MemberState::Failed)).commands,
+  EXPECT_EQ(routing.load(send_list()).routes, "a.example/api/ service_web\n");
+  EXPECT_EQ(routing.follow(report_member("n1", gossip::MemberState::Failed)).commands,
             Commands{"disable server service_web/10.0.0.1_80"});
-  EXPECT_EQ(routing.follow(hear("n1", gossip::MemberState::Alive)).commands,
+  EXPECT_EQ(routing.follow(report_member("n1", gossip::MemberState::Alive)).commands,
             (Commands{"set server service_web/10.0.0.1_80 weight 10",
                       "enable server service_web/10.0.0.1_80"}));
   EXPECT_TRUE(routing.retired().empty());
-  list_copy(services, "web", 3, 5);
+  add_instance(services, "web", 3, 5);
   services["web"].terms.routes = {{"", "/"}, {"a\nb", "/"}};
-  const Routing::Orders orders = routing.follow(tell());
-  EXPECT_FALSE(orders.reload);
-  EXPECT_EQ(orders.commands,
+  const Routing::RuntimeChanges changes = routing.follow(send_list());
+  EXPECT_FALSE(changes.reload);
+  EXPECT_EQ(changes.commands,
             (Commands{"add server service_web/10.0.0.3_80 10.0.0.3:80 weight 5 pool-max-conn -1 "
                       "pool-purge-delay 5s",
                       "enable server service_web/10.0.0.3_80", "add map routes.map */ service_web",
                       "del map routes.map a.example/api/"}));
-  list_copy(services, "db", 4);
-  EXPECT_FALSE(routing.follow(tell()).reload);
+  add_instance(services, "db", 4);
+  EXPECT_FALSE(routing.follow(send_list()).reload);
   services["db"].terms.routes = {{"db", "/"}};
-  EXPECT_TRUE(routing.follow(tell()).reload);
+  EXPECT_TRUE(routing.follow(send_list()).reload);
 }
 
-TEST_F(TrafficOfTwo, ConnectionsEndOnceAndOnlyToFailedNodes) {
-  Endings endings("n2", naming);
+TEST_F(TrafficOfTwo, ConnectionsAreClosedOnceAndOnlyToFailedNodes) {
+  StalePeerTracker tracker("n2", naming);
   const std::set<Peer> first{{parse_ip("10.0.0.1").value(), 80}};
-  EXPECT_TRUE(endings.follow(tell()).empty());
+  EXPECT_TRUE(tracker.follow(send_list()).empty());
   services["web"].endpoints[1].state = EndpointState::Stopping;
-  const Ending stopping = endings.follow(tell());
+  const StalePeers stopping = tracker.follow(send_list());
   EXPECT_TRUE(stopping.dead.empty());
   EXPECT_EQ(stopping.unlisted, first);
-  EXPECT_EQ(endings.follow(hear("n1", gossip::MemberState::Failed)).dead, first);
+  EXPECT_EQ(tracker.follow(report_member("n1", gossip::MemberState::Failed)).dead, first);
   services["web"].endpoints[1].state = EndpointState::NodeFailed;
   services["web"].endpoints[2].state = EndpointState::NodeFailed;
-  EXPECT_TRUE(endings.follow(tell()).dead.empty()) << "neither again, nor to itself";
-  list_copy(services, "web", 3);
-  EXPECT_TRUE(endings.follow(tell()).empty());
+  EXPECT_TRUE(tracker.follow(send_list()).dead.empty()) << "neither again, nor to itself";
+  add_instance(services, "web", 3);
+  EXPECT_TRUE(tracker.follow(send_list()).empty());
   services["web"].terms.address_number = 0;
-  EXPECT_EQ(endings.follow(tell()).unlisted.size(), 1U) << "another service may get its address";
+  EXPECT_EQ(tracker.follow(send_list()).unlisted.size(), 1U)
+      << "another service may get its address";
 }
 
-TEST_F(TrafficOfTwo, ARouteWithSettingsComesOnlyWithItsRules) {
+TEST_F(TrafficOfTwo, ARouteWithOptionsIsAddedOnlyByAReload) {
   Routing routing;
-  std::ignore = routing.load(tell());
+  std::ignore = routing.load(send_list());
   services["web"].terms.routes.push_back({"a.example", "/admin", {.allow = {"10.0.0.0/8"}}});
-  const Routing::Orders orders = routing.follow(tell());
-  EXPECT_TRUE(orders.reload);
-  EXPECT_EQ(orders.commands, Commands{});
+  const Routing::RuntimeChanges changes = routing.follow(send_list());
+  EXPECT_TRUE(changes.reload);
+  EXPECT_EQ(changes.commands, Commands{});
 }
 
 TEST_F(TrafficOfTwo, StoredTextNeverBecomesSyntax) {
@@ -102,25 +104,26 @@ TEST_F(TrafficOfTwo, StoredTextNeverBecomesSyntax) {
                                   {"", "/b", {.allow = {"0.0.0.0/1\nbackend evil"}}},
                                   {"", "/c", {.request_headers = {{"evil name", "a"}}}},
                                   {"", "/d", {.request_headers = {{"A", "evil' #"}}}}};
-  const Routing::Files files = Routing().load(tell());
+  const Routing::Files files = Routing().load(send_list());
   EXPECT_EQ(files.backends.find("evil"), std::string::npos) << files.backends;
   EXPECT_TRUE(files.routes.starts_with("*/d/ ")) << files.routes;
 }
 
-TEST_F(TrafficOfTwo, ADamagedCaCostsOnlyItsService) {
-  list_copy(services, "db", 3);
+TEST_F(TrafficOfTwo, ADamagedCaAffectsOnlyItsService) {
+  add_instance(services, "db", 3);
   services["db"].terms = {.routes = {{"db", "/"}}, .tls = BackendTls{"db", "damaged"}};
-  const Routing::Files files = Routing().load(tell(), [](const std::string&) { return false; });
+  const Routing::Files files =
+      Routing().load(send_list(), [](const std::string&) { return false; });
   EXPECT_EQ(files.routes, "a.example/api/ service_web\n");
   EXPECT_NE(files.trouble.find("service db"), std::string::npos);
 }
 
-TEST_F(TrafficOfTwo, ConnectionsToADemotedMemberEndOnceItsSuccessorServes) {
-  Endings endings("n1", naming);
+TEST_F(TrafficOfTwo, ConnectionsToADemotedMemberCloseOnceItsSuccessorServes) {
+  StalePeerTracker tracker("n1", naming);
   const auto dead_after = [&](EndpointState first, EndpointState second) {
     services["web"].endpoints[1].state = first;
     services["web"].endpoints[2].state = second;
-    return endings.follow(tell()).dead;
+    return tracker.follow(send_list()).dead;
   };
   using State = EndpointState;
   EXPECT_TRUE(dead_after(State::Ready, State::Standby).empty());
@@ -135,7 +138,7 @@ TEST_F(TrafficOfTwo, ThereIsADetourAroundASuspectWhileAnotherIsReady) {
   const Peer first{parse_ip("10.0.0.1").value(), 80};
   const Peer second{parse_ip("10.0.0.2").value(), 80};
   const Peer inner{parse_ip("10.88.0.2").value(), 8080};
-  const ServiceList list = tell();
+  const ServiceList list = send_list();
   const Detours detours = detours_around({"n1"}, list, naming, {{second, inner}});
   ASSERT_EQ(detours.size(), 1U);
   EXPECT_EQ(detours.begin()->second.from, std::set{first});

@@ -14,7 +14,7 @@ raft::Entry command_entry(raft::Term term, raft::Blob data) {
   return {term, raft::EntryType::Command, std::move(data)};
 }
 
-TEST(AppendFlow, LargeEntriesGoOnceUnlessTheFollowerRefuses) {
+TEST(AppendFlow, LargeEntriesAreSentOnceUnlessTheFollowerRefuses) {
   EntryLog log;
   log.replace(1, {20, command_entry(1, std::make_shared<const std::string>(40'000, 'x'))});
   AppendFlow flow;
@@ -23,7 +23,7 @@ TEST(AppendFlow, LargeEntriesGoOnceUnlessTheFollowerRefuses) {
     const AppendFlow::Range range = flow.take({after, last}, log);
     return Sent(range.after, range.last);
   };
-  EXPECT_EQ(sent_for(0, 10), Sent(0, 2));  // little, until the follower has taken some
+  EXPECT_EQ(sent_for(0, 10), Sent(0, 2));  // only a few, until the follower has confirmed some
   EXPECT_EQ(sent_for(0, 10), Sent(2, 2));
   flow.on_confirmed(2);
   EXPECT_FALSE(flow.is_busy());

@@ -16,19 +16,19 @@ TEST(RaftMemory, ADiskThatHasLessThanOthersKnowWasSetBack) {
   EXPECT_TRUE(memory.is_set_back({1, 6, 0})) << "a term that it never was in";
 }
 
-// A later leader may have taken back what the leader of an earlier term was told: of that time only
-// what happened since the start is known.
-TEST(RaftMemory, WhatWasSaidOfATimeBeforeTheStartProvesNothing) {
+// A later leader may have truncated entries that were confirmed to the leader of an earlier term. A
+// master knows the history of its own log only since its startup.
+TEST(RaftMemory, AReportAboutATermBeforeStartupProvesNothing) {
   RaftMemory memory;
   memory.begin(5, 100);
   EXPECT_FALSE(memory.is_set_back({1, 4, 900}));
 }
 
-TEST(RaftMemory, EachTermSinceTheStartIsRememberedAtItsFurthest) {
+TEST(RaftMemory, TheHighestIndexOfEachTermSinceStartupIsRemembered) {
   RaftMemory memory;
   memory.begin(5, 100);
   memory.reach(5, 120);
-  memory.reach(8, 110);  // a new leader took the end back ...
+  memory.reach(8, 110);  // a new leader has truncated the log ...
   memory.reach(8, 130);
   memory.reach(9, 50);
   EXPECT_FALSE(memory.is_set_back({1, 5, 120})) << "... so that is no contradiction";
@@ -38,7 +38,7 @@ TEST(RaftMemory, EachTermSinceTheStartIsRememberedAtItsFurthest) {
   EXPECT_TRUE(memory.is_set_back({1, 9, 51}));
 }
 
-TEST(RaftMemory, OfTheOthersTheFurthestIsKeptAndOnlyOfMasters) {
+TEST(RaftMemory, OnlyTheFurthestPositionOfEachOtherMasterIsKept) {
   RaftMemory memory;
   memory.note({2, 5, 10});
   memory.note({2, 5, 9});
@@ -50,7 +50,7 @@ TEST(RaftMemory, OfTheOthersTheFurthestIsKeptAndOnlyOfMasters) {
   EXPECT_EQ(memory.others(), (std::vector<Reached>{{2, 6, 0}}));
 }
 
-TEST(RaftMemory, ManyTermsCostNoMoreThanSome) {
+TEST(RaftMemory, TheNumberOfRememberedTermsIsBounded) {
   RaftMemory memory;
   memory.begin(1, 10);
   for (raft::Term term = 2; term <= 5000; ++term) memory.reach(term, 10);

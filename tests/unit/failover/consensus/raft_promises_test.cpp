@@ -1,4 +1,4 @@
-// Promises that several faults in a row once broke, on whole clusters of engines.
+// Tests Raft's guarantees under several faults in a row, on whole clusters of engines.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -22,20 +22,20 @@ void make(Cluster& cluster, ChangeKind kind, MasterId id) {
   ASSERT_TRUE(cluster.run_until(seconds(10), [&] { return cluster.done.size() == before + 1; }));
 }
 
-void lead(Cluster& cluster, MasterId whom) {
+void lead(Cluster& cluster, MasterId wanted) {
   const MasterId leader = cluster.elect();
   cluster.run(seconds(1));
-  if (leader == whom) return;
-  ASSERT_TRUE(cluster.transfer(leader, whom).has_value());
-  ASSERT_TRUE(cluster.run_until(seconds(2), [&] { return cluster.ready_leader() == whom; }));
+  if (leader == wanted) return;
+  ASSERT_TRUE(cluster.transfer(leader, wanted).has_value());
+  ASSERT_TRUE(cluster.run_until(seconds(2), [&] { return cluster.ready_leader() == wanted; }));
   cluster.run(seconds(1));
 }
 
-// --- who the masters are ---
+// --- changes of the list of masters ---
 
-// 5 was down while 6 and 7 got votes, and hears of it from a leader that has just restarted,
-// together with a change that is lost with that leader.
-TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
+// Master 5 is down while 6 and 7 become voters. It learns of that from a leader that has just
+// restarted, together with a change that is later lost with that leader.
+TEST(RaftPromises, AMasterThatWasDownWhileFiveGrewToSevenUsesTheNewList) {
   Cluster cluster(5, 3, {}, 3);
   lead(cluster, 1);
   cluster.crash(5);
@@ -46,7 +46,8 @@ TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
   }
   cluster.run(seconds(1));
   cluster.isolate(1);
-  ASSERT_TRUE(cluster.change(1, ChangeKind::Add, 8).has_value());  // on its own disk alone
+  // The change reaches only the disk of master 1.
+  ASSERT_TRUE(cluster.change(1, ChangeKind::Add, 8).has_value());
   cluster.run(milliseconds(30));
   for (MasterId id = 1; id <= 7; ++id) cluster.crash(id);
   cluster.heal();
@@ -69,7 +70,8 @@ TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
   EXPECT_EQ(known(5), known(cluster.ready_leader()));
   EXPECT_EQ(known(5).size(), 7U);
 
-  // By the old list 1, 2 and 5 were a majority, and the other four are one.
+  // Masters 1, 2 and 5 are a majority of the old list, and the other four are a majority of the new
+  // one.
   for (const MasterId a : {1U, 2U, 5U}) {
     for (const MasterId b : {3U, 4U, 6U, 7U}) {
       cluster.cut(a, b, true);
@@ -89,7 +91,7 @@ TEST(RaftPromises, WhoWasAwayWhileFiveGrewToSevenGoesByTheNewList) {
 // --- a disk that was set back ---
 
 struct SetBack : testing::Test {
-  // What the disk of `id` held when three writes were acknowledged; there are some more now.
+  // Returns the disk of `id` as it was after three writes, and then writes some more.
   raft::Stored old_disk_of(MasterId id) {
     write(3);
     raft::Stored old = cluster.master(id).disk;
@@ -103,8 +105,8 @@ struct SetBack : testing::Test {
     }
     cluster.run(milliseconds(300));  // a heartbeat or two
   }
-  // It stops before it could stand for election, and the others go on.
-  void expect_found_out(MasterId id) {
+  // Expects that the master stops before it can stand for election, and that the others continue.
+  void expect_detected(MasterId id) {
     ASSERT_TRUE(
         cluster.run_until(milliseconds(600), [&] { return !cluster.master(id).failure.empty(); }));
     EXPECT_NE(cluster.master(id).failure.find("set back"), std::string::npos);
@@ -117,40 +119,40 @@ struct SetBack : testing::Test {
   Cluster cluster{3, 5};
 };
 
-TEST_F(SetBack, AFollowerIsToldByItsLeader) {
+TEST_F(SetBack, AFollowerIsDetectedByItsLeader) {
   const MasterId leader = cluster.elect();
   const MasterId follower = leader % 3 + 1;
   const raft::Stored old = old_disk_of(follower);
   cluster.set_back(follower, old);
-  expect_found_out(follower);
+  expect_detected(follower);
 }
 
-// Its successor was only a follower when it led.
-TEST_F(SetBack, AFormerLeaderIsToldByTheNextOne) {
+// The successor was only a follower while the former leader led.
+TEST_F(SetBack, AFormerLeaderIsDetectedByItsSuccessor) {
   const MasterId leader = cluster.elect();
   const raft::Stored old = old_disk_of(leader);
   cluster.crash(leader);
   ASSERT_TRUE(cluster.run_until(seconds(5), [&] { return cluster.ready_leader() != 0; }));
   write(2);
   cluster.set_back(leader, old);
-  expect_found_out(leader);
+  expect_detected(leader);
 }
 
-// The one that it had confirmed everything to is gone.
-TEST_F(SetBack, AFollowerIsToldByTheLeaderAfterTheOneThatItKnew) {
+// The leader to which the follower had confirmed its entries is gone.
+TEST_F(SetBack, AFollowerIsDetectedByALaterLeader) {
   const MasterId leader = cluster.elect();
   const MasterId follower = leader % 3 + 1;
   const raft::Stored old = old_disk_of(follower);
   cluster.crash(follower);
   cluster.crash(leader);
   cluster.run(seconds(2));
-  cluster.boot(leader);  // it remembers nothing now; the third one does
+  cluster.boot(leader);  // it has forgotten everything; the third master still remembers
   ASSERT_TRUE(cluster.run_until(seconds(5), [&] { return cluster.ready_leader() != 0; }));
   cluster.set_back(follower, old);
-  expect_found_out(follower);
+  expect_detected(follower);
 }
 
-TEST_F(SetBack, WhoHasAllThatItEverAcknowledgedIsBelieved) {
+TEST_F(SetBack, AMasterThatHasAllAcknowledgedEntriesIsAccepted) {
   const MasterId leader = cluster.elect();
   const MasterId follower = leader % 3 + 1;
   write(20);
@@ -161,9 +163,9 @@ TEST_F(SetBack, WhoHasAllThatItEverAcknowledgedIsBelieved) {
   EXPECT_TRUE(cluster.wrong.empty()) << cluster.wrong.front();
 }
 
-// What a follower confirmed and no majority had may be taken back, by a leader that never heard of
-// it: that is no sign of an old disk, however the follower restarts.
-TEST(RaftPromises, WhoseEndWasTakenBackWasNotSetBack) {
+// Entries that a follower has confirmed, but that no majority had, may be truncated by a leader
+// that never had them. That is no sign of an old disk, however the follower restarts.
+TEST(RaftPromises, ATruncatedLogDoesNotCountAsSetBack) {
   Cluster five(5, 6);
   const MasterId first = five.elect();
   five.run(seconds(1));
@@ -190,7 +192,7 @@ TEST(RaftPromises, WhoseEndWasTakenBackWasNotSetBack) {
   EXPECT_TRUE(five.wrong.empty()) << five.wrong.front();
 }
 
-// --- who leads ---
+// --- changes of the leader ---
 
 TEST(RaftPromises, ALeaderHandsOverWhileItsClientsWrite) {
   int moved = 0;
@@ -242,7 +244,8 @@ TEST(RaftPromises, ADeadLeaderIsSucceededAtOnceHoweverMuchWasWritten) {
   }
 }
 
-// It was told nothing of its removal, and that the leader's process is gone.
+// The removed master does not learn of its removal, but is notified that the leader's process has
+// exited.
 TEST(RaftPromises, AMasterThatWasRemovedDeposesNobody) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     Cluster cluster(3, seed);
@@ -267,9 +270,9 @@ TEST(RaftPromises, AMasterThatWasRemovedDeposesNobody) {
   }
 }
 
-// --- how old a state is ---
+// --- the age of a master's state ---
 
-TEST(RaftPromises, AStateIsAsOldAsWhatIsAppliedHoweverOftenTheLeaderIsHeard) {
+TEST(RaftPromises, TheAgeOfAStateDependsOnAppliedEntriesNotOnHeartbeats) {
   RaftOptions options;
   options.snapshot_threshold = 40;
   options.snapshot_trailing = 5;
@@ -295,7 +298,8 @@ TEST(RaftPromises, AStateIsAsOldAsWhatIsAppliedHoweverOftenTheLeaderIsHeard) {
       cluster.run_until(milliseconds(300), [&] { return engine.leader_contact().has_value(); }));
   EXPECT_LT(cluster.now - *engine.leader_contact(), milliseconds(300));
   EXPECT_EQ(cluster.master(leader).engine->leader_contact(), kNever);
-  // Cut off, a leader goes on to believe in its office for a while, and its state is as old.
+  // A leader that is cut off still acts as the leader for a while, but its state counts as old from
+  // the moment of the cut.
   cluster.isolate(leader);
   cluster.run(milliseconds(400));
   const auto since = cluster.master(leader).engine->leader_contact();

@@ -1,4 +1,4 @@
-// Who votes while not everybody knows who has a vote?
+// Tests elections while the masters disagree about which of them are voters.
 #include <algorithm>
 #include <chrono>
 #include <variant>
@@ -15,15 +15,16 @@ namespace {
 using raft::ChangeKind;
 using std::chrono::seconds;
 
-// Two of three agreed on it, and one of them dies before the third has heard of it.
-TEST(RaftPromotion, AVoterThatHasNotHeardOfItsPromotionHelpsToElectASuccessor) {
+// Two of three masters have committed the promotion, and one of them dies before the third has
+// received it.
+TEST(RaftPromotion, AVoterThatIsUnawareOfItsPromotionHelpsToElectASuccessor) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     SCOPED_TRACE(seed);
     Cluster cluster(2, seed, {}, 1);
     cluster.boot_anew(3);
     make(cluster, ChangeKind::Add, 3);
     ASSERT_TRUE(cluster.run_until(seconds(1), [&] { return cluster.converged(); }));
-    cluster.run(milliseconds(50));  // that is acknowledged
+    cluster.run(milliseconds(50));  // until that is acknowledged
     const MasterId old = cluster.ready_leader();
     cluster.cut(old, 3, true);
     make(cluster, ChangeKind::Promote, 3);
@@ -43,8 +44,9 @@ TEST(RaftPromotion, AVoterThatHasNotHeardOfItsPromotionHelpsToElectASuccessor) {
   }
 }
 
-// By its own log, which ends with a promotion that nobody else has, five masters have a vote.
-TEST(RaftPromotion, WhoWasRemovedGetsNoVoteOfASpareThatItTakesForAVoter) {
+// The removed master's log ends with a promotion that no other master has, so it counts one voter
+// too many.
+TEST(RaftPromotion, ARemovedMasterGetsNoVoteFromASpareThatItMistakesForAVoter) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     SCOPED_TRACE(seed);
     Cluster cluster(3, seed, {}, 1);
@@ -74,7 +76,7 @@ TEST(RaftPromotion, WhoWasRemovedGetsNoVoteOfASpareThatItTakesForAVoter) {
   }
 }
 
-TEST(RaftRule10, ASecondVoterKnowsThatItIsOneBeforeThatIsOnTheDiskOfTheFirst) {
+TEST(RaftRule10, TheFirstVoterStoresAPromotionOnlyAfterTheSecondVoterHasIt) {
   raft::Stored stored;
   stored.self = 1;
   stored.term = 1;
@@ -96,7 +98,7 @@ TEST(RaftRule10, ASecondVoterKnowsThatItIsOneBeforeThatIsOnTheDiskOfTheFirst) {
   EXPECT_EQ(lone.all<ChangeDone>().size(), 1U);
 }
 
-// Master 1 of three, and by its own log one without a vote.
+// Returns master 1 of three, which is not a voter according to its own log.
 Lone spare() {
   std::vector<raft::Server> masters = servers(3);
   masters[0].voter = false;
@@ -108,16 +110,16 @@ Lone spare() {
   return Lone(options(), stored);
 }
 
-TEST(RaftRule14, WhoHasNotHeardThatItHasAVoteGivesItOnceATermAndKeepsItOnItsDisk) {
+TEST(RaftRule14, AMasterUnawareOfItsPromotionVotesOncePerTermAndStoresTheVote) {
   Lone lone = spare();
   lone.tell(2, raft::RequestVote{4, 2, 4, 3, false, true});
   EXPECT_TRUE(lone.last_sent<raft::RequestVoteResult>(2).granted);
   EXPECT_EQ(lone.engine.term(), 3U);
-  const std::vector<RaftEffect> told = lone.tell(2, raft::RequestVote{4, 2, 4, 3, false, false});
+  const std::vector<RaftEffect> effects = lone.tell(2, raft::RequestVote{4, 2, 4, 3, false, false});
   ASSERT_EQ(lone.all<SaveVote>().size(), 1U);
   EXPECT_EQ(lone.all<SaveVote>()[0].term, 4U);
   EXPECT_EQ(lone.all<SaveVote>()[0].voted_for, 2U);
-  EXPECT_TRUE(std::none_of(told.begin(), told.end(), [](const RaftEffect& effect) {
+  EXPECT_TRUE(std::none_of(effects.begin(), effects.end(), [](const RaftEffect& effect) {
     return holds_alternative<SendRaft>(effect);
   })) << "it is not on the disk yet";
   lone.sync();
@@ -127,7 +129,7 @@ TEST(RaftRule14, WhoHasNotHeardThatItHasAVoteGivesItOnceATermAndKeepsItOnItsDisk
   EXPECT_FALSE(lone.last_sent<raft::RequestVoteResult>(3).granted);
 }
 
-TEST(RaftRule14, WhoLacksWhatASpareHasIsNotElectedByIt) {
+TEST(RaftRule14, ASpareRefusesACandidateWithAShorterLog) {
   Lone lone = spare();
   for (const bool pre_vote : {true, false}) {
     lone.tell(2, raft::RequestVote{9, 2, 2, 2, true, pre_vote});
@@ -136,7 +138,7 @@ TEST(RaftRule14, WhoLacksWhatASpareHasIsNotElectedByIt) {
   }
 }
 
-TEST(RaftRule14, ASpareHearsNoCandidateWhileItHearsItsLeaderAndStandsForNothingItself) {
+TEST(RaftRule14, ASpareRefusesCandidatesWhileItHasALeaderAndNeverStandsForElection) {
   Lone lone = spare();
   lone.pass(seconds(3));
   lone.tell(2, raft::AppendEntries{3, 3, 3, 3, {}});

@@ -258,7 +258,7 @@ TEST(RaftRule8, ASnapshotBetweenTwoConfigurationsHoldsTheFirst) {
 
 // A leader that was just restarted knows only of its snapshot, or of the first entry, that it is
 // agreed on; whoever wrote the second configuration knew it of the first.
-TEST(RaftRule8, AConfigurationThatAnotherFollowsIsAgreedOnWhoeverSendsThem) {
+TEST(RaftRule8, AConfigurationThatAnotherFollowsIsAgreedOnFromAnySender) {
   Lone lone;
   lone.tell(2, raft::AppendEntries{3, 1, 1, 1, {change(2, 4), command(2), change(2, 5)}});
   lone.sync();
@@ -452,7 +452,7 @@ TEST(RaftRule13, WhatTheDiskHoldsOrALaterLeaderTookBackIsNoSuchSign) {
   }
 }
 
-TEST(RaftRule13, ALeaderTellsHowFarEachWas) {
+TEST(RaftRule13, ALeaderReportsHowFarEachMasterWas) {
   Lone lone;
   lone.lead();
   lone.confirm(2, 2);

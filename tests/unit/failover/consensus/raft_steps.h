@@ -1,4 +1,4 @@
-// What do tests have masters do, one after the other?
+// Test helpers that run common sequences of steps on a cluster of Raft engines.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@ inline void propose_many(Cluster& cluster, int count) {
   }
 }
 
-// One that is accepted, and done.
+// Changes the list of masters, and expects that the change is accepted and completes.
 inline void make(Cluster& cluster, raft::ChangeKind kind, MasterId id) {
   const MasterId leader = cluster.elect();
   ASSERT_NE(leader, 0U);

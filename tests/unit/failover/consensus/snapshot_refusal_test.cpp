@@ -1,4 +1,5 @@
-// When the next snapshot is wanted: after one that could not be loaded, and after a large one.
+// Tests when the next snapshot is requested: after one that could not be loaded, and after a large
+// one.
 #include "tests/unit/failover/consensus/raft_lone.h"
 
 namespace muster::failover::test {

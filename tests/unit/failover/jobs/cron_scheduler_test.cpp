@@ -1,4 +1,4 @@
-// Does every scheduled time begin one run, or count as missed? What becomes of a run?
+// Tests that every scheduled time starts one run or counts as missed, and how runs end.
 #include "failover/jobs/cron_scheduler.h"
 
 #include "base/model/legacy_texts.h"
@@ -10,7 +10,7 @@ namespace {
 
 struct JobTest : PlanTest {
   WorkloadSpec backup = spec("backup", 1);
-  CronScheduler timetable{Zones()};
+  CronScheduler scheduler{Zones()};
 
   void SetUp() override {
     nodes(3);
@@ -19,7 +19,7 @@ struct JobTest : PlanTest {
   }
   void after(Duration time) {
     wall += std::chrono::duration_cast<std::chrono::milliseconds>(time);
-    for (const CommandBody& body : timetable.plan(state, wall).commands) now(body);
+    for (const CommandBody& body : scheduler.plan(state, wall).commands) now(body);
     finish();
   }
   void begin() {
@@ -43,9 +43,9 @@ struct JobTest : PlanTest {
   }
 };
 
-TEST_F(JobTest, ARunForbidsTheNextAndOnlyTheLatestIsMadeUp) {
+TEST_F(JobTest, ARunBlocksTheNextAndOnlyTheLatestMissedTimeRuns) {
   begin();
-  EXPECT_EQ(timetable.plan(state, wall).again, wall + 1min);
+  EXPECT_EQ(scheduler.plan(state, wall).again, wall + 1min);
   after(1min);
   EXPECT_EQ(assignments_for(state, node_of(1)).at(0).spec.env.at("MUSTER_RUN"),
             "1970-01-01T01:01:00Z");
@@ -61,25 +61,25 @@ TEST_F(JobTest, ATimeThatIsNotLaterThanTheLastIsRefused) {
   backup.job->overlap = Overlap::Allow;
   begin();
   wall += 1min;
-  const CommandBody begins = timetable.plan(state, wall).commands.at(0);
+  const CommandBody begins = scheduler.plan(state, wall).commands.at(0);
   EXPECT_TRUE(put(begins));
   EXPECT_EQ(put(begins).error().code, Code::Conflict);
   after(1min);
   EXPECT_EQ(copies("backup").size(), 2U);
 }
 
-TEST_F(JobTest, AClockSetForwardBeginsOneRunAndBackNone) {
+TEST_F(JobTest, SettingTheClockForwardStartsOneRunAndBackStartsNone) {
   begin();
   after(2h);
   EXPECT_EQ(runs(), "missed119@119 running@120 ");
   ends(1);
-  timetable = CronScheduler(Zones());
+  scheduler = CronScheduler(Zones());
   after(-118min);
   EXPECT_EQ(job().running(), 0U);
   after(24h * 365 * 50);
   ends(2);
   EXPECT_EQ(job().runs[job().runs.size() - 2].missed, kMissedCountedMax);
-  timetable = CronScheduler(Zones());
+  scheduler = CronScheduler(Zones());
   after(-24h * 365 * 50);
   after(1min);
   EXPECT_EQ(job().running(), 1U) << "that was a correction";
@@ -92,7 +92,7 @@ TEST_F(JobTest, PastItsStartingDeadlineARunIsMissed) {
   EXPECT_EQ(runs(), "missed@1 ");
 }
 
-TEST_F(JobTest, ReplaceEndsTheCopyBeforeTheNextStarts) {
+TEST_F(JobTest, ReplaceStopsTheInstanceBeforeTheNextStarts) {
   backup.job->overlap = Overlap::Replace;
   begin();
   after(1min);
@@ -113,7 +113,7 @@ TEST_F(JobTest, ThreeGoodRunsAndOneThatFailedAreKept) {
   EXPECT_EQ(runs(), "failed@2 succeeded@4 succeeded@5 succeeded@6 ");
 }
 
-TEST_F(JobTest, RetriesWaitAndALostNodeUsesNoneUp) {
+TEST_F(JobTest, RetriesAreDelayedAndALostNodeCostsNoRetry) {
   backup.job = JobSpec{.retries = 1};
   begin();
   fails(node_of(1));
@@ -132,7 +132,7 @@ TEST_F(JobTest, RetriesWaitAndALostNodeUsesNoneUp) {
   EXPECT_EQ(runs(), "failed@0 ");
 }
 
-TEST_F(JobTest, ARunFailsAfterThreeEndsThatNobodySeesAndARetryCanBeHurried) {
+TEST_F(JobTest, ARunFailsAfterThreeUnknownOutcomesAndARetryCanBeStartedEarly) {
   backup.job = JobSpec{.retries = 5};
   begin();
   ends(1, true);
@@ -143,7 +143,7 @@ TEST_F(JobTest, ARunFailsAfterThreeEndsThatNobodySeesAndARetryCanBeHurried) {
   EXPECT_EQ(runs(), "failed@0 ");
 }
 
-TEST_F(JobTest, OneThatHasFinishedIsNotRunAgainWithoutItsCopy) {
+TEST_F(JobTest, AFinishedJobIsNotRunAgainAfterItsInstanceIsForgotten) {
   backup.job = JobSpec{};
   begin();
   ends(1);
@@ -153,7 +153,7 @@ TEST_F(JobTest, OneThatHasFinishedIsNotRunAgainWithoutItsCopy) {
   EXPECT_EQ(state.next_instance, 2U);
 }
 
-TEST_F(JobTest, ATimeoutEndsIt) {
+TEST_F(JobTest, ATimeoutFailsTheRun) {
   backup.job = JobSpec{.timeout = 1h};
   begin();
   after(1h);
@@ -161,7 +161,7 @@ TEST_F(JobTest, ATimeoutEndsIt) {
   EXPECT_TRUE(state.placements.empty());
 }
 
-TEST_F(JobTest, OnEveryNodeItIsForThoseAliveThenAndSoManyAtATime) {
+TEST_F(JobTest, OnEveryNodeARunCoversTheNodesAliveAtItsStartWithLimitedParallelism) {
   backup.on_every_node = true;
   backup.job = JobSpec{.parallel = Portion{2}};
   begin();
@@ -177,7 +177,7 @@ struct RestoredJobTest : JobTest {
     wall += std::chrono::duration_cast<std::chrono::milliseconds>(time);
     state = found_anew(state, {"n1", 1, {"10.0.0.1", 7947}, wall, "a snapshot"});
     index = state.index;
-    timetable = CronScheduler(Zones());
+    scheduler = CronScheduler(Zones());
   }
   void registers(const NodeName& node, std::vector<InstanceStatus> instances = {}) {
     for (const CommandBody& body : admit(state, {info(node), std::move(instances)})) now(body);
@@ -231,7 +231,7 @@ TEST_F(RestoredJobTest, AnInstanceThatRunsOnceIsNotReplacedWhenItsNodeIsGone) {
   EXPECT_TRUE(waits("migrate", "it is not run again"));
 }
 
-TEST_F(RestoredJobTest, ARunThatStillRunsGoesOn) {
+TEST_F(RestoredJobTest, ARunThatIsStillRunningContinues) {
   begin();
   after(1min);
   const InstanceStatus running = placement(1).status;
@@ -247,7 +247,7 @@ TEST_F(RestoredJobTest, ARunThatHadNoInstanceYetOrWhoseNodeIsGoneIsNotStarted) {
   begin();
   after(1min);
   wall += 1min;
-  now(timetable.plan(state, wall).commands.at(0));
+  now(scheduler.plan(state, wall).commands.at(0));
   restore_after(20s);
   fails(node_of(1));
   EXPECT_TRUE(decided<PlaceInstance>().empty());

@@ -15,10 +15,11 @@ struct FailsafeTest : testing::Test {
   void SetUp() override {
     (void)lease.align({.lease = true}, {}, now);
     lease.on_answer({1, "", false, 9}, now, now);
-    active.on_assignment(told({2, 3}));
-    standby.on_assignment(told({1, 3}));
+    active.on_assignment(assignment_with({2, 3}));
+    standby.on_assignment(assignment_with({1, 3}));
   }
-  static rpc::Assignment told(const std::vector<InstanceId>& peers, std::uint64_t token = 9) {
+  static rpc::Assignment assignment_with(const std::vector<InstanceId>& peers,
+                                         std::uint64_t token = 9) {
     rpc::Assignment assignment;
     for (const InstanceId peer : peers) assignment.peers.push_back({peer, {"10.0.0.1", 7946}});
     assignment.active_token = token;
@@ -37,7 +38,7 @@ struct FailsafeTest : testing::Test {
   Failsafe standby{2, 2s, Instant{}};
 };
 
-TEST_F(FailsafeTest, NobodyIsAskedWhileTheCoordinatorRenews) {
+TEST_F(FailsafeTest, NoPromisesAreRequestedWhileTheCoordinatorRenews) {
   EXPECT_TRUE(active.request(true, lease, now + 499ms).empty());
   EXPECT_EQ(active.request(true, lease, now + 500ms).size(), 2U);
 }
@@ -53,7 +54,7 @@ TEST_F(FailsafeTest, TheLeaseCountsFromTheRequestThatAllHaveAnswered) {
   EXPECT_EQ(lease.ends(), granted + 2s);
 }
 
-TEST_F(FailsafeTest, PromisesBringNoLeaseBackThatHasRunOut) {
+TEST_F(FailsafeTest, PromisesDoNotReviveAnExpiredLease) {
   now += 1400ms;
   const LeaseMessage asked = request();
   now += 100ms;
@@ -62,8 +63,8 @@ TEST_F(FailsafeTest, PromisesBringNoLeaseBackThatHasRunOut) {
   EXPECT_FALSE(lease.held(now));
 }
 
-TEST_F(FailsafeTest, OnlyPromisesThatWereAskedForInThePauseEndIt) {
-  rpc::Assignment listed = told({2, 3});
+TEST_F(FailsafeTest, OnlyPromisesRequestedDuringAPauseEndIt) {
+  rpc::Assignment listed = assignment_with({2, 3});
   listed.peer_list = 7;
   active.on_assignment(listed);
   now += 1400ms;
@@ -85,8 +86,8 @@ TEST_F(FailsafeTest, OlderMastersExpectNoPauseToEndByPromises) {
   EXPECT_TRUE(active.request(true, lease, now).empty());
 }
 
-TEST_F(FailsafeTest, NothingIsAskedBeforeTheMastersKnowOfIt) {
-  rpc::Assignment unrecorded = told({2, 3});
+TEST_F(FailsafeTest, NoPromisesAreRequestedBeforeTheMastersHaveRecordedThePeers) {
+  rpc::Assignment unrecorded = assignment_with({2, 3});
   unrecorded.newest_peer = 0;
   active.on_assignment(unrecorded);
   EXPECT_TRUE(active.request(true, lease, now + 1s).empty());
@@ -95,13 +96,13 @@ TEST_F(FailsafeTest, NothingIsAskedBeforeTheMastersKnowOfIt) {
 TEST_F(FailsafeTest, ANewPeerIsReportedOnlyUnderALeaseFromTheCoordinator) {
   now += 500ms;
   lease.renew_by_promises(now, now);
-  active.on_assignment(told({2, 3, 4}));
+  active.on_assignment(assignment_with({2, 3, 4}));
   EXPECT_EQ(active.newest_peer(3, lease), 3U);
   lease.on_answer({1, "", false, 9}, now, now);
   EXPECT_EQ(active.newest_peer(3, lease), 4U);
 }
 
-TEST_F(FailsafeTest, ANewAgentTakesNothingBackBeforeItKnowsItsPeers) {
+TEST_F(FailsafeTest, ANewAgentKeepsItsReportedPeerUntilItHasAnAssignment) {
   EXPECT_EQ(Failsafe(1, 2s, now).newest_peer(1, lease), 1U);
 }
 
@@ -110,15 +111,15 @@ TEST_F(FailsafeTest, AStandbyPromisesOnlyToTheInstanceThatItFollows) {
   const LeaseMessage asked = request();
   EXPECT_TRUE(standby.promise(asked, now));
   EXPECT_EQ(standby.promised_until(), now + 2020ms);
-  standby.on_assignment(told({1, 3}, 10));
-  standby.on_assignment(told({1, 3}, 9));
+  standby.on_assignment(assignment_with({1, 3}, 10));
+  standby.on_assignment(assignment_with({1, 3}, 9));
   EXPECT_FALSE(standby.promise(asked, now));
 }
 
 TEST_F(FailsafeTest, ANewAgentPromisesNothingForOneLease) {
   now += 500ms;
   Failsafe restarted(2, 2s, now);
-  restarted.on_assignment(told({1, 3}));
+  restarted.on_assignment(assignment_with({1, 3}));
   const LeaseMessage asked = request();
   EXPECT_EQ(restarted.promised_until(), now + 2020ms);
   EXPECT_FALSE(restarted.promise(asked, now + 2019ms));
@@ -141,7 +142,7 @@ struct FailsafeGateTest : StateTest {
     ASSERT_TRUE(put(Activate{1, "first"}));
     state.placements[1].status.newest_peer = 2;
   }
-  bool lets_in(InstanceId instance, bool promised = false) {
+  bool admits(InstanceId instance, bool promised = false) {
     return check(instance, promised).refusal.empty();
   }
   FailsafeGate::Verdict check(InstanceId instance, bool promised = false) {
@@ -152,63 +153,63 @@ struct FailsafeGateTest : StateTest {
 };
 
 TEST_F(FailsafeGateTest, AKnownInstanceWaitsOnlyForItsOwnPromise) {
-  EXPECT_FALSE(lets_in(2, true));
-  EXPECT_TRUE(lets_in(2));
+  EXPECT_FALSE(admits(2, true));
+  EXPECT_TRUE(admits(2));
 }
 
 TEST_F(FailsafeGateTest, AnUnknownOneWaitsOneLeaseAfterAKnownOneHasStoppedPromising) {
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   now += 1h;
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   state.placements[2].status.follows = state.placements.at(1).token + 1;
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   now += 2019ms;
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   now += 1ms;
-  EXPECT_TRUE(lets_in(3));
+  EXPECT_TRUE(admits(3));
 }
 
 TEST_F(FailsafeGateTest, AKnownInstanceThatWasGivenUpPromisesNothing) {
   state.placements[2].status.phase = Phase::Done;
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   now += 2020ms;
-  EXPECT_TRUE(lets_in(3));
+  EXPECT_TRUE(admits(3));
 }
 
 TEST_F(FailsafeGateTest, WithoutProofOnlyAPlainReplicaMayTry) {
   for (const char* name : {"n1", "n2"}) ASSERT_TRUE(put(NodeFailed{name, "silent"}));
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   state.workloads["lb"].spec.group.reset();
-  EXPECT_TRUE(lets_in(3));
+  EXPECT_TRUE(admits(3));
   EXPECT_TRUE(check(3).unproven);
   EXPECT_FALSE(check(2).unproven);
 }
 
-TEST_F(FailsafeGateTest, APlainReplicaDoesNotWaitForEverForANodeThatConfirmsNothing) {
+TEST_F(FailsafeGateTest, APlainReplicaDoesNotWaitForeverForANodeThatConfirmsNothing) {
   ASSERT_TRUE(put(NodeFailed{"n1", "silent"}));
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   now += 10s;
   state.workloads["lb"].spec.group.reset();
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
   now += 100ms;
   EXPECT_TRUE(check(3).unproven);
-  EXPECT_TRUE(lets_in(3));
+  EXPECT_TRUE(admits(3));
   state.workloads["lb"].spec.group.emplace();
-  EXPECT_FALSE(lets_in(3));
+  EXPECT_FALSE(admits(3));
 }
 
 TEST_F(FailsafeGateTest, AfterARestoreAPromiseToAnUnknownInstanceIsHonoured) {
   state.placements[1].status.newest_peer = 0;
-  EXPECT_TRUE(lets_in(2, true));
+  EXPECT_TRUE(admits(2, true));
   state.workloads["lb"].holder_unknown = true;
-  EXPECT_FALSE(lets_in(2, true));
+  EXPECT_FALSE(admits(2, true));
 }
 
-TEST_F(FailsafeGateTest, APromotionEndsTheFailsafeModeOfAllBeforeIt) {
+TEST_F(FailsafeGateTest, APromotionEndsTheFailsafeModeOfAllEarlierHolders) {
   ASSERT_TRUE(put(Activate{2, "next"}));
   ASSERT_TRUE(put(ReportInstances{
       {{.instance = 2, .phase = Phase::Ready, .why = "", .standing = Standing::Promoting}}}));
-  EXPECT_TRUE(lets_in(3));
+  EXPECT_TRUE(admits(3));
 }
 
 }  // namespace

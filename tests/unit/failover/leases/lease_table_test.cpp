@@ -1,4 +1,4 @@
-// Who may have a workload's lease, and from when?
+// Tests which instance may hold a workload's lease, and from when.
 #include "failover/leases/lease_table.h"
 
 #include <gtest/gtest.h>
@@ -19,17 +19,17 @@ struct LeaseTableTest : StateTest {
     ASSERT_TRUE(put(PlaceInstance{"db", 1, "n1", 0, "room"}));
   }
   void replace() { ASSERT_TRUE(put(PlaceInstance{"db", 1, "n2", 1, "room"})); }
-  std::string refusal(const Asker& asker, InstanceId instance, bool held = false) {
-    return table->answer(state, asker, {instance, held}, now, now).refusal;
+  std::string refusal(const Requester& requester, InstanceId instance, bool held = false) {
+    return table->answer(state, requester, {instance, held}, now, now).refusal;
   }
 
-  const Asker first{"n1", "a"};
-  const Asker second{"n2", "b"};
+  const Requester first{"n1", "a"};
+  const Requester second{"n2", "b"};
   Instant now{100s};
   std::optional<LeaseTable> table;
 };
 
-TEST_F(LeaseTableTest, TheNextCopyWaitsForTheLeaseAndTheDriftOfClocks) {
+TEST_F(LeaseTableTest, TheNextInstanceWaitsForTheLeasePlusClockDrift) {
   EXPECT_EQ(refusal(first, 1), "");
   replace();
   now += 2019ms;
@@ -41,10 +41,10 @@ TEST_F(LeaseTableTest, TheNextCopyWaitsForTheLeaseAndTheDriftOfClocks) {
 
 TEST_F(LeaseTableTest, AnAddressPassesToAnotherWorkloadWhenTheLeaseOfTheFirstIsOver) {
   const auto with_address = [&](const char* name, const NodeName& where) {
-    WorkloadSpec made = spec(name, 1);
-    made.exclusive = true;
-    made.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
-    ASSERT_TRUE(put(PutWorkload{made}));
+    WorkloadSpec workload_spec = spec(name, 1);
+    workload_spec.exclusive = true;
+    workload_spec.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
+    ASSERT_TRUE(put(PutWorkload{workload_spec}));
     ASSERT_TRUE(put(PlaceInstance{name, 1, where, 0, "room"}));
   };
   with_address("old", "n1");
@@ -60,18 +60,18 @@ TEST_F(LeaseTableTest, AnAddressPassesToAnotherWorkloadWhenTheLeaseOfTheFirstIsO
   EXPECT_EQ(successor.answer(state, second, {3, false}, now, now).refusal, "");
 }
 
-TEST_F(LeaseTableTest, ANewCoordinatorMindsTheAddressOfAWorkloadWhoseNameWasGivenAnew) {
-  WorkloadSpec made = spec("old", 1);
-  made.exclusive = true;
-  const WorkloadSpec without = made;
-  made.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
-  ASSERT_TRUE(put(PutWorkload{made}));
+TEST_F(LeaseTableTest, ANewCoordinatorProtectsTheAddressOfAWorkloadWhoseNameWasReused) {
+  WorkloadSpec workload_spec = spec("old", 1);
+  workload_spec.exclusive = true;
+  const WorkloadSpec without = workload_spec;
+  workload_spec.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
+  ASSERT_TRUE(put(PutWorkload{workload_spec}));
   ASSERT_TRUE(put(PlaceInstance{"old", 1, "n1", 0, "room"}));
   ASSERT_TRUE(put(StopWorkload{"old"}));
   ASSERT_TRUE(put(PutWorkload{without}));
   table.emplace(state, now);
-  made.name = "new";
-  ASSERT_TRUE(put(PutWorkload{made}));
+  workload_spec.name = "new";
+  ASSERT_TRUE(put(PutWorkload{workload_spec}));
   ASSERT_TRUE(put(PlaceInstance{"new", 1, "n2", 0, "room"}));
   now += 2019ms;
   EXPECT_EQ(refusal(second, 3), "an instance of old may still have 10.0.0.50");
@@ -79,7 +79,7 @@ TEST_F(LeaseTableTest, ANewCoordinatorMindsTheAddressOfAWorkloadWhoseNameWasGive
   EXPECT_EQ(refusal(second, 3), "");
 }
 
-TEST_F(LeaseTableTest, ACopyThatEndsInOrderKeepsItUntilItGivesItBack) {
+TEST_F(LeaseTableTest, AStoppingInstanceKeepsTheLeaseUntilItReleasesIt) {
   EXPECT_EQ(refusal(first, 1), "");
   replace();
   EXPECT_EQ(refusal(first, 1, true), "");
@@ -90,13 +90,13 @@ TEST_F(LeaseTableTest, ACopyThatEndsInOrderKeepsItUntilItGivesItBack) {
   EXPECT_EQ(refusal(second, 2), "");
 }
 
-TEST_F(LeaseTableTest, AnotherAgentOfTheSameNameNeitherTakesItNorGivesItBack) {
+TEST_F(LeaseTableTest, AnotherAgentOfTheSameNameNeitherTakesNorReleasesTheLease) {
   EXPECT_EQ(refusal(first, 1), "");
-  const Asker clone{"n1", "c"};
+  const Requester clone{"n1", "c"};
   EXPECT_EQ(refusal(clone, 1), "an earlier agent of this node has it");
   EXPECT_FALSE(table->keep_only(clone, {}));
   EXPECT_EQ(refusal(second, 1), "the coordinator does not know this instance");
-  EXPECT_EQ(refusal(clone, 1, true), "") << "it has taken the copy over with its lease";
+  EXPECT_EQ(refusal(clone, 1, true), "") << "it has adopted the instance with its lease";
 }
 
 TEST_F(LeaseTableTest, ANewCoordinatorRenewsAtOnceAndGrantsOnlyAfterALease) {
@@ -106,7 +106,7 @@ TEST_F(LeaseTableTest, ANewCoordinatorRenewsAtOnceAndGrantsOnlyAfterALease) {
   EXPECT_EQ(refusal(first, 1, true), "");
 }
 
-TEST_F(LeaseTableTest, ACopyOnAFailedNodeIsRenewedUntilItHasASuccessor) {
+TEST_F(LeaseTableTest, AnInstanceOnAFailedNodeIsRenewedUntilItHasASuccessor) {
   EXPECT_EQ(refusal(first, 1), "");
   ASSERT_TRUE(put(NodeFailed{"n1", "silent"}));
   EXPECT_EQ(refusal(first, 1, true), "");
@@ -115,11 +115,11 @@ TEST_F(LeaseTableTest, ACopyOnAFailedNodeIsRenewedUntilItHasASuccessor) {
   EXPECT_EQ(refusal(first, 1, true), "its node counts as failed");
 }
 
-TEST_F(LeaseTableTest, ANewCoordinatorLetsAPausedCopyResumeAtOnceUnlessItHasASuccessor) {
-  const Asker on_record{"n1", state.nodes.at("n1").info.boot};
-  const rpc::LeaseAsk paused{1, false, placement(1).token};
-  const auto resumes = [&](const Asker& asker) {
-    return LeaseTable(state, now).answer(state, asker, paused, now, now).refusal.empty();
+TEST_F(LeaseTableTest, ANewCoordinatorLetsAPausedInstanceResumeUnlessItHasASuccessor) {
+  const Requester on_record{"n1", state.nodes.at("n1").info.boot};
+  const rpc::LeaseRequest paused{1, false, placement(1).token};
+  const auto resumes = [&](const Requester& requester) {
+    return LeaseTable(state, now).answer(state, requester, paused, now, now).refusal.empty();
   };
   EXPECT_TRUE(resumes(on_record));
   EXPECT_FALSE(resumes({"n1", "a clone"}));

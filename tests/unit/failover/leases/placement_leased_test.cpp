@@ -1,4 +1,5 @@
-// Where do exclusive copies and the members of groups go, and in which order do they end?
+// Tests where exclusive instances and the members of groups are placed, and in which order they are
+// stopped.
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {
@@ -6,15 +7,15 @@ namespace {
 
 using ExclusivePlanTest = PlanTest;
 
-TEST_F(ExclusivePlanTest, TheSuccessorIsPlacedAtOnceWhateverKeepsTheCopyFromStaying) {
-  const std::vector<CommandBody> blows{NodeFailed{"n1", ""}, NodeCutOff{"n1"},
-                                       NodeParting{"n1", {}},
-                                       MaintainNode{"n1", Maintenance::Draining, 5min}};
-  for (const CommandBody& blow : blows) {
+TEST_F(ExclusivePlanTest, TheSuccessorIsPlacedAtOnceWhateverMakesTheInstanceMove) {
+  const std::vector<CommandBody> disruptions{NodeFailed{"n1", ""}, NodeCutOff{"n1"},
+                                             NodeShutdownNotice{"n1", {}},
+                                             MaintainNode{"n1", Maintenance::Draining, 5min}};
+  for (const CommandBody& disruption : disruptions) {
     state = {};
     nodes(2);
     run(exclusive("db"));
-    now(blow);
+    now(disruption);
     const auto placed = decided<PlaceInstance>();
     ASSERT_EQ(placed.size(), 1U);
     EXPECT_EQ(placed[0].node, "n2");
@@ -26,11 +27,11 @@ TEST_F(ExclusivePlanTest, TheSuccessorIsPlacedAtOnceWhateverKeepsTheCopyFromStay
   }
 }
 
-TEST_F(ExclusivePlanTest, OthersOnANodeThatIsCutOffStay) {
+TEST_F(ExclusivePlanTest, InstancesWithoutALeaseStayOnANodeThatIsCutOff) {
   nodes(2);
   run(spec("web", 1));
   now(NodeCutOff{"n1"});
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
 }
 
 TEST_F(ExclusivePlanTest, ANewRevisionStaysOnTheNode) {
@@ -42,7 +43,7 @@ TEST_F(ExclusivePlanTest, ANewRevisionStaysOnTheNode) {
   EXPECT_EQ(where("db"), Names{"n1"}) << "though less is reserved on n2";
 }
 
-TEST_F(ExclusivePlanTest, ItMakesRoomOnItsOwnNodeWhenItHoldsThePort) {
+TEST_F(ExclusivePlanTest, TheOldInstanceStopsFirstIfItHoldsThePort) {
   up("n2");
   WorkloadSpec db = exclusive("db");
   db.port = 5432;
@@ -50,13 +51,13 @@ TEST_F(ExclusivePlanTest, ItMakesRoomOnItsOwnNodeWhenItHoldsThePort) {
   up("n1");
   now(RestartWorkload{"db"});
   EXPECT_EQ(stopped(), Ids{1});
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("db", "needs the room of one that ends"));
   finish();
   EXPECT_EQ(where("db"), Names{"n2"});
 }
 
-TEST_F(ExclusivePlanTest, WithoutANodeForTheSuccessorTheCopyStays) {
+TEST_F(ExclusivePlanTest, WithoutANodeForTheSuccessorTheInstanceStays) {
   nodes(1);
   WorkloadSpec db = exclusive("db");
   run(db);
@@ -69,21 +70,21 @@ TEST_F(ExclusivePlanTest, WithoutANodeForTheSuccessorTheCopyStays) {
   EXPECT_TRUE(state.unplaceable.contains("db"));
 }
 
-TEST_F(ExclusivePlanTest, CopiesWithoutALeaseEndFirstAsFarAsAnybodyCanTell) {
+TEST_F(ExclusivePlanTest, ReachableInstancesWithoutALeaseStopBeforeTheExclusiveOneStarts) {
   nodes(4);
   run(spec("db", 3));
   fails("n2");
   now(NodeCutOff{"n3"});
   now(PutWorkload{exclusive("db")});
   EXPECT_EQ(stopped(), (Ids{1, 3}));
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("db", "when instance 1 on n1 has ended"));
   is(1, Phase::Stopped);
   EXPECT_EQ(decided<PlaceInstance>().size(), 1U);
   EXPECT_EQ(placement(2).wanted, Wanted::Stop);
 }
 
-TEST_F(ExclusivePlanTest, WhatTheCoordinatorDoesNotForgetYetIsInNobodysWay) {
+TEST_F(ExclusivePlanTest, AStoppedInstanceThatIsStillOnRecordDoesNotBlockItsSuccessor) {
   nodes(1);
   WorkloadSpec db = exclusive("db");
   db.port = 5432;
@@ -116,11 +117,12 @@ TEST_F(GroupPlanTest, MembersShareNoNodeAndOneIsMadeActiveWhenItIsReady) {
 }
 
 TEST_F(GroupPlanTest, TheLossOfTheActiveMemberIsOneSetback) {
-  for (const CommandBody& blow : std::vector<CommandBody>{NodeFailed{"n1", ""}, NodeCutOff{"n1"}}) {
+  for (const CommandBody& disruption :
+       std::vector<CommandBody>{NodeFailed{"n1", ""}, NodeCutOff{"n1"}}) {
     state = {};
     nodes(3);
     run(group("db"));
-    now(blow);
+    now(disruption);
     turn();
     EXPECT_EQ(active(), 2U);
     finish();
@@ -130,7 +132,7 @@ TEST_F(GroupPlanTest, TheLossOfTheActiveMemberIsOneSetback) {
   }
 }
 
-TEST_F(GroupPlanTest, ARestartGetsThroughOnAnyNumberOfNodesAndEndsNoActiveMember) {
+TEST_F(GroupPlanTest, ARestartCompletesOnAnyNumberOfNodesAndStopsNoActiveMember) {
   for (std::uint32_t standbys = 1; standbys <= 3; ++standbys) {
     for (std::uint32_t spare = 0; spare <= 4; ++spare) {
       state = {};
@@ -151,15 +153,15 @@ TEST_F(GroupPlanTest, TheFormerActiveMemberStaysUntilTheNextOneHasProvedItself) 
   run(group("db"));
   now(RestartWorkload{"db"});
   EXPECT_EQ(stopped(), Ids{2});
-  obey();
+  simulate_agents();
   turn();
-  obey();
+  simulate_agents();
   ASSERT_TRUE(prove());
   for (int round = 0; round < 3 && active() == 1; ++round) EXPECT_EQ(stopped(), Ids{});
   ASSERT_EQ(active(), 3U);
   is(1, Phase::Ready);
   is(3, Phase::Ready, Standing::Promoting);
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   is(3, Phase::Ready, Standing::Unfit);
   EXPECT_EQ(stopped(), Ids{});
   EXPECT_EQ(active(), 1U);
@@ -167,14 +169,14 @@ TEST_F(GroupPlanTest, TheFormerActiveMemberStaysUntilTheNextOneHasProvedItself) 
   EXPECT_TRUE(waits("db", "instance 1 on n1 is the active one until a standby takes over"));
 }
 
-TEST_F(GroupPlanTest, ARevertWhoseMembersCannotBeMadeActivePausesAndDoesNotWaitForItsDeadline) {
+TEST_F(GroupPlanTest, ARollbackWhoseMembersCannotBePromotedPausesBeforeItsDeadline) {
   nodes(6);
   WorkloadSpec db = group("db", 2);
   run(db);
   db.command.emplace_back("--newer");
   run(db);
   const InstanceId old = active();
-  now(SteerRollout{"db", RollOrder::Revert});
+  now(SteerRollout{"db", RolloutOrder::Revert});
   const auto roll = [&] { return state.workloads.at("db").roll; };
   for (int round = 0; round < 40 && roll().pause == Pause::No; ++round) {
     turn();
@@ -184,7 +186,7 @@ TEST_F(GroupPlanTest, ARevertWhoseMembersCannotBeMadeActivePausesAndDoesNotWaitF
       turn();
       is(chosen, Phase::Ready);
     }
-    obey();
+    simulate_agents();
     prove();
   }
   EXPECT_EQ(roll().pause, Pause::Failed);
@@ -192,18 +194,18 @@ TEST_F(GroupPlanTest, ARevertWhoseMembersCannotBeMadeActivePausesAndDoesNotWaitF
   EXPECT_EQ(active(), old);
 }
 
-TEST_F(GroupPlanTest, ANewSpecGetsThroughWhileAnUntriedMemberOfTheOneBeforeIsActive) {
+TEST_F(GroupPlanTest, ANewSpecRollsOutWhileAnUnprovenMemberOfThePreviousOneIsActive) {
   nodes(4);
   WorkloadSpec db = group("db");
   run(db);
   db.command.emplace_back("--newer");
   now(PutWorkload{db});
   turn();
-  obey();
+  simulate_agents();
   now(SwitchOver{"db", node_of(3)});
-  obey();
+  simulate_agents();
   ASSERT_EQ(active(), 3U);
-  ASSERT_NE(placement(3).proof, Proof::Healthy);
+  ASSERT_NE(placement(3).rollout_health, RolloutHealth::Healthy);
   db.command.emplace_back("--newest");
   run(db);
   EXPECT_TRUE(all_current("db"));
@@ -228,7 +230,7 @@ TEST_F(GroupPlanTest, TheFirstActiveMemberIsNotWhicheverIsReadyFirst) {
   now(PutWorkload{group("db")});
   turn();
   is(2, Phase::Ready);
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("db", "instance 1 on n1, which is first in line, starts"));
   is(1, Phase::Backoff);
   turn();
@@ -247,7 +249,7 @@ TEST_F(GroupPlanTest, InADrainTheActiveMemberHandsOverAtOnce) {
   EXPECT_EQ(where("db"), (Names{"n2", "n3"}));
 }
 
-TEST_F(GroupPlanTest, FewerMembersKeepTheActiveOneAndNoneDoNot) {
+TEST_F(GroupPlanTest, ScalingDownKeepsTheActiveMemberUnlessItScalesToZero) {
   nodes(3);
   run(group("db", 2));
   now(SwitchOver{"db", "n3"});
@@ -263,7 +265,7 @@ TEST_F(GroupPlanTest, FewerMembersKeepTheActiveOneAndNoneDoNot) {
   EXPECT_EQ(ended, (Ids{1, 3}));
 }
 
-TEST_F(GroupPlanTest, TheOnlyCopyWithAnAddressHasNobodyToWaitFor) {
+TEST_F(GroupPlanTest, TheOnlyInstanceWithAFloatingIpStopsWithoutWaiting) {
   for (const bool everywhere : {false, true}) {
     state = {};
     nodes(1);
@@ -279,7 +281,7 @@ TEST_F(GroupPlanTest, TheOnlyCopyWithAnAddressHasNobodyToWaitFor) {
   }
 }
 
-TEST_F(GroupPlanTest, OnEveryNodeTheAddressMovesBeforeItsCopyEnds) {
+TEST_F(GroupPlanTest, OnEveryNodeTheAddressMovesBeforeItsInstanceStops) {
   nodes(3);
   WorkloadSpec web = spec("web", 1);
   web.on_every_node = true;

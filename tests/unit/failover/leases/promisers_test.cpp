@@ -43,7 +43,8 @@ struct PromisersTest : StateTest {
   }
   [[nodiscard]] Ids asked() const {
     Ids ids;
-    for (const auto told = assignment_of(state, holder()); const auto& peer : told->peers)
+    for (const auto assignment = assignment_of(state, holder());
+         const auto& peer : assignment->peers)
       ids.push_back(peer.instance);
     return ids;
   }
@@ -69,7 +70,7 @@ TEST_F(PromisersTest, AForgottenStandbyProvesNothing) {
   EXPECT_EQ(fence_for(3), Fence::None);
 }
 
-TEST_F(PromisersTest, WhatAnAgentHasSaidOutlivesTheRecord) {
+TEST_F(PromisersTest, AnAgentsReportOutlivesTheInstancesRecord) {
   lose_both();
   ASSERT_TRUE(put(ForgetInstance{2, "its node is back and does not run it"}));
   gone = {2};
@@ -94,7 +95,7 @@ TEST_F(PromisersTest, ALostStandbyLeavesWhenTheHolderHasConfirmedItsReplacement)
   EXPECT_NE(fence_for(2), Fence::Successor);
 }
 
-TEST_F(PromisersTest, EvidenceIsVoidOnceTheHolderNeedsThatPromiseNoMore) {
+TEST_F(PromisersTest, EvidenceIsDroppedOnceTheHolderNoLongerNeedsThatPromise) {
   ASSERT_TRUE(put(ForgetInstance{2, "stopped"}));
   gone = {2};
   place("n3");
@@ -134,7 +135,7 @@ TEST_F(PromisersTest, AfterARestoreEveryMemberMayBeActiveAndHasANewToken) {
   }
 }
 
-TEST_F(PromisersTest, AfterARestoreOnlyAStandbyThatHasGoneOnRunningCounts) {
+TEST_F(PromisersTest, AfterARestoreOnlyAStandbyThatHasKeptRunningCounts) {
   state = found_anew(state, {"n3", 1, {"10.0.0.3", 7947}, {}, "a snapshot"});
   ASSERT_TRUE(put(NodeFailed{"n1", "silent"}));
   EXPECT_EQ(fence_for(2), Fence::None);

@@ -21,7 +21,7 @@ struct WorkloadLeaseTest : testing::Test {
   WorkloadLease::Needs wanted{.lease = true, .address = true};
 };
 
-TEST_F(WorkloadLeaseTest, ItCountsFromTheHeartbeatAndNotFromTheAnswer) {
+TEST_F(WorkloadLeaseTest, TheLeaseCountsFromTheHeartbeatAndNotFromTheAnswer) {
   EXPECT_FALSE(lease.held(start));
   lease.on_answer({}, start, start + 3s);
   EXPECT_EQ(lease.ends(), start + 15s);
@@ -43,7 +43,7 @@ TEST_F(WorkloadLeaseTest, TheAddressIsGuardedBeforeItIsAddedAndRemovedBeforeTheL
   EXPECT_FALSE(get<WantLease>(effects[2]).wanted);
 }
 
-TEST_F(WorkloadLeaseTest, AfterADoubtOnlyANewHeartbeatRenewsIt) {
+TEST_F(WorkloadLeaseTest, AfterAPossibleSuspensionOnlyANewHeartbeatRenewsTheLease) {
   lease.on_answer({}, start, start);
   lease.doubt(start + 2s);
   lease.on_answer({}, start + 1s, start + 2s);

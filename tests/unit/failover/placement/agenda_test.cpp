@@ -1,15 +1,15 @@
-// Does who follows a cluster from state to state come to the same as who looks at it afresh?
+// Tests that following a cluster incrementally gives the same results as starting from scratch.
 #include "failover/placement/agenda.h"
 
 #include "base/rng.h"
-#include "failover/assigning.h"
+#include "failover/assignment_tracker.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {
 namespace {
 
-// A cluster to which anything happens, in any order.
-struct EventfulTest : StateTest {
+// A cluster with random events in random order.
+struct RandomEventsTest : StateTest {
   Rng rng{0};
 
   std::uint32_t up_to(std::uint64_t most) {
@@ -52,7 +52,7 @@ struct EventfulTest : StateTest {
       case 0: return NodeFailed{any("n"), ""};
       case 1: return rng.chance(50) ? CommandBody(NodeLeft{any("n")}) : ForgetNode{any("n")};
       case 2: return NodeCutOff{any("n"), rng.chance(50)};
-      case 3: return NodeParting{any("n"), {up_to(1)}};
+      case 3: return NodeShutdownNotice{any("n"), {up_to(1)}};
       case 4: return MaintainNode{any("n"), static_cast<Maintenance>(up_to(2)), 20s};
       case 5: return MaintainNode{any("n"), Maintenance::None, {}};
       case 6: return ManageWorkload{any("w"), rng.chance(70)};
@@ -74,45 +74,45 @@ struct EventfulTest : StateTest {
     }
   }
 
-  void agents_do_as_told() {
+  void simulate_agents() {
     ReportInstances report;
-    for (const auto& [id, copy] : state.placements) {
-      if (copy.lost || copy.status.phase == Phase::Done) continue;
-      InstanceStatus status = copy.status;
-      status.phase = copy.wanted == Wanted::Stop ? Phase::Stopped : Phase::Ready;
-      status.standing = copy.active ? Standing::Active : Standing::Standby;
-      if (status != copy.status) report.statuses.push_back(status);
+    for (const auto& [id, placement] : state.placements) {
+      if (placement.lost || placement.status.phase == Phase::Done) continue;
+      InstanceStatus status = placement.status;
+      status.phase = placement.wanted == Wanted::Stop ? Phase::Stopped : Phase::Ready;
+      status.standing = placement.active ? Standing::Active : Standing::Standby;
+      if (status != placement.status) report.statuses.push_back(status);
     }
     ASSERT_TRUE(put(report));
   }
 
-  // `look` returns the commands to be carried out. Some never are: their batch was not taken.
-  template <class Look>
-  void live_through(std::uint64_t seed, const Look& look) {
+  // `decide` returns the commands to apply. Some are dropped, as if their batch had been rejected.
+  template <class Decide>
+  void run_random_events(std::uint64_t seed, const Decide& decide) {
     rng = Rng(seed);
     state = {};
     for (int turn = 0; turn < 300 && !HasFailure(); ++turn) {
       SCOPED_TRACE("seed " + std::to_string(seed) + ", turn " + std::to_string(turn));
-      if (rng.chance(40)) std::ignore = put(any_event());  // one that does not fit changes nothing
-      if (rng.chance(70)) agents_do_as_told();
-      const std::vector<CommandBody> commands = look();
+      if (rng.chance(40)) std::ignore = put(any_event());  // An invalid event changes nothing.
+      if (rng.chance(70)) simulate_agents();
+      const std::vector<CommandBody> commands = decide();
       if (rng.chance(10)) continue;
       for (const CommandBody& command : commands) ASSERT_TRUE(put(command));
     }
   }
 };
 
-TEST_F(EventfulTest, APlannerPlansAsOneThatHasSeenNoEarlierState) {
+TEST_F(RandomEventsTest, AReusedPlannerPlansLikeAFreshOne) {
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     Planner kept;
-    Circumstances beside;
-    beside.brakes.flaps = seed % 2 == 0 ? 2 : 0;
-    beside.brakes.flaps_within = 30s;
-    beside.brakes.moves_per_minute = seed % 3 == 0 ? 2 : 0;
-    live_through(seed, [&] {
-      if (rng.chance(2)) beside.version = beside.version == kStateVersion ? 5 : kStateVersion;
-      Plan fresh = plan(state, wall, beside);
-      const Plan followed = kept.plan(state, wall, beside);
+    PlanContext context;
+    context.brakes.flaps = seed % 2 == 0 ? 2 : 0;
+    context.brakes.flaps_within = 30s;
+    context.brakes.moves_per_minute = seed % 3 == 0 ? 2 : 0;
+    run_random_events(seed, [&] {
+      if (rng.chance(2)) context.version = context.version == kStateVersion ? 5 : kStateVersion;
+      Plan fresh = plan(state, wall, context);
+      const Plan followed = kept.plan(state, wall, context);
       EXPECT_EQ(followed.waits, fresh.waits);
       EXPECT_TRUE(followed == fresh);
       return std::move(fresh.commands);
@@ -120,7 +120,7 @@ TEST_F(EventfulTest, APlannerPlansAsOneThatHasSeenNoEarlierState) {
   }
 }
 
-TEST_F(EventfulTest, WorkloadsWithoutAnInstanceArePlannedSomeAtATimeUntilAllHadTheirTurn) {
+TEST_F(RandomEventsTest, WorkloadsWithoutInstancesArePlannedInBatches) {
   node("n1");
   for (int i = 0; i < 50; ++i) {
     WorkloadSpec picky = spec("w" + std::to_string(i), 1);
@@ -130,30 +130,30 @@ TEST_F(EventfulTest, WorkloadsWithoutAnInstanceArePlannedSomeAtATimeUntilAllHadT
   }
   Planner planner;
   std::size_t idle = 0;
-  Circumstances beside{.idle_max = 5};
-  beside.on_workload = [&](std::string_view name) {
+  PlanContext context{.idle_max = 5};
+  context.on_workload = [&](std::string_view name) {
     idle += !name.empty() && placements_of(state, std::string(name)).empty();
   };
-  const auto plan_until_calm = [&] {
+  const auto plan_until_settled = [&] {
     for (int plans = 0; plans < 100; ++plans) {
-      Plan next = planner.plan(state, wall, beside);
+      Plan next = planner.plan(state, wall, context);
       EXPECT_LE(std::exchange(idle, 0), 10U);
       if (next.commands.empty() && !next.incomplete) return;
       for (CommandBody& command : next.commands) ASSERT_TRUE(put(std::move(command)));
     }
     FAIL() << "it never comes to rest";
   };
-  plan_until_calm();
+  plan_until_settled();
   EXPECT_EQ(state.unplaceable.size(), 50U);
   EXPECT_EQ(planner.parked().size(), 50U);
   EXPECT_EQ(planner.parked().at("w7"), "no node can take another instance");
   node("n2");
-  plan_until_calm();
+  plan_until_settled();
   EXPECT_EQ(state.placements.size(), 50U);
   EXPECT_TRUE(planner.parked().empty());
 }
 
-TEST_F(EventfulTest, ALargeDeploymentTakesSeveralPlansAndHoldsUpNoFailover) {
+TEST_F(RandomEventsTest, ALargeDeploymentTakesSeveralPlansAndHoldsUpNoFailover) {
   node("n1");
   node("n2");
   const auto deploy = [&](const std::string& name, std::uint32_t replicas) {
@@ -187,7 +187,7 @@ TEST_F(EventfulTest, ALargeDeploymentTakesSeveralPlansAndHoldsUpNoFailover) {
   }
 }
 
-TEST_F(EventfulTest, WorkloadsThatFitNowhereDoNotFillEveryPlan) {
+TEST_F(RandomEventsTest, WorkloadsThatFitNowhereDoNotFillEveryPlan) {
   for (int i = 0; i < 300; ++i) node("n" + std::to_string(i));
   for (const char* name : {"a", "b", "c"}) {
     WorkloadSpec huge = spec(name, 1);
@@ -204,24 +204,24 @@ TEST_F(EventfulTest, WorkloadsThatFitNowhereDoNotFillEveryPlan) {
   EXPECT_EQ(state.unplaceable.at("a").size(), 201U);
 }
 
-TEST_F(EventfulTest, NoNodesAssignmentsChangeUnnoticed) {
+TEST_F(RandomEventsTest, EveryAssignmentChangeIsDetected) {
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    Assigning kept;
+    AssignmentTracker kept;
     static_cast<void>(kept.follow({}));
-    std::map<NodeName, std::map<InstanceId, rpc::Assignment>> told;
-    live_through(seed, [&] {
+    std::map<NodeName, std::map<InstanceId, rpc::Assignment>> sent;
+    run_random_events(seed, [&] {
       for (const auto& [node, instances] : kept.follow(state)) {
         AssignmentChanges changes = kept.changes_of(instances);
         for (const auto& removed : changes.removed)
-          EXPECT_EQ(told[node].erase(removed.instance), 1U);
+          EXPECT_EQ(sent[node].erase(removed.instance), 1U);
         for (const rpc::Assignment& item : changes.items) {
-          EXPECT_FALSE(told[node][item.instance] == item) << "it has not changed";
-          told[node][item.instance] = item;
+          EXPECT_FALSE(sent[node][item.instance] == item) << "it has not changed";
+          sent[node][item.instance] = item;
         }
       }
       for (const auto& [node, record] : state.nodes) {
         std::vector<rpc::Assignment> has;
-        for (const auto& [instance, item] : told[node]) has.push_back(item);
+        for (const auto& [instance, item] : sent[node]) has.push_back(item);
         EXPECT_TRUE(has == assignments_of(state, node)) << node;
       }
       return plan(state, wall).commands;
@@ -229,22 +229,22 @@ TEST_F(EventfulTest, NoNodesAssignmentsChangeUnnoticed) {
   }
 }
 
-TEST_F(EventfulTest, AReportOfOneCopyConcernsItsWorkloadAloneAndNoAssignment) {
+TEST_F(RandomEventsTest, AStatusReportAffectsOnlyItsWorkloadAndNoAssignment) {
   node("n1");
   for (const char* name : {"a", "b", "c"}) ASSERT_TRUE(put(PutWorkload{spec(name, 1)}));
   settle();
   Occupancy occupancy(state);
   Agenda agenda;
-  Assigning assigning;
+  AssignmentTracker tracker;
   agenda.follow(state, occupancy, kStateVersion);
   EXPECT_EQ(agenda.take(occupancy, SIZE_MAX).size(), 3U);
-  static_cast<void>(assigning.follow(state));
+  static_cast<void>(tracker.follow(state));
 
   report(copies("b").front(), Phase::Running);
   occupancy.follow(state);
   agenda.follow(state, occupancy, kStateVersion);
   EXPECT_EQ(agenda.take(occupancy, SIZE_MAX), std::vector{&state.workloads.at("b")});
-  EXPECT_TRUE(assigning.follow(state).empty());
+  EXPECT_TRUE(tracker.follow(state).empty());
 }
 
 }  // namespace

@@ -1,3 +1,4 @@
+// Tests that a node's assignments share their specs and stay within the size of one frame.
 #include "failover/placement/assignment_list.h"
 
 #include "base/wire/spec_size.h"
@@ -66,7 +67,7 @@ TEST_F(AssignmentListTest, ANodeTakesOnlyAsManyInstancesAsItsAgentMayReport) {
   EXPECT_EQ(obstacle("many20"), "n1: it has 10000 instances, the limit for one node");
 }
 
-TEST_F(AssignmentListTest, OfAStateFromBeforeTheLimitsTheOldestInstancesAreSent) {
+TEST_F(AssignmentListTest, IfAnOldStateExceedsTheLimitsTheOldestInstancesAreSent) {
   std::vector<rpc::Assignment> items;
   for (InstanceId id = 1; id <= 80; ++id)
     items.push_back({id, id, 1, Wanted::Run, large("big" + std::to_string(id), 1)});
@@ -80,7 +81,7 @@ TEST_F(AssignmentListTest, OfAStateFromBeforeTheLimitsTheOldestInstancesAreSent)
   EXPECT_EQ(packed[70], items.back());
 }
 
-TEST_F(AssignmentListTest, AReferenceToNothingAndABoundlessExpansionAreRefused) {
+TEST_F(AssignmentListTest, ADanglingReferenceAndAnExcessiveExpansionAreRefused) {
   rpc::Assignments frame{1, {{1, 1, 1, Wanted::Run, large("big", 1)}}};
   rpc::Assignment next{2, 2, 1, Wanted::Run, spec("big", 1)};
   next.spec_of = 7;

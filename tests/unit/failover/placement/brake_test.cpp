@@ -1,4 +1,5 @@
-// When is less moved than failures ask for, and when is that over?
+// Tests when the mass-failure brake, flap budgets and the rate limit hold moves back, and for how
+// long.
 #include "failover/placement/brake.h"
 
 #include "tests/unit/failover/plan_fixture.h"
@@ -22,20 +23,20 @@ struct BrakeTest : PlanTest {
   std::size_t moved() { return decided<PlaceInstance>().size(); }
 };
 
-TEST_F(BrakeTest, ItEngagesOnceAndHoldsUntilItIsReleased) {
+TEST_F(BrakeTest, EngagesOnceAndHoldsUntilReleased) {
   engage();
   EXPECT_EQ(last.commands, (std::vector<CommandBody>{SetBrake{
                                {"n1", "n2", "n3"}, "3 of 7 nodes have failed within 1m"}}));
   EXPECT_TRUE(waits("web", "`muster brake release`"));
   wall += 1h;
   fails("n4");
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   now(ReleaseBrake{});
   EXPECT_EQ(moved(), 4U);
   EXPECT_FALSE(state.brake);
 }
 
-TEST_F(BrakeTest, WhatWasReleasedDoesNotEngageItAgain) {
+TEST_F(BrakeTest, FailuresBeforeAReleaseDoNotEngageTheBrakeAgain) {
   engage();
   now(ReleaseBrake{});
   wall += 1s;
@@ -46,10 +47,11 @@ TEST_F(BrakeTest, WhatWasReleasedDoesNotEngageItAgain) {
   EXPECT_EQ(state.brake.value().nodes, (Names{"n4", "n5", "n6"}));
 }
 
-TEST_F(BrakeTest, ItTakesBothTheShareAndTheNumber) {
+TEST_F(BrakeTest, NeedsBothTheShareAndTheNumberOfFailedNodes) {
   fail_all({"n1", "n2", "n3"});
   const auto engages = [&](std::uint32_t percent, std::uint32_t least) {
-    return braking(state, Occupancy(state), wall, {.brakes{.percent = percent, .nodes = least}})
+    return decide_brake(state, Occupancy(state), wall,
+                        {.brakes{.percent = percent, .nodes = least}})
         .change.has_value();
   };
   EXPECT_TRUE(engages(42, 3));
@@ -70,20 +72,20 @@ TEST_F(BrakeTest, NodesThatLeftOrDiedLongAgoOrAreMaintainedDoNotCount) {
   EXPECT_EQ(decided<SetBrake>().at(0).reason, "3 of 4 nodes have failed within 1m");
 }
 
-TEST_F(BrakeTest, NothingMovesWhileTheVerdictsOnOneSwitchComeIn) {
-  beside.suspected = {"n2", "n3"};
+TEST_F(BrakeTest, NothingMovesWhileSuspectedNodesCouldEngageTheBrake) {
+  context.suspected = {"n2", "n3"};
   fails("n1");
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("web", "more nodes are suspected"));
   EXPECT_EQ(last.again, wall + 60s);
-  beside.suspected = {"n1", "n2"};  // n3 has answered
+  context.suspected = {"n1", "n2"};  // n3 has answered
   EXPECT_EQ(moved(), 1U);
 }
 
-TEST_F(BrakeTest, OneFailedNodeInFiveHundredWaitsForNoSilentOnes) {
+TEST_F(BrakeTest, OneFailureInFiveHundredNodesDoesNotWaitForSilentNodes) {
   nodes(500);
   run(spec("web", 500));
-  for (int i = 3; i <= 400; ++i) beside.silent.insert("n" + std::to_string(i));
+  for (int i = 3; i <= 400; ++i) context.silent.insert("n" + std::to_string(i));
   fails("n1");
   EXPECT_EQ(moved(), 1U);
   fails("n2");
@@ -110,12 +112,12 @@ TEST_F(BrakeTest, NoStandbyTakesOverAndNewWorkIsPlaced) {
   EXPECT_EQ(node_of(active()), "n4");
 }
 
-TEST_F(BrakeTest, ItLiftsItselfAtOnceWhenAllAreBackAndMovesNothingMeanwhile) {
+TEST_F(BrakeTest, IsReleasedAtOnceWhenAllNodesReturnAndMovesNothingMeanwhile) {
   engage();
   wall += 10min;
   for (const char* name : {"n1", "n2"}) {
     returns(name);
-    EXPECT_TRUE(rests());
+    EXPECT_TRUE(plans_nothing());
     wall += 1s;
   }
   returns("n3");
@@ -123,25 +125,25 @@ TEST_F(BrakeTest, ItLiftsItselfAtOnceWhenAllAreBackAndMovesNothingMeanwhile) {
   EXPECT_FALSE(state.brake);
 }
 
-TEST_F(BrakeTest, ItLiftsItselfWhenEnoughAreBackAndNoMoreCome) {
+TEST_F(BrakeTest, IsReleasedAfterADelayWhenEnoughNodesHaveReturned) {
   engage();
   returns("n1");
-  EXPECT_EQ(turn().again, wall + kBrakeLingers);
+  EXPECT_EQ(turn().again, wall + kBrakeReleaseDelay);
   wall = last.again;
   EXPECT_EQ(moved(), 2U);
   EXPECT_FALSE(state.brake);
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
 }
 
-TEST_F(BrakeTest, OlderMastersHaveNone) {
-  beside.version = 5;
-  beside.suspected = {"n4"};
+TEST_F(BrakeTest, IsDisabledWithOlderMasters) {
+  context.version = 5;
+  context.suspected = {"n4"};
   fail_all({"n1", "n2", "n3"});
   EXPECT_EQ(moved(), 3U);
   EXPECT_FALSE(state.brake);
 }
 
-TEST_F(BrakeTest, AClockThatIsSetBackNeitherKeepsItNorKeepsItAway) {
+TEST_F(BrakeTest, SettingTheClockBackPreventsNeitherEngagingNorReleasing) {
   wall += 24h;
   engage();
   now(ReleaseBrake{});
@@ -156,11 +158,11 @@ TEST_F(BrakeTest, AClockThatIsSetBackNeitherKeepsItNorKeepsItAway) {
   EXPECT_FALSE(state.brake);
 }
 
-TEST_F(BrakeTest, MovesBeyondTheLimitWaitForTheNextMinuteAndTheHigherPriorityDoesNot) {
+TEST_F(BrakeTest, MovesBeyondTheRateLimitWaitAndHigherPrioritiesGoFirst) {
   WorkloadSpec high = spec("zigh", 1);
   high.priority = 1;
   run(high);
-  beside.brakes.moves_per_minute = 2;
+  context.brakes.moves_per_minute = 2;
   fail_all({"n1", "n2"});
   EXPECT_EQ(moved(), 2U);
   EXPECT_EQ(copies("zigh").size(), 1U);
@@ -170,7 +172,7 @@ TEST_F(BrakeTest, MovesBeyondTheLimitWaitForTheNextMinuteAndTheHigherPriorityDoe
   EXPECT_EQ(ready("new"), 3U);
   EXPECT_EQ(ready("web"), 6U);
   EXPECT_EQ(last.again, wall + 1s);
-  EXPECT_EQ(only<PlaceInstance>(plan(state, wall - 10min, beside).commands).size(), 1U)
+  EXPECT_EQ(only<PlaceInstance>(plan(state, wall - 10min, context).commands).size(), 1U)
       << "the clock was set back";
   wall += 1s;
   EXPECT_EQ(moved(), 1U);
@@ -179,9 +181,9 @@ TEST_F(BrakeTest, MovesBeyondTheLimitWaitForTheNextMinuteAndTheHigherPriorityDoe
 struct FlapTest : PlanTest {
   void SetUp() override {
     nodes(3);
-    beside.brakes.flaps = 2;
+    context.brakes.flaps = 2;
   }
-  void blink(const NodeName name) {
+  void fail_and_return(const NodeName name) {
     wall += 1s;
     fails(name);
     finish();
@@ -190,23 +192,23 @@ struct FlapTest : PlanTest {
   }
 };
 
-TEST_F(FlapTest, AWorkloadWhoseBudgetIsSpentStaysUntilTimeOrAnOperatorSaysOtherwise) {
+TEST_F(FlapTest, AFlappingWorkloadStaysUntilTheWindowEndsOrAnOperatorAcknowledges) {
   run(spec("web", 1));
   const WallTime first = wall + 1s;
-  blink(where("web")[0]);
-  blink(where("web")[0]);
+  fail_and_return(where("web")[0]);
+  fail_and_return(where("web")[0]);
   fails(where("web")[0]);
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("web", "`muster acknowledge workload web`"));
   EXPECT_EQ(last.again, first + 10min);
   for (const WallTime at : {last.again, first - 1min}) {
-    EXPECT_EQ(only<PlaceInstance>(plan(state, at, beside).commands).size(), 1U);
+    EXPECT_EQ(only<PlaceInstance>(plan(state, at, context).commands).size(), 1U);
   }
   now(Acknowledge{"web", ""});
   EXPECT_EQ(decided<PlaceInstance>().size(), 1U);
 }
 
-TEST_F(FlapTest, NorIsItFailedOverButItIsDrained) {
+TEST_F(FlapTest, AFlappingGroupDoesNotFailOverButCanBeDrained) {
   run(group("db"));
   for (int i = 0; i < 2; ++i) {
     is(active(), Phase::Backoff);
@@ -215,30 +217,30 @@ TEST_F(FlapTest, NorIsItFailedOverButItIsDrained) {
   }
   ASSERT_EQ(active(), 1U);
   is(1, Phase::Backoff);
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("db", "`muster acknowledge workload db`"));
-  obey();
+  simulate_agents();
   drain("n1");
   finish();
   EXPECT_EQ(where("db"), (Names{"n2", "n3"}));
 }
 
-TEST_F(FlapTest, WhatWasLostGoesToASilentNodeOnlyWhenNoOtherCanTakeIt) {
-  beside.silent = {"n1", "n2"};
+TEST_F(FlapTest, ASilentNodeIsTheLastChoiceForALostInstance) {
+  context.silent = {"n1", "n2"};
   run(spec("web", 1));
   ASSERT_EQ(where("web"), Names{"n1"}) << "it was not lost";
   fails("n1");
-  const auto next = [&] { return only<PlaceInstance>(plan(state, wall, beside).commands).at(0); };
+  const auto next = [&] { return only<PlaceInstance>(plan(state, wall, context).commands).at(0); };
   EXPECT_EQ(next().node, "n3");
-  beside.silent = {"n3"};
+  context.silent = {"n3"};
   EXPECT_EQ(next().node, "n2");
-  beside.silent = {"n2", "n3"};
+  context.silent = {"n2", "n3"};
   EXPECT_EQ(next().node, "n2");
 }
 
-TEST_F(FlapTest, ANodeWhoseBudgetIsSpentGetsOnlyWhatNoOtherCanTake) {
-  blink("n1");
-  blink("n1");
+TEST_F(FlapTest, AFlappingNodeIsTheLastChoice) {
+  fail_and_return("n1");
+  fail_and_return("n1");
   run(spec("web", 3));
   EXPECT_EQ(where("web"), (Names{"n2", "n2", "n3"}));
   run(group("db", 2));

@@ -9,7 +9,7 @@
 namespace muster::failover {
 namespace {
 
-TEST(ByName, FindsWhatAMapFindsWhereItWasPut) {
+TEST(ByName, BehavesLikeAMapAndKeepsAddressesStable) {
   Rng rng(1);
   ByName<int> table;
   std::map<std::string, const int*> places;

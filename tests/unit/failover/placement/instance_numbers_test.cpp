@@ -10,7 +10,7 @@ namespace {
 struct InstanceNumbers : PlanTest {
   using Indexes = std::multiset<std::uint32_t>;
   InstanceNumbers() {
-    beside.version = kStateVersion;
+    context.version = kStateVersion;
     nodes(4);
     ring.name = "ring";
     ring.replicas = 3;
@@ -53,8 +53,8 @@ TEST_F(InstanceNumbers, HaveNoGapsAfterARolloutOrAChangeOfTheCount) {
   }
 }
 
-TEST_F(InstanceNumbers, AreNotGivenBesideAnOlderMaster) {
-  beside.version = kSitesSince - 1;
+TEST_F(InstanceNumbers, AreNotAssignedWithAnOlderMaster) {
+  context.version = kSitesSince - 1;
   run(ring);
   EXPECT_EQ(indexes(), (Indexes{99, 99, 99}));
 }

@@ -23,19 +23,19 @@ struct OccupancyTest : StateTest {
     ASSERT_TRUE(put(NodeFailed{"n" + std::to_string(rng.below(12)), ""}));
   }
 
-  // By the rules of failover/placement.h, with a look at every node and every copy.
+  // Applies the rules of failover/placement.h by brute force, to every node and every instance.
   NodeName best_of_all(const WorkloadSpec& wanted, const NodeName& shunned) {
     std::set<std::tuple<bool, int, int, std::uint64_t, int, NodeName>> scores;
     const Occupancy fresh(state);
     for (const auto& [name, record] : state.nodes) {
       if (fresh.why_not(record, wanted)) continue;
       int in_zone = 0, on_node = 0, all = 0;
-      for (const auto& [id, copy] : state.placements) {
-        if (copy.lost) continue;
-        all += copy.node == name;
-        if (copy.workload != wanted.name) continue;
-        on_node += copy.node == name;
-        in_zone += state.nodes.at(copy.node).info.zone == record.info.zone;
+      for (const auto& [id, placement] : state.placements) {
+        if (placement.lost) continue;
+        all += placement.node == name;
+        if (placement.workload != wanted.name) continue;
+        on_node += placement.node == name;
+        in_zone += state.nodes.at(placement.node).info.zone == record.info.zone;
       }
       const std::uint64_t reserved =
           static_cast<std::uint64_t>(all) * 100'000 / record.info.capacity.memory_bytes;
@@ -45,7 +45,7 @@ struct OccupancyTest : StateTest {
   }
 };
 
-TEST_F(OccupancyTest, ChoosesAsALookAtEveryNodeWouldWhileCopiesComeAndGo) {
+TEST_F(OccupancyTest, ChoosesLikeABruteForceSearchWhileInstancesChange) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     Rng rng(seed);
     draw_cluster(rng);
@@ -71,7 +71,7 @@ TEST_F(OccupancyTest, ANodeThatAConstraintHasRuledOutIsChosenOnceItMeetsIt) {
   node("n1");
   Occupancy kept(state);
   WorkloadSpec wanted = spec("web", 1);
-  for (int value = 0; value < 70; ++value) {  // more than are remembered
+  for (int value = 0; value < 70; ++value) {  // more constraints than Occupancy caches
     wanted.constraints = {{"rack", true, std::to_string(value)}};
     EXPECT_EQ(kept.choose(wanted).node, "");
     state.nodes["n1"].info.labels["rack"] = std::to_string(value);
@@ -80,7 +80,7 @@ TEST_F(OccupancyTest, ANodeThatAConstraintHasRuledOutIsChosenOnceItMeetsIt) {
   }
 }
 
-TEST_F(OccupancyTest, NoCopyIsWantedOnANodeThatIsTooOldForItsHook) {
+TEST_F(OccupancyTest, NoInstanceIsWantedOnANodeThatIsTooOldForItsHook) {
   node("n1");
   WorkloadSpec beacon = spec("beacon", 1);
   beacon.on_every_node = true;

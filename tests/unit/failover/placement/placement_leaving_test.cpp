@@ -1,14 +1,14 @@
-// What becomes of the copies on a node that is leaving?
+// Tests what happens to the instances on a node that is leaving.
 #include "tests/unit/failover/state/state_fixture.h"
 
 namespace muster::failover {
 namespace {
 
 struct LeavingTest : StateTest {
-  void leave(const NodeName& name) { ASSERT_TRUE(put(NodeParting{name, {}})); }
+  void leave(const NodeName& name) { ASSERT_TRUE(put(NodeShutdownNotice{name, {}})); }
 };
 
-TEST_F(LeavingTest, OthersAreReadyBeforeItsCopiesEnd) {
+TEST_F(LeavingTest, ReplacementsAreReadyBeforeInstancesStop) {
   node("n1", "a");
   node("n2", "b");
   ASSERT_TRUE(put(PutWorkload{spec("web", 2)}));
@@ -31,7 +31,7 @@ TEST_F(LeavingTest, OthersAreReadyBeforeItsCopiesEnd) {
   EXPECT_EQ(copies("web"), (std::vector<InstanceId>{2, 3}));
 }
 
-TEST_F(LeavingTest, AllOfItsCopiesAreReplacedAtOnce) {
+TEST_F(LeavingTest, AllInstancesAreReplacedAtOnce) {
   node("n1");
   ASSERT_TRUE(put(PutWorkload{spec("web", 4)}));
   settle();
@@ -42,7 +42,7 @@ TEST_F(LeavingTest, AllOfItsCopiesAreReplacedAtOnce) {
   EXPECT_EQ(only<StopInstance>(step()).size(), 4U);
 }
 
-TEST_F(LeavingTest, WhatNoOtherNodeCanTakeEndsAtOnceAndIsMarked) {
+TEST_F(LeavingTest, AnInstanceThatFitsNowhereStopsAtOnceAndIsUnplaceable) {
   node("n1");
   ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
   settle();
@@ -53,7 +53,7 @@ TEST_F(LeavingTest, WhatNoOtherNodeCanTakeEndsAtOnceAndIsMarked) {
   EXPECT_EQ(state.unplaceable.at("web"), std::vector<std::string>{"n1: it is leaving"});
 }
 
-TEST_F(LeavingTest, WhatRunsOnEveryNodeAndWhatIsDoneStays) {
+TEST_F(LeavingTest, EveryNodeInstancesAndFinishedInstancesStay) {
   node("n1");
   node("n2");
   WorkloadSpec log = spec("log", 1);
@@ -73,20 +73,20 @@ TEST_F(LeavingTest, ANodeThatIsBackTakesWorkAgain) {
   node("n1");
   leave("n1");
   EXPECT_EQ(why_not("n1", spec("web", 1)), "it is leaving");
-  EXPECT_EQ(put(NodeParting{"n1", {}}), "this was said of n1 already");
+  EXPECT_EQ(put(NodeShutdownNotice{"n1", {}}), "this was said of n1 already");
   ASSERT_TRUE(put(NodeUp{state.nodes.at("n1").info}));
   EXPECT_EQ(why_not("n1", spec("web", 1)), "");
   ASSERT_TRUE(put(NodeFailed{"n1", ""}));
-  EXPECT_EQ(put(NodeParting{"n1", {}}).error().code, Code::Conflict);
-  EXPECT_EQ(put(NodeParting{"n9", {}}).error().code, Code::NotFound);
+  EXPECT_EQ(put(NodeShutdownNotice{"n1", {}}).error().code, Code::Conflict);
+  EXPECT_EQ(put(NodeShutdownNotice{"n9", {}}).error().code, Code::NotFound);
 }
 
-TEST_F(LeavingTest, OneThatRestartsKeepsItsCopiesAndMayHaveMore) {
+TEST_F(LeavingTest, ARestartingAgentKeepsItsInstancesAndAcceptsMore) {
   node("n1");
   ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
   settle();
   node("n2");
-  ASSERT_TRUE(put(NodeParting{"n1", {10'000}}));
+  ASSERT_TRUE(put(NodeShutdownNotice{"n1", {10'000}}));
   EXPECT_TRUE(step().empty());
   EXPECT_EQ(why_not("n1", spec("db", 1)), "");
   EXPECT_EQ(state.events.back().text(),

@@ -1,4 +1,4 @@
-// What do a cordon, a drain and `muster unmanage` do to the plan?
+// Tests how a cordon, a drain and `muster unmanage` affect the plan.
 #include "tests/unit/failover/plan_fixture.h"
 
 namespace muster::failover {
@@ -6,7 +6,7 @@ namespace {
 
 using MaintenancePlanTest = PlanTest;
 
-TEST_F(MaintenancePlanTest, ACordonedNodeKeepsItsCopiesAndTakesNoMore) {
+TEST_F(MaintenancePlanTest, ACordonedNodeKeepsItsInstancesAndTakesNoMore) {
   nodes(2);
   run(spec("web", 2));
   now(MaintainNode{"n1", Maintenance::Cordoned});
@@ -28,7 +28,7 @@ TEST_F(MaintenancePlanTest, InADrainTheReplacementIsReadyFirst) {
   EXPECT_EQ(turn().again, WallTime{});
 }
 
-TEST_F(MaintenancePlanTest, WhatNoOtherNodeTakesStaysUntilTheDeadline) {
+TEST_F(MaintenancePlanTest, AnInstanceThatFitsNowhereStaysUntilTheDeadline) {
   nodes(1);
   run(spec("web", 1));
   run(exclusive("db"));
@@ -40,13 +40,13 @@ TEST_F(MaintenancePlanTest, WhatNoOtherNodeTakesStaysUntilTheDeadline) {
   EXPECT_TRUE(waits("db", "no other node can take instance 2 on n1: it stays until the deadline"));
   ASSERT_EQ(last.again, wall + 5min);
   wall += 5min - 1ms;
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   wall += 1ms;
   EXPECT_EQ(stopped(), (Ids{2, 3, 1}));
   EXPECT_EQ(last.again, WallTime{});
 }
 
-TEST_F(MaintenancePlanTest, TheDeadlineWaitsForNoReplacement) {
+TEST_F(MaintenancePlanTest, AtTheDeadlineAnInstanceStopsWithoutAReadyReplacement) {
   nodes(2);
   run(without_healing(spec("web", 1)));
   drain("n1");
@@ -54,22 +54,22 @@ TEST_F(MaintenancePlanTest, TheDeadlineWaitsForNoReplacement) {
   EXPECT_EQ(stopped(), Ids{1});
 }
 
-TEST_F(MaintenancePlanTest, ANodeThatLeavesWhileItDrainsWaitsForNoDeadline) {
+TEST_F(MaintenancePlanTest, ADrainingNodeThatLeavesDoesNotWaitForTheDeadline) {
   nodes(1);
   run(exclusive("db"));
   drain("n1");
-  now(NodeParting{"n1", {}});
+  now(NodeShutdownNotice{"n1", {}});
   EXPECT_EQ(stopped(), Ids{1});
 }
 
-TEST_F(MaintenancePlanTest, WhatRunsOnEveryNodeStaysThroughADrainAndARollOut) {
+TEST_F(MaintenancePlanTest, AnEveryNodeInstanceStaysThroughADrainAndARollout) {
   nodes(2);
   WorkloadSpec log = spec("log", 1);
   log.on_every_node = true;
   run(log);
   drain("n1");
   wall += 1h;
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   now(RestartWorkload{"log"});
   EXPECT_EQ(finish(), Ids{2});
   EXPECT_TRUE(waits("log", "instance 1 on n1 stays of an earlier revision"));
@@ -86,7 +86,7 @@ TEST_F(MaintenancePlanTest, NothingIsDoneToAWorkloadThatIsNotManaged) {
   drain("n2");
   now(RestartWorkload{"db"});
   wall += 1h;
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   EXPECT_TRUE(waits("db", "`muster manage db`"));
   now(StopWorkload{"db"});
   is(2, Phase::Stopped);

@@ -1,4 +1,4 @@
-// Where do copies go that are units of systemd?
+// Tests the placement of instances that are systemd units.
 #include "failover/placement.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
@@ -7,7 +7,7 @@ namespace {
 
 using PlacementUnitsTest = StateTest;
 
-TEST_F(PlacementUnitsTest, AUnitGoesWhereItsDriverIsAndOnceOnANode) {
+TEST_F(PlacementUnitsTest, AUnitNeedsTheDriverAndRunsOncePerNode) {
   WorkloadSpec db = spec("db", 3);
   db.command.clear();
   db.driver = "systemd";
@@ -36,7 +36,7 @@ TEST_F(PlacementUnitsTest, AUnitGoesWhereItsDriverIsAndOnceOnANode) {
   EXPECT_EQ(why_not(state.placements.at(1).node, other), "");
 }
 
-TEST_F(PlacementUnitsTest, AUnitMayBeRootUnlessItsUserIsMadeUp) {
+TEST_F(PlacementUnitsTest, AUnitCountsAsRootUnlessItHasADynamicUser) {
   node("n1");
   NodeInfo info = state.nodes.at("n1").info;
   info.state_version = kStateVersion;

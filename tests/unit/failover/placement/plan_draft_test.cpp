@@ -1,4 +1,4 @@
-// The planners of one plan, each by itself.
+// Tests each planner of a plan in isolation.
 #include "failover/placement/plan_draft.h"
 
 #include "failover/jobs/job_planner.h"
@@ -13,10 +13,10 @@ namespace muster::failover {
 namespace {
 
 struct PlanDraftTest : PlanTest {
-  // Begins a plan with this workload in hand.
+  // Begins a plan with this workload as the current one.
   const WorkloadRecord& draft_for(const std::string& name) {
     occupancy.emplace(state);
-    draft.emplace(state, wall, beside, *occupancy);
+    draft.emplace(state, wall, context, *occupancy);
     holds.emplace(*draft, moves);
     placer.emplace(*draft, *holds);
     draft->begin_workload(state.workloads.at(name));
@@ -46,7 +46,7 @@ TEST_F(PlanDraftTest, ADecisionIsSeenByTheNextAndLeavesTheStateAlone) {
   const WorkloadRecord& web = draft_for("web");
   draft->stop(state.placements.at(1), "why");
   draft->stop(state.placements.at(2), "why");
-  EXPECT_EQ(draft->copies_of(web).stopping.size(), 1U);
+  EXPECT_EQ(draft->instances_of(web).stopping.size(), 1U);
   EXPECT_EQ(state.placements.at(1).wanted, Wanted::Run);
   EXPECT_EQ(draft->take_affected(), std::vector<std::string>{"api"});
   EXPECT_FALSE(draft->decide(StopInstance{99, "it does not exist"}));
@@ -56,7 +56,7 @@ TEST_F(PlanDraftTest, ADecisionIsSeenByTheNextAndLeavesTheStateAlone) {
 TEST_F(PlanDraftTest, HoldsCountTheMovesOfTheLastMinute) {
   nodes(2);
   run(spec("web", 1));
-  beside.brakes.moves_per_minute = 2;
+  context.brakes.moves_per_minute = 2;
   moves = {wall - 2min, wall - 10s};
   draft_for("web");
   EXPECT_EQ(holds->why_no_move(state.placements.at(1)), "");

@@ -35,7 +35,7 @@ struct PrefetchTest : StateTest {
   }
 };
 
-TEST_F(PrefetchTest, ReachesWhoeverWouldTakeACopyOver) {
+TEST_F(PrefetchTest, ReachesTheNodeThatWouldTakeOverAnInstance) {
   nodes({"n1", "n2", "n3"});
   ASSERT_TRUE(put(PutWorkload{web(1)}));
   step();
@@ -54,7 +54,7 @@ TEST_F(PrefetchTest, IsOnlyForWorkloadsThatWantIt) {
   EXPECT_TRUE(images_ahead(state).empty());
 }
 
-TEST_F(PrefetchTest, ReachesNobodyWhoCannotTakeIt) {
+TEST_F(PrefetchTest, SkipsNodesThatCannotRunTheWorkload) {
   nodes({"n1", "n2"});
   WorkloadSpec bound = web(1);
   bound.constraints = {{"node", true, "n1"}};
@@ -84,10 +84,10 @@ TEST_F(PrefetchTest, ManyWorkloadsAreTakenInTurnAndDeletedOnesAreForgotten) {
     EXPECT_EQ(images(), turn);
   }
   EXPECT_FALSE(prefetcher.has_more());
-  const NodeName heir = placements_of(state, "b").front()->node == "n1" ? "n2" : "n1";
+  const NodeName successor = placements_of(state, "b").front()->node == "n1" ? "n2" : "n1";
   ASSERT_TRUE(put(StopWorkload{"b"}));
   prefetcher.follow(state);
-  EXPECT_EQ(prefetcher.advance(SIZE_MAX), std::set<NodeName>{heir});
+  EXPECT_EQ(prefetcher.advance(SIZE_MAX), std::set<NodeName>{successor});
   EXPECT_EQ(images(), 2U);
 }
 

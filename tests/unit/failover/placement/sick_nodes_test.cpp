@@ -1,4 +1,5 @@
-// What can run, runs; and nothing that works is stopped for what cannot start.
+// Tests placement with unhealthy nodes: a workload runs if any node can run it, and no working
+// instance is stopped for one that cannot start.
 #include "base/model/fitness.h"
 #include "tests/unit/failover/state/state_fixture.h"
 
@@ -19,45 +20,47 @@ struct SickNodesTest : StateTest {
     }
     ASSERT_TRUE(put(SetConditions{"n1", {}}));
   }
-  // Agents obey, but those in `refusing` start nothing, and the command "unready" never gets ready.
+  // Plans until nothing changes. Agents in `refusing` start nothing, and the command "unready"
+  // never becomes ready.
   void run() {
     for (int round = 0; round < 60; ++round) {
-      Circumstances beside;
-      beside.start_check = [&](const NodeName& node, const WorkloadRecord&) {
+      PlanContext context;
+      context.preflight = [&](const NodeName& node, const WorkloadRecord&) {
         return rpc::PreflightResult{"", 0, unprepared.contains(node) ? "no such program" : ""};
       };
-      Plan next = plan(state, wall, beside);
+      Plan next = plan(state, wall, context);
       waits = std::move(next.waits);
       for (CommandBody& body : next.commands) ASSERT_TRUE(put(std::move(body)));
-      if (!obey() && next.commands.empty() && !prove()) return;
+      if (!simulate_agents() && next.commands.empty() && !prove()) return;
     }
     FAIL() << "the plan never comes to rest";
   }
-  bool obey() {
-    std::vector<InstanceStatus> news;
-    for (const auto& [id, copy] : state.placements) {
-      if (copy.lost || done(copy)) continue;
-      InstanceStatus status = copy.status;
-      const auto record = state.workloads.find(copy.workload);
+  bool simulate_agents() {
+    std::vector<InstanceStatus> changed;
+    for (const auto& [id, placement] : state.placements) {
+      if (placement.lost || done(placement)) continue;
+      InstanceStatus status = placement.status;
+      const auto record = state.workloads.find(placement.workload);
       const bool unready = record != state.workloads.end() &&
-                           spec_of(record->second, copy.revision).command.front() == "unready";
-      const bool refused = status.pid == 0 && refusing.contains(copy.node);
-      status.phase = copy.wanted == Wanted::Stop ? Phase::Stopped
-                     : refused                   ? Phase::Refused
-                     : unready                   ? Phase::Running
-                                                 : Phase::Ready;
+                           spec_of(record->second, placement.revision).command.front() == "unready";
+      const bool refused = status.pid == 0 && refusing.contains(placement.node);
+      status.phase = placement.wanted == Wanted::Stop ? Phase::Stopped
+                     : refused                        ? Phase::Refused
+                     : unready                        ? Phase::Running
+                                                      : Phase::Ready;
       status.pid = refused ? 0 : 100;
-      if (copy.workload == "crashing" && copy.wanted == Wanted::Run) {
+      if (placement.workload == "crashing" && placement.wanted == Wanted::Run) {
         status.phase = Phase::Backoff;
         status.pid = 0;
         status.restarts = 3;
       }
-      status.why = refused ? "no such program on " + copy.node : "";
-      if (!copy.active) status.standing = Standing::Standby;
-      if (copy.active) status.standing = copy.node == unfit ? Standing::Unfit : Standing::Active;
-      if (status != copy.status) news.push_back(status);
+      status.why = refused ? "no such program on " + placement.node : "";
+      if (!placement.active) status.standing = Standing::Standby;
+      if (placement.active)
+        status.standing = placement.node == unfit ? Standing::Unfit : Standing::Active;
+      if (status != placement.status) changed.push_back(status);
     }
-    return !news.empty() && put(ReportInstances{news}).has_value();
+    return !changed.empty() && put(ReportInstances{changed}).has_value();
   }
   void apply_and_run(const WorkloadSpec& made) {
     ASSERT_TRUE(put(PutWorkload{made}));
@@ -65,8 +68,8 @@ struct SickNodesTest : StateTest {
   }
   [[nodiscard]] std::string where(const std::string& workload, bool active_only = false) const {
     std::multiset<NodeName> all;
-    for (const Placement* copy : placements_of(state, workload)) {
-      if (works(*copy) && (copy->active || !active_only)) all.insert(copy->node);
+    for (const Placement* placement : placements_of(state, workload)) {
+      if (works(*placement) && (placement->active || !active_only)) all.insert(placement->node);
     }
     std::string text;
     for (const NodeName& node : all) text += (text.empty() ? "" : " ") + node;
@@ -112,7 +115,7 @@ TEST_F(SickNodesTest, AnInstanceMovesOnUntilANodeCanStartIt) {
   EXPECT_EQ(where("only"), "n3");
 }
 
-TEST_F(SickNodesTest, WhereNoNodeCanItStaysSaysWhyForEachAndTriesAgainLater) {
+TEST_F(SickNodesTest, AnInstanceThatNoNodeCanStartStaysWithReasonsAndIsRetried) {
   nodes(2);
   refusing = {"n1", "n2"};
   apply_and_run(spec("web", 1));
@@ -120,7 +123,7 @@ TEST_F(SickNodesTest, WhereNoNodeCanItStaysSaysWhyForEachAndTriesAgainLater) {
             "no node can start it: n1: no such program on n1; n2: no such program on n2");
   EXPECT_EQ(state.next_instance, 3U);
   refusing = {"n2"};
-  wall += kStartFailureCounts;
+  wall += kStartFailureLifetime;
   run();
   EXPECT_EQ(where("web"), "n1");
 }
@@ -171,7 +174,7 @@ TEST_F(SickNodesTest, AChangeThatNoNodeCanPrepareIsRolledBackAndStopsNothing) {
     made.command = {"typo"};
     apply_and_run(made);
     EXPECT_EQ(copies(made.name), before);
-    EXPECT_EQ(state_of(state.workloads.at(made.name).roll), RollState::Reverted);
+    EXPECT_EQ(state_of(state.workloads.at(made.name).roll), RolloutState::Reverted);
   }
 }
 
@@ -187,7 +190,7 @@ TEST_F(SickNodesTest, ALostExclusiveInstanceComesBackAsTheRevisionThatCanStart) 
   EXPECT_EQ(state.placements.at(copies("only").back()).revision, 1U);
 }
 
-TEST_F(SickNodesTest, WhatWasPreemptedComesBackForGoodWhenItsSuccessorOnlyCrashes) {
+TEST_F(SickNodesTest, APreemptedWorkloadReturnsPermanentlyIfItsSuccessorOnlyCrashes) {
   nodes(1);
   WorkloadSpec low = spec("low", 1);
   low.port = 80;
@@ -199,7 +202,7 @@ TEST_F(SickNodesTest, WhatWasPreemptedComesBackForGoodWhenItsSuccessorOnlyCrashe
   ASSERT_EQ(where("low"), "n1") << waits["low"] << "; " << waits["crashing"];
   const std::vector<InstanceId> back = copies("low");
   EXPECT_GT(back.front(), 2U) << "it was preempted";
-  wall += 2 * kStartFailureCounts;
+  wall += 2 * kStartFailureLifetime;
   run();
   EXPECT_EQ(copies("low"), back);
 }
@@ -217,7 +220,7 @@ TEST_F(SickNodesTest, TheOnlyStandbyLeavesANodeWhereItCouldNotTakeOver) {
   EXPECT_EQ(where("db", true), "n1");
 }
 
-TEST_F(SickNodesTest, ADrainGoesPastANodeThatCannotPrepareAndComesBackIfTheStartFailsAllTheSame) {
+TEST_F(SickNodesTest, ADrainSkipsAFailedPreflightAndReturnsTheInstanceIfTheStartFails) {
   nodes(3);
   apply_and_run(exclusive());
   unprepared = {"n2"};
@@ -226,7 +229,7 @@ TEST_F(SickNodesTest, ADrainGoesPastANodeThatCannotPrepareAndComesBackIfTheStart
   run();
   EXPECT_EQ(where("only"), "n1");
   const std::vector<InstanceId> back = copies("only");
-  wall += 2 * kStartFailureCounts;
+  wall += 2 * kStartFailureLifetime;
   run();
   EXPECT_EQ(copies("only"), back);
 }
@@ -255,7 +258,7 @@ TEST_F(SickNodesTest, ALostInstanceIsReplacedBesideACanaryThatIsNotReady) {
   EXPECT_NE(where("web"), "");
 }
 
-TEST_F(SickNodesTest, ALostInstanceIsReplacedThoughWhatItStartedAfterIsGone) {
+TEST_F(SickNodesTest, ALostInstanceIsReplacedAlthoughItsDependencyWasRemoved) {
   nodes(2);
   apply_and_run(spec("db", 1));
   WorkloadSpec web = spec("web", 1);

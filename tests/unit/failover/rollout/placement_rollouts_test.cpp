@@ -1,4 +1,4 @@
-// Does a changed workload go out, fail and come back as docs/ROLLOUTS.md says?
+// Tests that rollouts proceed, fail and are rolled back as docs/ROLLOUTS.md describes.
 #include "failover/placement/instances.h"
 #include "tests/unit/failover/plan_fixture.h"
 
@@ -9,7 +9,7 @@ struct RolloutTest : PlanTest {
   WorkloadSpec web = spec("web", 4);
 
   void SetUp() override {
-    patient = false;
+    waits_min_ready = false;
     nodes(3);
     web.update.emplace();
   }
@@ -22,7 +22,7 @@ struct RolloutTest : PlanTest {
     change("two");
   }
   const WorkloadRecord& record() { return state.workloads.at("web"); }
-  RollState roll() { return state_of(record().roll); }
+  RolloutState roll() { return state_of(record().roll); }
   Ids running(const std::string& command) {
     Ids ids;
     for (const InstanceId id : copies("web")) {
@@ -31,8 +31,8 @@ struct RolloutTest : PlanTest {
     }
     return ids;
   }
-  void plan_all() {  // nothing gets ready
-    for (int round = 0; round < 20 && !rests(); ++round) {
+  void plan_all() {  // no instance becomes ready
+    for (int round = 0; round < 20 && !plans_nothing(); ++round) {
       for (const InstanceId id : copies("web", Wanted::Stop)) is(id, Phase::Stopped);
     }
   }
@@ -76,93 +76,93 @@ TEST_F(RolloutTest, ACanaryIsHealthyAfterTenSecondsByTheCoordinatorsClock) {
   EXPECT_EQ(running("/bin/web").size(), 3U);
   roll_on();
   EXPECT_EQ(running("two").size(), 4U);
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
   EXPECT_EQ(last.again, WallTime{});
   EXPECT_TRUE(record().former.empty());
 }
 
-TEST_F(RolloutTest, ARestartBeginsMinReadyAnewAndANewCoordinatorDoesNot) {
+TEST_F(RolloutTest, ARestartResetsMinReadyButANewCoordinatorDoesNot) {
   begin();
   finish();
   after(6s);
   crashes(running("two").front(), 1);
   finish();
   after(6s);
-  beside.began = wall;
+  context.began = wall;
   after(3s);
   EXPECT_EQ(record().roll.stage, Stage::Canary);
   after(1s);
   EXPECT_EQ(record().roll.stage, Stage::All);
 }
 
-TEST_F(RolloutTest, TheDeadlineRunsFromTheBeginningAlsoWithoutANode) {
+TEST_F(RolloutTest, TheDeadlineRunsEvenIfNoNodeFits) {
   run(web);
   web.constraints = {{"zone", true, "none"}};
   change("two");
   after(599s);
-  EXPECT_EQ(roll(), RollState::Rolling);
+  EXPECT_EQ(roll(), RolloutState::Rolling);
   after(1s);
-  EXPECT_EQ(roll(), RollState::Reverted);
+  EXPECT_EQ(roll(), RolloutState::Reverted);
   EXPECT_EQ(copies("web"), (Ids{1, 2, 3, 4}));
 }
 
-TEST_F(RolloutTest, PromotionBeginsTheDeadlineAnewAndNoneRunsBefore) {
+TEST_F(RolloutTest, TheDeadlineIsSuspendedUntilPromotionAndThenRestarts) {
   web = without_healing(web);
   web.update->promote = Promotion::Manual;
   begin();
   finish();
-  EXPECT_FALSE(put(SteerRollout{"web", RollOrder::Promote}));
+  EXPECT_FALSE(put(SteerRollout{"web", RolloutOrder::Promote}));
   after(10s);
   after(24h);
-  EXPECT_EQ(roll(), RollState::AwaitsPromotion);
-  now(SteerRollout{"web", RollOrder::Promote});
+  EXPECT_EQ(roll(), RolloutState::AwaitsPromotion);
+  now(SteerRollout{"web", RolloutOrder::Promote});
   wall += 599s;
   plan_all();
-  EXPECT_EQ(roll(), RollState::Rolling);
+  EXPECT_EQ(roll(), RolloutState::Rolling);
   wall += 1s;
   plan_all();
-  EXPECT_EQ(roll(), RollState::Reverting);
+  EXPECT_EQ(roll(), RolloutState::Reverting);
 }
 
-TEST_F(RolloutTest, ThreeRestartsRevertKeepingTheCopiesAndTheSpecIsRefused) {
+TEST_F(RolloutTest, ThreeRestartsRollBackKeepTheOldInstancesAndBlockTheSpec) {
   web = without_healing(web);
   begin();
   finish();
   crashes(5, 2);
-  EXPECT_EQ(roll(), RollState::Rolling);
+  EXPECT_EQ(roll(), RolloutState::Rolling);
   crashes(5);
-  EXPECT_EQ(roll(), RollState::Reverted);
+  EXPECT_EQ(roll(), RolloutState::Reverted);
   EXPECT_EQ(copies("web"), (Ids{1, 2, 3, 4}));
   web.replicas = 5;
   EXPECT_EQ(put(PutWorkload{web}).error().code, Code::Conflict);
   EXPECT_TRUE(put(PutWorkload{web, "", true}));
-  EXPECT_EQ(roll(), RollState::Rolling);
+  EXPECT_EQ(roll(), RolloutState::Rolling);
 }
 
-TEST_F(RolloutTest, ThreeRestartsOnOneNodeAreTriedOnAnotherBeforeTheRevert) {
+TEST_F(RolloutTest, AfterThreeRestartsAnotherNodeIsTriedBeforeTheRollback) {
   begin();
   finish();
   const NodeName first = placement(5).node;
   crashes(5);
-  ASSERT_EQ(roll(), RollState::Rolling);
+  ASSERT_EQ(roll(), RolloutState::Rolling);
   EXPECT_NE(placement(6).node, first);
   crashes(6);
-  EXPECT_EQ(roll(), RollState::Reverted);
+  EXPECT_EQ(roll(), RolloutState::Reverted);
 }
 
-TEST_F(RolloutTest, ARevertIsNeverReverted) {
+TEST_F(RolloutTest, ARollbackIsNeverRolledBack) {
   web = without_healing(web);
   begin();
   finish();
   after(10s);
   crashes(6);
-  ASSERT_EQ(roll(), RollState::Reverting);
+  ASSERT_EQ(roll(), RolloutState::Reverting);
   crashes(running("/bin/web").back());
-  EXPECT_EQ(roll(), RollState::Failed);
+  EXPECT_EQ(roll(), RolloutState::Failed);
   EXPECT_EQ(record().revision, 3U);
 }
 
-TEST_F(RolloutTest, ACopyThatIsLostMeanwhileIsReplacedByTheStableRevision) {
+TEST_F(RolloutTest, ALostInstanceIsReplacedWithTheStableRevision) {
   begin();
   plan_all();
   fails(node_of(5) == "n1" ? "n2" : "n1");
@@ -171,7 +171,7 @@ TEST_F(RolloutTest, ACopyThatIsLostMeanwhileIsReplacedByTheStableRevision) {
   EXPECT_EQ(running("/bin/web").size(), 4U);
 }
 
-TEST_F(RolloutTest, OneNodeThatRefusesIsPassedOverAndTwoFailIt) {
+TEST_F(RolloutTest, OneRefusingNodeIsSkippedAndTwoFailTheRollout) {
   begin();
   plan_all();
   const NodeName first = node_of(5);
@@ -181,10 +181,10 @@ TEST_F(RolloutTest, OneNodeThatRefusesIsPassedOverAndTwoFailIt) {
   EXPECT_NE(node_of(6), first);
   is(6, Phase::Refused);
   plan_all();
-  EXPECT_EQ(roll(), RollState::Reverted);
+  EXPECT_EQ(roll(), RolloutState::Reverted);
 }
 
-TEST_F(RolloutTest, OneCopyAtATimeMakesRoomUnlessThatIsForbidden) {
+TEST_F(RolloutTest, OneInstanceAtATimeMakesRoomUnlessThatIsForbidden) {
   web.replicas = 3;
   web.port = 80;
   web.update->make_room = false;
@@ -198,10 +198,10 @@ TEST_F(RolloutTest, OneCopyAtATimeMakesRoomUnlessThatIsForbidden) {
     EXPECT_EQ(running("two").size(), fresh);
     EXPECT_EQ(copies("web").size(), 3U);
   }
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
 }
 
-TEST_F(RolloutTest, ANewSpecTakesOverAndTheHalfDoneGoFirst) {
+TEST_F(RolloutTest, ANewSpecTakesOverAndReplacesTheUnfinishedRevisionFirst) {
   begin();
   finish();
   after(10s);
@@ -217,37 +217,37 @@ TEST_F(RolloutTest, TenRevisionsAreKeptAndTheStableOneAmongThem) {
   begin();
   for (int i = 0; i < 15; ++i) change(std::to_string(i));
   EXPECT_EQ(state.revisions.at("web").past.size(), 9U);
-  now(SteerRollout{"web", RollOrder::Revert});
-  EXPECT_EQ(record().roll.like, 1U);
+  now(SteerRollout{"web", RolloutOrder::Revert});
+  EXPECT_EQ(record().roll.rollback_to, 1U);
 }
 
-TEST_F(RolloutTest, AGateFailsItAndOneWithoutDataPausesIt) {
+TEST_F(RolloutTest, AViolatedGateFailsTheRolloutAndMissingDataPausesIt) {
   ReadingTable readings;
-  beside.readings = &readings;
+  context.readings = &readings;
   const Measure errors{MeasureKind::Metric, "errors_total", "/metrics", 80};
   web.update->gates = {{errors, {}, kMillion}};
   begin();
   finish();
   after(19s);
   EXPECT_EQ(record().roll.stage, Stage::Canary);
-  EXPECT_EQ(roll(), RollState::Rolling);
+  EXPECT_EQ(roll(), RolloutState::Rolling);
   after(1s);
   EXPECT_EQ(record().roll.pause, Pause::NoData);
-  now(SteerRollout{"web", RollOrder::Resume});
+  now(SteerRollout{"web", RolloutOrder::Resume});
   readings.put({5, errors, kMillion}, {});
   finish();
   EXPECT_EQ(record().roll.stage, Stage::All);
   readings.put({5, errors, kMillion + 1}, {});
   finish();
-  EXPECT_EQ(record().roll.like, 1U);
+  EXPECT_EQ(record().roll.rollback_to, 1U);
 }
 
-TEST_F(RolloutTest, AClockThatIsSetNeitherFailsItNorMakesACopyHealthy) {
+TEST_F(RolloutTest, SettingTheClockNeitherFailsTheRolloutNorMakesAnInstanceHealthy) {
   begin();
   finish();
   for (const auto by : {120min, -150min}) {
-    beside.began = wall += by;
-    beside.clock_set = true;
+    context.began = wall += by;
+    context.clock_set = true;
     after(9s);
     EXPECT_EQ(record().roll.stage, Stage::Canary);
   }
@@ -255,18 +255,18 @@ TEST_F(RolloutTest, AClockThatIsSetNeitherFailsItNorMakesACopyHealthy) {
   EXPECT_EQ(record().roll.stage, Stage::All);
 }
 
-TEST_F(RolloutTest, AnExclusiveCopyEndsFirstAndComesBack) {
+TEST_F(RolloutTest, AnExclusiveInstanceStopsFirstAndReturnsInARollback) {
   web = without_healing(exclusive("web"));
   begin();
   turn();
   EXPECT_EQ(copies("web"), Ids{2});
   crashes(2);
   roll_on();
-  EXPECT_EQ(roll(), RollState::Reverted);
+  EXPECT_EQ(roll(), RolloutState::Reverted);
   EXPECT_EQ(running("/bin/web"), Ids{3});
 }
 
-TEST_F(RolloutTest, TheActiveMemberGivesWayOnlyToOneThatIsHealthy) {
+TEST_F(RolloutTest, TheActiveMemberHandsOverOnlyToAHealthyMember) {
   web = group("web");
   begin();
   const InstanceId first = active();
@@ -278,7 +278,7 @@ TEST_F(RolloutTest, TheActiveMemberGivesWayOnlyToOneThatIsHealthy) {
   EXPECT_EQ(running("two").size(), 2U);
 }
 
-TEST_F(RolloutTest, OnEveryNodeANodeThatRefusesGetsItsOldCopyBackAndHoldsUpNoOther) {
+TEST_F(RolloutTest, OnEveryNodeARefusingNodeGetsTheOldRevisionAndBlocksNoOther) {
   web.on_every_node = true;
   begin();
   plan_all();
@@ -290,7 +290,7 @@ TEST_F(RolloutTest, OnEveryNodeANodeThatRefusesGetsItsOldCopyBackAndHoldsUpNoOth
   after(10s);
   EXPECT_EQ(running("two").size(), 2U);
   after(10s);
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
 }
 
 TEST_F(RolloutTest, OnEveryNodeNoRevisionIsPromotedWhileAllNodesAreDown) {
@@ -303,10 +303,10 @@ TEST_F(RolloutTest, OnEveryNodeNoRevisionIsPromotedWhileAllNodesAreDown) {
   EXPECT_TRUE(record().roll.open());
   for (const char* name : {"n1", "n2", "n3"}) returns(name);
   roll_on();
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
 }
 
-TEST_F(RolloutTest, OnEveryNodeNoCopyEndsForOneThatCouldNotFollow) {
+TEST_F(RolloutTest, OnEveryNodeNoInstanceStopsIfItsSuccessorWouldNotFit) {
   web.on_every_node = true;
   web.update->canary = 0;
   run(web);
@@ -315,7 +315,7 @@ TEST_F(RolloutTest, OnEveryNodeNoCopyEndsForOneThatCouldNotFollow) {
   finish();
   after(10min);
   EXPECT_EQ(copies("web"), (Ids{1, 2, 3}));
-  EXPECT_EQ(roll(), RollState::Reverted);
+  EXPECT_EQ(roll(), RolloutState::Reverted);
 }
 
 TEST_F(RolloutTest, OnEveryNodeNeitherABrokenNodeNorACordonedCanaryHoldsUpOthers) {
@@ -325,16 +325,16 @@ TEST_F(RolloutTest, OnEveryNodeNeitherABrokenNodeNorACordonedCanaryHoldsUpOthers
   change("two");
   plan_all();
   now(MaintainNode{node_of(4), Maintenance::Cordoned});
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   for (const InstanceId id : {4U, 5U}) {
     is(id, Phase::Ready);
     wall += 10s;
     plan_all();
   }
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
 }
 
-TEST_F(RolloutTest, NoCopyEndsForACanaryThatFitsNowhere) {
+TEST_F(RolloutTest, NoInstanceStopsForACanaryThatFitsNowhere) {
   web.update->max_unavailable = Portion{1};
   run(web);
   web.resources.cpu_millis = 5000;
@@ -343,7 +343,7 @@ TEST_F(RolloutTest, NoCopyEndsForACanaryThatFitsNowhere) {
   EXPECT_TRUE(state.unplaceable.contains("web"));
 }
 
-TEST_F(RolloutTest, WhatWasGivenUpIsTriedAgainWhenItIsResumed) {
+TEST_F(RolloutTest, ResumingRetriesAGivenUpInstance) {
   web.update->on_failure = OnFailure::Pause;
   web.restart.attempts = 1;
   begin();
@@ -351,13 +351,13 @@ TEST_F(RolloutTest, WhatWasGivenUpIsTriedAgainWhenItIsResumed) {
   placement(5).status.failed = true;
   is(5, Phase::Done);
   plan_all();
-  ASSERT_EQ(roll(), RollState::Failed);
-  now(SteerRollout{"web", RollOrder::Resume});
+  ASSERT_EQ(roll(), RolloutState::Failed);
+  now(SteerRollout{"web", RolloutOrder::Resume});
   roll_on();
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
 }
 
-TEST_F(RolloutTest, WithoutCopiesItWaitsAndThenTheStableOnesAreSpread) {
+TEST_F(RolloutTest, WaitsWhileScaledToZeroAndThenSpreadsTheStableInstances) {
   begin();
   plan_all();
   now(ScaleWorkload{"web", 0});
@@ -371,7 +371,7 @@ TEST_F(RolloutTest, WithoutCopiesItWaitsAndThenTheStableOnesAreSpread) {
   EXPECT_EQ(stable, (std::map<NodeName, int>{{"n1", 2}, {"n2", 2}, {"n3", 2}}));
 }
 
-TEST_F(RolloutTest, MembersThatCannotBeMadeActiveFailIt) {
+TEST_F(RolloutTest, MembersThatCannotBeMadeActiveFailTheRollout) {
   web = group("web");
   begin();
   finish();
@@ -379,26 +379,26 @@ TEST_F(RolloutTest, MembersThatCannotBeMadeActiveFailIt) {
   after(10s);
   placement(4).failed_promotions = 1;
   finish();
-  EXPECT_EQ(record().roll.like, 1U);
+  EXPECT_EQ(record().roll.rollback_to, 1U);
 }
 
-TEST_F(RolloutTest, OnEveryNodeACopyStaysBehindNoSchedule) {
+TEST_F(RolloutTest, OnEveryNodeAnOldInstanceStaysOnANoScheduleNode) {
   web.on_every_node = true;
   run(web);
   now(MarkNode{"n2", {}, {{"gpu"}}});
   change("two");
   roll_on();
-  EXPECT_EQ(roll(), RollState::Done);
+  EXPECT_EQ(roll(), RolloutState::Done);
   EXPECT_EQ(running("/bin/web"), Ids{2});
 }
 
-TEST_F(RolloutTest, TheCountIsNoPartOfTheSpec) {
+TEST_F(RolloutTest, TheAutoscaledCountIsIndependentOfRevisions) {
   web.scale = ScaleSpec{2, 20, {{{}, 80 * kMillion}}};
   run(web);
   now(Autoscale{"web", 4, 9, "load"});
   EXPECT_EQ(record().revision, 1U);
   change("two");
-  now(SteerRollout{"web", RollOrder::Revert});
+  now(SteerRollout{"web", RolloutOrder::Revert});
   EXPECT_EQ(record().replicas(), 9U);
   now(ScaleWorkload{"web", 1});
   EXPECT_FALSE(put(Autoscale{"web", 1, 2, "load"}));
@@ -409,12 +409,12 @@ TEST_F(RolloutTest, TheCountIsNoPartOfTheSpec) {
   EXPECT_EQ(record().replicas(), 4U);
 }
 
-TEST_F(RolloutTest, ALabelOrNoExecuteMovesCopiesReplacementFirstAndNoScheduleDoesNot) {
+TEST_F(RolloutTest, ALabelOrNoExecuteMovesInstancesButNoScheduleDoesNot) {
   web.replicas = 1;
   web.constraints = {{"disk", false, "hdd"}};
   run(web);
   now(MarkNode{"n1", {}, {{"gpu"}}});
-  EXPECT_TRUE(rests());
+  EXPECT_TRUE(plans_nothing());
   now(MarkNode{"n1", {{"disk", "hdd"}}});
   EXPECT_EQ(stopped(), Ids{});
   EXPECT_EQ(finish(), Ids{1});
@@ -426,7 +426,7 @@ TEST_F(RolloutTest, ALabelOrNoExecuteMovesCopiesReplacementFirstAndNoScheduleDoe
   EXPECT_TRUE(admit(state, {info("n1"), {}}).empty());
 }
 
-TEST_F(RolloutTest, OneNodeJoinsTenAndASecondRebalanceMovesNothing) {
+TEST_F(RolloutTest, ARebalanceFillsANewNodeAndASecondOneMovesNothing) {
   nodes(10);
   for (std::uint32_t i = 0; i < 30; ++i) {
     WorkloadSpec one = spec("w" + std::to_string(i), 1 + i % 7);
@@ -441,7 +441,8 @@ TEST_F(RolloutTest, OneNodeJoinsTenAndASecondRebalanceMovesNothing) {
     EXPECT_EQ(moves != 0, first);
   }
   std::map<NodeName, std::uint32_t> reserved;
-  for (const auto& [id, copy] : state.placements) reserved[copy.node] += copy.resources.cpu_millis;
+  for (const auto& [id, placement] : state.placements)
+    reserved[placement.node] += placement.resources.cpu_millis;
   for (const auto& [node, millis] : reserved) EXPECT_NEAR(millis, reserved["n11"], 200) << node;
 }
 

@@ -1,4 +1,4 @@
-// Which copies go on when a change is taken back, and which end when a workload is restarted?
+// Tests which instances keep running when a change is undone, and which stop in a restart.
 #include <set>
 
 #include <gtest/gtest.h>
@@ -17,7 +17,7 @@ struct RollbackTest : StateTest {
     made.command = {"/bin/shop", release};
     return made;
   }
-  // The next copy starts, and never becomes ready.
+  // Starts the next instance, which never becomes ready.
   InstanceId hang() {
     const auto placed = only<PlaceInstance>(step());
     EXPECT_EQ(placed.size(), 1U);
@@ -28,7 +28,7 @@ struct RollbackTest : StateTest {
   }
 };
 
-TEST_F(RollbackTest, TheCopiesOfTheFormerSpecGoOnAndTheNewOneEnds) {
+TEST_F(RollbackTest, InstancesOfTheFormerSpecKeepRunningAndTheNewOneStops) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   const std::vector<InstanceId> healthy = copies("shop");
@@ -45,7 +45,7 @@ TEST_F(RollbackTest, TheCopiesOfTheFormerSpecGoOnAndTheNewOneEnds) {
   EXPECT_TRUE(state.workloads.at("shop").former.empty());
 }
 
-TEST_F(RollbackTest, TwoChangesBackAndWithAnotherNumberOfCopiesIsTheSame) {
+TEST_F(RollbackTest, UndoingTwoChangesWithAnotherReplicaCountKeepsInstances) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   const std::vector<InstanceId> healthy = copies("shop");
@@ -60,8 +60,8 @@ TEST_F(RollbackTest, TwoChangesBackAndWithAnotherNumberOfCopiesIsTheSame) {
   for (const InstanceId id : left) EXPECT_TRUE(std::ranges::count(healthy, id)) << id;
 }
 
-// What it was started with is what its node is told, should its agent have to be told again.
-TEST_F(RollbackTest, ACopyIsAssignedWithTheSpecOfItsOwnRevision) {
+// If an assignment must be sent again, it has the spec that the instance was started with.
+TEST_F(RollbackTest, AnInstanceIsAssignedWithTheSpecOfItsOwnRevision) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   ASSERT_TRUE(put(PutWorkload{shop("2")}));
@@ -82,8 +82,8 @@ TEST_F(RollbackTest, FormerSpecsAreKeptWhileSomethingRunsThemAndNotBeyondTheirBo
   EXPECT_TRUE(state.workloads.at("shop").former.empty());
 }
 
-// Masters of the first release remember no former spec: what they are sent must not need one.
-TEST_F(RollbackTest, CommandsOfOlderVersionsRememberNone) {
+// Masters of the first release store no former specs, so commands for them must not need one.
+TEST_F(RollbackTest, CommandsOfOlderVersionsKeepNoFormerSpecs) {
   state.version = rules = 2;
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
@@ -91,7 +91,7 @@ TEST_F(RollbackTest, CommandsOfOlderVersionsRememberNone) {
   EXPECT_TRUE(state.workloads.at("shop").former.empty());
 }
 
-TEST_F(RollbackTest, ARestartReplacesEveryCopyWithAllOfThemReadyThroughout) {
+TEST_F(RollbackTest, ARestartReplacesEveryInstanceAndKeepsTheFullCountReady) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   const std::vector<InstanceId> before = copies("shop");
@@ -102,8 +102,9 @@ TEST_F(RollbackTest, ARestartReplacesEveryCopyWithAllOfThemReadyThroughout) {
   for (const InstanceId id : after) EXPECT_FALSE(std::ranges::count(before, id)) << id;
 }
 
-// Another number of copies in the middle of it must not save those that are still to go.
-TEST_F(RollbackTest, AChangeDuringARestartKeepsNoneOfTheOldCopies) {
+// Changing the replica count during a restart must not spare the instances that are still to be
+// replaced.
+TEST_F(RollbackTest, AChangeDuringARestartKeepsNoOldInstance) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   ASSERT_TRUE(put(RestartWorkload{"shop"}));
@@ -127,7 +128,7 @@ TEST_F(RollbackTest, AJobThatFailedIsRunAgain) {
   EXPECT_EQ(copies("job"), std::vector<InstanceId>{2});
 }
 
-TEST_F(RollbackTest, OfTooManyJobsTheOneThatFailedGoes) {
+TEST_F(RollbackTest, ScalingDownRemovesTheFailedJobFirst) {
   ASSERT_TRUE(put(PutWorkload{spec("job", 2)}));
   step();
   InstanceStatus ended{.instance = 1, .phase = Phase::Done, .at = wall, .why = "exit status 3"};
@@ -143,13 +144,13 @@ TEST_F(RollbackTest, OfTooManyJobsTheOneThatFailedGoes) {
   EXPECT_TRUE(copies("job").empty());
 }
 
-TEST_F(RollbackTest, NothingIsRestartedThatIsNotThere) {
+TEST_F(RollbackTest, RestartingAnUnknownWorkloadFails) {
   const auto outcome = put(RestartWorkload{"shop"});
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().code, Code::NotFound);
 }
 
-TEST_F(RollbackTest, NoCopiesIsANumberOfCopies) {
+TEST_F(RollbackTest, ZeroReplicasIsAValidCount) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   settle();
   ASSERT_TRUE(put(PutWorkload{shop("1", 0)}));
@@ -161,7 +162,7 @@ TEST_F(RollbackTest, NoCopiesIsANumberOfCopies) {
   EXPECT_EQ(copies("shop").size(), 2U);
 }
 
-TEST_F(RollbackTest, ARollOutLeavesTheCopiesSpreadWhateverElseTheNodesCarry) {
+TEST_F(RollbackTest, ARolloutKeepsInstancesSpreadRegardlessOfOtherLoad) {
   ASSERT_TRUE(put(PutWorkload{shop("1")}));
   for (const char* busy : {"n1", "n2", "n3"}) {
     WorkloadSpec other = spec("other", 4);
@@ -176,8 +177,8 @@ TEST_F(RollbackTest, ARollOutLeavesTheCopiesSpreadWhateverElseTheNodesCarry) {
   }
 }
 
-// An agent that was restarted knows that the job ended, and not how.
-TEST_F(RollbackTest, HowAJobEndedIsSaidOnce) {
+// A restarted agent knows that the job has ended, but not how.
+TEST_F(RollbackTest, AJobsOutcomeIsRecordedOnlyOnce) {
   ASSERT_TRUE(put(PutWorkload{spec("job", 1)}));
   step();
   InstanceStatus ended{.instance = 1, .phase = Phase::Done, .at = wall, .why = "exit status 3"};

@@ -7,7 +7,7 @@ namespace {
 
 constexpr Budget kThree{.wanted = 3, .surge = 1};
 
-// `old` instances of the stable revision, which are ready, beside new ones.
+// Returns the counts for `old` ready instances of the stable revision, plus new instances.
 Tally with(std::uint32_t old, std::uint32_t healthy, std::uint32_t unproven) {
   const std::uint32_t all = old + healthy + unproven;
   return {all, all, healthy + unproven, healthy, unproven, old + healthy};
@@ -36,7 +36,7 @@ Value changed(Value value, bool Value::*flag, bool to = true) {
   return value;
 }
 
-TEST(SurgeSteps, TheTallyNamesTheNextStep) {
+TEST(SurgeSteps, TheCountsDetermineTheNextStep) {
   using enum SurgeStep;
   using T = SurgeTally;
   T complete = canary(2, 0);
@@ -79,7 +79,7 @@ TEST(SurgeSteps, ALeftOverInstanceIsClearedOnlyWhileTooFewServe) {
   EXPECT_FALSE(must_clear_left_over(changed(tally, &SurgeTally::has_fallback, false)));
 }
 
-TEST(SurgeSteps, TheTallyNamesWhatBecomesOfAnOldInstance) {
+TEST(SurgeSteps, TheCountsDetermineWhetherAnOldInstanceStops) {
   using enum Retirement;
   using O = OldInstance;
   const auto tally = [](Tally instances, bool is_promoted, std::uint32_t unavailable = 0) {

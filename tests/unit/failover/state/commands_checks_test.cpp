@@ -34,25 +34,25 @@ TEST_F(CheckCommands, ASecondStartDoesNotPostponeTheDeadlineOfARun) {
   EXPECT_EQ(health::run_deadline(state.checks.at("backup")), deadline);
 }
 
-PutCheck check_behind(const char* name, std::vector<std::string> dependencies) {
+PutCheck check_depending_on(const char* name, std::vector<std::string> dependencies) {
   CheckSpec spec{.name = name, .depends_on = std::move(dependencies)};
   spec.probe.kind = ProbeKind::File;
   return {std::move(spec)};
 }
 
 TEST_F(CheckCommands, DependenciesExistAndFormNoCycle) {
-  EXPECT_FALSE(put(check_behind("shop", {"gateway"})));
-  ASSERT_TRUE(put(check_behind("gateway", {})));
-  ASSERT_TRUE(put(check_behind("switch", {"gateway"})));
-  ASSERT_TRUE(put(check_behind("shop", {"switch", "gateway"})));
-  EXPECT_FALSE(put(check_behind("gateway", {"shop"})));
+  EXPECT_FALSE(put(check_depending_on("shop", {"gateway"})));
+  ASSERT_TRUE(put(check_depending_on("gateway", {})));
+  ASSERT_TRUE(put(check_depending_on("switch", {"gateway"})));
+  ASSERT_TRUE(put(check_depending_on("shop", {"switch", "gateway"})));
+  EXPECT_FALSE(put(check_depending_on("gateway", {"shop"})));
   EXPECT_FALSE(put(DeleteCheck{"switch"}));
   EXPECT_TRUE(put(DeleteCheck{"shop"}));
   EXPECT_TRUE(put(DeleteCheck{"switch"}));
 }
 
-TEST_F(CheckCommands, DowntimeThatIsEndedKeepsItsPastAndLosesItsFuture) {
-  ASSERT_TRUE(put(check_behind("shop", {})));
+TEST_F(CheckCommands, DeletingADowntimeKeepsOnlyItsPastPart) {
+  ASSERT_TRUE(put(check_depending_on("shop", {})));
   const WallTime start = wall + 1h;
   const SilenceRecord downtime{.matchers = {{"check", MatchKind::Equal, "shop"}},
                                .starts = start,

@@ -3,8 +3,8 @@
 namespace muster::failover {
 namespace {
 
-struct Sets : ConfiguredTest {
-  // Of each copy that is wanted, as its agent is told.
+struct ConfigSetCommands : ConfiguredTest {
+  // Returns the config set version that is assigned to each wanted instance.
   std::string versions() {
     std::string all;
     for (const InstanceId id : copies("app")) {
@@ -16,7 +16,7 @@ struct Sets : ConfiguredTest {
   }
 };
 
-TEST_F(Sets, ContentsAreKeptOnceAndGoWithTheirLastVersion) {
+TEST_F(ConfigSetCommands, ContentsAreStoredOnceAndDeletedWithTheirLastVersion) {
   for (const char* name : {"a", "b"}) ASSERT_TRUE(set(name, "same"));
   EXPECT_EQ(state.config_bytes, 4U);
   for (int i = 0; i < 10; ++i) ASSERT_TRUE(set("a", std::to_string(i)));
@@ -28,7 +28,7 @@ TEST_F(Sets, ContentsAreKeptOnceAndGoWithTheirLastVersion) {
   EXPECT_TRUE(state.contents.empty());
 }
 
-TEST_F(Sets, AnOldCopyKeepsTheVersionsOfItsOwnRevision) {
+TEST_F(ConfigSetCommands, AnOldInstanceKeepsTheVersionsOfItsOwnRevision) {
   ASSERT_TRUE(set("app", "one"));
   run(2, Reaction::Restart);
   ASSERT_TRUE(set("app", "two"));
@@ -39,7 +39,7 @@ TEST_F(Sets, AnOldCopyKeepsTheVersionsOfItsOwnRevision) {
   EXPECT_EQ(versions(), "22");
 }
 
-TEST_F(Sets, CopiesThatStayGetAVersionEachWhenTheOneBeforeIsThroughWithIt) {
+TEST_F(ConfigSetCommands, InstancesThatKeepRunningGetANewVersionOneAtATime) {
   ASSERT_TRUE(set("app", "one"));
   run(3, Reaction::None);
   ASSERT_TRUE(set("app", "two"));
@@ -57,7 +57,7 @@ TEST_F(Sets, CopiesThatStayGetAVersionEachWhenTheOneBeforeIsThroughWithIt) {
   }
 }
 
-TEST_F(Sets, ASecretThatATemplateNamesIsUsedAndItsVersionMakesARevision) {
+TEST_F(ConfigSetCommands, ASecretInATemplateCountsAsUsedAndANewValueCreatesARevision) {
   ASSERT_TRUE(secret("db", "one"));
   ASSERT_TRUE(set("app", "text", {.secrets = {"db"}}));
   run(1, Reaction::Restart);
@@ -66,7 +66,7 @@ TEST_F(Sets, ASecretThatATemplateNamesIsUsedAndItsVersionMakesARevision) {
   EXPECT_EQ(state.workloads.at("app").revision, 2U);
 }
 
-TEST_F(Sets, AWorkloadNamesOnlySoManySecrets) {
+TEST_F(ConfigSetCommands, TheNumberOfSecretsOfAWorkloadIsLimited) {
   TemplateNames many;
   for (int i = 1000; i < 1256; ++i) many.secrets.push_back(std::to_string(i));
   ASSERT_TRUE(set("app", "many", many));
@@ -78,7 +78,7 @@ TEST_F(Sets, AWorkloadNamesOnlySoManySecrets) {
   EXPECT_EQ(put(PutWorkload{app}).error().code, Code::InvalidArgument);
 }
 
-TEST_F(Sets, AStepOfAnEarlierAttemptIsRefusedAndWhatFailedIsNeverTheLastGoodVersion) {
+TEST_F(ConfigSetCommands, AStepOfAnEarlierAttemptIsRefusedAndAFailedVersionNeverCountsAsGood) {
   node("n1");
   ASSERT_TRUE(set("agents", "one"));
   const std::uint64_t first = state.rollout.attempt;

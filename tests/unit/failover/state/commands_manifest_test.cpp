@@ -6,11 +6,11 @@ namespace {
 
 struct Manifests : StateTest {
   static PutWorkload routed(const std::string& name, const std::string& host) {
-    WorkloadSpec made = spec(name, 1);
-    made.auto_port = true;
-    made.labels = {{"stack", "shop"}};
-    made.service.emplace().routes = {{host, "/"}};
-    return {made};
+    WorkloadSpec workload = spec(name, 1);
+    workload.auto_port = true;
+    workload.labels = {{"stack", "shop"}};
+    workload.service.emplace().routes = {{host, "/"}};
+    return {workload};
   }
   std::string host_of(const std::string& name) {
     return state.workloads.at(name).spec.service->routes.at(0).host;
@@ -24,7 +24,7 @@ TEST_F(Manifests, TwoWorkloadsCanSwapTheirRoutes) {
   EXPECT_EQ(host_of("a"), "two.example");
 }
 
-TEST_F(Manifests, ARefusedDocumentIsLocatedAndNothingChanges) {
+TEST_F(Manifests, ARefusedDocumentIsReportedWithItsPositionAndNothingChanges) {
   ASSERT_TRUE(put(routed("old", "old.example")));
   const std::size_t events = state.events.size();
   const auto refused =
@@ -38,7 +38,7 @@ TEST_F(Manifests, ARefusedDocumentIsLocatedAndNothingChanges) {
   EXPECT_EQ(state.events.size(), events);
 }
 
-TEST_F(Manifests, PruningFreesARouteAndSparesWhatHasAnotherLabel) {
+TEST_F(Manifests, PruningFreesARouteAndKeepsWorkloadsWithAnotherLabel) {
   PutWorkload other = routed("other", "other.example");
   other.spec.labels["stack"] = "blog";
   ASSERT_TRUE(put(ApplyManifest{{routed("old", "one.example"), other}}));

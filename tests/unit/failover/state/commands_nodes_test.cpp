@@ -7,7 +7,7 @@ namespace {
 
 using CommandsNodesTest = StateTest;
 
-TEST_F(CommandsNodesTest, ADeadNodeIsForgottenWithWhatItRan) {
+TEST_F(CommandsNodesTest, ADeadNodeIsForgottenWithItsInstances) {
   node("n1");
   node("n2");
   WorkloadSpec web = spec("web", 1);
@@ -36,7 +36,7 @@ TEST_F(CommandsNodesTest, ALivingNodeAndAMasterAreNotForgotten) {
   EXPECT_TRUE(state.nodes.contains("n1"));
 }
 
-TEST_F(CommandsNodesTest, OneThatComesBackIsANewOne) {
+TEST_F(CommandsNodesTest, AForgottenNodeThatReturnsJoinsAsANewNode) {
   node("n1");
   ASSERT_TRUE(put(NodeLeft{"n1"}));
   ASSERT_TRUE(put(ForgetNode{"n1"}));
@@ -44,7 +44,7 @@ TEST_F(CommandsNodesTest, OneThatComesBackIsANewOne) {
   EXPECT_EQ(state.nodes.at("n1").state, NodeState::Alive);
 }
 
-TEST_F(CommandsNodesTest, NothingIsPlacedWhereTheAgentIsCutOffAndWhatRunsThereStays) {
+TEST_F(CommandsNodesTest, ACutOffNodeKeepsItsInstancesAndGetsNoNewOnes) {
   node("n1");
   ASSERT_TRUE(put(PutWorkload{spec("web", 1)}));
   settle();

@@ -11,7 +11,7 @@ struct LockSessionsTest : StateTest {
   void SetUp() override { node("n1"); }
 
   std::string create(SessionSpec spec) {
-    const std::string number = std::to_string(++made);
+    const std::string number = std::to_string(++created);
     std::string id = "00000000-0000-0000-0000-" + std::string(12 - number.size(), '0') + number;
     spec.node = "n1";
     EXPECT_TRUE(put(CreateSession{id, std::move(spec)}));
@@ -21,7 +21,7 @@ struct LockSessionsTest : StateTest {
   Result<Outcome> change(KeyVerb verb, const std::string& key, const std::string& session = "") {
     return put(ChangeKey{verb, key, std::make_shared<const std::string>("v"), 0, {}, session});
   }
-  // Lets the time pass, and applies what is due then.
+  // Advances the time, and applies the expiries that are due.
   void pass(Duration time) {
     timers.on_state(state, now);
     now += time;
@@ -31,7 +31,7 @@ struct LockSessionsTest : StateTest {
     }
   }
 
-  int made = 0;
+  int created = 0;
   Instant now{100s};
   SessionTimers timers{state, now};
 };
@@ -53,7 +53,7 @@ TEST_F(LockSessionsTest, OneSessionHoldsAKeyAtATime) {
   EXPECT_EQ(state.kv.at("k").session, b);
 }
 
-TEST_F(LockSessionsTest, MustersOwnCommandsKeepAndDropLocks) {
+TEST_F(LockSessionsTest, NativeKeyWritesKeepLocksAndNativeDeletesDropThem) {
   const std::string id = create({.lock_delay = 5s, .deletes = true});
   for (const char* key : {"a", "b", "c/d"}) ASSERT_TRUE(change(KeyVerb::Acquire, key, id));
   const auto value = std::make_shared<const std::string>("new");
@@ -87,7 +87,7 @@ TEST_F(LockSessionsTest, ASessionLastsTwiceItsTtlAndItsKeysWaitForTheLockDelay) 
   EXPECT_EQ(timers.deadline(), kNever);
 }
 
-TEST_F(LockSessionsTest, ARenewalThatOvertakesTheExpirySavesTheSession) {
+TEST_F(LockSessionsTest, ARenewalThatIsAppliedBeforeTheExpiryKeepsTheSession) {
   const std::string id = create({.ttl = 10s});
   const auto due = timers.take_due(now + 1min);
   ASSERT_TRUE(due);
@@ -103,7 +103,7 @@ TEST_F(LockSessionsTest, ALostExpiryIsDueAgain) {
   EXPECT_TRUE(timers.take_due(now + 31s));
 }
 
-TEST_F(LockSessionsTest, OnlyWhatASessionWatchesEndsIt) {
+TEST_F(LockSessionsTest, OnlyTheChecksAndTheNodeThatASessionWatchesEndIt) {
   CheckSpec check{.name = "disk"};
   check.probe.kind = ProbeKind::File;
   ASSERT_TRUE(put(PutCheck{check}));
@@ -157,7 +157,7 @@ TEST_F(LockSessionsTest, ASessionFollowsACheckThatIsRegisteredAtItsNode) {
   EXPECT_TRUE(ends(DeregisterService{"n1", "api 1"}));
 }
 
-TEST_F(LockSessionsTest, AllSessionsThatAreAllowedCanExpireAtOnce) {
+TEST_F(LockSessionsTest, TheMaximumNumberOfSessionsCanExpireAtOnce) {
   for (std::size_t i = 0; i < kLockSessionsMax; ++i) create({.ttl = 10s});
   const CreateSession more{"ffffffff-0000-0000-0000-000000000000", {.node = "n1"}};
   EXPECT_EQ(put(more).error().code, Code::Exhausted);

@@ -1,4 +1,4 @@
-// How do tests build a state with sets, secrets and a workload that uses them?
+// A test fixture that builds a state with config sets, secrets and a workload that uses them.
 #pragma once
 
 #include "tests/unit/failover/state/state_fixture.h"
@@ -7,14 +7,14 @@ namespace muster::failover {
 
 struct ConfiguredTest : StateTest {
   static Blob blob(const std::string& text) { return std::make_shared<const std::string>(text); }
-  // With the one file "conf", whose text stands for its digest.
+  // Stores a config set with the single file "conf". The file's text also serves as its digest.
   Result<Outcome> set(const std::string& name, const std::string& text, TemplateNames names = {}) {
     return put(PutConfig{name, {{"conf", text, text, std::move(names)}}});
   }
   Result<Outcome> secret(const std::string& name, const std::string& value) {
     return put(PutSecret{name, {"", blob(value)}});
   }
-  // The workload "app", with app/conf as its template, on three nodes.
+  // Runs the workload "app" on three nodes, with app/conf as its template.
   void run(std::uint32_t replicas, Reaction reaction) {
     for (const char* name : {"n1", "n2", "n3"}) {
       NodeInfo info;

@@ -49,7 +49,7 @@ TEST_F(EventWriterTest, StoresTheSentenceWhileAnOlderMasterReadsIt) {
   EXPECT_TRUE(event.stored_fields.empty());
 }
 
-TEST_F(EventWriterTest, ACrashLoopPushesNothingElseOut) {
+TEST_F(EventWriterTest, ACrashLoopEvictsNoOtherEvents) {
   start(kTypedEventsSince);
   for (std::uint32_t restarts = 1; restarts < kRestartsUntilFolded; ++restarts) crash(restarts);
   EXPECT_EQ(of_kind("instance-backoff").size(), kRestartsUntilFolded - 1);
@@ -63,7 +63,7 @@ TEST_F(EventWriterTest, ACrashLoopPushesNothingElseOut) {
   EXPECT_EQ(state.decisions.size(), decisions);
 }
 
-TEST_F(EventWriterTest, AFullListLosesNothingToAFoldedEvent) {
+TEST_F(EventWriterTest, AFoldedEventEvictsNothingFromAFullList) {
   start(kTypedEventsSince);
   for (std::size_t i = 0; i < kEventsMax; ++i) ASSERT_TRUE(put(NodeSuspected{"n1", "silent"}));
   crash(kRestartsUntilFolded);

@@ -9,14 +9,15 @@ struct FailoversTest : StateTest {
   void SetUp() override {
     for (const char* name : {"n1", "n2", "n3"}) node(name);
     ASSERT_TRUE(put(CoordinatorElected{"n1", 1, ""}));
-    ASSERT_TRUE(put(PutWorkload{spec("on", 3)}));  // a name that is a word of events, too
+    // The name is also a word in the texts of events.
+    ASSERT_TRUE(put(PutWorkload{spec("on", 3)}));
     settle();
   }
   void fails(const NodeName& name) { ASSERT_TRUE(put(NodeFailed{name, "silent"})); }
   Failover last() const { return failovers(state, "", 1).at(0); }
 };
 
-TEST_F(FailoversTest, EachStepComesWhenItHasHappened) {
+TEST_F(FailoversTest, EachStepAppearsOnceItHasHappened) {
   EXPECT_TRUE(failovers(state, "", 10).empty());
   ASSERT_TRUE(put(NodeSuspected{"n2", "no answer"}));
   fails("n2");
@@ -35,7 +36,7 @@ TEST_F(FailoversTest, EachStepComesWhenItHasHappened) {
   EXPECT_EQ(last().takeovers.at(0).ready->event.at, ready);
 }
 
-TEST_F(FailoversTest, TwoNodesThatFailTogetherHaveEachTheirOwnCopies) {
+TEST_F(FailoversTest, TwoNodesThatFailTogetherEachHaveTheirOwnTakeovers) {
   fails("n2");
   fails("n3");
   step();
@@ -49,7 +50,7 @@ TEST_F(FailoversTest, TwoNodesThatFailTogetherHaveEachTheirOwnCopies) {
   EXPECT_EQ(last().node, "n3");
 }
 
-TEST_F(FailoversTest, AReplacementThatIsLostOnItsWayIsFollowedToTheNext) {
+TEST_F(FailoversTest, ATakeoverContinuesWithTheNextReplacementIfTheFirstIsLost) {
   fails("n2");
   step();
   fails(node_of(4));
@@ -61,7 +62,7 @@ TEST_F(FailoversTest, AReplacementThatIsLostOnItsWayIsFollowedToTheNext) {
   EXPECT_NE(first.takeovers[0].ready->event.subject, "instance/4");
 }
 
-TEST_F(FailoversTest, CopiesWithoutAReplacementAreCountedWhileTheyAreWanted) {
+TEST_F(FailoversTest, InstancesWithoutAReplacementAreCountedWhileTheyAreWanted) {
   fails("n2");
   EXPECT_EQ(last().waiting, 1U);
   step();
@@ -71,19 +72,19 @@ TEST_F(FailoversTest, CopiesWithoutAReplacementAreCountedWhileTheyAreWanted) {
   EXPECT_EQ(last().waiting, 0U);
 }
 
-TEST_F(FailoversTest, TheLostCopyMayLeaveTheRecord) {
+TEST_F(FailoversTest, ATakeoverIsStillListedAfterTheLostInstanceIsForgotten) {
   fails("n2");
   step();
   node("n2");
-  for (const auto& [id, copy] : ClusterState(state).placements) {
-    if (copy.lost) {
+  for (const auto& [id, instance] : ClusterState(state).placements) {
+    if (instance.lost) {
       ASSERT_TRUE(put(ForgetInstance{id, "its node is back and does not run it"}));
     }
   }
   EXPECT_EQ(last().takeovers.size(), 1U);
 }
 
-TEST_F(FailoversTest, AnElectionBelongsToItOnlyIfTheNodeWasLostAsCoordinator) {
+TEST_F(FailoversTest, AnElectionIsListedOnlyIfTheFailedNodeWasTheCoordinator) {
   ASSERT_TRUE(put(CoordinatorElected{"n2", 2, "the master at x led and asked this one to", true}));
   fails("n1");
   EXPECT_EQ(last().elected, nullptr);
@@ -92,7 +93,7 @@ TEST_F(FailoversTest, AnElectionBelongsToItOnlyIfTheNodeWasLostAsCoordinator) {
   EXPECT_EQ(last().elected->event.subject, "node/n3");
 }
 
-TEST_F(FailoversTest, AnOldSuspicionIsNotOfThisFailure) {
+TEST_F(FailoversTest, AnOldSuspicionDoesNotBelongToALaterFailure) {
   fails("n3");
   ASSERT_TRUE(put(NodeSuspected{"n2", "refuted since"}));
   wall += 1h;

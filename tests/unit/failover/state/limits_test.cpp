@@ -6,7 +6,7 @@ namespace muster::failover {
 namespace {
 
 struct LimitsTest : StateTest {
-  // As a state that an earlier release has written: without the checks of apply().
+  // Stores the workload as an earlier release would have: without the validation in apply().
   void store(const WorkloadSpec& stored) { state.workloads[stored.name].spec = stored; }
   void store_many(std::size_t count, WorkloadSpec like) {
     for (std::size_t i = 0; i < count; ++i) {
@@ -25,9 +25,9 @@ struct LimitsTest : StateTest {
     return testing::AssertionFailure() << text;
   }
   static WorkloadSpec large(const std::string& name) {
-    WorkloadSpec made = spec(name, 0);
-    made.command.resize(33, std::string(32'000, 'x'));
-    return made;
+    WorkloadSpec workload = spec(name, 0);
+    workload.command.resize(33, std::string(32'000, 'x'));
+    return workload;
   }
 };
 
@@ -40,14 +40,14 @@ TEST_F(LimitsTest, TheWorkloadBeyondTheLimitIsRefusedAndOthersCanStillBeChanged)
   EXPECT_TRUE(put(PutWorkload{spec("more", 0)}));
 }
 
-TEST_F(LimitsTest, ApplyScaleAndRollbackKeepToTheLimitOfInstances) {
+TEST_F(LimitsTest, ApplyScaleAndRollbackRespectTheInstanceLimit) {
   ASSERT_TRUE(put(PutWorkload{spec("web", 1000)}));
   ASSERT_TRUE(put(PutWorkload{spec("web", 10)}));
   store_many(999, spec("w", 1000));
   ASSERT_TRUE(put(PutWorkload{spec("rest", 990)}));
   EXPECT_TRUE(refused(PutWorkload{spec("web", 11)}, "at most 1000000 instances"));
   EXPECT_TRUE(refused(ScaleWorkload{"web", 11}, "at most 1000000 instances"));
-  EXPECT_TRUE(refused(SteerRollout{"web", RollOrder::Revert, 1}, "at most 1000000 instances"));
+  EXPECT_TRUE(refused(SteerRollout{"web", RolloutOrder::Revert, 1}, "at most 1000000 instances"));
   WorkloadSpec scaled = spec("web", 1);
   scaled.scale = ScaleSpec{1, 11};
   EXPECT_TRUE(refused(PutWorkload{scaled}, "at most 1000000 instances"));
@@ -62,7 +62,7 @@ TEST_F(LimitsTest, AStateBeyondALimitCanShrink) {
   EXPECT_TRUE(refused(ScaleWorkload{"w1", 501}, "at most 1000000 instances"));
 }
 
-TEST_F(LimitsTest, ALargeSpecCountsForAsLongAsItIsAKeptRevision) {
+TEST_F(LimitsTest, ALargeSpecCountsWhileItIsInTheRevisionHistory) {
   store_many(130, large("w"));
   ASSERT_TRUE(put(PutWorkload{large("last")}));
   ASSERT_TRUE(put(PutWorkload{spec("last", 0)}));
@@ -114,7 +114,7 @@ TEST_F(LimitsTest, ASmallerDecisionLogDropsTheOldestAtOnce) {
   EXPECT_EQ(state.decisions.size(), kept);
 }
 
-TEST_F(LimitsTest, BesideAnOlderMasterTheLimitsAreThoseThatItCanLoad) {
+TEST_F(LimitsTest, WithAnOlderMasterTheStateIsLimitedToWhatItCanLoad) {
   rules = kLimitsSince - 1;
   store_many(kWorkloadsMaxOfOlderMasters - 1, spec("w", 0));
   EXPECT_TRUE(check_limits_of_older_masters(state, PutWorkload{spec("last", 0)}, 0));

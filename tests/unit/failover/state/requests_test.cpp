@@ -1,4 +1,4 @@
-// How long is a request remembered? At least as long as an agent goes on asking.
+// The state remembers a request for at least as long as an agent retries it.
 #include <gtest/gtest.h>
 
 #include "tests/unit/failover/state/state_fixture.h"
@@ -11,8 +11,8 @@ struct RequestsTest : testing::Test {
     return apply(state, ++index,
                  {.body = AlertResolved{"x"}, .at = wall, .request = id, .version = version});
   }
-  // As many as there are at full speed, and more than kRequestsMax.
-  void crowd(std::chrono::milliseconds during) {
+  // Sends more than kRequestsMax requests, as many as arrive at full speed.
+  void flood(std::chrono::milliseconds during) {
     constexpr std::size_t kMany = kRequestsMax + 1000;
     const WallTime began = wall;
     for (std::size_t i = 0; i < kMany; ++i) {
@@ -28,28 +28,28 @@ struct RequestsTest : testing::Test {
 
 using namespace std::chrono_literals;
 
-TEST_F(RequestsTest, OneIsRememberedWhateverComesWithinTheTimeOfARepetition) {
+TEST_F(RequestsTest, ARequestIsRememberedForTheRetryPeriodUnderAnyLoad) {
   ASSERT_TRUE(ask("r1"));
-  crowd(5s);
+  flood(5s);
   const auto again = ask("r1");
   ASSERT_TRUE(again);
   EXPECT_TRUE(again->repeated);
 }
 
-TEST_F(RequestsTest, AfterThatTheOldestGoUntilTheUsualNumberIsLeft) {
+TEST_F(RequestsTest, AfterTheRetryPeriodTheOldestAreDroppedDownToTheUsualNumber) {
   ASSERT_TRUE(ask("r1"));
-  crowd(5s);
-  crowd(20s);
-  crowd(20s);
+  flood(5s);
+  flood(20s);
+  flood(20s);
   EXPECT_FALSE(state.requests.contains("r1"));
   EXPECT_GE(state.requests.size(), kRequestsMax);
   EXPECT_LT(state.requests.size(), 2 * kRequestsMax);
 }
 
 // The next coordinator's clock is an hour ahead, or behind.
-TEST_F(RequestsTest, AClockThatJumpsMakesNothingOld) {
+TEST_F(RequestsTest, AClockJumpExpiresNoRequest) {
   ASSERT_TRUE(ask("r1"));
-  crowd(1s);
+  flood(1s);
   wall += 1h;
   ASSERT_TRUE(ask("r2"));
   wall -= 2h;
@@ -57,12 +57,12 @@ TEST_F(RequestsTest, AClockThatJumpsMakesNothingOld) {
   EXPECT_TRUE(state.requests.contains("r1"));
 }
 
-TEST_F(RequestsTest, ThereIsABoundThatNoSpeedExceeds) {
+TEST_F(RequestsTest, TheNumberOfRequestsIsBoundedAtAnyRate) {
   for (std::size_t i = 0; i <= kRequestsInBurst; ++i) ASSERT_TRUE(ask(std::to_string(i)));
   EXPECT_EQ(state.requests.size(), kRequestsInBurst);
 }
 
-TEST_F(RequestsTest, CommandsOfOlderVersionsCountAlone) {
+TEST_F(RequestsTest, CommandsOfOlderVersionsAreLimitedOnlyByCount) {
   ASSERT_TRUE(ask("r1", 2));
   for (std::size_t i = 0; i < kRequestsMax; ++i) ASSERT_TRUE(ask(std::to_string(i), 2));
   EXPECT_FALSE(state.requests.contains("r1"));

@@ -10,14 +10,14 @@ struct ServiceIpsTest : StateTest {
     info.service_ips = addresses;
     ASSERT_TRUE(put(NodeUp{info}));
   }
-  // Returns the number of its address.
+  // Applies a workload with a service, and returns the number of its service IP.
   std::uint32_t serve(const std::string& workload, const std::string& service = "",
                       bool address = true) {
-    WorkloadSpec made = spec(workload, 0);
-    made.auto_port = true;
-    made.service.emplace().name = service;
-    made.service->address = address;
-    EXPECT_TRUE(put(PutWorkload{made}));
+    WorkloadSpec applied = spec(workload, 0);
+    applied.auto_port = true;
+    applied.service.emplace().name = service;
+    applied.service->address = address;
+    EXPECT_TRUE(put(PutWorkload{applied}));
     return state.workloads.at(workload).address_number;
   }
   void stop(const std::string& workload) { ASSERT_TRUE(put(StopWorkload{workload})); }
@@ -30,12 +30,12 @@ TEST_F(ServiceIpsTest, ANameGetsItsAddressBackAndAnotherNameGetsANewOne) {
   EXPECT_EQ(serve("shop"), 1U);
 }
 
-TEST_F(ServiceIpsTest, SoItIsAfterARenameARollbackAndWithoutAnAddress) {
+TEST_F(ServiceIpsTest, AnAddressStaysReservedAfterARenameARollbackOrTurningItOff) {
   EXPECT_EQ(serve("web", "shop"), 1U);
   EXPECT_EQ(serve("web", "store"), 2U);
   EXPECT_EQ(serve("web", "store", false), 0U);
   EXPECT_EQ(serve("payroll"), 3U);
-  ASSERT_TRUE(put(SteerRollout{"web", RollOrder::Revert, 1}));
+  ASSERT_TRUE(put(SteerRollout{"web", RolloutOrder::Revert, 1}));
   EXPECT_EQ(state.workloads.at("web").address_number, 1U);
   EXPECT_EQ(serve("other", "store"), 2U);
 }
@@ -68,7 +68,7 @@ TEST_F(ServiceIpsTest, InAFullRangeARenameKeepsItsAddressAndAWaitingServiceGetsT
   EXPECT_GT(state.workloads.at("d").address_number, 2U);
 }
 
-TEST_F(ServiceIpsTest, WhatAnEarlierVersionFreedComesAfterUnusedAddresses) {
+TEST_F(ServiceIpsTest, AddressesFreedByAnEarlierVersionComeAfterUnusedOnes) {
   rules = kLimitsSince - 1;
   for (const char* name : {"a", "b", "c"}) serve(name);
   stop("a");

@@ -105,8 +105,8 @@ struct StateTest : testing::Test {
           const Placement& copy = one.second;
           if (copy.wanted == Wanted::Stop || copy.status.phase != Phase::Ready) return false;
           const WorkloadRecord& record = state.workloads.at(copy.workload);
-          return record.roll.open() && is_new(record, copy) && copy.proof != Proof::Healthy &&
-                 wall < copy.ready_at + 10s;
+          return record.roll.open() && is_new(record, copy) &&
+                 copy.rollout_health != RolloutHealth::Healthy && wall < copy.ready_at + 10s;
         });
     if (waits) wall += 10s;
     return waits;

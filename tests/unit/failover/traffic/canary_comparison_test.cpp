@@ -16,8 +16,8 @@ struct Canaries : testing::Test {
     record.roll.stable = 1;
   }
 
-  // Each half second the canary gets 6 requests and the others `old_requests`. Returns the first
-  // verdict.
+  // Every half second, the canary gets 6 requests and the old instances get `old_requests`. Returns
+  // the first verdict.
   std::string run(Duration time, unsigned new_percent, unsigned old_percent,
                   int old_requests = 19) {
     const auto tally = [&](int requests, unsigned percent) {
@@ -43,16 +43,16 @@ struct Canaries : testing::Test {
   Instant now{1h};
 };
 
-TEST_F(Canaries, OneThatFailsAFifthIsFoundWithinTheDefaultMinReady) {
-  for (int trial = 0; trial < 1000; ++trial) {
+TEST_F(Canaries, AFailureRateOfAFifthIsDetectedWithinTheDefaultMinReady) {
+  for (int round = 0; round < 1000; ++round) {
     comparison = {};
-    ASSERT_NE(run(9s, 20, 0), "") << trial;
+    ASSERT_NE(run(9s, 20, 0), "") << round;
   }
 }
 
 TEST_F(Canaries, AtMostOneOfAThousandGoodReleasesFailsByChance) {
   int failed = 0;
-  for (int trial = 0; trial < 5000; ++trial) {
+  for (int round = 0; round < 5000; ++round) {
     comparison = {};
     failed += run(30s, 5, 5).empty() ? 0 : 1;
   }
@@ -78,7 +78,7 @@ TEST_F(Canaries, AfterAnElectionOnlyAMostlyFailingReleaseFailsWithoutAnythingToC
   EXPECT_EQ(run(1min, 20, 0, 0), "");
 }
 
-TEST_F(Canaries, FailuresThatABoundClientBringsAlongDoNotCount) {
+TEST_F(Canaries, FailuresThatMoveWithAStickyClientDoNotCount) {
   record.spec.service.emplace().balance = Balance::IpHash;
   record.roll.stage = Stage::Done;
   comparison.add(record, old, {.answers = 1000, .errors = 100}, now);
@@ -88,9 +88,9 @@ TEST_F(Canaries, FailuresThatABoundClientBringsAlongDoNotCount) {
 }
 
 TEST_F(Canaries, ARollbackAndAThresholdThatIsOffAreNotCompared) {
-  record.roll.like = 1;
+  record.roll.rollback_to = 1;
   EXPECT_EQ(run(9s, 100, 0), "");
-  record.roll.like = 0;
+  record.roll.rollback_to = 0;
   record.spec.update.emplace().error_threshold.is_off = true;
   EXPECT_EQ(run(9s, 100, 0), "");
 }

@@ -14,8 +14,8 @@ struct CheckRunnerTest : testing::Test {
     spec.probe.timeout = 500ms;
   }
   void order(std::uint64_t stamp = 1) { runner.on_orders({.run = {{spec, stamp}}}, now); }
-  // The probes that start by then.
-  std::vector<RunCheck> pass(Duration time) {
+  // Advances the time, and returns the runs that start meanwhile.
+  std::vector<RunCheck> advance(Duration time) {
     std::vector<RunCheck> probes;
     const Instant until = now + time;
     for (; runner.deadline(false) <= until; take(probes))
@@ -27,13 +27,13 @@ struct CheckRunnerTest : testing::Test {
     for (CheckEffect& effect : runner.take_effects()) {
       if (auto* probe = get_if<RunCheck>(&effect)) probes.push_back(*probe);
       if (auto* action = get_if<RunAction>(&effect)) actions.push_back(*action);
-      if (auto* keep = get_if<KeepChecks>(&effect)) kept = keep->checks;
+      if (auto* save = get_if<SaveChecks>(&effect)) saved = save->checks;
     }
   }
-  // One run for each result; returns what the coordinator knows then.
+  // Completes one run for each result, and returns the report that the coordinator then gets.
   CheckReport run(std::initializer_list<CheckState> results) {
     for (const CheckState result : results) {
-      std::vector<RunCheck> probes = pass(1s);
+      std::vector<RunCheck> probes = advance(1s);
       runner.on(
           CheckEnded{
               spec.name, probes.at(probes.size() - 1).run, {result, std::string(to_text(result))}},
@@ -51,7 +51,7 @@ struct CheckRunnerTest : testing::Test {
   CheckRunner runner{wall};
   CheckSpec spec{.name = "shop"};
   std::vector<RunAction> actions;
-  KeptChecks kept;
+  SavedChecks saved;
 };
 
 TEST_F(CheckRunnerTest, ATargetThatFailsTwoOfThreeRunsFailsAndDoesNotFlap) {
@@ -78,7 +78,7 @@ TEST_F(CheckRunnerTest, OneLongOutageEndsWithItsFirstGoodRun) {
   EXPECT_EQ(run({Failing, Passing, Passing}).state, Passing);
 }
 
-TEST_F(CheckRunnerTest, InPlannedDowntimeNothingIsRepairedOrHeldAgainstTheTarget) {
+TEST_F(CheckRunnerTest, FailuresInPlannedDowntimeRunNoActionAndDoNotCountLater) {
   spec.on_failure = CheckAction{.run = {"/bin/repair"}};
   const WallTime start = wall.wall_at(now);
   runner.on_orders({.run = {{spec, 1, {}, {{start, start + 1min}}}}}, now);
@@ -89,13 +89,13 @@ TEST_F(CheckRunnerTest, InPlannedDowntimeNothingIsRepairedOrHeldAgainstTheTarget
   EXPECT_EQ(actions.size(), 1U);
 }
 
-TEST_F(CheckRunnerTest, AfterARetryACheckReturnsToItsPlaceInThePeriod) {
+TEST_F(CheckRunnerTest, AfterARetryACheckReturnsToItsOffsetInThePeriod) {
   spec.probe.period = 1h;
   order();
-  runner.on(CheckEnded{spec.name, pass(1s).at(0).run, {Failing}}, now);
-  runner.on(CheckEnded{spec.name, pass(30s).at(0).run, {Passing}}, now);
-  EXPECT_TRUE(pass(1h - 32s).empty());
-  EXPECT_EQ(pass(2s).size(), 1U);
+  runner.on(CheckEnded{spec.name, advance(1s).at(0).run, {Failing}}, now);
+  runner.on(CheckEnded{spec.name, advance(30s).at(0).run, {Passing}}, now);
+  EXPECT_TRUE(advance(1h - 32s).empty());
+  EXPECT_EQ(advance(2s).size(), 1U);
 }
 
 TEST_F(CheckRunnerTest, ADailyCheckFailsWithinMinutes) {
@@ -103,7 +103,7 @@ TEST_F(CheckRunnerTest, ADailyCheckFailsWithinMinutes) {
   order();
   for (int failures = 0; failures < spec.probe.failure_threshold;) {
     ASSERT_LT(now, Instant(1h + 2min));
-    for (const RunCheck& probe : pass(100ms)) {
+    for (const RunCheck& probe : advance(100ms)) {
       runner.on(CheckEnded{spec.name, probe.run, {Failing, "down"}}, now);
       ++failures;
     }
@@ -120,8 +120,8 @@ TEST_F(CheckRunnerTest, RunsStoredChecksWhenNoCoordinatorAnswers) {
   options.secret_headers = {{"Authorization", "token"}};
   with_secret.probe.options = options;
   runner.restore({{{spec, 1}}, {{with_secret, 1}}}, now);
-  EXPECT_TRUE(pass(2900ms).empty());
-  const std::vector<RunCheck> probes = pass(500ms);
+  EXPECT_TRUE(advance(2900ms).empty());
+  const std::vector<RunCheck> probes = advance(500ms);
   ASSERT_EQ(probes.size(), 1U);
   EXPECT_EQ(probes[0].order->spec.name, "shop");
 }
@@ -133,7 +133,7 @@ TEST_F(CheckRunnerTest, ProgramsQueueForTheirFirstRunAndAreSpreadAfterIt) {
     spec.name = "plugin-" + std::to_string(i);
     order();
   }
-  std::vector<RunCheck> probes = pass(1s);
+  std::vector<RunCheck> probes = advance(1s);
   EXPECT_EQ(probes.size(), CheckRunner::kProgramsAtOnce);
   std::set<std::string> ran;
   const auto end_all = [&] {
@@ -146,25 +146,25 @@ TEST_F(CheckRunnerTest, ProgramsQueueForTheirFirstRunAndAreSpreadAfterIt) {
   end_all();
   EXPECT_EQ(ran.size(), 300U);
   for (int tenth = 0; tenth < 20; ++tenth) {
-    probes = pass(10s);
+    probes = advance(10s);
     EXPECT_LT(probes.size(), 50U);
     EXPECT_GT(probes.size(), 20U);
     end_all();
   }
 }
 
-TEST_F(CheckRunnerTest, AQuickProgramDoesNotWaitBehindAllThatHang) {
+TEST_F(CheckRunnerTest, AQuickProgramDoesNotWaitForAllHangingPrograms) {
   spec.probe.kind = ProbeKind::Exec;
   spec.probe.period = 10s;
   spec.name = "quick";
   order();
-  const RunCheck first = pass(10ms).at(0);
+  const RunCheck first = advance(10ms).at(0);
   runner.on(CheckEnded{"quick", first.run, {}}, now);
   for (int i = 0; i < 600; ++i) {
     spec.name = "hangs-" + std::to_string(i);
     order();
   }
-  const std::vector<RunCheck> hanging = pass(11s);
+  const std::vector<RunCheck> hanging = advance(11s);
   ASSERT_EQ(hanging.size(), CheckRunner::kProgramsAtOnce);
   std::vector<RunCheck> next;
   for (const RunCheck& ended : {hanging[0], hanging[1]}) {
@@ -177,26 +177,26 @@ TEST_F(CheckRunnerTest, AQuickProgramDoesNotWaitBehindAllThatHang) {
 
 TEST_F(CheckRunnerTest, ForgetsStoredChecksThatTheCoordinatorDoesNotOrder) {
   runner.restore({{{spec, 1}}}, now);
-  kept.put("stale", {});
+  saved.put("stale", {});
   runner.on_registered(now);
-  EXPECT_TRUE(pass(2min).empty());
-  EXPECT_TRUE(kept.empty());
+  EXPECT_TRUE(advance(2min).empty());
+  EXPECT_TRUE(saved.empty());
 }
 
 TEST_F(CheckRunnerTest, RunsStoredChecksWhenTheCoordinatorIsLostBeforeItsOrders) {
   runner.restore({{{spec, 1}}}, now);
   runner.on_registered(now);
   runner.on_coordinator_lost(now);
-  EXPECT_EQ(pass(3500ms).size(), 1U);
+  EXPECT_EQ(advance(3500ms).size(), 1U);
 }
 
-TEST_F(CheckRunnerTest, CountsTheAttemptsOfTheLastAgent) {
+TEST_F(CheckRunnerTest, CountsActionAttemptsFromBeforeAnAgentRestart) {
   spec.probe.failure_threshold = 1;
   spec.on_failure = CheckAction{.run = {"repair"}, .attempts = 2};
   runner.restore({{{spec, 1}, {{wall.wall_at(now - 1min)}}}}, now);
   order();
   EXPECT_EQ(run({Failing}).action, "repair, attempt 2 of 2");
-  EXPECT_EQ(kept.at("shop").attempts.size(), 2U);
+  EXPECT_EQ(saved.at("shop").attempts.size(), 2U);
 }
 
 TEST_F(CheckRunnerTest, HasNoStateBeforeAThresholdIsReached) {
@@ -207,7 +207,7 @@ TEST_F(CheckRunnerTest, HasNoStateBeforeAThresholdIsReached) {
   EXPECT_EQ(report.state, Failing);
 }
 
-TEST_F(CheckRunnerTest, FailsOnlyByFailuresInARowAlsoFromAWarning) {
+TEST_F(CheckRunnerTest, OnlyConsecutiveFailuresFailACheckEvenAfterAWarning) {
   spec.failed_runs = FailedRuns{.warning_percent = 100, .failing_percent = 100};
   order();
   EXPECT_EQ(run({Passing, Failing, Failing, Passing, Failing, Failing}).state, Passing);
@@ -218,7 +218,7 @@ TEST_F(CheckRunnerTest, FailsOnlyByFailuresInARowAlsoFromAWarning) {
   EXPECT_EQ(run({Failing}).state, Failing);
 }
 
-TEST_F(CheckRunnerTest, ACheckThatCannotBeMadeStopsPassingAndOneSuchRunEndsNoFailure) {
+TEST_F(CheckRunnerTest, UnknownResultsChangeTheStateOnlyAtTheFailureThreshold) {
   order();
   EXPECT_EQ(run({Passing, Unknown, Failing, Unknown}).state, Unknown);
   EXPECT_EQ(run({Failing, Failing, Failing, Unknown, Unknown}).state, Failing);
@@ -244,22 +244,22 @@ TEST_F(CheckRunnerTest, TheSameOrderFromANewCoordinatorKeepsTheCount) {
 TEST_F(CheckRunnerTest, ASlowTargetDoesNotStretchThePeriodAndRunsAreBounded) {
   spec.probe.timeout = 1min;
   order();
-  EXPECT_EQ(pass(4500ms).size(), 5U);
-  EXPECT_EQ(pass(30s).size(), 3U);
+  EXPECT_EQ(advance(4500ms).size(), 5U);
+  EXPECT_EQ(advance(30s).size(), 3U);
 }
 
-TEST_F(CheckRunnerTest, APluginThatNeverEndsMakesItUnknown) {
+TEST_F(CheckRunnerTest, APluginThatNeverExitsMakesTheCheckUnknown) {
   spec.probe.kind = ProbeKind::Exec;
   order();
-  runner.on(CheckEnded{spec.name, pass(10ms).at(0).run, {Passing}}, now);
-  EXPECT_EQ(pass(10s).size(), 1U);
+  runner.on(CheckEnded{spec.name, advance(10ms).at(0).run, {Passing}}, now);
+  EXPECT_EQ(advance(10s).size(), 1U);
   EXPECT_EQ(run({}).state, Unknown);
 }
 
 TEST_F(CheckRunnerTest, AResultOfAnEarlierSpecIsIgnored) {
   spec.probe.failure_threshold = 1;
   order();
-  const RunCheck old = pass(10ms).at(0);
+  const RunCheck old = advance(10ms).at(0);
   order(2);
   runner.on(CheckEnded{spec.name, old.run, {Failing}}, now);
   EXPECT_FALSE(run({}).decided);
@@ -273,7 +273,7 @@ TEST_F(CheckRunnerTest, ManyNewChecksAreSpreadOverTheirPeriod) {
   }
   std::size_t started = 0;
   for (int second = 0; second < 29; ++second) {
-    const std::size_t more = pass(1s).size();
+    const std::size_t more = advance(1s).size();
     EXPECT_LE(more, 600U);
     started += more;
   }
@@ -298,7 +298,7 @@ TEST_F(CheckRunnerTest, AnActionIsRepeatedUpToItsAttemptsAndAgainAfterItsInterva
   EXPECT_EQ(actions.size(), 3U);
 }
 
-TEST_F(CheckRunnerTest, TheNodeRefusesProgramsWhateverItIsOrdered) {
+TEST_F(CheckRunnerTest, TheNodeRefusesProgramsThatItsSettingsForbid) {
   runner.set_rights({.programs = true, .as_root = false});
   spec.on_failure = CheckAction{.run = {"/bin/fix"}};
   order();
@@ -307,7 +307,7 @@ TEST_F(CheckRunnerTest, TheNodeRefusesProgramsWhateverItIsOrdered) {
   EXPECT_TRUE(actions.empty());
   spec.probe.kind = ProbeKind::Exec;
   order(2);
-  EXPECT_TRUE(pass(5s).empty());
+  EXPECT_TRUE(advance(5s).empty());
   const CheckReport report = run({});
   EXPECT_TRUE(report.decided && report.state == Unknown);
 }
@@ -323,12 +323,12 @@ TEST_F(CheckRunnerTest, ATtlCountsFromTheLastUpdateAndNothingIsProbed) {
   spec = registered_check({"n1", "ttl"}, spec.probe);
   order();
   for (int beat = 0; beat < 3; ++beat) {
-    EXPECT_TRUE(pass(999ms).empty());
+    EXPECT_TRUE(advance(999ms).empty());
     runner.on(TtlUpdated{spec.name, Passing}, now);
   }
-  pass(999ms);
+  advance(999ms);
   EXPECT_EQ(runner.last_runs().at(spec.name).state, Passing);
-  pass(1ms);
+  advance(1ms);
   EXPECT_EQ(runner.last_runs().at(spec.name).state, Failing);
 }
 

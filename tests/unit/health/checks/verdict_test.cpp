@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 constexpr WallTime kMidnight{20'000 * 24h};
 
-// A letter for each node: Passing, Warning, Unknown, Failing, ? no result yet, - down.
+// One letter per node: P(assing), W(arning), U(nknown), F(ailing), ? for no result yet, - for down.
 CheckObservations observed(std::string_view letters) {
   CheckObservations all;
   for (std::size_t i = 0; i < letters.size(); ++i) {
@@ -27,7 +27,7 @@ CheckObservations observed(std::string_view letters) {
 }
 
 struct VerdictTest : testing::Test {
-  // The state that is written; "": nothing is.
+  // Returns the state that is written, or "" if nothing is written.
   std::string judge(std::string_view letters, WallTime now = kMidnight) {
     const auto change = judge_check(record, observed(letters), now);
     if (!change) return "";
@@ -42,8 +42,8 @@ struct VerdictTest : testing::Test {
 TEST_F(VerdictTest, AMinorityChangesNothingAndAQuorumDoes) {
   EXPECT_EQ(judge("P??"), "");
   EXPECT_EQ(judge("PP?"), "passing");
-  for (const char* calm : {"PPP", "FPP", "UPP", "F?P", "F??", "???", "FP"})
-    EXPECT_EQ(judge(calm), "") << calm;
+  for (const char* unchanged : {"PPP", "FPP", "UPP", "F?P", "F??", "???", "FP"})
+    EXPECT_EQ(judge(unchanged), "") << unchanged;
   EXPECT_EQ(judge("FF?"), "failing");
   EXPECT_EQ(record.reason, "2 of 3 nodes: seen");
   for (const char* same : {"FF?", "F?P", "???", "P??"}) EXPECT_EQ(judge(same), "") << same;
@@ -51,7 +51,7 @@ TEST_F(VerdictTest, AMinorityChangesNothingAndAQuorumDoes) {
   EXPECT_TRUE(record.votes.empty());
 }
 
-TEST_F(VerdictTest, WhatCannotBeMadeIsNeverPassing) {
+TEST_F(VerdictTest, ACheckThatCannotRunNeverPasses) {
   EXPECT_EQ(judge("UUP"), "unknown");
   EXPECT_EQ(judge("FWP"), "warning");
   EXPECT_EQ(judge("FUP"), "unknown");

@@ -1,4 +1,4 @@
-// Two clusters of one name that meet stay two.
+// Tests that two clusters with the same name stay separate when their members meet.
 #include <gtest/gtest.h>
 
 #include "health/membership/swim.h"
@@ -22,8 +22,8 @@ struct SwimClusters : SwimTest {
     net.run(5s);
     net.clear_logs();
   }
-  // Everybody at these ports sees everybody there, at these ports, and nobody else.
-  bool whole(std::uint16_t from, std::uint16_t to) {
+  // Whether each node in this port range sees exactly the nodes in the range as live members.
+  bool is_one_cluster(std::uint16_t from, std::uint16_t to) {
     for (std::uint16_t port = from; port <= to; ++port) {
       std::set<std::uint16_t> seen;
       for (const Member& member : net.node(port).swim->members()) {
@@ -36,8 +36,8 @@ struct SwimClusters : SwimTest {
     }
     return true;
   }
-  // Neither has a member of the other one in its table, but for the newcomer at port 16.
-  bool unmixed() {
+  // Whether neither cluster lists a member of the other, except for the new node at port 16.
+  bool are_separate() {
     for (const std::uint16_t port : {std::uint16_t{1}, std::uint16_t{11}}) {
       for (const Member& member : net.node(port).swim->members()) {
         const std::uint16_t at = member.gossip().port;
@@ -55,14 +55,14 @@ struct SwimClusters : SwimTest {
   const std::vector<Address> both{{"10.0.0.1", 1}, {"10.0.0.1", 11}};
 };
 
-TEST_F(SwimClusters, ANodeThatKnowsItsOwnIsRefusedByTheOtherFromTheFirstPacket) {
+TEST_F(SwimClusters, ANodeWithAClusterIdIsRefusedByAnotherClusterFromTheFirstPacket) {
   start_both();
-  net.start("n6", both, 16);  // a node of staging, whose seeds still name production
-  for (int look = 0; look < 600; ++look) {
+  net.start("n6", both, 16);  // a staging node whose seeds still include production
+  for (int step = 0; step < 600; ++step) {
     net.run(100ms);
-    ASSERT_TRUE(whole(1, 3)) << look;
+    ASSERT_TRUE(is_one_cluster(1, 3)) << step;
   }
-  EXPECT_TRUE(whole(11, 16));
+  EXPECT_TRUE(is_one_cluster(11, 16));
   EXPECT_EQ(stopped(), 0);
   EXPECT_EQ(net.count(MemberState::Suspect), 0);
   EXPECT_GT(net.node(1).swim->counters().foreign_cluster, 0U);
@@ -70,29 +70,30 @@ TEST_F(SwimClusters, ANodeThatKnowsItsOwnIsRefusedByTheOtherFromTheFirstPacket) 
   ASSERT_EQ(met.size(), 1U);
   EXPECT_EQ(met[0].name, "n6");
   EXPECT_EQ(met[0].cluster_id, kStaging);
-  EXPECT_EQ(SwimNet::count_of<OutsiderMet>(net.node(1)), 1) << "said once, not once a try";
+  EXPECT_EQ(SwimNet::count_of<OutsiderMet>(net.node(1)), 1)
+      << "reported once, not for each attempt";
   EXPECT_EQ(SwimNet::count_of<OutsiderMet>(net.node(16)), 1);
 }
 
-TEST_F(SwimClusters, ANewNodeThatHearsBothJoinsNeitherToTheOtherAndGoesWithItsMasters) {
+TEST_F(SwimClusters, ANewNodeWithSeedsInBothDoesNotMergeThemAndFollowsItsMasters) {
   start_both();
   net.cluster_id = 0;
   SwimNet::Node& fresh = net.start("n6", both, 16);
-  for (int look = 0; look < 400; ++look) {
+  for (int step = 0; step < 400; ++step) {
     net.run(5ms);
-    ASSERT_TRUE(unmixed()) << look;
+    ASSERT_TRUE(are_separate()) << step;
   }
   EXPECT_EQ(stopped(), 0);
-  fresh.swim->belong_to(kStaging, net.now);  // by the word of its coordinator
+  fresh.swim->belong_to(kStaging, net.now);  // as its coordinator would report
   net.drain(fresh);
-  EXPECT_TRUE(net.run_until([&] { return whole(1, 3) && whole(11, 16); }, 3s));
+  EXPECT_TRUE(net.run_until([&] { return is_one_cluster(1, 3) && is_one_cluster(11, 16); }, 3s));
   net.run(60s);
-  EXPECT_TRUE(whole(1, 3) && whole(11, 16));
+  EXPECT_TRUE(is_one_cluster(1, 3) && is_one_cluster(11, 16));
   EXPECT_EQ(stopped(), 0);
-  EXPECT_EQ(net.count(MemberState::Failed), 0) << "nobody is said to have died of it";
+  EXPECT_EQ(net.count(MemberState::Failed), 0) << "no member is declared failed";
 }
 
-TEST_F(SwimClusters, TwoThatBeginAtOnceWhileTheyHearEachOtherArePartedByTheirIds) {
+TEST_F(SwimClusters, TwoConnectedClustersThatFormAtOnceAreSeparatedByTheirIds) {
   for (std::uint16_t i = 1; i <= 3; ++i) net.start(SwimNet::name_of(i), net.first, i);
   for (std::uint16_t i = 1; i <= 5; ++i) {
     net.start(SwimNet::name_of(i), i == 2 ? both : staging, static_cast<std::uint16_t>(10 + i));
@@ -103,9 +104,9 @@ TEST_F(SwimClusters, TwoThatBeginAtOnceWhileTheyHearEachOtherArePartedByTheirIds
     net.drain(node);
     net.run(20ms);
   }
-  EXPECT_TRUE(net.run_until([&] { return whole(1, 3) && whole(11, 15); }, 20s));
+  EXPECT_TRUE(net.run_until([&] { return is_one_cluster(1, 3) && is_one_cluster(11, 15); }, 20s));
   net.run(60s);
-  EXPECT_TRUE(whole(1, 3) && whole(11, 15));
+  EXPECT_TRUE(is_one_cluster(1, 3) && is_one_cluster(11, 15));
   EXPECT_EQ(stopped(), 0);
 }
 
@@ -113,13 +114,13 @@ TEST_F(SwimClusters, ADeadMemberWhoseAddressAnotherClusterHasNowIsFailed) {
   start_both();
   net.node(3).dead = true;
   net.run(100ms);
-  net.start("n3", net.none, 3);  // of staging, that has drawn this address
+  net.start("n3", net.none, 3);  // a staging node that has received the same address
   EXPECT_TRUE(net.run_until(
       [&] { return net.node(1).swim->members().at("n3").state == MemberState::Failed; }, 4s));
   EXPECT_EQ(stopped(), 0);
 }
 
-TEST_F(SwimClusters, AClusterWhoseOnlySeedIsOfAnotherOneBeginsWithItself) {
+TEST_F(SwimClusters, ANodeWhoseOnlySeedIsInAnotherClusterStartsAlone) {
   start_both();
   net.cluster_id = 0x99;
   SwimNet::Node& alone = net.start("n9", net.first, 30);
@@ -128,9 +129,9 @@ TEST_F(SwimClusters, AClusterWhoseOnlySeedIsOfAnotherOneBeginsWithItself) {
   EXPECT_EQ(alone.swim->members().size(), 1U);
 }
 
-TEST_F(SwimClusters, LearningTheIdOneByOneDisturbsNobody) {
+TEST_F(SwimClusters, LearningTheIdOneByOneCausesNoSuspicion) {
   ASSERT_TRUE(settle(6));
-  for (int i = 1; i <= 6; i += 2) {  // every second one is of a release that never says it
+  for (int i = 1; i <= 6; i += 2) {  // the other nodes act like a release that never sends the ID
     net.node(i).swim->belong_to(kProduction, net.now);
     net.drain(net.node(i));
     net.run(300ms);
@@ -146,10 +147,10 @@ TEST_F(SwimClusters, LearningTheIdOneByOneDisturbsNobody) {
   EXPECT_TRUE(net.run_until([&] { return net.everywhere("n4", MemberState::Failed); }, 3s));
 }
 
-TEST_F(SwimClusters, ClaimsAboutMembersOfAnotherAreRefusedWhoeverBringsThem) {
+TEST_F(SwimClusters, ClaimsAboutMembersOfAnotherClusterAreRefusedFromAnySender) {
   start_both();
   Swim& swim = *net.node(1).swim;
-  gossip::Packet packet;  // of a newcomer that has heard both
+  gossip::Packet packet;  // from a new node that is in contact with both clusters
   packet.cluster = fnv1a64("test");
   packet.from = "n2";
   gossip::Claim claim;

@@ -1,4 +1,4 @@
-// Does a refutation reach a member that gossip has passed over?
+// Tests the last ping to a suspect, which fetches a refutation that gossip has not delivered.
 #include <gtest/gtest.h>
 
 #include "tests/unit/health/membership/swim_net.h"
@@ -9,9 +9,9 @@ namespace {
 struct LastCall : SwimTest {
   void SetUp() override {
     ASSERT_TRUE(settle(60));
-    net.run(20s);  // the unrest of joining
+    net.run(20s);  // lets the instability from joining decay
   }
-  void hear_of_suspicion(int who, int suspect) {
+  void deliver_suspicion(int receiver, int suspect) {
     gossip::Packet packet;
     packet.cluster = fnv1a64("test");
     packet.from = "n2";
@@ -21,9 +21,9 @@ struct LastCall : SwimTest {
       claim.name = SwimNet::name_of(suspect);
       claim.accuser = accuser;
     }
-    net.node(who).swim->on_packet(net.node(2).address, packet, net.now);
+    net.node(receiver).swim->on_packet(net.node(2).address, packet, net.now);
   }
-  // The pings of n1 in that time, of which none is carried.
+  // Returns the pings that n1 sends in that time. None of them is delivered.
   std::vector<gossip::Packet> pings_during(Duration time) {
     Swim& swim = *net.node(1).swim;
     std::vector<gossip::Packet> pings;
@@ -40,10 +40,10 @@ struct LastCall : SwimTest {
   const Duration shortest = suspicion_min(3, 60, 200ms);
 };
 
-TEST_F(LastCall, TheSuspectIsAskedBeforeTheVerdictAndRefutesHoweverMuchElseItHasToTell) {
-  hear_of_suspicion(1, 4);
-  hear_of_suspicion(4, 4);
-  for (int other = 5; other <= 60; ++other) hear_of_suspicion(4, other);
+TEST_F(LastCall, TheSuspectIsPingedBeforeTheVerdictAndRefutesDespiteAFullGossipQueue) {
+  deliver_suspicion(1, 4);
+  deliver_suspicion(4, 4);
+  for (int other = 5; other <= 60; ++other) deliver_suspicion(4, other);
   pings_during(shortest - 210ms);
   Swim& suspect = *net.node(4).swim;
   for (const gossip::Packet& ping : pings_during(100ms)) {
@@ -59,8 +59,8 @@ TEST_F(LastCall, TheSuspectIsAskedBeforeTheVerdictAndRefutesHoweverMuchElseItHas
   EXPECT_EQ(net.node(1).swim->members().at("n4").state, MemberState::Alive);
 }
 
-TEST_F(LastCall, OfManySuspectsFewAreAskedAndNoVerdictWaits) {
-  for (int suspect = 4; suspect < 34; ++suspect) hear_of_suspicion(1, suspect);
+TEST_F(LastCall, OnlyAFewOfManySuspectsArePingedAndNoVerdictIsDelayed) {
+  for (int suspect = 4; suspect < 34; ++suspect) deliver_suspicion(1, suspect);
   pings_during(shortest - 210ms);
   EXPECT_LE(pings_during(210ms).size(), 6U);
   EXPECT_EQ(net.node(1).swim->members().live(), 30U);

@@ -9,19 +9,19 @@ constexpr std::string_view kTime = "2026-12-24T20:55:27.229651852+00:00 ";
 
 std::string line(std::string_view rest) { return std::string(kTime) + std::string(rest); }
 
-TEST(ConmonLines, AreWhatWasPrinted) {
+TEST(ConmonLines, StripsThePrefix) {
   ConmonLines lines;
   EXPECT_EQ(lines.read(line("stdout F hello\n") + line("stderr F a b \n") + line("stdout F \n")),
             "hello\na b \n\n");
 }
 
-TEST(ConmonLines, JoinsWhatWasPrintedInPieces) {
+TEST(ConmonLines, JoinsPartialLines) {
   ConmonLines lines;
   EXPECT_EQ(lines.read(line("stdout P one \n") + line("stdout P two \n") + line("stdout F end\n")),
             "one two end\n");
 }
 
-TEST(ConmonLines, AreTheSameWhereverTheyAreCut) {
+TEST(ConmonLines, TheResultDoesNotDependOnChunkBoundaries) {
   const std::string all = line("stdout F hello\n") + line("stderr P x") + "\n" +
                           line("stderr F stdout F y\n") + "no head\n" + line("stdout F z\n");
   for (std::size_t size = 1; size < all.size(); ++size) {
@@ -32,7 +32,7 @@ TEST(ConmonLines, AreTheSameWhereverTheyAreCut) {
   }
 }
 
-TEST(ConmonLines, HandsOnWhatBeginsInTheMiddleOfOne) {
+TEST(ConmonLines, PassesThroughLinesWithoutAValidPrefix) {
   ConmonLines lines;
   EXPECT_EQ(lines.read("lf a line\n" + line("stdout F next\n")), "lf a line\nnext\n");
   EXPECT_EQ(lines.read("word stdout F text\n" + line("stdout X text\n")),

@@ -25,7 +25,7 @@ TEST(HostNetwork, OnlyListeningSocketsHaveAnAcceptQueue) {
   EXPECT_EQ(queues, (std::map<std::uint16_t, std::uint32_t>{{8080, 11}}));
 }
 
-TEST(HostNetwork, TheRulesOfDockerAndPodmanLetNoNewConnectionIn) {
+TEST(HostNetwork, TheRulesOfDockerAndPodmanAcceptNoNewConnection) {
   const std::string rules =
       "-P FORWARD DROP\n"
       "-A FORWARD -j NETAVARK_FORWARD\n"
@@ -42,7 +42,7 @@ TEST(HostNetwork, TheRulesOfDockerAndPodmanLetNoNewConnectionIn) {
   EXPECT_FALSE(iptables_drops_forwarding("-P FORWARD ACCEPT\n", usual_network()));
 }
 
-TEST(HostNetwork, AnNftablesChainThatDropsNeedsARuleOfItsOwnTable) {
+TEST(HostNetwork, ADroppingNftablesChainNeedsAnAcceptRuleInTheSameTable) {
   const auto drops = [](const std::string& rule) {
     return nftables_drops_forwarding(
         "table inet other {\n\tchain forward {\n\t\ttype filter hook forward priority 0; policy "

@@ -20,19 +20,19 @@ WorkloadSpec nginx() {
   return spec;
 }
 
-json order(const WorkloadSpec& spec) {
+json create_request(const WorkloadSpec& spec) {
   return read_json(create_container(spec, kMark, {{"A", "b c"}}, "/logs/17.pipe"));
 }
 
-TEST(PodmanWords, AskForAContainerThatItsAgentKnowsAgain) {
-  const json body = order(nginx());
+TEST(PodmanApi, CreateRequestHasLabelsThatIdentifyTheContainer) {
+  const json body = create_request(nginx());
   EXPECT_EQ(body["name"], "muster-web-17-5f2c");
   EXPECT_EQ(body["image"], "nginx");
   EXPECT_EQ(body["env"], json({{"A", "b c"}}));
   EXPECT_EQ(
       body["log_configuration"],
       json({{"driver", "k8s-file"}, {"path", "/logs/17.pipe"}, {"size", std::int64_t{1} << 62}}));
-  EXPECT_FALSE(body.contains("command"));  // those of the image go on
+  EXPECT_FALSE(body.contains("command"));  // the image's defaults apply
   EXPECT_FALSE(body.contains("user"));
   EXPECT_FALSE(body.contains("work_dir"));
   const json found{{"Id", "1e0f"},
@@ -41,7 +41,7 @@ TEST(PodmanWords, AskForAContainerThatItsAgentKnowsAgain) {
   EXPECT_EQ(read_container(found.dump())->mark, kMark);
 }
 
-TEST(PodmanWords, HandOverWhatTheWorkloadSays) {
+TEST(PodmanApi, CreateRequestHasTheSettingsOfTheWorkload) {
   WorkloadSpec spec = nginx();
   spec.command = {"--port", "80"};
   spec.user = "web";
@@ -49,7 +49,7 @@ TEST(PodmanWords, HandOverWhatTheWorkloadSays) {
   spec.ports = {"127.0.0.1:8080:80", "53:53/udp"};
   spec.volumes = {"/srv/data:/data:ro"};
   spec.limits = {250, 64 << 20, 20};
-  const json body = order(spec);
+  const json body = create_request(spec);
   EXPECT_EQ(body["command"], json({"--port", "80"}));
   EXPECT_EQ(body["user"], "web");
   EXPECT_EQ(body["work_dir"], "/srv");
@@ -63,7 +63,7 @@ TEST(PodmanWords, HandOverWhatTheWorkloadSays) {
       "cpu": {"period": 100000, "quota": 25000}, "pids": {"limit": 20}})"));
 }
 
-TEST(PodmanWords, ReadHowAContainerIs) {
+TEST(PodmanApi, ParsesTheContainerState) {
   const auto ended = read_container(R"({"Id": "1e0f", "State": {"Status": "exited", "Pid": 0,
       "ExitCode": 137, "OOMKilled": true}, "Config": {"StopSignal": 15, "Labels": null}})");
   ASSERT_TRUE(ended);
@@ -80,7 +80,7 @@ TEST(PodmanWords, ReadHowAContainerIs) {
   EXPECT_EQ(runs->stop_signal, "SIGQUIT");
 }
 
-TEST(PodmanWords, BelieveNothingOfWhatIsOdd) {
+TEST(PodmanApi, RejectsMalformedResponses) {
   for (const char* odd :
        {"", "[", "null", "[]", "7", "{}", R"({"Id": 5})", R"({"Id": "a", "State": []})",
         R"({"Id": "a", "State": {"Status": 1.5}})"}) {
@@ -98,7 +98,7 @@ TEST(PodmanWords, BelieveNothingOfWhatIsOdd) {
   EXPECT_FALSE(read_containers("{}"));
 }
 
-TEST(PodmanWords, ListWhatAnAgentMade) {
+TEST(PodmanApi, ListsTheContainersOfAnAgent) {
   EXPECT_EQ(own_containers_query("5f"),
             "all=true&filters=%7B%22label%22%3A%5B%22muster.agent%3D5f%22%5D%7D");
   const auto all = read_containers(R"([{"Id": "a", "Labels": {"muster.instance": "17"}},
@@ -109,7 +109,7 @@ TEST(PodmanWords, ListWhatAnAgentMade) {
   EXPECT_EQ(all->at(1).instance, 0U);
 }
 
-TEST(PodmanWords, TellAnImageForAnotherProcessor) {
+TEST(PodmanApi, DetectsAnImageForAnotherArchitecture) {
   EXPECT_TRUE(runs_on("amd64", "x86_64"));
   EXPECT_TRUE(runs_on("386", "x86_64"));
   EXPECT_TRUE(runs_on("arm64", "aarch64"));
@@ -119,20 +119,20 @@ TEST(PodmanWords, TellAnImageForAnotherProcessor) {
   EXPECT_FALSE(runs_on("amd64", "aarch64"));
 }
 
-TEST(PodmanWords, SayWhyAnImageCannotBeHad) {
+TEST(PodmanApi, ClassifiesPullErrors) {
   EXPECT_TRUE(read_pull("{\"stream\":\"Trying\"}\n{\"images\":[\"0a\"],\"id\":\"0a\"}\n"));
   const Status refused = read_pull("{\"stream\":\"Trying\"}\n{\"error\":\"no such\\nthing\"}\n");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error(), (Error{Code::NotFound, "no such thing"}));
   EXPECT_EQ(read_pull("{\"stream\":\"Tryi").error().code, Code::Exhausted);
-  for (const char* passing : {"pinging container registry r: dial tcp: lookup r: no such host",
-                              "received unexpected HTTP status: 503 Service Unavailable"}) {
-    EXPECT_EQ(pull_error(passing).code, Code::Exhausted) << passing;
+  for (const char* transient : {"pinging container registry r: dial tcp: lookup r: no such host",
+                                "received unexpected HTTP status: 503 Service Unavailable"}) {
+    EXPECT_EQ(pull_error(transient).code, Code::Exhausted) << transient;
   }
   EXPECT_EQ(pull_error("reading manifest 1 in r/web: manifest unknown").code, Code::NotFound);
 }
 
-TEST(PodmanWords, SayTheSameForTheSameCause) {
+TEST(PodmanApi, TheSameCauseGivesTheSameErrorText) {
   const std::string id = "1c25748d18a64f517fbb527db71895c442f23192a4b1bf18268f2f16b6cf753f";
   EXPECT_EQ(podman_error(500, R"({"message": "no workdir on container )" + id + R"("})"),
             "no workdir on container ID");
@@ -140,7 +140,7 @@ TEST(PodmanWords, SayTheSameForTheSameCause) {
   EXPECT_EQ(podman_error(502, "<html>"), "podman answers 502");
 }
 
-TEST(PodmanWords, TellHowAContainerEnded) {
+TEST(PodmanApi, DescribesHowAContainerExited) {
   EXPECT_EQ(how_it_ended(0, 0).how, "exit 0");
   EXPECT_FALSE(how_it_ended(0, 0).failed);
   EXPECT_EQ(how_it_ended(3, 0).how, "exit 3");
@@ -151,12 +151,12 @@ TEST(PodmanWords, TellHowAContainerEnded) {
   EXPECT_EQ(how_it_ended(255, 0).how, "exit 255");
 }
 
-TEST(PodmanWords, TellWhatPassesFromWhatSomebodyHasToMend) {
+TEST(PodmanApi, DistinguishesTransientFromPermanentStartErrors) {
   EXPECT_EQ(start_error("listen tcp4 :80: bind: address already in use").code, Code::Exhausted);
   EXPECT_EQ(start_error("statfs /srv: no such file or directory").code, Code::InvalidArgument);
 }
 
-TEST(PodmanWords, ReadTheLastLineOfAProgramInAContainer) {
+TEST(PodmanApi, ReadsTheLastLineOfExecOutput) {
   const std::string bytes = std::string("\1\0\0\0\0\0\0\4out\n", 12) +
                             std::string("\2\0\0\0\0\0\0\3err", 11) +
                             std::string("\1\0\0\0\0\0\0\3or\n", 11);
@@ -167,12 +167,12 @@ TEST(PodmanWords, ReadTheLastLineOfAProgramInAContainer) {
   }
 }
 
-TEST(PodmanWords, TellWhatCouldNotBeStartedInAContainer) {
-  const std::string said =
+TEST(PodmanApi, DetectsAnExecThatFailedToStart) {
+  const std::string message =
       "Error: runc: exec failed: exec: \"/x\": no such file or directory: OCI runtime attempted to "
       "invoke a command that was not found\n";
   ExecOutput output;
-  output.append(std::string("\2\0\0\0\0\0\0", 7) + static_cast<char>(said.size()) + said);
+  output.append(std::string("\2\0\0\0\0\0\0", 7) + static_cast<char>(message.size()) + message);
   output.append(std::string("\2\0\0\0\0\0\0\5reset", 13));
   EXPECT_EQ(output.refusal(), "Error: runc: exec failed: exec: \"/x\": no such file or directory");
   ExecOutput other;
@@ -180,7 +180,7 @@ TEST(PodmanWords, TellWhatCouldNotBeStartedInAContainer) {
   EXPECT_EQ(other.refusal(), "");
 }
 
-TEST(PodmanWords, AskForAProgramInAContainer) {
+TEST(PodmanApi, BuildsExecRequestsAndParsesTheResponses) {
   EXPECT_EQ(read_json(create_exec({"sh", "-c", "a b"}, {{"A", "b=c"}})),
             json::parse(R"({"Cmd": ["sh", "-c", "a b"], "Env": ["A=b=c"],
                             "AttachStdout": true, "AttachStderr": true})"));

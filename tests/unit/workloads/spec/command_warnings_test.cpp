@@ -27,7 +27,7 @@ TEST(CommandWarnings, OrdinaryCommandsHaveNone) {
   EXPECT_EQ(warnings_of({"/usr/bin/ssh", "host", "a", "|", "b"}), 0U);
 }
 
-TEST(CommandWarnings, TheKeyIsNamed) {
+TEST(CommandWarnings, AWarningNamesTheKey) {
   WorkloadSpec spec;
   spec.name = "web";
   spec.readiness.emplace().command = {"/bin/check", "|", "grep", "ok"};

@@ -7,7 +7,7 @@
 namespace muster::workloads {
 namespace {
 
-TEST(PublishedPort, IsReadAsComposeWritesIt) {
+TEST(PublishedPort, ParsesComposeSyntax) {
   EXPECT_EQ(parse_published_port("8080:80"), (PublishedPort{"", 8080, 80, false}));
   EXPECT_EQ(parse_published_port("127.0.0.1:8080:80"),
             (PublishedPort{"127.0.0.1", 8080, 80, false}));
@@ -17,7 +17,7 @@ TEST(PublishedPort, IsReadAsComposeWritesIt) {
   EXPECT_EQ(parse_published_port("[FD00::01]:53:53/udp"), (PublishedPort{"fd00::1", 53, 53, true}));
 }
 
-TEST(PublishedPort, IsRefusedWhereItIsNone) {
+TEST(PublishedPort, RefusesInvalidText) {
   for (const char* text : {"",
                            "80",
                            ":80",
@@ -44,13 +44,13 @@ TEST(PublishedPort, IsRefusedWhereItIsNone) {
   }
 }
 
-TEST(Volume, IsReadAsComposeWritesIt) {
+TEST(Volume, ParsesComposeSyntax) {
   EXPECT_EQ(parse_volume("/srv/data:/data"), (Volume{"/srv/data", "/data", {}}));
   EXPECT_EQ(parse_volume("/srv/data:/data:ro"), (Volume{"/srv/data", "/data", {"ro"}}));
   EXPECT_EQ(parse_volume("/a b:/c:ro,Z"), (Volume{"/a b", "/c", {"ro", "Z"}}));
 }
 
-TEST(Volume, IsRefusedWhereItIsNone) {
+TEST(Volume, RefusesInvalidText) {
   for (const char* text : {"", "/data", "data:/data", "./data:/data", "/data:data", "/data:/",
                            "/a:/b:", "/a:/b:readonly", "/a:/b:ro:rw", "/a\n:/b", ":/b", "/a:"}) {
     EXPECT_FALSE(parse_volume(text)) << text;
@@ -65,7 +65,7 @@ WorkloadSpec nginx() {
   return spec;
 }
 
-TEST(Container, PublishesItsOwnPortWhereItNamesNoOther) {
+TEST(Container, PublishesTheWorkloadPortIfPortsIsEmpty) {
   WorkloadSpec spec = nginx();
   EXPECT_TRUE(published_ports(spec).empty());
   spec.port = 8080;
@@ -75,14 +75,14 @@ TEST(Container, PublishesItsOwnPortWhereItNamesNoOther) {
             (std::vector<PublishedPort>{{"", 8080, 80, false}, {"", 8443, 443, false}}));
 }
 
-TEST(Container, ServesFirstWhereTcpIsPublished) {
+TEST(Container, TheMainPortIsTheFirstPublishedTcpPort) {
   EXPECT_EQ(first_port({}), 0);
   EXPECT_EQ(first_port({"nonsense"}), 0);
   EXPECT_EQ(first_port({"53:53/udp", "8080:80", "8443:443"}), 8080);
   EXPECT_EQ(first_port({"53:53/udp", "54:54/udp"}), 53);
 }
 
-TEST(Container, HasNoProblemsWhereAllIsInOrder) {
+TEST(Container, AValidSpecHasNoProblems) {
   WorkloadSpec spec = nginx();
   spec.port = 8080;
   spec.ports = {"8080:80", "8080:80/udp", "127.0.0.1:9000:9000"};
@@ -95,7 +95,7 @@ TEST(Container, HasNoProblemsWhereAllIsInOrder) {
   }
 }
 
-TEST(Container, HasKeysThatNoOtherDriverTakes) {
+TEST(Container, OtherDriversRefuseContainerKeys) {
   WorkloadSpec spec = nginx();
   spec.driver = "process";
   spec.ports = {"8080:80"};

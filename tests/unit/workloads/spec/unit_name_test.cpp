@@ -7,7 +7,7 @@
 namespace muster::workloads {
 namespace {
 
-TEST(UnitName, IsThatOfAService) {
+TEST(UnitName, AcceptsOnlyValidServiceNames) {
   for (const char* good : {"postgresql.service", "postgresql@15-main.service", "web@.service",
                            "a:b_c-d.e\\x2d.service", "web@a@b.service"}) {
     EXPECT_TRUE(valid_service(good)) << good;
@@ -22,14 +22,14 @@ TEST(UnitName, IsThatOfAService) {
   EXPECT_FALSE(valid_service(std::string(248, 'a') + ".service"));
 }
 
-TEST(UnitName, OnlyATemplateHasNothingBehindItsAt) {
+TEST(UnitName, OnlyATemplateHasNothingAfterItsAtSign) {
   EXPECT_TRUE(is_template("web@.service"));
   EXPECT_FALSE(is_template("web@1.service"));
   EXPECT_FALSE(is_template("web.service"));
   EXPECT_FALSE(is_template("web@a@.service"));
 }
 
-TEST(UnitName, OfACopyFollowsFromItsWorkloadAndNumber) {
+TEST(UnitName, IsDerivedFromTheWorkloadAndTheInstanceNumber) {
   WorkloadSpec spec;
   spec.name = "web";
   EXPECT_EQ(unit_of(spec, "lab", 17), "muster-lab-web-17.service");
@@ -39,7 +39,7 @@ TEST(UnitName, OfACopyFollowsFromItsWorkloadAndNumber) {
   EXPECT_EQ(unit_of(spec, "lab", 17), "postgresql@15-main.service");
 }
 
-TEST(UnitName, WhatANodeNeedsForItselfIsNoWorkload) {
+TEST(UnitName, UnitsThatTheNodeNeedsAreReserved) {
   for (const char* reserved :
        {"muster.service", "dbus.service", "systemd-journald.service", "ssh.service",
         "sshd@.service", "user@1000.service", "getty@tty1.service", "NetworkManager.service"}) {

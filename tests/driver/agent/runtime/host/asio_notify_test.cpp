@@ -1,4 +1,4 @@
-// What does systemd hear of an agent? The test listens in its place.
+// Tests the notifications that an agent sends to systemd. The test listens in systemd's place.
 #include "agent/runtime/host/asio_notify.h"
 
 #include <array>
@@ -25,12 +25,12 @@ struct Notify : testing::Test {
     notify.emplace(io);
   }
   ~Notify() override {
-    systemd.close();  // else what is still to be said may wait for room
+    systemd.close();  // otherwise a pending send may block on a full socket
     ::unsetenv("NOTIFY_SOCKET");
     ::unsetenv("WATCHDOG_USEC");
   }
-  // The next so many, while the loop turns.
-  std::vector<std::string> heard(std::size_t count) {
+  // Runs the loop until `count` messages have arrived.
+  std::vector<std::string> receive(std::size_t count) {
     std::vector<std::string> all;
     std::array<char, 4096> bytes{};
     while (all.size() < count) {
@@ -44,7 +44,7 @@ struct Notify : testing::Test {
     }
     return all;
   }
-  bool ends_in_silence() {
+  bool sends_nothing_more() {
     notify.reset();
     return systemd.available() == 0;
   }
@@ -54,37 +54,37 @@ struct Notify : testing::Test {
   std::optional<AsioNotify> notify;
 };
 
-using Words = std::vector<std::string>;
+using Messages = std::vector<std::string>;
 
-TEST_F(Notify, AStatusIsSaidOnceAndReadyOnce) {
+TEST_F(Notify, EachStatusAndReadinessIsSentOnce) {
   notify->begin(1h);
   EXPECT_TRUE(notify->awaited());
   notify->status("agent");
   notify->status("agent");
   notify->status("master");
-  EXPECT_EQ(heard(2), (Words{"STATUS=agent", "STATUS=master"}));
+  EXPECT_EQ(receive(2), (Messages{"STATUS=agent", "STATUS=master"}));
   notify->ready();
   notify->ready();
   EXPECT_FALSE(notify->awaited());
   notify->stopping();
-  EXPECT_EQ(heard(2), (Words{"READY=1", "STOPPING=1"}));
-  EXPECT_TRUE(ends_in_silence());
+  EXPECT_EQ(receive(2), (Messages{"READY=1", "STOPPING=1"}));
+  EXPECT_TRUE(sends_nothing_more());
 }
 
-TEST_F(Notify, AStartIsOverInTimeAndThenTheWatchdogIsFed) {
+TEST_F(Notify, ReportsReadyAfterTheTimeoutAndThenFeedsTheWatchdog) {
   ::setenv("WATCHDOG_USEC", "20000", 1);
   notify.emplace(io);
   notify->begin(1ms);
   EXPECT_TRUE(notify->awaited());
-  EXPECT_EQ(heard(4), (Words{"READY=1", "WATCHDOG=1", "WATCHDOG=1", "WATCHDOG=1"}));
+  EXPECT_EQ(receive(4), (Messages{"READY=1", "WATCHDOG=1", "WATCHDOG=1", "WATCHDOG=1"}));
 }
 
-TEST_F(Notify, WhoTakesLongToStopAsksForTimeAgainAndAgain) {
+TEST_F(Notify, ASlowStopExtendsTheTimeoutRepeatedly) {
   notify->prolong();
-  EXPECT_EQ(heard(2), Words(2, "EXTEND_TIMEOUT_USEC=15000000"));
+  EXPECT_EQ(receive(2), Messages(2, "EXTEND_TIMEOUT_USEC=15000000"));
 }
 
-TEST_F(Notify, NothingIsSaidWhereNobodyAsked) {
+TEST_F(Notify, NothingIsSentWithoutANotifySocket) {
   ::unsetenv("NOTIFY_SOCKET");
   notify.emplace(io);
   notify->begin(1ms);
@@ -92,7 +92,7 @@ TEST_F(Notify, NothingIsSaidWhereNobodyAsked) {
   notify->status("agent");
   notify->stopping();
   EXPECT_FALSE(notify->awaited());
-  EXPECT_TRUE(ends_in_silence());
+  EXPECT_TRUE(sends_nothing_more());
 }
 
 }  // namespace

@@ -12,7 +12,7 @@
 namespace muster::agent {
 namespace {
 
-// Each runs in a process of its own, which it ends.
+// Each step runs in a child process, which it terminates.
 struct AbortRecordDeathTest : testing::Test {
   AbortRecorder coordinate() {
     AbortRecorder recorder = open_abort_record(dir.path()).value().recorder;
@@ -26,12 +26,12 @@ struct AbortRecordDeathTest : testing::Test {
     WorkloadSpec spec;
     spec.name = "web";
     CHECK(failover::apply(state, 1, {PutWorkload{spec}}).has_value());
-    failover::Circumstances beside;
-    beside.on_workload = [&](std::string_view workload) {
+    failover::PlanContext circumstances;
+    circumstances.on_workload = [&](std::string_view workload) {
       recorder.set_workload(workload);
       std::abort();
     };
-    static_cast<void>(failover::plan(state, {}, beside));
+    static_cast<void>(failover::plan(state, {}, circumstances));
   }
   void exit_with_zero_if_history_is(const AbortHistory& expected) {
     std::_Exit(open_abort_record(dir.path()).value().history == expected ? 0 : 1);

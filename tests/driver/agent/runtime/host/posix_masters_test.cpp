@@ -1,4 +1,4 @@
-// Are the masters that an agent heard of there after a restart?
+// Tests the file in which an agent stores the known masters across restarts.
 #include "agent/runtime/host/posix_masters.h"
 
 #include <filesystem>
@@ -26,15 +26,16 @@ struct Masters : testing::Test {
   std::string path;
 };
 
-TEST_F(Masters, AreReadAsTheyWereWrittenLast) {
+TEST_F(Masters, LoadReturnsTheLastSavedList) {
   EXPECT_EQ(load_masters(path).value(), std::vector<rpc::MasterAddress>());
   ASSERT_TRUE(save_masters(path, {{"old", {"10.0.0.9", 7947}}}));
   ASSERT_TRUE(save_masters(path, two));
   EXPECT_EQ(load_masters(path).value(), two);
-  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(directory), {}), 1) << "no drafts";
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(directory), {}), 1)
+      << "no temporary files";
 }
 
-TEST_F(Masters, ALineThatIsNoneIsNamedWithItsPlace) {
+TEST_F(Masters, AnInvalidLineIsReportedWithItsNumber) {
   for (const char* bad : {"n1 10.0.0.1:7947\nn2\n", "n1 10.0.0.1:7947\n\n", "n1 h:1\nN 2 h:1\n",
                           "n1 h:1\nn2 h:99999\n"}) {
     EXPECT_NE(refusal_of(bad).find(path + ":2:"), std::string::npos) << bad;
@@ -43,7 +44,7 @@ TEST_F(Masters, ALineThatIsNoneIsNamedWithItsPlace) {
 
 TEST_F(Masters, AFileThatCannotBeWrittenIsAnErrorAndTheOldOneStays) {
   ASSERT_TRUE(save_masters(path, two));
-  std::filesystem::create_directory(path + ".new");  // in the way of the draft
+  std::filesystem::create_directory(path + ".new");  // blocks the temporary file
   EXPECT_FALSE(save_masters(path, {{"n3", {"h", 1}}}));
   EXPECT_EQ(load_masters(path).value(), two);
 }

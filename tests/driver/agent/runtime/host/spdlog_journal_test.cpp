@@ -1,4 +1,4 @@
-// Can the journal be read by people, and not be led astray by what strangers sent?
+// Tests that the log is readable, and that untrusted text cannot forge log lines.
 #include "agent/runtime/host/spdlog_journal.h"
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 namespace muster::agent {
 namespace {
 
-std::string said(const std::string& format, const std::string& text) {
+std::string logged(const std::string& format, const std::string& text) {
   testing::internal::CaptureStderr();
   open_journal("info", format, "n1");
   say(Level::Warning, text);
@@ -22,13 +22,13 @@ std::string said(const std::string& format, const std::string& text) {
   return line.substr(line.find(format == "json" ? "\"text\"" : " W "));
 }
 
-TEST(JournalTest, QuotesStandAsTheyAreAndNothingElseLeavesItsLine) {
-  EXPECT_EQ(said("text", "a cluster called \"prod\""), " W n1: a cluster called \"prod\"\n");
-  EXPECT_EQ(said("text", "a\nb\x1b[2J \\\" \\n"), " W n1: a\\nb\\u001b[2J \\\\\" \\\\n\n");
-  EXPECT_EQ(said("json", "called \"prod\""), "\"text\":\"called \\\"prod\\\"\"}\n");
+TEST(JournalTest, EscapesControlCharactersButNotQuotes) {
+  EXPECT_EQ(logged("text", "a cluster called \"prod\""), " W n1: a cluster called \"prod\"\n");
+  EXPECT_EQ(logged("text", "a\nb\x1b[2J \\\" \\n"), " W n1: a\\nb\\u001b[2J \\\\\" \\\\n\n");
+  EXPECT_EQ(logged("json", "called \"prod\""), "\"text\":\"called \\\"prod\\\"\"}\n");
 }
 
-TEST(JournalTest, AnotherLevelHoldsAtOnce) {
+TEST(JournalTest, ANewLevelAppliesAtOnce) {
   testing::internal::CaptureStderr();
   open_journal("error", "text", "n1");
   say(Level::Info, "one");
@@ -41,7 +41,7 @@ TEST(JournalTest, AnotherLevelHoldsAtOnce) {
   EXPECT_EQ(lines.find("one"), std::string::npos);
 }
 
-TEST(JournalTest, WhatItDoesNotTakeWaitsWithinBoundsAndTheRestIsCounted) {
+TEST(JournalTest, ABlockedLogQueuesUpToALimitAndCountsDroppedLines) {
   testing::internal::CaptureStderr();
   open_journal("info", "text", "n1");
   {
@@ -56,11 +56,11 @@ TEST(JournalTest, WhatItDoesNotTakeWaitsWithinBoundsAndTheRestIsCounted) {
   long missing = 0;
   for (auto at = lines.find(" E n1: "); at != lines.npos; at = lines.find(" E n1: ", at + 1))
     missing += std::stol(lines.substr(at + 7, 3));
-  EXPECT_LE(written, 84);  // in the queue, and as many in the hands of the thread
+  EXPECT_LE(written, 84);  // a full queue, and as many that the thread has taken
   EXPECT_EQ(written + missing, 100);
 }
 
-TEST(JournalTest, StderrIsTheJournalWhereSystemdSaysSoOfThisVeryFile) {
+TEST(JournalTest, StderrIsTheJournalOnlyIfJournalStreamMatchesIt) {
   const auto own = stamp_of("/proc/self/fd/2");
   ASSERT_TRUE(own);
   const std::string name = std::to_string(own->device) + ":" + std::to_string(own->number);

@@ -1,4 +1,5 @@
-// What is done with addresses, tests/e2e/test_addresses.py shows. Here: by which thread.
+// Tests which thread talks to the kernel. tests/e2e/test_addresses.py tests the addresses
+// themselves.
 #include "agent/runtime/workloads/asio_addresses.h"
 
 #include <array>

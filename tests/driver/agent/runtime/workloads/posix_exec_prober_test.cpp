@@ -38,13 +38,13 @@ Permitted<RunProbe> permitted(const RunProbe& order) { return Gate().program(ord
 
 std::future<Answer> ask(PosixExecProber& prober, const RunProbe& order) {
   auto promise = std::make_shared<std::promise<Answer>>();
-  prober.check(permitted(order), [promise](CheckResult result, std::string text) {
+  prober.run_probe(permitted(order), [promise](CheckResult result, std::string text) {
     promise->set_value({result, std::move(text)});
   });
   return promise->get_future();
 }
 
-TEST(PosixExecProberTest, JudgesByTheExitStatusAndSaysWhatTheProgramSaid) {
+TEST(PosixExecProberTest, ReportsTheExitStatusAndTheLastLineOfOutput) {
   PosixExecProber prober;
   const Answer good = ask(prober, order("exit 0")).get();
   EXPECT_EQ(good.result, CheckResult::Passed);
@@ -56,7 +56,7 @@ TEST(PosixExecProberTest, JudgesByTheExitStatusAndSaysWhatTheProgramSaid) {
   EXPECT_EQ(slow.text, "/bin/sh: no answer within 200 ms");
 }
 
-TEST(PosixExecProberTest, WhatCannotBeStartedSaysNothingOfTheWorkload) {
+TEST(PosixExecProberTest, AProgramThatCannotStartIsNotAFailedProbe) {
   PosixExecProber prober;
   RunProbe missing = order("");
   missing.probe.command = {"/nowhere/check"};
@@ -65,24 +65,24 @@ TEST(PosixExecProberTest, WhatCannotBeStartedSaysNothingOfTheWorkload) {
   EXPECT_TRUE(answer.text.starts_with("there is no command /nowhere/check")) << answer.text;
 }
 
-TEST(PosixExecProberTest, ChecksInTurnNeedNoNewThreads) {
+TEST(PosixExecProberTest, SequentialProbesReuseThreads) {
   PosixExecProber prober;
   std::set<pid_t> threads;
   for (int i = 0; i < 40; ++i) {
     const auto on = std::make_shared<std::promise<pid_t>>();
     std::future<pid_t> thread = on->get_future();
-    prober.check(permitted(order("true")),
-                 [on](CheckResult, const std::string&) { on->set_value(::gettid()); });
+    prober.run_probe(permitted(order("true")),
+                     [on](CheckResult, const std::string&) { on->set_value(::gettid()); });
     threads.insert(thread.get());
   }
-  EXPECT_LE(threads.size(), 10U);  // one that has answered is not free at once
+  EXPECT_LE(threads.size(), 10U);  // a thread that has just answered is not free at once
 }
 
-TEST(PosixExecProberTest, OneTooManyIsNotMadeAndTheRoomComesBack) {
+TEST(PosixExecProberTest, AProbeOverTheLimitIsRefusedUntilOthersFinish) {
   const TempDir dir;
   PosixExecProber prober;
   std::vector<std::future<Answer>> all;
-  for (std::size_t i = 0; i < PosixExecProber::kChecksMax; ++i) {
+  for (std::size_t i = 0; i < PosixExecProber::kProgramsMax; ++i) {
     all.push_back(ask(prober, order("until [ -e " + dir.file("go") + " ]; do sleep 0.05; done")));
   }
   const Answer refused = ask(prober, order("true")).get();
@@ -94,13 +94,14 @@ TEST(PosixExecProberTest, OneTooManyIsNotMadeAndTheRoomComesBack) {
       eventually([&] { return ask(prober, order("true")).get().result == CheckResult::Passed; }));
 }
 
-TEST(PosixExecProberTest, OneThatIsNotWantedAnyMoreIsKilledAndTheOthersGoOn) {
+TEST(PosixExecProberTest, ACancelledProbeIsKilledAndOthersContinue) {
   const TempDir dir;
   PosixExecProber prober;
-  std::atomic<int> told{0};
+  std::atomic<int> callbacks{0};
   const std::string script = "echo $$ >" + dir.file("runs") + "; sleep 100";
-  const std::uint64_t first = prober.check(permitted(order(script, seconds(100))),
-                                           [&](CheckResult, const std::string&) { ++told; });
+  const std::uint64_t first =
+      prober.run_probe(permitted(order(script, seconds(100))),
+                       [&](CheckResult, const std::string&) { ++callbacks; });
   auto other = ask(prober, order("until [ -e " + dir.file("go") + " ]; do sleep 0.05; done"));
   ASSERT_TRUE(eventually([&] { return read_file(dir.file("runs")).ends_with('\n'); }));
   const std::int64_t pid = std::stoll(read_file(dir.file("runs")));
@@ -109,21 +110,21 @@ TEST(PosixExecProberTest, OneThatIsNotWantedAnyMoreIsKilledAndTheOthersGoOn) {
   write_file(dir.file("go"), "1");
   EXPECT_EQ(other.get().result, CheckResult::Passed);
   prober.cancel(first);
-  EXPECT_EQ(told, 0);
+  EXPECT_EQ(callbacks, 0);
 }
 
-TEST(PosixExecProberTest, ItsEndWaitsForNoProgramAndTellsNobody) {
+TEST(PosixExecProberTest, TheDestructorKillsProgramsWithoutCallbacks) {
   const TempDir dir;
-  std::atomic<int> told{0};
+  std::atomic<int> callbacks{0};
   const auto begin = std::chrono::steady_clock::now();
   {
     PosixExecProber prober;
-    prober.check(permitted(order("echo 1 >" + dir.file("runs") + "; sleep 100", seconds(100))),
-                 [&](CheckResult, const std::string&) { ++told; });
+    prober.run_probe(permitted(order("echo 1 >" + dir.file("runs") + "; sleep 100", seconds(100))),
+                     [&](CheckResult, const std::string&) { ++callbacks; });
     EXPECT_TRUE(eventually([&] { return !read_file(dir.file("runs")).empty(); }));
   }
   EXPECT_LT(std::chrono::steady_clock::now() - begin, seconds(20));
-  EXPECT_EQ(told, 0);
+  EXPECT_EQ(callbacks, 0);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The classes of the coordinator, each without it.
+// Tests the classes that Coordinator is composed of, without a Coordinator.
 #include "agent/core/coordinator/agent_sessions.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ struct AgentSessionsTest : testing::Test {
     sightings["n2"] = {as, "evidence", {"10.0.0.2", 7947}};
     verdicts.on_sighting("n2", sightings["n2"]);
   }
-  // n2 is registered on stream 2, and on record.
+  // Registers n2 on stream 2, and admits it into the state.
   void admit() {
     see(gossip::MemberState::Alive);
     connect(2, "10.0.0.2");
@@ -70,7 +70,7 @@ TEST_F(AgentSessionsTest, ANewStreamOfTheSameAgentReplacesTheOldOne) {
   EXPECT_EQ(closed, std::vector<StreamId>{2});
 }
 
-TEST_F(AgentSessionsTest, AnotherMachineWithTheNameIsRefusedOnceItsHolderIsHeard) {
+TEST_F(AgentSessionsTest, ADuplicateNameIsRefusedOnceItsHolderSendsAHeartbeat) {
   admit();
   connect(4, "10.0.0.9");
   EXPECT_TRUE(closed.empty());

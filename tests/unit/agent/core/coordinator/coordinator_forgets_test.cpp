@@ -1,5 +1,5 @@
-// When does the coordinator take a dead node off the record, and what does it write for old
-// masters?
+// Tests when the coordinator removes a dead node from the state, and what it writes while a master
+// is old.
 #include "coordinator_fixture.h"
 
 namespace muster::agent {
@@ -14,7 +14,7 @@ struct CoordinatorForgets : CoordinatorTest {
     see("n2", MemberState::Failed);
     settle();
   }
-  // Steps until nothing is left to propose, at this time.
+  // Steps at this wall time until nothing is left to propose.
   void settle_at(WallTime wall) {
     now += 1min;
     for (int round = 0; round < 10; ++round) {
@@ -25,11 +25,11 @@ struct CoordinatorForgets : CoordinatorTest {
       if (batches.empty()) return;
       commit(batches[0]);
     }
-    FAIL() << "it never comes to rest";
+    FAIL() << "the coordinator never stops proposing";
   }
 };
 
-TEST_F(CoordinatorForgets, ADeadNodeGoesWhenItsTimeIsOver) {
+TEST_F(CoordinatorForgets, ADeadNodeIsRemovedAfterTheConfiguredTime) {
   ASSERT_EQ(state.nodes.at("n2").state, NodeState::Failed);
   settle_at(WallTime{71h});
   EXPECT_TRUE(state.nodes.contains("n2"));
@@ -37,7 +37,7 @@ TEST_F(CoordinatorForgets, ADeadNodeGoesWhenItsTimeIsOver) {
   EXPECT_FALSE(state.nodes.contains("n2"));
 }
 
-TEST_F(CoordinatorForgets, AnotherTimeHoldsAtOnce) {
+TEST_F(CoordinatorForgets, AChangeOfForgetAfterAppliesAtOnce) {
   coordinator.forget_after(Duration::zero(), now);
   settle_at(WallTime{1000h});
   EXPECT_TRUE(state.nodes.contains("n2")) << "never";
@@ -47,8 +47,8 @@ TEST_F(CoordinatorForgets, AnotherTimeHoldsAtOnce) {
   EXPECT_FALSE(state.nodes.contains("n2"));
 }
 
-TEST_F(CoordinatorForgets, WhatAMasterCannotReadWaitsUntilItIsUpgraded) {
-  coordinator.write_for(kStateVersionUnsaid);
+TEST_F(CoordinatorForgets, ACommandThatAMasterCannotReadWaitsForItsUpgrade) {
+  coordinator.write_for(kAssumedStateVersion);
   settle_at(WallTime{73h});
   EXPECT_TRUE(state.nodes.contains("n2"));
   coordinator.write_for(kStateVersion);
@@ -66,14 +66,14 @@ TEST_F(CoordinatorForgets, TheDecisionLogIsResizedOnceAllMastersAreUpgraded) {
   EXPECT_EQ(state.decision_log_size, kDecisionLogSizeMin);
 }
 
-TEST_F(CoordinatorForgets, OneThatCannotReadTheStateIsNoCandidateForAMaster) {
+TEST_F(CoordinatorForgets, AnAgentThatCannotReadTheStateCannotBecomeAMaster) {
   see("n3");
   coordinator.on_agent(3, "n3", now);
   rpc::Register made = registration("n3");
   made.info.master = true;
   coordinator.on_register(3, made, now);
-  state.version = kStateVersionUnsaid;
-  coordinator.write_for(kStateVersionUnsaid);
+  state.version = kAssumedStateVersion;
+  coordinator.write_for(kAssumedStateVersion);
   coordinator.on_state(state);
   settle();
   EXPECT_EQ(coordinator.candidates().count("n3"), 1U);
@@ -101,7 +101,7 @@ TEST_F(CoordinatorForgets, TheSizeOfAServiceRangeIsStoredOnceAllMastersReadIt) {
 }
 
 TEST_F(CoordinatorForgets, CommandsAreWrittenInTheVersionThatAllMastersRead) {
-  for (const std::uint32_t reads : {kStateVersionUnsaid, kStateVersion}) {
+  for (const std::uint32_t reads : {kAssumedStateVersion, kStateVersion}) {
     coordinator.write_for(reads);
     coordinator.note(NodeSuspected{"n2", "silent"});
     const auto batch = step();

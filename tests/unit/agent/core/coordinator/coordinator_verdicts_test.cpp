@@ -202,7 +202,7 @@ TEST_F(UnannouncedLeave, CostsNoInstanceWhenItIsRefuted) {
 }
 
 TEST_F(UnannouncedLeave, CountsWhenTheAgentAnnouncesIt) {
-  coordinator.on_parting(2, Parting{});
+  coordinator.on_shutdown_notice(2, ShutdownNotice{});
   settle();
   EXPECT_EQ(state.nodes.at("n2").state, NodeState::Left);
 }
@@ -276,14 +276,14 @@ struct Expected : CoordinatorTest {
     see("n3");
     connect(4, "n3");
     settle();
-    coordinator.on_parting(2, Parting{within_ms});
+    coordinator.on_shutdown_notice(2, ShutdownNotice{within_ms});
     const auto batch = step();
     ASSERT_TRUE(batch);
-    EXPECT_TRUE(sent<Parting>(2).empty()) << "the masters do not know it yet";
+    EXPECT_TRUE(sent<ShutdownNotice>(2).empty()) << "the masters do not know it yet";
     commit(*batch);
-    ASSERT_EQ(sent<Parting>(2), std::vector<Parting>{{within_ms}});
+    ASSERT_EQ(sent<ShutdownNotice>(2), std::vector<ShutdownNotice>{{within_ms}});
     settle();
-    EXPECT_EQ(sent<Parting>(2).size(), 0U) << "said once";
+    EXPECT_EQ(sent<ShutdownNotice>(2).size(), 0U) << "said once";
     coordinator.on_closed(2);
     see("n2", MemberState::Suspect);
     see("n2", MemberState::Failed);
@@ -315,7 +315,7 @@ TEST_F(Expected, WhoIsBackInTimeAndFailsThenIsReplacedAtOnce) {
   again.info.boot = "boot-2";
   coordinator.on_register(5, again, now);
   settle();
-  EXPECT_FALSE(state.nodes.at("n2").parting);
+  EXPECT_FALSE(state.nodes.at("n2").shutdown_notice);
   EXPECT_EQ(state.placements.size(), 1U) << "nothing was moved";
   see("n2", MemberState::Failed);
   settle();
@@ -336,7 +336,7 @@ TEST_F(Expected, WhoIsBackJustBeforeASuspicionRunsOutIsStillWaitedFor) {
   see("n2");
   now += 1s;
   settle();
-  EXPECT_FALSE(state.nodes.at("n2").parting);
+  EXPECT_FALSE(state.nodes.at("n2").shutdown_notice);
   EXPECT_EQ(state.placements.size(), 1U) << "nothing was moved";
 }
 

@@ -1,4 +1,4 @@
-// How does the coordinator of a cluster of more than ten nodes find the dead ones?
+// Tests how the coordinator of a cluster with more than ten nodes detects dead nodes.
 #include "agent/core/coordinator/witnesses.h"
 
 #include "agent/core/coordinator/agent_pacing.h"
@@ -43,7 +43,8 @@ struct WitnessesTest : CoordinatorTest {
     }
     reports.emplace(now + (report.missed.empty() ? 0ms : 200ms), std::pair(witness, report));
   }
-  // In steps of 5 ms. The heartbeats of all nodes are spread over their interval.
+  // Advances the time in steps of 5 ms. The nodes' heartbeats are spread over the heartbeat
+  // interval.
   void pass(Duration time) {
     for (const Instant end = now + time; now < end; now += 5ms, ++ticks) {
       for (const StreamId stream : beating) {
@@ -152,7 +153,7 @@ TEST_F(WitnessesTest, ASuspectIsAskedItselfBeforeItsNextHeartbeatIsDue) {
   EXPECT_TRUE(sent<rpc::WitnessRequest>(7)[0].targets.empty());
 }
 
-TEST_F(WitnessesTest, ReportsOfAgentsThatWereNotAskedCountForNothing) {
+TEST_F(WitnessesTest, ReportsOfAgentsThatWereNotAskedAreIgnored) {
   form(20);
   kill(7);
   for (int round = 0; round < 20; ++round) {
@@ -208,7 +209,7 @@ TEST_F(WitnessesTest, ACaseWithoutReportsStartsOver) {
 
 TEST_F(WitnessesTest, ANodeThatAnnouncedARestartIsLeftAlone) {
   form(20);
-  coordinator.on_parting(7, Parting{10'000});
+  coordinator.on_shutdown_notice(7, ShutdownNotice{10'000});
   pass(100ms);
   kill(7);
   pass(3s);
@@ -219,7 +220,8 @@ TEST_F(WitnessesTest, ACoordinatorThatStalledAsksNobody) {
   form(20);
   const Instant stalled = now;
   now += 1200ms;
-  // Each socket has three heartbeats. They are read in the order in which they became readable.
+  // Each socket holds three heartbeats. The sockets are read in the order in which they became
+  // readable.
   std::map<std::uint64_t, StreamId> sockets;
   for (const StreamId stream : beating) sockets[(stream * 7 + 80 - ticks % 80) % 80] = stream;
   for (const auto& [first, stream] : sockets) {
@@ -234,7 +236,7 @@ TEST_F(WitnessesTest, ACoordinatorThatStalledAsksNobody) {
   }
 }
 
-TEST_F(WitnessesTest, AfterAnIsolationTheyAreAskedWhenAgentsHaveHadTimeToReturn) {
+TEST_F(WitnessesTest, AfterAnIsolationWitnessesAreAskedOnceAgentsHadTimeToReturn) {
   form(20);
   kill(7);
   pass(500ms);
@@ -309,7 +311,8 @@ TEST_F(WitnessesTest, InALargeClusterOnlyAgentsWithoutLeasesAreSlowedDown) {
     coordinator.note(PlaceInstance{"vip", 1, node, 0, "chosen"});
   pass(100ms);
   EXPECT_EQ(pace_of(10), std::pair(0U, 0U));
-  EXPECT_EQ(pace_of(11), std::pair(0U, 0U)) << "a standby may take the address over by itself";
+  EXPECT_EQ(pace_of(11), std::pair(0U, 0U))
+      << "a standby may take the address over without a coordinator";
   EXPECT_EQ(pace_of(8), std::pair(1600U, 600U)) << "they have only just registered";
   now += 15s;
   EXPECT_EQ(pace_of(8), std::pair(200U, 600U));

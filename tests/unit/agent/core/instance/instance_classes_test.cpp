@@ -1,4 +1,4 @@
-// The classes that an Instance is made of, each without it.
+// Tests the classes that Instance is composed of, without an Instance.
 #include <gtest/gtest.h>
 
 #include "agent/core/instance/instance.h"
@@ -43,20 +43,20 @@ TEST_F(InstanceClassesTest, AHeldPromoteRunsNothing) {
   EXPECT_TRUE(effects.empty());
 }
 
-TEST_F(InstanceClassesTest, ReadinessIsAskedAtTheInstancesPortAndGivesAVerdict) {
+TEST_F(InstanceClassesTest, TheReadinessProbeUsesTheInstancesPortAndGivesAVerdict) {
   constexpr auto kRole = health::ProbeRole::Readiness;
   assignment.spec.readiness.emplace();
   InstanceProbes probes(context, assignment);
   probes.begin(now, false, false, now);
   now = probes.deadline(false);
-  const RunProbe check = get<RunProbe>(probes.tick(kRole, now).at(0));
-  EXPECT_EQ(std::tuple(check.probe.host, check.probe.port), std::tuple("10.0.0.1", 80));
+  const RunProbe order = get<RunProbe>(probes.tick(kRole, now).at(0));
+  EXPECT_EQ(std::tuple(order.probe.host, order.probe.port), std::tuple("10.0.0.1", 80));
   ProbeEnded answer;
   answer.role = kRole;
   answer.result = health::CheckResult::Passed;
-  answer.id = check.id + 1;
+  answer.id = order.id + 1;
   EXPECT_FALSE(probes.on(answer, false, now));
-  answer.id = check.id;
+  answer.id = order.id;
   ASSERT_TRUE(probes.on(answer, false, now));
   EXPECT_TRUE(std::get<InstanceProbes::Verdict>(probes.take_actions(kRole, now).at(0)).passing);
   EXPECT_EQ(probes.ready_at(), now);

@@ -1,5 +1,5 @@
-// What Kubernetes' kubelet does with probes, where it shows in more than one of them: a rule a
-// test. The rules of one probe are in tests/unit/health/probes/probe_test.cpp.
+// Tests that probes interact as they do in the kubelet of Kubernetes, with one test for each rule.
+// The rules of a single probe are in tests/unit/health/probes/probe_test.cpp.
 #include "supervisor_fixture.h"
 
 namespace muster::agent {
@@ -13,7 +13,7 @@ struct ContractTest : SupervisorTest {
     item.spec.readiness = probe(1);
     return item;
   }
-  // The next check of this role; what others ask meanwhile passes.
+  // Returns the next probe run of this role. Runs of other roles pass in the meantime.
   RunProbe asked(ProbeRole role) {
     for (int i = 0; i < 100; ++i) {
       for (next(); const RunProbe& one : only<RunProbe>()) {
@@ -21,7 +21,7 @@ struct ContractTest : SupervisorTest {
         check(one, true);
       }
     }
-    ADD_FAILURE() << "no " << to_text(role) << " check is made";
+    ADD_FAILURE() << "no " << to_text(role) << " probe was run";
     return {};
   }
   std::set<ProbeRole> asked_within(Duration time) {
@@ -47,7 +47,7 @@ TEST_F(ContractTest, TheDefaultsAreThoseOfKubernetes) {
   EXPECT_EQ(spec.path, "/");
 }
 
-TEST_F(ContractTest, WhatDoesNotRunIsNotReady) {
+TEST_F(ContractTest, AnInstanceThatDoesNotRunIsNotReady) {
   rpc::Assignment item = run(1);
   item.spec.readiness = probe(1);
   running(item);
@@ -55,10 +55,10 @@ TEST_F(ContractTest, WhatDoesNotRunIsNotReady) {
   ASSERT_EQ(phase(), Phase::Ready);
   exited(100);
   EXPECT_EQ(phase(), Phase::Backoff);
-  EXPECT_TRUE(asked_within(5s).empty()) << "and nobody asks it";
+  EXPECT_TRUE(asked_within(5s).empty()) << "and it is not probed";
 }
 
-TEST_F(ContractTest, AfterItsStartTheStartupProbeRestsUntilAnotherProcess) {
+TEST_F(ContractTest, APassedStartupProbeRunsAgainOnlyForANewProcess) {
   running(probed());
   check(asked(ProbeRole::Startup), true);
   EXPECT_EQ(asked_within(10s), (std::set{ProbeRole::Liveness, ProbeRole::Readiness}));
@@ -69,7 +69,7 @@ TEST_F(ContractTest, AfterItsStartTheStartupProbeRestsUntilAnotherProcess) {
   EXPECT_EQ(phase(), Phase::Running);
 }
 
-TEST_F(ContractTest, AnotherProcessHasNoFailuresYet) {
+TEST_F(ContractTest, ANewProcessStartsWithoutProbeFailures) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(2);
   running(item);
@@ -83,7 +83,7 @@ TEST_F(ContractTest, AnotherProcessHasNoFailuresYet) {
   EXPECT_EQ(only<SignalProcess>().size(), 1U);
 }
 
-TEST_F(ContractTest, WhileItIsStoppedOnlyReadinessIsAsked) {
+TEST_F(ContractTest, OnlyTheReadinessProbeRunsDuringAStop) {
   rpc::Assignment item = probed();
   item.spec.stop_grace = 60s;
   running(item);
@@ -94,12 +94,12 @@ TEST_F(ContractTest, WhileItIsStoppedOnlyReadinessIsAsked) {
   EXPECT_EQ(phase(), Phase::Stopping);
 }
 
-TEST_F(ContractTest, AnAgentThatHasJustStartedAsksItsCopiesOneAfterTheOther) {
+TEST_F(ContractTest, ARestartedAgentSpreadsOutTheFirstProbes) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(1);
   item.spec.readiness = probe(1);
   std::set<Instant> first;
-  for (int copies = 0; copies < 20; ++copies) {
+  for (int attempt = 0; attempt < 20; ++attempt) {
     begin({{{item, 100, 5, 0}, true}});
     EXPECT_LT(supervisor->deadline(), now + 1s) << "within a period";
     first.insert(supervisor->deadline());

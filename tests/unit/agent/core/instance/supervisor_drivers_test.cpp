@@ -1,11 +1,11 @@
-// Copies whose driver does more than start a process: it restarts them, and says when they can
-// serve.
+// Tests instances whose driver does more than start a process: it restarts them, and reports when
+// they can serve.
 #include "supervisor_fixture.h"
 
 namespace muster::agent {
 namespace {
 
-struct Driven : SupervisorTest {
+struct SupervisorDrivers : SupervisorTest {
   static rpc::Assignment unit() {
     rpc::Assignment made = run(1);
     made.spec.driver = "systemd";
@@ -30,7 +30,7 @@ struct Driven : SupervisorTest {
   }
 };
 
-TEST_F(Driven, IsNotReadyBeforeItsDriverSaysSo) {
+TEST_F(SupervisorDrivers, AnInstanceIsNotReadyUntilItsDriverReportsItUp) {
   started_as(Progress::Starting);
   EXPECT_EQ(phase(), Phase::Starting);
   EXPECT_EQ(status().pid, 100);
@@ -39,7 +39,7 @@ TEST_F(Driven, IsNotReadyBeforeItsDriverSaysSo) {
   EXPECT_EQ(phase(), Phase::Ready);
 }
 
-TEST_F(Driven, SaysHowFarItsStartIs) {
+TEST_F(SupervisorDrivers, TheStatusShowsTheProgressOfAStart) {
   begin();
   assign({unit()});
   saved(1);
@@ -56,7 +56,7 @@ TEST_F(Driven, SaysHowFarItsStartIs) {
   EXPECT_EQ(status().why, "");
 }
 
-TEST_F(Driven, ProbesBeginWhenItIsUpAndAnewWithAnotherProcess) {
+TEST_F(SupervisorDrivers, ProbesBeginWhenTheInstanceIsUpAndRestartWithANewProcess) {
   rpc::Assignment probed = unit();
   probed.spec.liveness = probe(1);
   begin();
@@ -68,7 +68,7 @@ TEST_F(Driven, ProbesBeginWhenItIsUpAndAnewWithAnotherProcess) {
   tick_at(now + 1s);
   ASSERT_EQ(only<RunProbe>().size(), 1U);
   const RunProbe of_the_first = only<RunProbe>()[0];
-  changed(100, Progress::Up);  // once more
+  changed(100, Progress::Up);  // a repeated report
   EXPECT_TRUE(effects.empty());
   changed(102, Progress::Up, 1);
   check(of_the_first, false);
@@ -76,7 +76,7 @@ TEST_F(Driven, ProbesBeginWhenItIsUpAndAnewWithAnotherProcess) {
   EXPECT_EQ(phase(), Phase::Ready);
 }
 
-TEST_F(Driven, WhatItsDriverRestartsIsNotRestartedHere) {
+TEST_F(SupervisorDrivers, TheAgentDoesNotRestartAnInstanceThatItsDriverRestarts) {
   started_as(Progress::Up);
   now += 10s;
   changed(0, Progress::Restarting, 0, "exit 1");
@@ -90,7 +90,7 @@ TEST_F(Driven, WhatItsDriverRestartsIsNotRestartedHere) {
   EXPECT_EQ(status().pid, 101);
 }
 
-TEST_F(Driven, WhatIsToBeKnownOfItIsSaidWhileItIsReady) {
+TEST_F(SupervisorDrivers, TheDriversRemarkIsShownWhileTheInstanceIsReady) {
   rpc::Assignment probed = unit();
   probed.spec.readiness = probe(1);
   begin();
@@ -109,7 +109,7 @@ TEST_F(Driven, WhatIsToBeKnownOfItIsSaidWhileItIsReady) {
   EXPECT_EQ(only<StatusChanged>().size(), 1U);
 }
 
-TEST_F(Driven, AnotherMainProcessIsSaved) {
+TEST_F(SupervisorDrivers, ANewMainProcessIsSaved) {
   started_as(Progress::Up);
   changed(101, Progress::Up);
   ASSERT_EQ(only<SaveInstance>().size(), 1U);
@@ -117,7 +117,7 @@ TEST_F(Driven, AnotherMainProcessIsSaved) {
   EXPECT_EQ(only<SaveInstance>()[0].stored.start_time, 102U);
 }
 
-TEST_F(Driven, ThatItHasEndedIsSavedSoThatNoAgentAdoptsIt) {
+TEST_F(SupervisorDrivers, AnExitIsSavedSoThatNoAgentAdoptsTheInstance) {
   started_as(Progress::Up);
   ended(100, ProcessExited::Next::Policy);
   ASSERT_EQ(only<SaveInstance>().size(), 1U);
@@ -126,7 +126,7 @@ TEST_F(Driven, ThatItHasEndedIsSavedSoThatNoAgentAdoptsIt) {
   EXPECT_EQ(phase(), Phase::Backoff);
 }
 
-TEST_F(Driven, IsStoppedWithoutAMainProcess) {
+TEST_F(SupervisorDrivers, AnInstanceWithoutAMainProcessCanBeStopped) {
   started_as(Progress::Up);
   changed(0, Progress::Restarting);
   assign({});
@@ -137,7 +137,7 @@ TEST_F(Driven, IsStoppedWithoutAMainProcess) {
   EXPECT_TRUE(supervisor->instances().empty());
 }
 
-TEST_F(Driven, WhatItIsWhileItEndsHoldsNothingUp) {
+TEST_F(SupervisorDrivers, DriverReportsDoNotDelayAStop) {
   started_as(Progress::Up);
   assign({run(1, Wanted::Stop)});
   changed(0, Progress::Ending);
@@ -148,7 +148,7 @@ TEST_F(Driven, WhatItIsWhileItEndsHoldsNothingUp) {
   EXPECT_EQ(phase(), Phase::Stopped);
 }
 
-TEST_F(Driven, WhatHasDoneItsWorkIsNotStartedAgainWhateverThePolicySays) {
+TEST_F(SupervisorDrivers, AFinishedInstanceIsNotRestartedRegardlessOfThePolicy) {
   started_as(Progress::Up);
   ended(100, ProcessExited::Next::Nothing);
   EXPECT_EQ(phase(), Phase::Done);
@@ -156,14 +156,14 @@ TEST_F(Driven, WhatHasDoneItsWorkIsNotStartedAgainWhateverThePolicySays) {
   EXPECT_EQ(supervisor->deadline(), kNever);
 }
 
-TEST_F(Driven, WhereItsRestarterHasGivenUpItIsNotTriedAgainSoon) {
+TEST_F(SupervisorDrivers, AnInstanceThatItsDriverGaveUpOnIsRetriedAfterALongDelay) {
   started_as(Progress::Up);
   ended(100, ProcessExited::Next::GiveUp);
   EXPECT_EQ(phase(), Phase::Refused);
   EXPECT_EQ(supervisor->deadline(), now + 300s);
 }
 
-TEST_F(Driven, NothingIsHeardOfOneThatHasEnded) {
+TEST_F(SupervisorDrivers, DriverReportsAfterAnExitAreIgnored) {
   started_as(Progress::Up);
   ended(100, ProcessExited::Next::Policy);
   changed(101, Progress::Up);
@@ -172,7 +172,7 @@ TEST_F(Driven, NothingIsHeardOfOneThatHasEnded) {
   EXPECT_EQ(supervisor->deadline(), now + 10s);
 }
 
-TEST_F(Driven, OneThatRunsWithoutAMainProcessIsWatchedByTheNextAgent) {
+TEST_F(SupervisorDrivers, TheNextAgentWatchesAnInstanceWithoutAMainProcess) {
   RecoveredInstance found;
   found.stored = {unit(), 0, 7, 3};
   found.running = true;

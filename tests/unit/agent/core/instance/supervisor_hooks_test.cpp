@@ -25,7 +25,7 @@ struct HooksTest : SupervisorTest {
 
 // --- postStart ---
 
-TEST_F(HooksTest, ACopyIsReadyWhenItsPostStartHasEndedWell) {
+TEST_F(HooksTest, AnInstanceIsReadyAfterItsPostStartHasSucceeded) {
   rpc::Assignment item = hooked(true, false);
   item.spec.startup = probe(1);
   running(item);
@@ -47,7 +47,7 @@ TEST_F(HooksTest, ACopyIsReadyWhenItsPostStartHasEndedWell) {
   EXPECT_EQ(phase(), Phase::Ready);
 }
 
-TEST_F(HooksTest, APostStartThatFailsEndsTheCopyAsAFailedStart) {
+TEST_F(HooksTest, AFailedPostStartStopsTheInstanceAsAFailedStart) {
   rpc::Assignment item = hooked(true, false);
   item.spec.restart.when = RestartWhen::OnFailure;
   running(item);
@@ -58,7 +58,7 @@ TEST_F(HooksTest, APostStartThatFailsEndsTheCopyAsAFailedStart) {
   EXPECT_EQ(status().why, "postStart failed: /bin/init: exit 4: no table");
   next();
   started(1, 2, 101);
-  only_hook(Hook::PostStart);  // of the new process
+  only_hook(Hook::PostStart);  // for the new process
 }
 
 TEST_F(HooksTest, AHookWhoseDriverNeverAnswersHasFailed) {
@@ -71,7 +71,7 @@ TEST_F(HooksTest, AHookWhoseDriverNeverAnswersHasFailed) {
   EXPECT_EQ(status().why, "postStart failed: it did not end in time");
 }
 
-TEST_F(HooksTest, WhatEndsWhileItsHookRunsEndsTheHookAndKeepsItsOwnReason) {
+TEST_F(HooksTest, AnExitDuringAHookKillsTheHookAndKeepsTheExitReason) {
   running(hooked(true, false));
   const RunHook hook = only_hook(Hook::PostStart);
   exited(100, true, "exit 3");
@@ -81,7 +81,7 @@ TEST_F(HooksTest, WhatEndsWhileItsHookRunsEndsTheHookAndKeepsItsOwnReason) {
   EXPECT_EQ(status().why, "exit 3");
 }
 
-TEST_F(HooksTest, AnAgentThatDiedWhileItRanHasTheNextOneRunItAgainAndOnlyThen) {
+TEST_F(HooksTest, TheNextAgentRepeatsPostStartOnlyIfItWasInterrupted) {
   workloads::StoredInstance stored{hooked(true, false), 100, 5, 0, true};
   supervisor.emplace("lab", "n1", "10.0.0.1", wall, rng,
                      std::vector<RecoveredInstance>{{stored, true, 3s}}, now);
@@ -106,11 +106,11 @@ TEST_F(HooksTest, APreStopComesBeforeSigtermAndItsTimeCountsWithinTheGrace) {
   EXPECT_EQ(phase(), Phase::Stopping);
   const RunHook hook = only_hook(Hook::PreStop);
   EXPECT_EQ(hook.timeout, 3s) << "two of five seconds are left for SIGTERM";
-  const Instant told = now;
+  const Instant stopped_at = now;
   now += 1s;
   hook_ended(hook, true);
   EXPECT_TRUE(terminated());
-  EXPECT_EQ(supervisor->deadline(), told + 5s);
+  EXPECT_EQ(supervisor->deadline(), stopped_at + 5s);
   next();
   EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Kill);
   exited(100, true, "signal 9");
@@ -118,7 +118,7 @@ TEST_F(HooksTest, APreStopComesBeforeSigtermAndItsTimeCountsWithinTheGrace) {
   EXPECT_EQ(status().why, "signal 9");
 }
 
-TEST_F(HooksTest, APreStopThatFailsChangesNothingAndIsTold) {
+TEST_F(HooksTest, AFailedPreStopIsReportedAndDoesNotPreventTheStop) {
   running(hooked(false, true));
   assign({run(1, Wanted::Stop)});
   hook_ended(only_hook(Hook::PreStop), false, "no such program");
@@ -128,7 +128,7 @@ TEST_F(HooksTest, APreStopThatFailsChangesNothingAndIsTold) {
   EXPECT_EQ(status().why, "exit 0; preStop failed: no such program");
 }
 
-TEST_F(HooksTest, APreStopRunsOnceForAnEndHoweverOftenThatIsAskedFor) {
+TEST_F(HooksTest, APreStopRunsOnceEvenIfTheStopIsRequestedAgain) {
   rpc::Assignment item = hooked(false, true);
   item.spec.liveness = probe(1);
   running(item);
@@ -145,7 +145,7 @@ TEST_F(HooksTest, APreStopRunsOnceForAnEndHoweverOftenThatIsAskedFor) {
   EXPECT_EQ(phase(), Phase::Stopped);
 }
 
-TEST_F(HooksTest, StoppedWhileItsPostStartRunsThatIsEndedFirst) {
+TEST_F(HooksTest, AStopKillsARunningPostStartFirst) {
   running(hooked(true, true));
   const RunHook first = only_hook(Hook::PostStart);
   assign({run(1, Wanted::Stop)});

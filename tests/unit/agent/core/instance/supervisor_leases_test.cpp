@@ -1,4 +1,4 @@
-// What does an agent do with a copy that needs a lease, and in which order?
+// Tests what an agent does with an instance that needs a lease, and in which order.
 #include "tests/unit/agent/core/instance/supervisor_fixture.h"
 
 namespace muster::agent {
@@ -18,9 +18,9 @@ struct SupervisorLeases : SupervisorTest {
     item.active = active;
     return item;
   }
-  void answer(const rpc::LeaseAnswer& said) {
+  void answer(const rpc::LeaseAnswer& reply) {
     now += 1ms;
-    supervisor->on_lease(said, now, now);
+    supervisor->on_lease(reply, now, now);
     take();
   }
   void grant() { answer({1, ""}); }
@@ -59,7 +59,7 @@ struct SupervisorLeases : SupervisorTest {
   }
 };
 
-TEST_F(SupervisorLeases, TheFencerKnowsOfACopyBeforeItIsStarted) {
+TEST_F(SupervisorLeases, TheFencerKnowsOfAnInstanceBeforeItIsStarted) {
   begin();
   assign({exclusive()});
   saved(1);
@@ -69,7 +69,7 @@ TEST_F(SupervisorLeases, TheFencerKnowsOfACopyBeforeItIsStarted) {
   EXPECT_EQ(only<StartProcess>().at(0).not_after, now + 1500ms);
 }
 
-TEST_F(SupervisorLeases, WithoutARenewalItIsEndedInTimeAndStartedAgainWithOne) {
+TEST_F(SupervisorLeases, AnInstanceIsKilledInTimeWithoutARenewalAndRestartedAfterAGrant) {
   exclusive_runs();
   const Instant renewed = now;
   next();
@@ -91,7 +91,7 @@ TEST_F(SupervisorLeases, ALongGraceEndsWithTheLease) {
   exclusive_runs();
   const Instant renewed = now;
   assign({});
-  EXPECT_TRUE(only<WantLease>().empty()) << "it is kept while the copy ends";
+  EXPECT_TRUE(only<WantLease>().empty()) << "it is kept while the instance stops";
   next();
   next();
   EXPECT_EQ(now, renewed + 1700ms);
@@ -100,7 +100,7 @@ TEST_F(SupervisorLeases, ALongGraceEndsWithTheLease) {
   EXPECT_FALSE(only<WantLease>().at(0).wanted);
 }
 
-TEST_F(SupervisorLeases, ACopyThatNoFencerKnowsIsKilledByTheNextAgent) {
+TEST_F(SupervisorLeases, AnInstanceThatNoFencerKnowsIsKilledByTheNextAgent) {
   begin({RecoveredInstance{{exclusive(), 100, 5, 0}, true, 9s}});
   EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Kill);
   begin({RecoveredInstance{{exclusive(), 100, 5, 0}, true, 9s, now + 1s}});
@@ -108,7 +108,7 @@ TEST_F(SupervisorLeases, ACopyThatNoFencerKnowsIsKilledByTheNextAgent) {
   EXPECT_EQ(supervisor->deadline(), now + 700ms);
 }
 
-TEST_F(SupervisorLeases, AMachineThatStoodStillAsksAgainAndHeedsTheAnswer) {
+TEST_F(SupervisorLeases, ASuspendedMachineAsksForItsLeaseAgainAndObeysTheAnswer) {
   exclusive_runs();
   supervisor->doubt_leases(now);
   EXPECT_EQ(supervisor->deadline(), now + 600ms);
@@ -135,7 +135,7 @@ TEST_F(SupervisorLeases, AMemberLosesItsAddressThenIsDemotedThenGivesTheLeaseBac
   assign({member(true)});
   supervisor->on_lease({1, ""}, asked, now);
   take();
-  EXPECT_TRUE(only<RunHook>().empty()) << "the answer to a heartbeat of before";
+  EXPECT_TRUE(only<RunHook>().empty()) << "the answer to an earlier heartbeat";
 }
 
 TEST_F(SupervisorLeases, AMemberWhosePromotionFailsIsEndedBeforeTheLeaseIsGivenBack) {
@@ -162,7 +162,7 @@ TEST_F(SupervisorLeases, AnActiveUnitThatIsRestartedByHandIsPromotedAgain) {
   member_is_active();
   supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
-  saved(1);  // that it has stopped serving
+  saved(1);  // the save that records that it has stopped serving
   saved(1);
   saved(1);
   EXPECT_EQ(only<RunHook>().at(0).hook, Hook::Promote);
@@ -180,7 +180,7 @@ TEST_F(SupervisorLeases, ADemoteThatRestartsItsUnitGivesTheLeaseBack) {
   EXPECT_FALSE(only<WantLease>().at(0).wanted);
 }
 
-TEST_F(SupervisorLeases, AUnitThatIsRestartedAmidItsPromotionIsEndedUnderItsLease) {
+TEST_F(SupervisorLeases, AUnitThatIsRestartedDuringItsPromotionIsStoppedUnderItsLease) {
   promotion_runs();
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up, 1}, now);
   take();
@@ -189,7 +189,7 @@ TEST_F(SupervisorLeases, AUnitThatIsRestartedAmidItsPromotionIsEndedUnderItsLeas
   EXPECT_EQ(status().standing, Standing::Unfit);
 }
 
-TEST_F(SupervisorLeases, AMemberThatIsStoppedAmidItsPromotionGetsNoAddress) {
+TEST_F(SupervisorLeases, AMemberThatIsStoppedDuringItsPromotionGetsNoAddress) {
   promotion_runs();
   assign({});
   EXPECT_EQ(only<EndHook>().size(), 1U);
@@ -242,7 +242,7 @@ TEST_F(SupervisorLeases, AMemberWhoseLeaseRunsOutBeforePromoteRunsKeepsRunning) 
   EXPECT_EQ(status().standing, Standing::Standby);
 }
 
-TEST_F(SupervisorLeases, AMemberWhoseTurnPassesBeforePromoteRunsKeepsRunning) {
+TEST_F(SupervisorLeases, AMemberThatIsDeactivatedBeforePromoteRunsKeepsRunning) {
   running(member(true));
   saved(1);
   grant();

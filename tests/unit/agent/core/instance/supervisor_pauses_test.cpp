@@ -1,4 +1,5 @@
-// When is an instance whose lease has run out paused, thawed or killed? And its address hooks.
+// Tests when an instance with an expired lease is paused, thawed or killed, and when its address
+// hooks run.
 #include "tests/unit/agent/core/instance/supervisor_fixture.h"
 
 namespace muster::agent {
@@ -11,9 +12,9 @@ struct SupervisorPauses : SupervisorTest {
     item.spec.exclusive = true;
     return item;
   }
-  void answer(const rpc::LeaseAnswer& said, Duration sent_before = {}) {
+  void answer(const rpc::LeaseAnswer& reply, Duration sent_before = {}) {
     now += 1ms;
-    supervisor->on_lease(said, now - sent_before, now);
+    supervisor->on_lease(reply, now - sent_before, now);
     take();
   }
   void grant() { answer({1, "", false, kToken}); }
@@ -34,7 +35,7 @@ struct SupervisorPauses : SupervisorTest {
   }
 };
 
-TEST_F(SupervisorPauses, ItIsFrozenAndThawedWithTheSameToken) {
+TEST_F(SupervisorPauses, AnInstanceIsFrozenAndThawedWithTheSameToken) {
   paused();
   EXPECT_TRUE(only<SignalProcess>().empty());
   EXPECT_TRUE(only<Guard>().at(0).paused);
@@ -53,7 +54,7 @@ TEST_F(SupervisorPauses, AGrantThatWasAskedForBeforeThePauseThawsNothing) {
   EXPECT_TRUE(only<Guard>().empty());
 }
 
-TEST_F(SupervisorPauses, ItIsKilledWhenAnotherHasHadTheLease) {
+TEST_F(SupervisorPauses, APausedInstanceIsKilledIfAnotherHasHadTheLease) {
   paused();
   answer({1, "instance 2 on n2 has it", true});
   EXPECT_TRUE(killed());
@@ -62,7 +63,7 @@ TEST_F(SupervisorPauses, ItIsKilledWhenAnotherHasHadTheLease) {
   EXPECT_TRUE(killed());
 }
 
-TEST_F(SupervisorPauses, ItIsKilledAfterMaxPauseAndWhenItIsStopped) {
+TEST_F(SupervisorPauses, APausedInstanceIsKilledAfterMaxPauseAndWhenItIsStopped) {
   paused();
   EXPECT_EQ(supervisor->deadline(), now + 30s);
   next();
@@ -72,7 +73,7 @@ TEST_F(SupervisorPauses, ItIsKilledAfterMaxPauseAndWhenItIsStopped) {
   EXPECT_TRUE(killed());
 }
 
-TEST_F(SupervisorPauses, WithoutAFreezerOrWithMaxPauseZeroItGetsSigterm) {
+TEST_F(SupervisorPauses, WithoutAFreezerOrWithMaxPauseZeroAnInstanceGetsSigterm) {
   paused();
   supervisor->on(PauseFailed{1, "no freezer"}, now);
   take();
@@ -83,7 +84,7 @@ TEST_F(SupervisorPauses, WithoutAFreezerOrWithMaxPauseZeroItGetsSigterm) {
   EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Terminate);
 }
 
-TEST_F(SupervisorPauses, ItIsNotProbedMeanwhile) {
+TEST_F(SupervisorPauses, APausedInstanceIsNotProbed) {
   rpc::Assignment probed = exclusive();
   probed.spec.liveness = probe(1);
   paused(probed);
@@ -94,7 +95,7 @@ TEST_F(SupervisorPauses, ItIsNotProbedMeanwhile) {
   EXPECT_EQ(only<RunProbe>().size(), 1U);
 }
 
-TEST_F(SupervisorPauses, TheNextAgentKeepsWhatTheKeeperHasPaused) {
+TEST_F(SupervisorPauses, TheNextAgentAdoptsAnInstanceThatTheLeaseKeeperHasPaused) {
   begin({RecoveredInstance{{exclusive(), 100, 5, 0}, true, 9s, now - 5s, kToken}});
   EXPECT_TRUE(only<Guard>().at(0).paused);
   grant();
@@ -156,7 +157,7 @@ TEST_F(SupervisorPauses, ALateOnReleaseEndsWhenAnotherInstanceOnTheNodeGetsTheLe
   EXPECT_EQ(only<EndHook>().at(0).id, late.id);
 }
 
-TEST_F(SupervisorPauses, WhatWasStoppedStartsAgainWhenARestoredClusterWantsIt) {
+TEST_F(SupervisorPauses, AStoppedInstanceStartsAgainWhenARestoredClusterWantsIt) {
   running(run(1));
   const std::int64_t pid = status().pid;
   assign({run(1, Wanted::Stop)});
@@ -166,12 +167,13 @@ TEST_F(SupervisorPauses, WhatWasStoppedStartsAgainWhenARestoredClusterWantsIt) {
   EXPECT_EQ(only<StartProcess>().size(), 1U);
 }
 
-TEST(ReleaseNotice, RepetitionsOfTwoSendersAreNoNews) {
+TEST(ReleaseNotice, RepeatedNoticesFromTwoSendersAreIgnored) {
   failover::ReleaseNotice notice(1);
   for (const bool is_first : {true, false}) {
     for (const InstanceId from : {2U, 3U}) {
       const auto sent_at = static_cast<std::int64_t>(from);
-      EXPECT_EQ(notice.is_news({gossip::LeaseMessageKind::GaveUp, from, 1, 0, sent_at}), is_first);
+      EXPECT_EQ(notice.is_new_notice({gossip::LeaseMessageKind::GaveUp, from, 1, 0, sent_at}),
+                is_first);
     }
   }
 }

@@ -36,8 +36,8 @@ TEST_F(SupervisorTest, AStartWaitsForADownloadSecretThatIsOnItsWay) {
   EXPECT_TRUE(only<StartProcess>().empty());
   EXPECT_EQ(status().why, "waits for secret registry");
   ConfigUpdate news;
-  news.changed.put(supply_name(pins[0]), {1, std::make_shared<const std::string>("made-up")});
-  supervisor->on_supplies(news, now);
+  news.changed.put(config_item_name(pins[0]), {1, std::make_shared<const std::string>("made-up")});
+  supervisor->on_config_update(news, now);
   supervisor->await_download_secrets(pins, now);
   tick_at(now);
   EXPECT_EQ(only<StartProcess>().size(), 1U);

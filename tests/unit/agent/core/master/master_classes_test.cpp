@@ -1,4 +1,4 @@
-// The classes that a Master is made of, each without it.
+// Tests the classes that Master is composed of, without a Master.
 #include <gtest/gtest.h>
 
 #include "agent/core/master/command_preparation.h"
@@ -60,7 +60,7 @@ TEST_F(MasterClassesTest, OnlyTheLastConfirmationOfATermCounts) {
   EXPECT_FALSE(reads.confirmation(second));
 }
 
-TEST_F(MasterClassesTest, AStateThatWasSharedStaysAsItWas) {
+TEST_F(MasterClassesTest, ASharedStateDoesNotChange) {
   Replica replica;
   const auto before = replica.share();
   ASSERT_TRUE(replica.apply(1, Command{ClusterFormed{"id"}}));
@@ -70,22 +70,23 @@ TEST_F(MasterClassesTest, AStateThatWasSharedStaysAsItWas) {
 
 TEST_F(MasterClassesTest, TheQuorumIsLostAfterTheTimeoutAndNeverOnASpare) {
   LeaderWatch leader("n1", 3s, std::nullopt, wall, now);
-  EXPECT_FALSE(leader.look(false, now + 10s));
+  EXPECT_FALSE(leader.update(false, now + 10s));
   EXPECT_EQ(leader.deadline(), now + 13s);
-  EXPECT_TRUE(leader.look(true, now + 13s));
+  EXPECT_TRUE(leader.update(true, now + 13s));
   EXPECT_TRUE(leader.on_leader(2, "n2", wall, now + 14s));
-  EXPECT_TRUE(leader.look(true, now + 14s));
+  EXPECT_TRUE(leader.update(true, now + 14s));
   EXPECT_FALSE(leader.is_quorum_lost());
 }
 
-TEST_F(MasterClassesTest, ALeaderWhoseStreamBrokeIsTriedForAMoment) {
+TEST_F(MasterClassesTest, AMasterBrieflyReconnectsToALeaderWhoseStreamBroke) {
   LeaderWatch leader("n1", 3s, std::nullopt, wall, now);
   leader.on_leader(2, "n2", wall, now);
   EXPECT_FALSE(leader.on_stream_lost("n3", now));
   ASSERT_TRUE(leader.on_stream_lost("n2", now));
-  int knocks = 0;
-  while (leader.deadline() != kNever) knocks += leader.take_knock(leader.deadline()) ? 1 : 0;
-  EXPECT_EQ(knocks, 20);
+  int reconnects = 0;
+  while (leader.deadline() != kNever)
+    reconnects += leader.take_reconnect(leader.deadline()) ? 1 : 0;
+  EXPECT_EQ(reconnects, 20);
 }
 
 TEST_F(MasterClassesTest, WritesAreRefusedOnlyWhenMostDisksFail) {
@@ -93,10 +94,10 @@ TEST_F(MasterClassesTest, WritesAreRefusedOnlyWhenMostDisksFail) {
   for (ServerView& server : servers) server.voter = true;
   DiskQuorum disks;
   servers[0].disk_failing = true;
-  disks.look(servers, now);
+  disks.update(servers, now);
   EXPECT_FALSE(disks.is_lost());
   servers[1].disk_failing = true;
-  disks.look(servers, now);
+  disks.update(servers, now);
   EXPECT_FALSE(disks.is_lost_for(1s, now));
   EXPECT_TRUE(disks.is_lost_for(1s, now + 1s));
 }
@@ -115,7 +116,7 @@ TEST_F(MasterClassesTest, AMajorityOfBlankMastersFoundsAClusterUnlessOneHasALog)
   }
 }
 
-TEST_F(MasterClassesTest, OnlyTheCoordinatorChangesVotersAndNeverRemovesAStranger) {
+TEST_F(MasterClassesTest, OnlyTheCoordinatorChangesVotersAndRefusesAnUnknownName) {
   Electorate electorate(options.masters, "n1");
   failover::RaftEngine engine(options.raft, master_id("n1"), "10.0.0.1:1", {}, {}, 1, now);
   Coordinator coordinator({}, "n1");
@@ -141,20 +142,21 @@ TEST_F(MasterClassesTest, ATokenExpiresByTheCoordinatorsClock) {
 
 TEST_F(MasterClassesTest, NoOlderNodeIsHandedAnAlertingConfigurationThatItCannotRead) {
   const auto document = std::make_shared<alerting::Document>();
-  options.read_document = [&](std::string_view /*text*/, const alerting::Reading& /*reading*/) {
+  options.read_document = [&](std::string_view /*text*/,
+                              const alerting::DocumentReadOptions& /*reading*/) {
     return Result<std::shared_ptr<const alerting::Document>>(document);
   };
   options.sha256 = [](std::string_view bytes) { return std::string(bytes); };
   const Electorate electorate(options.masters, "n1");
   const CommandPreparation preparation({options, state, electorate, *options.alerts.document, ""});
   const auto refusal = [&] {
-    Command command{PutAlertDocument{"text"}, wall};
+    Command command{PutAlertingConfig{"text"}, wall};
     const Status prepared = preparation.prepare(command, {}, wall);
     return prepared ? "" : prepared.error().text;
   };
   state.nodes["n2"].info.state_version = alerting::kGoTemplatesSince - 1;
   EXPECT_EQ(refusal(), "");
-  document->novelty = "a Go template (text)";
+  document->first_new_feature = "a Go template (text)";
   EXPECT_EQ(refusal(), "node n2 is too old for a Go template (text): upgrade it first");
   state.nodes["n2"].info.state_version = alerting::kGoTemplatesSince;
   EXPECT_EQ(refusal(), "");
@@ -165,7 +167,7 @@ TEST_F(MasterClassesTest, AMissingKeyIsReportedOnce) {
       {1, wall, "", {"key", std::make_shared<const std::string>("x")}});
   SecretUpkeep upkeep(options.coordinator.vault, emit);
   for (int i = 0; i < 2; ++i) {
-    upkeep.look_again();
+    upkeep.mark_due();
     EXPECT_FALSE(upkeep.step(state, Electorate(options.masters, "n1"), false));
   }
   EXPECT_NE(upkeep.lacks_keys(), "");
@@ -181,13 +183,13 @@ TEST_F(MasterClassesTest, ARotationTakesOneStepAtATimeAndOnlyOnTheCoordinator) {
   KeyRotation rotation(issuing, sessions, anchor, emit);
   state.gossip_keys = {1, {{"old", "a"}, {"new", "b"}}, "old"};
   const auto steps = [&] {
-    rotation.look_again();
+    rotation.mark_due();
     return rotation.step(state, now).has_value();
   };
   EXPECT_FALSE(steps());
   sessions.begin(1, now);
   EXPECT_TRUE(steps());
-  EXPECT_FALSE(steps());  // the first is not applied yet
+  EXPECT_FALSE(steps());  // the first step is not applied yet
   EXPECT_EQ(rotation.views().size(), 1U);
   rotation.on_done(false);
   EXPECT_TRUE(steps());

@@ -1,4 +1,5 @@
-// What do the tests of one agent play? Its coordinator n1, and what happens to it. It is no master.
+// A fixture for tests of one agent that is not a master. The test plays the coordinator n1, and
+// injects the agent's events.
 #pragma once
 
 #include <optional>
@@ -30,15 +31,15 @@ struct AgentTest : testing::Test {
   }
   void find_coordinator() {
     now += 1s;
-    happen(Tick{});
-    happen(StreamOpened{stream});
+    inject(Tick{});
+    inject(StreamOpened{stream});
     rpc::HelloReply here;
     here.here = true;
     here.coordinator = "n1";
     here.state_version = kStateVersion;
-    happen(FrameArrived{stream, here});
+    inject(FrameArrived{stream, here});
   }
-  void happen(const Event& event) {
+  void inject(const Event& event) {
     node->handle(event, now);
     for (Effect& effect : node->take_effects()) {
       if (const auto* open = get_if<OpenStream>(&effect)) stream = open->stream;
@@ -46,9 +47,9 @@ struct AgentTest : testing::Test {
       if (const auto* halt = get_if<Halt>(&effect)) ended = halt->exit_code;
       const auto* sent = get_if<SendFrame>(&effect);
       if (sent == nullptr) continue;
-      if (holds_alternative<Parting>(sent->frame)) ++partings;
-      const auto* said = get_if<rpc::Register>(&sent->frame);
-      if (said != nullptr) registrations.push_back(*said);
+      if (holds_alternative<ShutdownNotice>(sent->frame)) ++shutdown_notices;
+      const auto* registration = get_if<rpc::Register>(&sent->frame);
+      if (registration != nullptr) registrations.push_back(*registration);
     }
   }
   void assign_web() {
@@ -58,14 +59,14 @@ struct AgentTest : testing::Test {
     assignments.items.back().instance = 7;
     assignments.items.back().spec.name = "web";
     assignments.items.back().spec.command = {"/bin/web"};
-    happen(FrameArrived{stream, assignments});
+    inject(FrameArrived{stream, assignments});
   }
   Instant now{1h};
   StreamId stream = 0;
   std::vector<Notice> lines;
-  int partings = 0;  // that it has sent
+  int shutdown_notices = 0;  // the number that the agent has sent
   std::vector<rpc::Register> registrations;
-  std::optional<int> ended;  // its exit status
+  std::optional<int> ended;  // the agent's exit status
   std::optional<Node> node;
 };
 

@@ -1,4 +1,4 @@
-// What does an agent do when its settings change while it runs?
+// Tests how a running agent reacts when its settings change.
 #include "tests/unit/agent/core/node/agent_fixture.h"
 
 namespace muster::agent {
@@ -9,17 +9,17 @@ struct SettingsTest : AgentTest {
     SettingsChanged event;
     event.takes_workloads = takes_workloads;
     event.return_within = return_within;
-    happen(event);
+    inject(event);
   }
 };
 
-TEST_F(SettingsTest, ItRegistersAnewWhenItTakesNoWorkloadsAnyMore) {
+TEST_F(SettingsTest, AnAgentRegistersAgainWhenItStopsTakingWorkloads) {
   ASSERT_EQ(registrations.size(), 1U);
   EXPECT_TRUE(registrations[0].info.takes_workloads);
   set(true);
   EXPECT_EQ(registrations.size(), 1U) << "nothing is new";
   assign_web();
-  happen(InstanceSaved{7, {}});
+  inject(InstanceSaved{7, {}});
   set(false);
   ASSERT_EQ(registrations.size(), 2U);
   EXPECT_FALSE(registrations[1].info.takes_workloads);
@@ -27,26 +27,26 @@ TEST_F(SettingsTest, ItRegistersAnewWhenItTakesNoWorkloadsAnyMore) {
   EXPECT_FALSE(node->view(now)->self.takes_workloads);
 }
 
-TEST_F(SettingsTest, ItRegistersAnewWhenADriverComesOrGoes) {
-  happen(DriverChanged{"podman", true});
+TEST_F(SettingsTest, AnAgentRegistersAgainWhenADriverIsAddedOrRemoved) {
+  inject(DriverChanged{"podman", true});
   ASSERT_EQ(registrations.size(), 2U);
   EXPECT_EQ(registrations[1].info.drivers, std::vector<std::string>{"podman"});
-  happen(DriverChanged{"podman", false});
+  inject(DriverChanged{"podman", false});
   ASSERT_EQ(registrations.size(), 3U);
   EXPECT_TRUE(registrations[2].info.drivers.empty());
 }
 
-TEST_F(SettingsTest, WithoutACoordinatorTheNextOneHearsOfIt) {
-  happen(StreamClosed{stream, "reset"});
+TEST_F(SettingsTest, WithoutACoordinatorTheChangeWaitsForTheNextRegistration) {
+  inject(StreamClosed{stream, "reset"});
   set(false);
   EXPECT_EQ(registrations.size(), 1U);
   EXPECT_FALSE(node->view(now)->self.takes_workloads);
 }
 
-TEST_F(SettingsTest, WhoRestartsIsBackWithinTheNewTime) {
+TEST_F(SettingsTest, ARestartUsesTheNewReturnWithin) {
   set(true, Duration::zero());
-  happen(RestartRequested{});
-  EXPECT_EQ(partings, 0);
+  inject(RestartRequested{});
+  EXPECT_EQ(shutdown_notices, 0);
   EXPECT_EQ(ended, 0) << "nobody is to wait for it";
 }
 

@@ -1,51 +1,51 @@
-// How long does an agent wait before it goes?
+// Tests how long an agent waits before it leaves or restarts.
 #include "tests/unit/agent/core/node/agent_fixture.h"
 
 namespace muster::agent {
 namespace {
 
-struct GoingTest : AgentTest {
-  GoingTest() {
+struct NodeShutdownTest : AgentTest {
+  NodeShutdownTest() {
     assign_web();
-    happen(InstanceSaved{7, {}});
-    happen(ProcessStarted{7, 1, 42, 5});
+    inject(InstanceSaved{7, {}});
+    inject(ProcessStarted{7, 1, 42, 5});
   }
   [[nodiscard]] bool stops() const {
     return node->supervisor().instances().at(7).status().phase == Phase::Stopping;
   }
   void tick_after(Duration time) {
     now += time;
-    happen(Tick{});
+    inject(Tick{});
   }
 };
 
-TEST_F(GoingTest, WhoLeavesKeepsItsWorkUntilItIsDoneElsewhere) {
-  happen(LeaveRequested{});
-  EXPECT_EQ(partings, 1);
-  happen(FrameArrived{stream, Parting{}});
-  happen(FrameArrived{stream, rpc::HeartbeatAck{}});
+TEST_F(NodeShutdownTest, ALeavingAgentKeepsItsInstancesUntilTheyRunElsewhere) {
+  inject(LeaveRequested{});
+  EXPECT_EQ(shutdown_notices, 1);
+  inject(FrameArrived{stream, ShutdownNotice{}});
+  inject(FrameArrived{stream, rpc::HeartbeatAck{}});
   EXPECT_FALSE(stops());
-  happen(FrameArrived{stream, rpc::Assignments{1, {}}});  // the coordinator needs it no more
+  inject(FrameArrived{stream, rpc::Assignments{1, {}}});  // the instance is unassigned
   EXPECT_TRUE(stops());
 }
 
-TEST_F(GoingTest, MastersThatCannotAgreeOnItKeepNobody) {
-  happen(LeaveRequested{});
+TEST_F(NodeShutdownTest, AnAgentLeavesEvenIfTheMastersDoNotConfirmItsNotice) {
+  inject(LeaveRequested{});
   tick_after(2999ms);
   EXPECT_FALSE(stops());
   EXPECT_LE(node->deadline(), now + 1ms);
   tick_after(1ms);
-  EXPECT_TRUE(stops()) << "one of them is too old for the word";
+  EXPECT_TRUE(stops()) << "a master is too old for shutdown notices";
 }
 
-TEST_F(GoingTest, WithoutACoordinatorItLeavesAtOnce) {
-  happen(StreamClosed{stream, "reset"});
-  happen(LeaveRequested{});
+TEST_F(NodeShutdownTest, WithoutACoordinatorAnAgentLeavesAtOnce) {
+  inject(StreamClosed{stream, "reset"});
+  inject(LeaveRequested{});
   EXPECT_TRUE(stops());
 }
 
-struct BeginningTest : GoingTest {
-  BeginningTest() {
+struct JustStartedTest : NodeShutdownTest {
+  JustStartedTest() {
     RecoveredInstance web{{}, true, 60s};
     web.stored.assignment.instance = 7;
     web.stored.assignment.spec.name = "web";
@@ -53,58 +53,58 @@ struct BeginningTest : GoingTest {
     Recovered recovered;
     recovered.instances = {web};
     begin(recovered);
-    partings = 0;
+    shutdown_notices = 0;
   }
 };
 
-TEST_F(BeginningTest, WhoLeavesBeforeItHasFoundTheCoordinatorHandsItsWorkOverYet) {
-  happen(LeaveRequested{});
+TEST_F(JustStartedTest, AnAgentThatLeavesBeforeItFindsTheCoordinatorStillHandsOver) {
+  inject(LeaveRequested{});
   EXPECT_FALSE(stops());
   find_coordinator();
-  EXPECT_EQ(partings, 1);
-  happen(FrameArrived{stream, Parting{}});
+  EXPECT_EQ(shutdown_notices, 1);
+  inject(FrameArrived{stream, ShutdownNotice{}});
   for (int heartbeats = 0; heartbeats < 40; ++heartbeats) {
     tick_after(100ms);
-    happen(FrameArrived{stream, rpc::HeartbeatAck{}});
+    inject(FrameArrived{stream, rpc::HeartbeatAck{}});
   }
   EXPECT_FALSE(stops()) << "others are about to take it over";
 }
 
-TEST_F(BeginningTest, WhoLeavesAndFindsNoCoordinatorWaitsForThreeSeconds) {
-  happen(LeaveRequested{});
+TEST_F(JustStartedTest, ALeavingAgentWaitsThreeSecondsForACoordinator) {
+  inject(LeaveRequested{});
   tick_after(2999ms);
   EXPECT_FALSE(stops());
   tick_after(1ms);
   EXPECT_TRUE(stops());
 }
 
-TEST_F(GoingTest, WhoRestartsEndsWhenTheMastersKnowAndItsWorkRunsOn) {
-  happen(RestartRequested{});
-  EXPECT_EQ(partings, 1);
+TEST_F(NodeShutdownTest, ARestartingAgentExitsOnConfirmationAndLeavesItsInstancesRunning) {
+  inject(RestartRequested{});
+  EXPECT_EQ(shutdown_notices, 1);
   EXPECT_FALSE(ended);
-  happen(FrameArrived{stream, Parting{10'000}});
+  inject(FrameArrived{stream, ShutdownNotice{10'000}});
   EXPECT_EQ(ended, 0);
   EXPECT_FALSE(stops());
 }
 
-TEST_F(GoingTest, ARestartDuringAnElectionWaitsForTheNextCoordinator) {
-  happen(StreamClosed{stream, "reset"});
-  happen(RestartRequested{});
+TEST_F(NodeShutdownTest, ARestartDuringAnElectionWaitsForTheNextCoordinator) {
+  inject(StreamClosed{stream, "reset"});
+  inject(RestartRequested{});
   tick_after(2999ms);
   EXPECT_NE(ended, 0);
   tick_after(1ms);
   EXPECT_EQ(ended, 0);
 }
 
-TEST_F(GoingTest, ARestartLongAfterTheCoordinatorWasLostDoesNotWait) {
-  happen(StreamClosed{stream, "reset"});
+TEST_F(NodeShutdownTest, ARestartLongAfterTheCoordinatorWasLostDoesNotWait) {
+  inject(StreamClosed{stream, "reset"});
   tick_after(3s);
-  happen(RestartRequested{});
+  inject(RestartRequested{});
   EXPECT_EQ(ended, 0);
 }
 
-TEST_F(GoingTest, WhoRestartsWaitsForNobodyLongerThanASecond) {
-  happen(RestartRequested{});
+TEST_F(NodeShutdownTest, ARestartingAgentWaitsAtMostASecond) {
+  inject(RestartRequested{});
   tick_after(1s);
   EXPECT_EQ(ended, 0);
   EXPECT_FALSE(stops());

@@ -1,5 +1,4 @@
-// What does a master do whose log has an entry that it cannot read, as after a step back to an
-// older version? A Node that is the only master.
+// Tests a sole master whose log has an entry that it cannot read, as after a downgrade.
 #include <algorithm>
 #include <iterator>
 #include <optional>
@@ -32,7 +31,7 @@ TEST(UnreadableLog, IsLeftToTheOperator) {
     Node node(options, disk, codec, WallTime{}, now);
     std::optional<Halt> halt;
     for (int turn = 0; turn < 100 && !halt; ++turn) {
-      std::uint64_t ticket = 0;  // what is to be written is on the disk at once
+      std::uint64_t ticket = 0;  // every write is on disk at once
       for (const Effect& effect : node.take_effects()) {
         if (const auto* vote = get_if<failover::SaveVote>(&effect)) {
           ticket = vote->ticket;

@@ -1,4 +1,4 @@
-// What does systemd show of an agent, and when is a start over?
+// Tests the status that systemd shows for an agent, and when the agent counts as started.
 #include "agent/runtime/host/service_status.h"
 
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@ struct ServiceStatus : testing::Test {
     view.coordinator = "n1";
     view.lease_remaining_ms = 2000;
   }
-  void copy(Phase phase) {
+  void add_instance(Phase phase) {
     const InstanceId id = view.instances.size() + 1;
     view.instances[id].status.phase = phase;
   }
@@ -21,11 +21,11 @@ struct ServiceStatus : testing::Test {
   void publish_master() { view.master = std::make_shared<const MasterView>(master); }
 };
 
-TEST_F(ServiceStatus, HasTheRoleTheCoordinatorAndTheCopies) {
+TEST_F(ServiceStatus, ShowsTheRoleTheCoordinatorAndTheInstances) {
   EXPECT_EQ(service_status(view), "agent, coordinator n1; no instances");
   for (const Phase phase :
        {Phase::Ready, Phase::Running, Phase::Backoff, Phase::Done, Phase::Stopped}) {
-    copy(phase);
+    add_instance(phase);
   }
   EXPECT_EQ(service_status(view), "agent, coordinator n1; 1 of 3 instances ready");
   master.has_leader = true;
@@ -36,9 +36,9 @@ TEST_F(ServiceStatus, HasTheRoleTheCoordinatorAndTheCopies) {
   EXPECT_EQ(service_status(view), "coordinator; 1 of 3 instances ready");
 }
 
-TEST_F(ServiceStatus, SaysWhatIsMissingAndWhoRefusesTheAgent) {
+TEST_F(ServiceStatus, ShowsAMissingCoordinatorOrQuorumAndARefusal) {
   view.registered = false;
-  copy(Phase::Ready);
+  add_instance(Phase::Ready);
   view.refusal = "n1 refuses this agent: no\nREADY=1\xff" + std::string(5000, 'x');
   const std::string line = service_status(view);
   EXPECT_TRUE(
@@ -51,7 +51,7 @@ TEST_F(ServiceStatus, SaysWhatIsMissingAndWhoRefusesTheAgent) {
   EXPECT_EQ(service_status(view), "master, no quorum of masters; 1 of 1 instance ready");
 }
 
-TEST_F(ServiceStatus, AnAgentHasSettledWhenItsClusterHasTakenIt) {
+TEST_F(ServiceStatus, AnAgentHasSettledWhenTheClusterHasAcceptedIt) {
   EXPECT_TRUE(has_settled(view));
   const View good = view;
   view.joined = false;
@@ -60,13 +60,13 @@ TEST_F(ServiceStatus, AnAgentHasSettledWhenItsClusterHasTakenIt) {
   view.registered = false;
   EXPECT_FALSE(has_settled(view));
   view = good;
-  view.lease_remaining_ms = 0;  // another one may have its name
+  view.lease_remaining_ms = 0;  // another agent may have the same name
   EXPECT_FALSE(has_settled(view));
 }
 
-TEST_F(ServiceStatus, AMasterHasSettledWhenItHasAppliedWhatItHadStored) {
+TEST_F(ServiceStatus, AMasterHasSettledWhenItHasAppliedItsLog) {
   publish_master();
-  EXPECT_FALSE(has_settled(view)) << "it has heard no leader: more may be agreed on";
+  EXPECT_FALSE(has_settled(view)) << "without a leader, more may be committed";
   master.has_leader = true;
   master.commit = 9;
   master.applied = 8;

@@ -37,7 +37,7 @@ TEST(GateTest, ProtectedUnitsAreNeitherStartedNorRestarted) {
   EXPECT_TRUE(gate.restart({"ssh.service"}));
 }
 
-TEST(GateTest, AClosedNodeRunsOnlyTheHooksThatEndAnInstance) {
+TEST(GateTest, ANodeThatForbidsProgramsRunsOnlyTheHooksThatStopAnInstance) {
   const Gate gate({.programs = false, .as_root = false});
   for (const Hook hook : {Hook::PostStart, Hook::Promote, Hook::Acquire})
     EXPECT_FALSE(gate.hook({}, hook)) << to_text(hook);

@@ -1,4 +1,4 @@
-// How do tests speak to UnitInstances?
+// The fixture for the tests of UnitInstances.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -7,9 +7,9 @@
 
 namespace muster::agent {
 
-// The test is systemd and the agent.
-struct UnitCopiesTest : testing::Test {
-  void SetUp() override { copies.on_connected(); }
+// The test plays the roles of systemd and of the agent.
+struct UnitInstancesTest : testing::Test {
+  void SetUp() override { instances.on_connected(); }
 
   static WorkloadSpec spec_of(const std::string& unit) {
     WorkloadSpec spec;
@@ -41,8 +41,8 @@ struct UnitCopiesTest : testing::Test {
   }
 
   void take() {
-    orders = copies.take_orders();
-    events = copies.take_events();
+    orders = instances.take_orders();
+    events = instances.take_events();
   }
   template <class T>
   std::vector<T> ordered() {
@@ -53,7 +53,7 @@ struct UnitCopiesTest : testing::Test {
     return found;
   }
   template <class T>
-  std::vector<T> told() {
+  std::vector<T> reported() {
     std::vector<T> found;
     for (const Event& event : events) {
       if (const auto* one = get_if<T>(&event)) found.push_back(*one);
@@ -61,31 +61,31 @@ struct UnitCopiesTest : testing::Test {
     return found;
   }
   void start(const std::string& unit, InstanceId instance = 7) {
-    copies.start(StartProcess{instance, 1, spec_of(unit), {}});
+    instances.start(StartProcess{instance, 1, spec_of(unit), {}});
     take();
   }
   void stop(const std::string& unit, Signal signal = Signal::Terminate, InstanceId instance = 7) {
-    copies.signal(SignalProcess{instance, 0, 1, signal, spec_of(unit)});
+    instances.signal(SignalProcess{instance, 0, 1, signal, spec_of(unit)});
     take();
   }
   void read(const std::string& unit, const UnitState& state) {
-    copies.on_read(unit, state);
+    instances.on_read(unit, state);
     take();
   }
   void signalled(const std::string& unit, const UnitState& state) {
-    *copies.signalled(unit) = state;
-    copies.on_signalled(unit);
+    *instances.signalled(unit) = state;
+    instances.on_signalled(unit);
     take();
   }
   void queued(const std::string& unit, const std::string& job = "/job/1") {
-    copies.on_queued(unit, job);
+    instances.on_queued(unit, job);
     take();
   }
   void job_ended(const std::string& result = "done") {
-    copies.on_job_ended("/job/1", result);
+    instances.on_job_ended("/job/1", result);
     take();
   }
-  // A unit of the node, or a command, runs as process 100.
+  // Starts a unit, or a command if `unit` is empty, with process 100 as its main process.
   void running(const std::string& unit) {
     start(unit);
     const std::string name = unit.empty() ? kCommand : unit;
@@ -98,7 +98,7 @@ struct UnitCopiesTest : testing::Test {
 
   static constexpr const char* kCommand = "muster-lab-web-7.service";
   static constexpr const char* kUnit = "db.service";
-  UnitInstances copies{{"lab", 4711}};
+  UnitInstances instances{{"lab", 4711}};
   std::vector<UnitOrder> orders;
   std::vector<Event> events;
 };

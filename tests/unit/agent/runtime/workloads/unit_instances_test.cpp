@@ -7,22 +7,22 @@ namespace {
 
 using Next = ProcessExited::Next;
 
-// --- ending ---
+// --- exits ---
 
-TEST_F(UnitCopiesTest, ThatAUnitHasEndedIsReadBeforeItIsBelieved) {
+TEST_F(UnitInstancesTest, ASignalledExitIsConfirmedByARead) {
   running(kUnit);
-  signalled(kUnit, failed(kUnit, 3));  // as on the way to a restart
+  signalled(kUnit, failed(kUnit, 3));  // as during a restart
   EXPECT_TRUE(events.empty());
   ASSERT_EQ(ordered<ReadUnit>().size(), 1U);
   read(kUnit, failed(kUnit, 3));
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].pid, 100);
-  EXPECT_TRUE(told<ProcessExited>()[0].failed);
-  EXPECT_EQ(told<ProcessExited>()[0].how, "exit 3");
-  EXPECT_EQ(told<ProcessExited>()[0].next, Next::Policy);
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].pid, 100);
+  EXPECT_TRUE(reported<ProcessExited>()[0].failed);
+  EXPECT_EQ(reported<ProcessExited>()[0].how, "exit 3");
+  EXPECT_EQ(reported<ProcessExited>()[0].next, Next::Policy);
 }
 
-TEST_F(UnitCopiesTest, WhatSystemdRestartsIsSaidToBeRestartedAndCounted) {
+TEST_F(UnitInstancesTest, ARestartBySystemdIsReportedAndCounted) {
   running(kUnit);
   signalled(kUnit, failed(kUnit, 3));
   UnitState waits = failed(kUnit, 3);
@@ -30,111 +30,111 @@ TEST_F(UnitCopiesTest, WhatSystemdRestartsIsSaidToBeRestartedAndCounted) {
   waits.sub = "auto-restart";
   waits.restart = "always";
   signalled(kUnit, waits);
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  EXPECT_EQ(told<ProcessChanged>()[0].progress, Progress::Restarting);
-  EXPECT_EQ(told<ProcessChanged>()[0].why, "exit 3; systemd starts it again");
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  EXPECT_EQ(reported<ProcessChanged>()[0].progress, Progress::Restarting);
+  EXPECT_EQ(reported<ProcessChanged>()[0].why, "exit 3; systemd starts it again");
   read(kUnit, waits);
   EXPECT_TRUE(events.empty());
   UnitState again = state_of(kUnit, "active", "running", 101);
   again.restarts = 1;
   signalled(kUnit, again);
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  EXPECT_EQ(told<ProcessChanged>()[0].restarts, 1U);
-  EXPECT_EQ(told<ProcessChanged>()[0].pid, 101);
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  EXPECT_EQ(reported<ProcessChanged>()[0].restarts, 1U);
+  EXPECT_EQ(reported<ProcessChanged>()[0].pid, 101);
 }
 
-TEST_F(UnitCopiesTest, AUnitThatSystemdRestartsAndThatStaysDownIsGivenUp) {
+TEST_F(UnitInstancesTest, AUnitThatSystemdRestartsAndThatStaysDownIsGivenUp) {
   running(kUnit);
   UnitState down = failed(kUnit, 3);
   down.restart = "always";
   read(kUnit, down);
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].next, Next::GiveUp);
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].next, Next::GiveUp);
 }
 
-TEST_F(UnitCopiesTest, AUnitThatSomebodyRestartsHasNotEnded) {
+TEST_F(UnitInstancesTest, AManualRestartIsNotAnExit) {
   running(kUnit);
   UnitState between = state_of(kUnit, "inactive", "dead");
   between.job = 12;
   signalled(kUnit, between);
   read(kUnit, between);
-  EXPECT_TRUE(told<ProcessExited>().empty());
+  EXPECT_TRUE(reported<ProcessExited>().empty());
   signalled(kUnit, state_of(kUnit, "active", "running", 101));
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  EXPECT_EQ(told<ProcessChanged>()[0].progress, Progress::Up);
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  EXPECT_EQ(reported<ProcessChanged>()[0].progress, Progress::Up);
 }
 
-TEST_F(UnitCopiesTest, WhatStaysActiveWithoutAProcessHasDoneItsWork) {
+TEST_F(UnitInstancesTest, AnActiveUnitWithoutAProcessHasCompleted) {
   running(kUnit);
   read(kUnit, state_of(kUnit, "active", "exited"));
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].next, Next::Nothing);
-  EXPECT_FALSE(told<ProcessExited>()[0].failed);
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].next, Next::Nothing);
+  EXPECT_FALSE(reported<ProcessExited>()[0].failed);
 }
 
-TEST_F(UnitCopiesTest, WhatIsExclusiveAndStaysActiveWithoutAProcessRunsUntilItIsStopped) {
+TEST_F(UnitInstancesTest, AnExclusiveActiveUnitWithoutAProcessRunsUntilItIsStopped) {
   WorkloadSpec spec = spec_of(kUnit);
   spec.exclusive = true;
-  copies.watch(WatchProcess{7, 100, 1, spec});
+  instances.watch(WatchProcess{7, 100, 1, spec});
   read(kUnit, state_of(kUnit, "active", "exited"));
-  EXPECT_TRUE(told<ProcessExited>().empty());
+  EXPECT_TRUE(reported<ProcessExited>().empty());
   stop(kUnit);
   EXPECT_EQ(ordered<StopUnit>().size(), 1U);
 }
 
-TEST_F(UnitCopiesTest, TheEndOfACommandNeedsNoSecondLook) {
+TEST_F(UnitInstancesTest, TheFailureOfACommandNeedsNoConfirmingRead) {
   running("");
   signalled(kCommand, failed(kCommand, 3));
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].how, "exit 3");
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].how, "exit 3");
   EXPECT_TRUE(ordered<ReadUnit>().empty());
   EXPECT_EQ(ordered<ForgetFailure>().size(), 1U);
 }
 
-TEST_F(UnitCopiesTest, HowACommandEndedIsKnownThoughSystemdForgetsIt) {
+TEST_F(UnitInstancesTest, TheExitStatusOfACommandIsKeptAfterSystemdForgetsIt) {
   start("");
   read(kCommand, state_of(kCommand, "inactive", "dead"));
   queued(kCommand);
-  UnitState well = state_of(kCommand, "inactive", "dead");
-  well.exit_code = 1;
-  signalled(kCommand, well);  // before it is said to have started
+  UnitState succeeded = state_of(kCommand, "inactive", "dead");
+  succeeded.exit_code = 1;
+  signalled(kCommand, succeeded);  // before its start is reported
   job_ended();
-  EXPECT_EQ(told<ProcessStarted>().size(), 1U);
+  EXPECT_EQ(reported<ProcessStarted>().size(), 1U);
   UnitState none;
   none.load = "not-found";
   none.active = "inactive";
   none.result = "success";
   read(kCommand, none);
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].how, "exit 0");
-  EXPECT_FALSE(told<ProcessExited>()[0].failed);
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].how, "exit 0");
+  EXPECT_FALSE(reported<ProcessExited>()[0].failed);
   EXPECT_TRUE(orders.empty());
 }
 
-TEST_F(UnitCopiesTest, AJobThatStaysActiveIsStoppedAndItsEndOutlastsTheConnection) {
+TEST_F(UnitInstancesTest, AJobThatStaysActiveIsStoppedAndItsResultSurvivesAReconnect) {
   running("");
-  UnitState well = state_of(kCommand, "active", "exited");
-  well.exit_code = 1;
-  signalled(kCommand, well);
+  UnitState succeeded = state_of(kCommand, "active", "exited");
+  succeeded.exit_code = 1;
+  signalled(kCommand, succeeded);
   EXPECT_EQ(ordered<StopUnit>().size(), 1U);
   EXPECT_TRUE(events.empty());
-  signalled(kCommand, well);
+  signalled(kCommand, succeeded);
   EXPECT_TRUE(orders.empty());
-  copies.on_lost();
-  copies.on_connected();
-  read(kCommand, well);
+  instances.on_lost();
+  instances.on_connected();
+  read(kCommand, succeeded);
   EXPECT_EQ(ordered<StopUnit>().size(), 1U) << "the order may have been lost";
-  copies.on_lost();
-  copies.on_connected();
+  instances.on_lost();
+  instances.on_connected();
   UnitState none;
   none.active = "inactive";
   read(kCommand, none);
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].how, "exit 0");
-  EXPECT_FALSE(told<ProcessExited>()[0].failed);
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].how, "exit 0");
+  EXPECT_FALSE(reported<ProcessExited>()[0].failed);
 }
 
-TEST_F(UnitCopiesTest, AStartThatComesToNothingIsAnEnd) {
+TEST_F(UnitInstancesTest, AStartWithAnUnmetConditionIsReportedAsAnExit) {
   start(kUnit);
   read(kUnit, state_of(kUnit, "inactive", "dead"));
   queued(kUnit);
@@ -144,51 +144,51 @@ TEST_F(UnitCopiesTest, AStartThatComesToNothingIsAnEnd) {
   unmet.condition = 0;
   job_ended();
   read(kUnit, unmet);
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_TRUE(told<ProcessExited>()[0].failed);
-  EXPECT_EQ(told<ProcessExited>()[0].how,
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_TRUE(reported<ProcessExited>()[0].failed);
+  EXPECT_EQ(reported<ProcessExited>()[0].how,
             "not started: a condition of its unit is not met on this node");
 }
 
-TEST_F(UnitCopiesTest, OfAUnitThatSystemdHasUnloadedOnlyWhatWasSignalledIsKnown) {
+TEST_F(UnitInstancesTest, TheExitStatusOfAnUnloadedUnitComesFromEarlierSignals) {
   UnitState unloaded = state_of(kUnit, "inactive", "dead");
   unloaded.tried_at = unloaded.condition = 0;
   running(kUnit);
   read(kUnit, unloaded);
-  EXPECT_EQ(told<ProcessExited>().at(0).how, "");
+  EXPECT_EQ(reported<ProcessExited>().at(0).how, "");
   running(kUnit);
-  UnitState well = state_of(kUnit, "inactive", "dead");
-  well.exit_code = 1;
-  signalled(kUnit, well);
-  signalled(kUnit, unloaded);  // somebody else has asked for it
+  UnitState succeeded = state_of(kUnit, "inactive", "dead");
+  succeeded.exit_code = 1;
+  signalled(kUnit, succeeded);
+  signalled(kUnit, unloaded);  // another client has queried the unit
   read(kUnit, unloaded);
-  EXPECT_EQ(told<ProcessExited>().at(0).how, "exit 0");
-  EXPECT_FALSE(told<ProcessExited>().at(0).failed);
+  EXPECT_EQ(reported<ProcessExited>().at(0).how, "exit 0");
+  EXPECT_FALSE(reported<ProcessExited>().at(0).failed);
 }
 
-TEST_F(UnitCopiesTest, WhyItWasKilledIsKept) {
+TEST_F(UnitInstancesTest, TheKillReasonIsReported) {
   for (const std::string result : {"oom-kill", "watchdog", "timeout"}) {
     running(kUnit);
     UnitState killed = failed(kUnit, 9);
     killed.exit_code = 2;
     killed.result = result;
     read(kUnit, killed);
-    EXPECT_EQ(told<ProcessExited>().at(0).how, result + ", signal 9");
+    EXPECT_EQ(reported<ProcessExited>().at(0).how, result + ", signal 9");
   }
 }
 
-TEST_F(UnitCopiesTest, ReadinessEndsWhenSystemdEndsIt) {
+TEST_F(UnitInstancesTest, ReadinessEndsWhenSystemdDeactivatesTheUnit) {
   running(kUnit);
   signalled(kUnit, state_of(kUnit, "reloading", "reload", 100));
   EXPECT_TRUE(events.empty());
   signalled(kUnit, state_of(kUnit, "deactivating", "stop-sigterm", 100));
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  EXPECT_EQ(told<ProcessChanged>()[0].progress, Progress::Ending);
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  EXPECT_EQ(reported<ProcessChanged>()[0].progress, Progress::Ending);
 }
 
 // --- stopping ---
 
-TEST_F(UnitCopiesTest, StoppingIsTheUnitsOwnBusinessAndOnlyCommandsAreKilled) {
+TEST_F(UnitInstancesTest, AnInstalledUnitIsStoppedButNotKilled) {
   running(kUnit);
   stop(kUnit);
   EXPECT_EQ(ordered<StopUnit>().size(), 1U);
@@ -197,47 +197,47 @@ TEST_F(UnitCopiesTest, StoppingIsTheUnitsOwnBusinessAndOnlyCommandsAreKilled) {
   signalled(kUnit, state_of(kUnit, "deactivating", "stop-sigterm", 100));
   EXPECT_TRUE(events.empty());
   read(kUnit, state_of(kUnit, "inactive", "dead"));
-  ASSERT_EQ(told<ProcessExited>().size(), 1U);
-  EXPECT_EQ(told<ProcessExited>()[0].pid, 100) << "that was last said";
+  ASSERT_EQ(reported<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>()[0].pid, 100) << "the last reported pid";
 }
 
-TEST_F(UnitCopiesTest, ACommandIsKilledWhenItsTimeIsUp) {
+TEST_F(UnitInstancesTest, ACommandIsKilledWhenItsTimeIsUp) {
   running("");
   stop("");
   stop("", Signal::Kill);
   EXPECT_EQ(ordered<KillUnit>().size(), 1U);
 }
 
-TEST_F(UnitCopiesTest, WhatIsStoppedBeforeItsUnitIsReadTouchesNoUnitAndIsAnswered) {
+TEST_F(UnitInstancesTest, AStopBeforeTheFirstReadCancelsTheStartWithoutOrders) {
   start(kUnit);
   stop(kUnit);
   EXPECT_TRUE(orders.empty());
   read(kUnit, state_of(kUnit, "inactive", "dead"));
   EXPECT_TRUE(orders.empty());
-  EXPECT_EQ(told<ProcessNotStarted>().size(), 1U);
+  EXPECT_EQ(reported<ProcessNotStarted>().size(), 1U);
 }
 
-TEST_F(UnitCopiesTest, WhatIsStoppedWhileItWaitsForItsUnitNeverStarts) {
+TEST_F(UnitInstancesTest, AnInstanceStoppedWhileWaitingForItsUnitNeverStarts) {
   running(kUnit);
   start(kUnit, 8);
   stop(kUnit, Signal::Terminate, 8);
-  EXPECT_EQ(told<ProcessNotStarted>().at(0).instance, 8U);
+  EXPECT_EQ(reported<ProcessNotStarted>().at(0).instance, 8U);
   read(kUnit, state_of(kUnit, "inactive", "dead"));
   EXPECT_TRUE(orders.empty());
 }
 
-TEST_F(UnitCopiesTest, WhatIsNotThereHasEnded) {
+TEST_F(UnitInstancesTest, StoppingAnUnknownInstanceReportsAnExit) {
   stop(kUnit);
-  EXPECT_EQ(told<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>().size(), 1U);
 }
 
-TEST_F(UnitCopiesTest, TheNextCopyOfAUnitWaitsForTheLastToEnd) {
+TEST_F(UnitInstancesTest, TheNextInstanceOfAUnitWaitsForThePreviousToExit) {
   running(kUnit);
   stop(kUnit);
   start(kUnit, 8);
   EXPECT_TRUE(orders.empty());
   read(kUnit, state_of(kUnit, "inactive", "dead"));
-  EXPECT_EQ(told<ProcessExited>().size(), 1U);
+  EXPECT_EQ(reported<ProcessExited>().size(), 1U);
   ASSERT_EQ(ordered<ReadUnit>().size(), 1U);
   read(kUnit, state_of(kUnit, "inactive", "dead"));
   EXPECT_EQ(ordered<StartUnit>().size(), 1U);
@@ -245,39 +245,39 @@ TEST_F(UnitCopiesTest, TheNextCopyOfAUnitWaitsForTheLastToEnd) {
 
 // --- connections, reloads and other agents ---
 
-TEST_F(UnitCopiesTest, ALostConnectionSaysNothingOfACopy) {
+TEST_F(UnitInstancesTest, ALostConnectionCausesNoEventAndDelaysAStop) {
   running(kUnit);
-  copies.on_lost();
+  instances.on_lost();
   stop(kUnit);
   EXPECT_TRUE(orders.empty());
   EXPECT_TRUE(events.empty());
-  copies.on_connected();
+  instances.on_connected();
   take();
   ASSERT_EQ(ordered<ReadUnit>().size(), 1U);
   read(kUnit, state_of(kUnit, "active", "running", 100));
-  EXPECT_EQ(ordered<StopUnit>().size(), 1U) << "it was asked for while nobody could hear it";
+  EXPECT_EQ(ordered<StopUnit>().size(), 1U) << "the stop was requested while disconnected";
   read(kUnit, state_of(kUnit, "active", "running", 100));
   EXPECT_TRUE(ordered<StopUnit>().empty());
 }
 
-TEST_F(UnitCopiesTest, AStartWithoutAnAnswerIsAskedForAgain) {
+TEST_F(UnitInstancesTest, AnUnansweredStartIsRepeatedAfterAReconnect) {
   start(kUnit);
   read(kUnit, state_of(kUnit, "inactive", "dead"));
-  copies.on_reloaded();
+  instances.on_reloaded();
   take();
   read(kUnit, state_of(kUnit, "inactive", "dead"));
   EXPECT_TRUE(ordered<StartUnit>().empty()) << "the answer is on its way";
-  copies.on_lost();
-  copies.on_connected();
+  instances.on_lost();
+  instances.on_connected();
   take();
   read(kUnit, state_of(kUnit, "inactive", "dead"));
   EXPECT_EQ(ordered<StartUnit>().size(), 1U);
 }
 
-TEST_F(UnitCopiesTest, AReloadHasEveryUnitReadAndChangesNothing) {
+TEST_F(UnitInstancesTest, AReloadRereadsEveryUnitAndChangesNothing) {
   running(kUnit);
-  copies.on_reloaded();  // it begins
-  copies.on_reloaded();  // it has ended
+  instances.on_reloaded();  // the reload starts
+  instances.on_reloaded();  // the reload has finished
   take();
   EXPECT_EQ(ordered<ReadUnit>().size(), 1U);
   read(kUnit, state_of(kUnit, "active", "running", 100));
@@ -285,16 +285,16 @@ TEST_F(UnitCopiesTest, AReloadHasEveryUnitReadAndChangesNothing) {
   EXPECT_TRUE(orders.empty());
 }
 
-TEST_F(UnitCopiesTest, AJobWhoseEndIsNotSignalledHoldsNothingUp) {
+TEST_F(UnitInstancesTest, AJobWhoseEndIsNotSignalledDoesNotBlockTheStart) {
   start("");
   read(kCommand, state_of(kCommand, "inactive", "dead"));
   queued(kCommand);
-  copies.on_reloaded();
+  instances.on_reloaded();
   read(kCommand, state_of(kCommand, "active", "running", 100));
-  EXPECT_EQ(told<ProcessStarted>().at(0).pid, 100);
+  EXPECT_EQ(reported<ProcessStarted>().at(0).pid, 100);
 }
 
-TEST_F(UnitCopiesTest, ManyUnitsAreReadFewAtATimeAndFirstThoseWhoseProcessIsGone) {
+TEST_F(UnitInstancesTest, ManyUnitsAreReadFewAtATimeAndFirstThoseWhoseProcessIsGone) {
   UnitInstances many({"lab", 4711, [](std::int64_t pid) { return pid != 99; }});
   for (InstanceId id = 1; id <= 100; ++id) {
     many.watch(WatchProcess{id, static_cast<std::int64_t>(id), 5, spec_of("web@.service")});
@@ -312,8 +312,8 @@ TEST_F(UnitCopiesTest, ManyUnitsAreReadFewAtATimeAndFirstThoseWhoseProcessIsGone
   EXPECT_EQ(asked.front(), "web@99.service");
 }
 
-TEST_F(UnitCopiesTest, TheNextAgentWatchesWhatItFinds) {
-  copies.watch(WatchProcess{7, 100, 5, spec_of(kUnit)});
+TEST_F(UnitInstancesTest, TheNextAgentWatchesARunningUnit) {
+  instances.watch(WatchProcess{7, 100, 5, spec_of(kUnit)});
   take();
   ASSERT_EQ(ordered<ReadUnit>().size(), 1U);
   UnitState state = state_of(kUnit, "active", "running", 100);
@@ -321,33 +321,33 @@ TEST_F(UnitCopiesTest, TheNextAgentWatchesWhatItFinds) {
   read(kUnit, state);
   EXPECT_TRUE(events.empty());
   read(kUnit, state_of(kUnit, "active", "running", 102));
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  EXPECT_EQ(told<ProcessChanged>()[0].restarts, 0U);
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  EXPECT_EQ(reported<ProcessChanged>()[0].restarts, 0U);
 }
 
-TEST_F(UnitCopiesTest, AnEnabledUnitIsRemarkedOnUnlessItIsWantedEverywhere) {
+TEST_F(UnitInstancesTest, AnEnabledUnitGetsAWarningUnlessItRunsOnEveryNode) {
   UnitState state = state_of(kUnit, "active", "running", 100);
   state.file = "enabled";
   start(kUnit);
   read(kUnit, state);
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  EXPECT_NE(told<ProcessChanged>()[0].why.find("`systemctl disable db.service`"),
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  EXPECT_NE(reported<ProcessChanged>()[0].why.find("`systemctl disable db.service`"),
             std::string::npos);
   WorkloadSpec everywhere = spec_of("agent.service");
   everywhere.on_every_node = true;
-  copies.start(StartProcess{8, 1, everywhere, {}});
+  instances.start(StartProcess{8, 1, everywhere, {}});
   state.id = "agent.service";
   read("agent.service", state);
-  EXPECT_TRUE(told<ProcessChanged>().empty());
+  EXPECT_TRUE(reported<ProcessChanged>().empty());
 }
 
-TEST_F(UnitCopiesTest, NobodyIsToldToDisableWhatAGeneratorEnables) {
+TEST_F(UnitInstancesTest, TheWarningForAGeneratedUnitDoesNotSuggestDisablingIt) {
   UnitState state = state_of(kUnit, "active", "running", 100);
   state.file = "enabled-runtime";
   start(kUnit);
   read(kUnit, state);
-  ASSERT_EQ(told<ProcessChanged>().size(), 1U);
-  const std::string why = told<ProcessChanged>()[0].why;
+  ASSERT_EQ(reported<ProcessChanged>().size(), 1U);
+  const std::string why = reported<ProcessChanged>()[0].why;
   EXPECT_NE(why.find("generator"), std::string::npos);
   EXPECT_EQ(why.find("systemctl disable"), std::string::npos);
 }

@@ -1,0 +1,365 @@
+// The part of Instance that lets an instance run, or be active, only while it holds a lease.
+//
+// An exclusive instance gets its lease, then its address, and then starts. A member of a group
+// starts as a standby. When it is ready and chosen to be active, it gets the lease, is promoted,
+// and gets the address. Demotion reverses that order. A member whose role is unknown is stopped,
+// because every start produces a standby. When the lease expires, the instance is paused until it
+// is known whether it may continue.
+#include <algorithm>
+#include <utility>
+
+#include "agent/core/instance/instance.h"
+#include "base/model/legacy_texts.h"
+
+namespace muster::agent {
+namespace {
+
+// How long an instance stays unfit for promotion. The coordinator has tried the other members by
+// then.
+constexpr Duration kUnfitFor = std::chrono::seconds(5);
+constexpr const char* kPausedText = "paused: its lease has run out";
+
+// The grace period of a member that must exit before the next member is promoted.
+Duration member_grace(const WorkloadSpec& spec) {
+  return std::min(spec.stop_grace, lease_of(spec));
+}
+
+}  // namespace
+
+void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
+  assignment_.token = assignment.token;
+  assignment_.active = assignment.active;
+  assignment_.members = assignment.members;
+  assignment_.released = assignment.released;
+  if (assignment.wanted == Wanted::Run) policy_.set_immediate(assignment.spec.restart.immediate);
+  if (lease_) lease_->on_assignment(assignment);
+  // then it needs its peers after a reboot
+  const bool advertises = spec().without_quorum == WithoutQuorum::Takeover;
+  if (std::exchange(assignment_.peers, assignment.peers) != assignment.peers && advertises &&
+      runs())
+    save();
+  if (files_ && !over() && files_->take_pins(assignment, now)) {
+    if (std::holds_alternative<Awaiting>(stage_) && !spec().uses.empty()) launch(now);
+    if (!std::holds_alternative<Saving>(stage_)) save();
+  }
+  // The assignment of a stopped workload no longer describes the service.
+  const bool service_changed =
+      assignment.wanted == Wanted::Run && spec().service != assignment.spec.service;
+  if (service_changed) assignment_.spec.service = assignment.spec.service;
+  if (service_changed && runs()) save();
+  if (std::exchange(assignment_.unmanaged, assignment.unmanaged) == assignment.unmanaged) return;
+  if (over()) return;
+  if (!std::holds_alternative<Saving>(stage_)) save();
+  if (std::holds_alternative<Awaiting>(stage_)) return launch(now);
+  if (!std::holds_alternative<Up>(stage_) || progress_ != Progress::Up || post_start_due_) return;
+  if (is_paused()) return;  // the probes restart when the instance resumes
+  const bool ready = status_.phase == Phase::Ready;
+  begin_probes(now, true);
+  // An instance that was ready counts as ready until its probe fails.
+  if (ready) probes_.assume_ready();
+  if (!ready && !assignment_.unmanaged) enter(Up{}, phase_up(), "", now);
+}
+
+void Instance::make_lease() {
+  if (lease_of(spec()) == Duration{0}) return;
+  lease_.emplace(context_, assignment_, status_, [this] { return environment(); });
+}
+
+void Instance::adopt_lease(const std::optional<failover::ResumedGuard>& guard, bool may_be_active,
+                           Instant now) {
+  make_lease();
+  if (!lease_) return;
+  lease_->adopt(guard);
+  if (guard) assignment_.token = std::max(assignment_.token, guard->token);
+  if (spec().exclusive || !(guard || assignment_.active || may_be_active)) return;
+  promoted_ = true;
+  if (spec().group && !assignment_.active) {
+    stand(Standing::Demoting, "");
+    return kill_for_restart(member_grace(spec()), "its agent ended amid a promotion or demotion",
+                            now);
+  }
+  // until a new assignment arrives
+  const bool was_active = std::exchange(assignment_.active, true);
+  stand(was_active || spec().on_acquire.empty() ? Standing::Active : Standing::Promoting,
+        status_.why);
+}
+
+void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
+  if (!lease_) return;
+  // Another instance may have held the lease since this assignment was sent.
+  assignment_.token = std::max(assignment_.token, answer.token);
+  lease_->on_answer(answer, sent_at, now);
+}
+
+void Instance::owe_release() {
+  if (lease_) lease_->owe_release();
+}
+
+void Instance::cancel_late_release() {
+  if (lease_) lease_->cancel_late_release();
+}
+
+void Instance::doubt_lease(Instant now) {
+  if (lease_) lease_->term().doubt(now);
+}
+
+void Instance::end_lease_extension(Instant now) {
+  if (lease_) lease_->term().end_extension(now);
+}
+
+void Instance::on(const AddressChanged& event, Instant /*now*/) {
+  if (lease_) lease_->term().on(event);
+}
+
+void Instance::on(const gossip::LeaseMessage& message, Instant now) {
+  if (lease_ && !over()) lease_->on(message, promoted_, now);
+}
+
+void Instance::on(const PauseFailed& event, Instant now) {
+  if (!is_paused()) return;
+  end_pause();
+  fence(now, "its lease has run out, and it cannot be paused: " + event.why);
+}
+
+std::string Instance::why_no_lease() const {
+  const std::string& refusal = lease_->term().refusal();
+  return "waits for its lease" + (refusal.empty() ? "" : ": " + refusal);
+}
+
+std::string Instance::why_not_yet(Instant now) const {
+  if (assignment_.unmanaged) return "is not started while its workload is not managed";
+  for (const std::string& name : spec().uses) {
+    if (!context_.cache.services.services.contains(name))
+      return "waits for service " + name + ": there is none";
+  }
+  // An instance that has already run has its downloads.
+  for (const std::string& name : download_secrets_of(spec())) {
+    if (status_.restarts == 0 && context_.awaited_secrets.contains(name))
+      return "waits for secret " + name;
+  }
+  if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
+  if (!spec().exclusive) return "";
+  if (!lease_->term().held(now)) return why_no_lease();
+  if (!spec().floating_address || lease_->term().has_address()) return "";
+  const std::optional<AddressChanged> address = lease_->address();
+  return "waits for its address" + (address ? ": " + address->why : "");
+}
+
+failover::WorkloadLease::Needs Instance::needs() const {
+  const bool there = runs() || std::holds_alternative<Launching>(stage_);
+  if (spec().exclusive) return {!over(), !over(), there, status_.pid, start_time_, pause_limit()};
+  const bool candidate = lease_->shall_be_active() && !assignment_.unmanaged &&
+                         status_.standing == Standing::Standby && status_.phase == Phase::Ready;
+  const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
+                         std::holds_alternative<Up>(stage_);
+  return {promoted_ || candidate,
+          promoted_ && (promoting || status_.standing == Standing::Active),
+          promoted_ && spec().group,
+          status_.pid,
+          start_time_,
+          pause_limit()};
+}
+
+void Instance::align(Instant now) {
+  if (lease_) align(needs(), now);
+}
+
+void Instance::align(const failover::WorkloadLease::Needs& wanted, Instant now) {
+  failover::WorkloadLease::Needs all = wanted;
+  all.frozen = is_frozen();
+  lease_->align(all, promoted_, now);
+}
+
+void Instance::handle_lease(Instant now) {
+  if (!lease_) return;
+  lease_->renew_locally(is_up(), now);
+  if (!lease_->term().held(now) && !pause(now)) {
+    if (hooks_.is_held()) demote(now);  // its promote hook has not begun, so it is still a standby
+    if (runs() && needs().processes) fence(now);
+    if (promoted_ && !spec().group) {
+      promoted_ = false;
+      lease_->term().end_pause();
+      stand(Standing::Standby, "its lease has run out");
+      save();
+    }
+  }
+  if (is_frozen() && may_thaw(now)) resume(now);
+  if (std::holds_alternative<Awaiting>(stage_)) launch(now);
+  if (!spec().exclusive && is_up() && !is_paused()) follow_role(now);
+  if (spec().group) note_listed(now);
+  align(now);
+}
+
+// An instance cannot be paused while a hook runs: the hook is outside the instance's control group,
+// and would keep running.
+Duration Instance::pause_limit() const {
+  const bool steady = is_up() && progress_ == Progress::Up && !hooks_.any() && !lease_->runs_hook();
+  const bool its_turn = spec().exclusive || (promoted_ && assignment_.active);
+  return steady && its_turn ? max_pause_of(spec()) : Duration{0};
+}
+
+// The phase does not change, because an instance that is not ready would be failed over.
+bool Instance::pause(Instant now) {
+  const bool begins = !lease_->term().paused();
+  if (!lease_->term().pause(pause_limit(), now)) return false;
+  if (!begins || !needs().processes) return true;
+  thaw_by_ = now + pause_limit();
+  probes_.drop();
+  if (status_.why == kAdopted) return true;  // the masters keep the status that they had
+  status_.why = kPausedText;
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+  return true;
+}
+
+// Thawing waits for the address, because a process that runs without it may fail to send, and exit.
+bool Instance::may_thaw(Instant now) const {
+  if (lease_->term().paused() || !lease_->term().held(now)) return false;
+  const std::optional<AddressChanged> address = lease_->address();
+  const bool waits = spec().floating_address && (spec().exclusive || assignment_.active) &&
+                     (!address || address->state == AddressChanged::State::Waiting);
+  return !waits || now >= thaw_by_;
+}
+
+void Instance::end_pause() {
+  lease_->term().end_pause();
+  thaw_by_ = kNever;
+}
+
+void Instance::resume(Instant now) {
+  thaw_by_ = kNever;
+  align(now);  // thaw the processes before they are probed
+  begin_probes(now, true);
+  if (status_.phase == Phase::Ready) probes_.assume_ready();
+  if (status_.why != kPausedText) return;
+  status_.why = status_.phase == Phase::Ready ? remark_ : "";
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+// Stops an instance that has lost its lease. No hook delays the stop, and a late renewal does not
+// cancel it.
+void Instance::fence(Instant now, const std::string& why) {
+  const bool frozen = is_paused();
+  end_pause();
+  const auto* ending = std::get_if<Ending>(&stage_);
+  if (ending != nullptr && ending->fenced) return;
+  Ending fenced = ending != nullptr ? *ending : Ending{kNever, why};
+  fenced.kill_at = std::min(fenced.kill_at, frozen ? now : std::max(lease_->term().kill_at(), now));
+  fenced.fenced = true;
+  fenced.draining = false;
+  fenced.drain.reset();
+  const bool late = fenced.kill_at <= now;
+  hooks_.drop();
+  probes_.drop();
+  if (promoted_ && status_.standing != Standing::Unfit) status_.standing = Standing::Demoting;
+  enter(fenced, fenced.kill_reason.empty() ? Phase::Stopping : Phase::Running, why, now);
+  signal(late ? Signal::Kill : Signal::Terminate);
+}
+
+void Instance::follow_role(Instant now) {
+  const Standing standing = status_.standing;
+  const bool up = standing == Standing::Promoting || standing == Standing::Active;
+  if (up && !lease_->shall_be_active()) return demote(now);
+  if (standing == Standing::Standby && needs().lease) {
+    if (lease_->term().held(now)) return promote(now);
+    lease_remark_ = lease_->term().refusal().empty() ? "" : why_no_lease();
+    return stand(standing, lease_remark_);
+  }
+  if (standing == Standing::Standby && !lease_remark_.empty() && status_.why == lease_remark_) {
+    return stand(standing, remark_);  // it is no longer chosen to be active
+  }
+  if (!up || hooks_.any()) return;
+  const std::optional<AddressChanged> address = lease_->address();
+  if (!spec().floating_address || lease_->term().has_address()) {
+    if (standing == Standing::Active) return;
+    stand(Standing::Active, "");
+    save();
+  } else if (address && address->state == AddressChanged::State::Impossible) {
+    unfit(address->why, now);
+  } else if (address) {
+    stand(Standing::Promoting, "waits for its address: " + address->why);
+  }
+}
+
+void Instance::promote(Instant now) {
+  promoted_ = true;
+  stand(Standing::Promoting, "");
+  if (command_of(spec(), Hook::Promote).empty()) return follow_role(now);
+  // The fencer must know of the promotion first, and the address comes last.
+  failover::WorkloadLease::Needs first = needs();
+  first.address = false;
+  align(first, now);
+  // The next agent must know of the promotion too, even if this agent and the fencer die together.
+  hooks_.hold_promote(now + spec().group->timeout);
+  save();
+}
+
+void Instance::start_promote_hook(const Status& saved, Instant now) {
+  if (!hooks_.is_held()) return;
+  hooks_.drop();
+  if (saved) return begin_hook(Hook::Promote, now + spec().group->timeout, now);
+  promoted_ = false;  // the hook has not run, so the instance continues as a standby
+  stand(Standing::Unfit, "it is not promoted: " + saved.error().text);
+  fit_at_ = now + kUnfitFor;
+  save_retry_at_ = std::min(save_retry_at_, fit_at_);
+}
+
+void Instance::demote(Instant now) {
+  const bool interrupted = hooks_.any();  // the promotion is interrupted
+  const bool untouched = hooks_.is_held();
+  hooks_.drop();
+  if (untouched) return on_group_hook(Hook::Demote, "", now);
+  stand(Standing::Demoting, "");
+  align(now);  // remove the address first
+  save();
+  if (interrupted) return on_group_hook(Hook::Demote, "its promotion was broken off", now);
+  if (!command_of(spec(), Hook::Demote).empty()) {
+    return begin_hook(Hook::Demote, now + spec().group->timeout, now);
+  }
+  if (command_of(spec(), Hook::Promote).empty()) return on_group_hook(Hook::Demote, "", now);
+  kill_for_restart(member_grace(spec()), "without group.demote a restart makes it a standby", now);
+  std::get<Ending>(stage_).planned = true;
+}
+
+void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now) {
+  if (auto* ending = std::get_if<Ending>(&stage_)) {
+    ending->remark = failure;
+    // Unless the instance has become a standby, it keeps its lease until it has exited.
+    if (hook == Hook::Demote && failure.empty()) {
+      step_back();
+      context_.effects.emplace_back(StatusChanged{status_, spec().name});
+      save();
+    }
+    return terminate(ending->kill_at, now);
+  }
+  if (hook == Hook::Promote) return failure.empty() ? follow_role(now) : unfit(failure, now);
+  if (!failure.empty()) return kill_for_restart(member_grace(spec()), failure, now);
+  promoted_ = false;
+  stand(Standing::Standby, "");
+  if (spec().group) save();
+}
+
+void Instance::unfit(const std::string& why, Instant now) {
+  stand(Standing::Unfit, why);
+  fit_at_ = now + kUnfitFor;
+  // The next candidate waits until this member has exited.
+  if (spec().group) return kill_for_restart(member_grace(spec()), why, now);
+  promoted_ = false;
+}
+
+void Instance::stand(Standing standing, const std::string& why) {
+  fit_at_ = kNever;
+  // If the instance is not ready, keep the reason for that, which matters more.
+  const bool updates_why = status_.phase == Phase::Ready && status_.why != why;
+  if (standing == status_.standing && !updates_why) return;
+  status_.standing = standing;
+  if (updates_why) status_.why = why;
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
+}
+
+void Instance::step_back() {
+  if (!std::exchange(promoted_, false)) return;
+  status_.newest_peer = 0;
+  if (status_.standing != Standing::Unfit) status_.standing = Standing::Standby;
+}
+
+}  // namespace muster::agent

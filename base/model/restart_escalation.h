@@ -1,0 +1,35 @@
+// Decides whether a failed instance is restarted, moved or given up.
+//
+// Pure. Failures escalate as docs/WORKLOADS.md describes: an instance is restarted in place, then
+// moved to another node, and finally given up everywhere. The planner and the alert rules must
+// agree on this.
+#pragma once
+
+#include <string>
+
+#include "base/model/cluster_state.h"
+
+namespace muster {
+
+enum class GivenUp {
+  No,          // the node keeps restarting the instance, or it exited as its policy allows
+  There,       // the instance must move to another node
+  Everywhere,  // the instance is not retried until the workload is applied again or restarted
+};
+
+// How often an instance is moved after it is given up on a node: restart.moves. A unit whose
+// workload sets neither restart.attempts nor restart.moves is moved twice, because systemd's start
+// limit serves as the first step.
+[[nodiscard]] std::uint32_t moves_of(const WorkloadSpec& spec);
+
+// An instance of an earlier revision is not moved. An instance of the current revision replaces it.
+[[nodiscard]] GivenUp given_up(const WorkloadRecord& workload, const Placement& placement);
+// The same, but returns No if the workload no longer exists.
+[[nodiscard]] GivenUp given_up(const ClusterState& state, const Placement& placement);
+
+// Returns a text such as ", next start after 20s". Empty if no start is due, or if the agent does
+// not report the time.
+[[nodiscard]] std::string next_start_text(const InstanceStatus& status);
+[[nodiscard]] std::string next_start_delay(const InstanceStatus& status);  // only the duration
+
+}  // namespace muster

@@ -1,0 +1,24 @@
+// Validates a workload's `update`, `scale`, `job` and `tolerations`.
+//
+// Pure; a part of workloads/spec/workload_check.h.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/error.h"
+#include "base/model/workload.h"
+#include "base/problem.h"
+
+namespace muster::workloads {
+
+inline constexpr std::size_t kMeasuresMax = 16;  // limits rollout gates and autoscaler metrics
+inline constexpr std::size_t kTolerationsMax = 32;
+
+[[nodiscard]] std::vector<Problem> rule_problems(const WorkloadSpec& spec);
+
+// What is wrong with the toleration, for people; empty if it is valid.
+[[nodiscard]] std::string toleration_problem(const Toleration& toleration);
+
+}  // namespace muster::workloads

@@ -147,7 +147,7 @@ std::vector<LeaseEffect> WorkloadLease::align(const Needs& needs, const Workload
     constexpr std::uint16_t kDiscardPort = 9;
     const std::uint16_t port = source_ != Source::Itself ? 0 : spec.port ? spec.port : kDiscardPort;
     for (FloatingAddress& one : floating_addresses(spec))
-      out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.check, port});
+      out.emplace_back(HoldAddress{instance_, std::move(one), ends(), needs.detection, port});
   }
   // WantLease comes last, because a successor may start as soon as the lease is released. An
   // instance that is only trying to take the address over must not push the holder out of the

@@ -59,16 +59,16 @@ struct Unguard {  // Cancels a Guard, because nothing is left to fence. There is
 // detection, adds the address and announces it. The address is never added after `until`. Every
 // change of its state is reported by AddressChanged.
 struct HoldAddress {
-  enum class Check {  // what happens if another host answers for the address
-    Delays,           // the address is added after a bounded delay: no former holder can have it
-    Decides,          // the address is not added
-    Only,             // it is never added; reports Free once no host seems to have it
+  enum class Detection {  // the effect of duplicate address detection, if another host answers
+    Delays,   // the address is added after a bounded delay: no former holder can have it
+    Decides,  // the address is not added
+    Only,     // it is never added; reports Free once no host seems to have it
   };
   InstanceId instance = 0;  // as in Guard
   FloatingAddress address;
   Instant until{};
-  Check check = Check::Delays;
-  // For Check::Only: another host's answer counts only while this port answers too. With 0, it
+  Detection detection = Detection::Delays;
+  // For Detection::Only: another host's answer counts only while this port answers too. With 0, it
   // always counts.
   std::uint16_t port = 0;
 };
@@ -82,7 +82,7 @@ struct DropAddress {
 struct AddressChanged {
   enum class State {
     Held,        // the address is on its interface, and was announced
-    Free,        // see HoldAddress::Check::Only
+    Free,        // see HoldAddress::Detection::Only
     Waiting,     // another host answers for it, or the link is down; the driver retries
     Impossible,  // no such interface, or no permission; the driver retries less often
   };
@@ -144,7 +144,7 @@ class WorkloadLease {
     Instant promised_until{};  // as in WantLease
     bool hook = false;         // a hook is running that must not outlast the lease
     bool frozen = false;       // as in Guard::stays_frozen
-    HoldAddress::Check check = HoldAddress::Check::Delays;
+    HoldAddress::Detection detection = HoldAddress::Detection::Delays;
   };
   // Returns the effects that bring the node in line with `needs`. Call this after every change of
   // the lease or of `needs`.

@@ -57,7 +57,7 @@ struct Floating {
   Instant until{};  // by the host's clock
   bool added = false;
   std::uint64_t life = 0;  // of the agent that was told
-  agent::HoldAddress::Check check = agent::HoldAddress::Check::Delays;
+  agent::HoldAddress::Detection detection = agent::HoldAddress::Detection::Delays;
 };
 
 // What a stream carries: bytes on a shaped link, and else the frames themselves.

@@ -119,7 +119,7 @@ void World::act(HostId id, Host& host, agent::HoldAddress& effect) {
   Floating& address = host.addresses[effect.instance];
   address.ip = effect.address.ip;
   address.until = effect.until;
-  address.check = effect.check;
+  address.detection = effect.detection;
   if (std::exchange(address.life, host.life) == host.life && address.added) return;
   at(now() + (address.added ? Duration{0} : kAddressTakes),
      [this, id, life = host.life, instance = effect.instance] { add_address(id, life, instance); });
@@ -131,15 +131,15 @@ void World::add_address(HostId id, std::uint64_t life, InstanceId instance) {
   if (host.life != life || host.frozen || found == host.addresses.end()) return;
   Floating& address = found->second;
   if (local(host, now()) >= address.until) return;
-  using Check = agent::HoldAddress::Check;
+  using Detection = agent::HoldAddress::Detection;
   using State = agent::AddressChanged::State;
-  if (!address.added && address.check != Check::Delays) {
+  if (!address.added && address.detection != Detection::Delays) {
     const auto answers = [&](const NodeName& other) { return mutual(id, id_of(other)); };
     if (std::ranges::any_of(holders_of(address.ip), answers))
       return arrive(
           id, life,
           agent::AddressChanged{instance, State::Waiting, "another host answers", address.ip});
-    if (address.check == Check::Only)
+    if (address.detection == Detection::Only)
       return arrive(id, life, agent::AddressChanged{instance, State::Free, "", address.ip});
   } else if (!address.added) {
     for (const NodeName& other : holders_of(address.ip)) {

@@ -95,8 +95,10 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   needs.hook = hooks_.running();
   if (needs.hook) needs.pause = Duration{0};
   needs.address = probes_first || (needs.address && hooks_.acquired());
-  using Check = HoldAddress::Check;
-  needs.check = probes_first ? Check::Only : is_proven || has_hook ? Check::Delays : Check::Decides;
+  using Detection = HoldAddress::Detection;
+  needs.detection = probes_first            ? Detection::Only
+                    : is_proven || has_hook ? Detection::Delays
+                                            : Detection::Decides;
   needs.lease = needs.lease || hooks_.releasing();
   if (has_active(assignment_.spec)) needs.promised_until = failsafe_.promised_until();
   for (failover::LeaseEffect& effect : lease_.align(needs, assignment_.spec, now)) {

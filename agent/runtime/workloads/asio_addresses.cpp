@@ -219,7 +219,7 @@ Result<AsioAddresses::Impl::Present> AsioAddresses::Impl::read_interface(Claim& 
 }
 
 Result<Duration> AsioAddresses::Impl::detect_duplicate(const Held& claim, const Present& present) {
-  using Check = HoldAddress::Check;
+  using Detection = HoldAddress::Detection;
   if (!claim->detection) {
     auto begun = workloads::DuplicateDetection::begin(claim->interface, claim->prefix.ip);
     if (!begun) return tl::unexpected(begun.error());
@@ -234,10 +234,10 @@ Result<Duration> AsioAddresses::Impl::detect_duplicate(const Held& claim, const 
     return admit(claim, present);
   }
   if (detection.rival().empty()) return kProbeEvery;
-  const bool tries_port = order.check == Check::Only && order.port != 0;
+  const bool tries_port = order.detection == Detection::Only && order.port != 0;
   if (tries_port) detection.try_port(order.port, now);
   const Duration contested = now - detection.contested_since();
-  const bool only_delays = tries_port || order.check == Check::Delays;
+  const bool only_delays = tries_port || order.detection == Detection::Delays;
   if (only_delays && contested >= kRivalWaitMax && detection.is_answered())
     return admit(claim, present);
   report(claim, State::Waiting, detection.rival());
@@ -245,7 +245,7 @@ Result<Duration> AsioAddresses::Impl::detect_duplicate(const Held& claim, const 
 }
 
 Result<Duration> AsioAddresses::Impl::admit(const Held& claim, const Present& present) {
-  if (claim->order.check != HoldAddress::Check::Only) return renew(claim, present);
+  if (claim->order.detection != HoldAddress::Detection::Only) return renew(claim, present);
   report(claim, State::Free, "onAcquire runs");
   return kPollInterval;
 }

@@ -209,7 +209,8 @@ muster_folder(workloads PURE_LINK base_core DRIVER_LINK base ${ARCHIVE_ARCHIVE} 
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS OpenSSL::SSL Threads::Threads)
 muster_folder(configuration PURE_LINK discovery_core DRIVER_LINK base workloads)
-muster_folder(alerting PURE_LINK base_core identity_core DRIVER_LINK base OpenSSL::Crypto)
+muster_folder(alerting PURE_LINK base_core identity_core
+              DRIVER_LINK base collector_core workloads_core OpenSSL::Crypto)
 muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core
               configuration_core alerting_core
               DRIVER_LINK collector health identity workloads failover discovery configuration alerting ${CIVETWEB_LIBRARY}

@@ -1,7 +1,7 @@
 // Defines the alerting configuration (`Document`): routes, receivers, rules and everything else in
 // docs/ALERTING.md.
 //
-// Plain values, validated and with all defaults filled in. agent/config/yaml_alerts.h parses the
+// Plain values, validated and with all defaults filled in. alerting/config/yaml_alerts.h parses the
 // configuration. A Document is shared and never modified.
 #pragma once
 

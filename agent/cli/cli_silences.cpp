@@ -13,7 +13,7 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/text_table.h"
-#include "agent/config/re2_whole_match.h"
+#include "alerting/re2_whole_match.h"
 #include "alerting/availability_rules.h"
 #include "alerting/matchers.h"
 #include "alerting/node/builtin_rules.h"

@@ -8,7 +8,7 @@
 #include "agent/config/failover_config.h"
 #include "agent/config/membership_settings.h"
 #include "agent/config/services_config.h"
-#include "agent/config/urls.h"
+#include "alerting/receivers/urls.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
 #include "base/quantity.h"

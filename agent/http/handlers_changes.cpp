@@ -6,7 +6,7 @@
 #include "agent/api/redaction.h"
 #include "agent/api/transfer_time.h"
 #include "agent/api/web_ui.h"
-#include "agent/config/re2_whole_match.h"
+#include "alerting/re2_whole_match.h"
 #include "agent/config/yaml_api.h"
 #include "agent/http/handlers.h"
 #include "agent/net/posix_clock.h"

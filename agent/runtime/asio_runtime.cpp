@@ -9,8 +9,8 @@
 
 #include <asio/post.hpp>
 
-#include "agent/config/re2_whole_match.h"
-#include "agent/config/yaml_alerts.h"
+#include "alerting/re2_whole_match.h"
+#include "alerting/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_left_behind.h"
 #include "agent/runtime/asio_wiring.h"

@@ -5,8 +5,8 @@
 #include <system_error>
 #include <utility>
 
-#include "agent/config/re2_whole_match.h"
-#include "agent/config/yaml_alerts.h"
+#include "alerting/re2_whole_match.h"
+#include "alerting/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/history_families.h"
 #include "agent/runtime/host/spdlog_journal.h"

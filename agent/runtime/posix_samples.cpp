@@ -9,7 +9,7 @@
 #include <pthread.h>
 
 #include "agent/api/query.h"
-#include "agent/config/re2_whole_match.h"
+#include "alerting/re2_whole_match.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/io/curl_transfers.h"

@@ -8,8 +8,8 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/alertmanager.h"
-#include "agent/config/re2_whole_match.h"
-#include "agent/config/yaml_alerts.h"
+#include "alerting/re2_whole_match.h"
+#include "alerting/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/node/rules_file.h"
 #include "alerting/receivers/curl_messages.h"

@@ -1,8 +1,8 @@
-#include "agent/config/yaml_alert_values.h"
+#include "alerting/receivers/yaml_alert_values.h"
 
 #include <algorithm>
 
-#include "agent/config/urls.h"
+#include "alerting/receivers/urls.h"
 #include "alerting/gotemplate/re2_environment.h"
 #include "alerting/receivers/re2_message_texts.h"
 #include "alerting/receivers/wording.h"

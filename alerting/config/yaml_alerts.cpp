@@ -1,11 +1,11 @@
-#include "agent/config/yaml_alerts.h"
+#include "alerting/config/yaml_alerts.h"
 
 #include <algorithm>
 #include <array>
 #include <utility>
 
-#include "agent/config/re2_whole_match.h"
-#include "agent/config/yaml_alert_parts.h"
+#include "alerting/re2_whole_match.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/routing.h"
 #include "base/io/absl_zones.h"
 #include "base/quantity.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <array>
 
-#include "agent/config/yaml_alert_parts.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/receivers/curl_mail.h"
 #include "alerting/receivers/wording.h"
 #include "base/problem.h"

@@ -1,4 +1,4 @@
-#include "agent/config/yaml_alerts.h"
+#include "alerting/config/yaml_alerts.h"
 
 #include <string>
 

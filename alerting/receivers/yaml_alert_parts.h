@@ -1,6 +1,6 @@
 // Declares the functions that read the sections of an alerting configuration.
 //
-// Internal to agent/config/yaml_alerts.h. Each function records an error on the YAML node that
+// Internal to alerting/config/yaml_alerts.h. Each function records an error on the YAML node that
 // causes it.
 #pragma once
 
@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "agent/config/yaml_alert_values.h"
+#include "alerting/receivers/yaml_alert_values.h"
 #include "alerting/document.h"
 #include "base/io/yaml_reader.h"
 

@@ -1,6 +1,6 @@
 // Reads the kinds of values that receivers have: secrets, paths, URLs and templates.
 //
-// Internal to agent/config/yaml_alerts.h. As in Alertmanager, an empty value counts as absent.
+// Internal to alerting/config/yaml_alerts.h. As in Alertmanager, an empty value counts as absent.
 // Document::novelty records a feature that a master older than kGoTemplatesSince would refuse. An
 // error message never quotes a secret.
 #pragma once

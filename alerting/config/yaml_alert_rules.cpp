@@ -4,7 +4,7 @@
 #include <charconv>
 #include <cmath>
 
-#include "agent/config/yaml_alert_parts.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/rules.h"
 #include "base/quantity.h"

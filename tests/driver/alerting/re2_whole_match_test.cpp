@@ -1,4 +1,4 @@
-#include "agent/config/re2_whole_match.h"
+#include "alerting/re2_whole_match.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <limits>
 
-#include "agent/config/yaml_alert_parts.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/receivers/openssl_digests.h"
 #include "workloads/spec/workload_check.h"
 

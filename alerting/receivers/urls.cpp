@@ -1,4 +1,4 @@
-#include "agent/config/urls.h"
+#include "alerting/receivers/urls.h"
 
 #include "base/hosts.h"
 #include "base/io/brackets.h"

@@ -10,7 +10,7 @@
 
 #include "base/io/re2_pattern.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 // More than the number of patterns that all silences can have. The cache is cleared when it is
@@ -26,7 +26,7 @@ struct PatternCache {
 
 }  // namespace
 
-alerting::WholeMatch make_whole_match() {
+WholeMatch make_whole_match() {
   const auto cache = std::make_shared<PatternCache>();
   return [cache](std::string_view text, const std::string& pattern) -> Result<bool> {
     const std::lock_guard lock(cache->mutex);
@@ -39,4 +39,4 @@ alerting::WholeMatch make_whole_match() {
   };
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

@@ -6,9 +6,9 @@
 
 #include "alerting/matchers.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 
 // The returned function caches compiled patterns, and is thread-safe.
-[[nodiscard]] alerting::WholeMatch make_whole_match();
+[[nodiscard]] WholeMatch make_whole_match();
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

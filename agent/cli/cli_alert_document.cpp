@@ -18,10 +18,10 @@
 #include "agent/cli/text_difference.h"
 #include "agent/cli/text_table.h"
 #include "agent/config/posix_alert_attachment.h"
-#include "alerting/re2_whole_match.h"
-#include "alerting/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
+#include "alerting/config/yaml_alerts.h"
 #include "alerting/node/impossible_rules.h"
+#include "alerting/re2_whole_match.h"
 #include "base/io/yaml_reader.h"
 #include "base/json_text.h"
 #include "base/quantity.h"
@@ -118,7 +118,8 @@ Exit apply(const Target& target, const DocumentArguments& from) {
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const json current = read_json(*answer);
   const auto fits = parse_duration(text(current, "over_max")).and_then([&](Duration longest) {
-    return read_alert_document(file->text, {.file = input_name(from.file), .over_max = longest});
+    return alerting::read_alert_document(file->text,
+                                         {.file = input_name(from.file), .over_max = longest});
   });
   if (!fits) return complain(fits.error(), Exit::BadConfiguration);
   std::set<std::string> warnings = impossible_rules(*file->document);
@@ -193,7 +194,7 @@ Exit routes(const Target& target, const DocumentArguments& from) {
   }
   const auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
-  const json body = routes_json(*file->document, *labels, make_whole_match(), wall_now());
+  const json body = routes_json(*file->document, *labels, alerting::make_whole_match(), wall_now());
   std::fputs((target.json() ? write_json(body) + "\n" : routes_text(body)).c_str(), stdout);
   return Exit::Done;
 }
@@ -204,7 +205,8 @@ Result<AlertFile> read_alert_file(const std::string& path) {
   auto text = read_input(path);
   if (!text) return tl::unexpected(text.error());
   AttachedAlertText whole = with_attachment(std::move(*text), input_name(path), path);
-  auto document = read_alert_document(whole.text, {.file = input_name(path), .wants_advice = true});
+  auto document =
+      alerting::read_alert_document(whole.text, {.file = input_name(path), .wants_advice = true});
   if (!document) whole.problems.push_back(document.error());
   if (!whole.problems.empty()) return tl::unexpected(joined(whole.problems));
   whole.advice.insert(whole.advice.end(), (*document)->advice.begin(), (*document)->advice.end());

@@ -13,10 +13,10 @@
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
 #include "agent/cli/text_table.h"
-#include "alerting/re2_whole_match.h"
 #include "alerting/availability_rules.h"
 #include "alerting/matchers.h"
 #include "alerting/node/builtin_rules.h"
+#include "alerting/re2_whole_match.h"
 #include "alerting/rules.h"
 #include "alerting/silences.h"
 #include "base/io/absl_zones.h"
@@ -69,7 +69,7 @@ Exit list(const Target& target, const SilenceArguments&) {
 
 Result<Matcher> matcher_of(const std::string& text) {
   return alerting::split_matcher(text).and_then([](const alerting::WrittenMatcher& written) {
-    return alerting::read_matcher(written, make_whole_match());
+    return alerting::read_matcher(written, alerting::make_whole_match());
   });
 }
 
@@ -92,7 +92,7 @@ std::vector<json> known_labels(const Target& target) {
 }
 
 void say_doubts(const Target& target, const SilenceRecord& silence) {
-  const alerting::WholeMatch whole_match = make_whole_match();
+  const alerting::WholeMatch whole_match = alerting::make_whole_match();
   std::vector<json> known;
   for (const Matcher& matcher : silence.matchers) {
     const std::string doubt = alerting::doubt_of(matcher, whole_match);

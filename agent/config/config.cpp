@@ -370,10 +370,10 @@ class Check {
 
   void receiver(const std::string& path, const AlertReceiver& receiver) {
     name(path + ".name", receiver.name);
-    if (!is_http_url(receiver.url)) {
+    if (!alerting::is_http_url(receiver.url)) {
       add(path + ".url",
           in_quotes(receiver.url) + " is not a URL that begins with http:// or https://");
-    } else if (std::string why = url_problem(receiver.url); !why.empty()) {
+    } else if (std::string why = alerting::url_problem(receiver.url); !why.empty()) {
       add(path + ".url", std::move(why));
     }
     if (receiver.headers.size() > workloads::kHeadersMax) {
@@ -435,7 +435,7 @@ class Check {
     const std::string& url = config_.page.url;
     if (url.find_first_of("@?#") != std::string::npos) {  // not quoted: it may hold a password
       add("page.url", "write it without a user, a query or a fragment");
-    } else if (!url.empty() && !is_http_url(url)) {
+    } else if (!url.empty() && !alerting::is_http_url(url)) {
       add("page.url", in_quotes(url) + " is not a URL that begins with http:// or https://");
     }
   }

@@ -6,10 +6,10 @@
 #include "agent/api/redaction.h"
 #include "agent/api/transfer_time.h"
 #include "agent/api/web_ui.h"
-#include "alerting/re2_whole_match.h"
 #include "agent/config/yaml_api.h"
 #include "agent/http/handlers.h"
 #include "agent/net/posix_clock.h"
+#include "alerting/re2_whole_match.h"
 #include "base/problem.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
@@ -120,7 +120,9 @@ ApiResponse Handlers::OpenRequest::operate(Task task) {
 
 Result<ApplyManifest> Handlers::OpenRequest::workloads() const { return parse_writes(body); }
 
-alerting::WholeMatch Handlers::OpenRequest::whole_match() const { return make_whole_match(); }
+alerting::WholeMatch Handlers::OpenRequest::whole_match() const {
+  return alerting::make_whole_match();
+}
 
 Result<std::string> Handlers::OpenRequest::snapshot(const View& view) const {
   return snapshot_of(view);

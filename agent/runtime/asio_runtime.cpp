@@ -9,8 +9,6 @@
 
 #include <asio/post.hpp>
 
-#include "alerting/re2_whole_match.h"
-#include "alerting/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_left_behind.h"
 #include "agent/runtime/asio_wiring.h"
@@ -21,6 +19,8 @@
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/service_status.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "alerting/config/yaml_alerts.h"
+#include "alerting/re2_whole_match.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "base/io/absl_zones.h"
 #include "base/wire/protobuf_codec.h"
@@ -366,9 +366,9 @@ int start_and_run(const Config& own, ConfigSource source) {
     say(Level::Error, sealer.error().text);
     return exit_code(sealer.error());
   }
-  prepared->options.master.whole_match = make_whole_match();
+  prepared->options.master.whole_match = alerting::make_whole_match();
   prepared->options.master.render_annotation = alerting::render_annotation;
-  prepared->options.master.read_document = read_alert_document;
+  prepared->options.master.read_document = alerting::read_alert_document;
   prepared->options.master.coordinator.read_layers = read_layers;
   prepared->options.master.coordinator.zones = load_zone;
   prepared->recovered.trial = std::move(kept);

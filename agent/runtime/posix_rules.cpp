@@ -5,14 +5,14 @@
 #include <system_error>
 #include <utility>
 
-#include "alerting/re2_whole_match.h"
-#include "alerting/config/yaml_alerts.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/history_families.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "alerting/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/node/openssl_expiry.h"
 #include "alerting/node/rules_file.h"
+#include "alerting/re2_whole_match.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "base/io/posix_file.h"
 #include "collector/glob.h"
@@ -36,7 +36,7 @@ alerting::EvaluatorOptions evaluator_options(const std::string& cluster, const N
   options.own = {{"cluster", cluster}, {"node", node}};
   if (!zone.empty()) options.own.set("zone", zone);
   options.node_labels = AlertTexts::of(labels);
-  options.whole_match = make_whole_match();
+  options.whole_match = alerting::make_whole_match();
   options.render = alerting::render_annotation;
   return options;
 }
@@ -71,7 +71,7 @@ void PosixRules::load() {
 
 bool PosixRules::use_rules(const std::string& text) {
   text_ = text;
-  const auto document = read_alert_document(text, {.file = "the rules", .stored = true});
+  const auto document = alerting::read_alert_document(text, {.file = "the rules", .stored = true});
   if (!document) {
     say(Level::Error, "this node goes on with the rules that it had: " + document.error().text);
     return false;

@@ -9,9 +9,9 @@
 #include <pthread.h>
 
 #include "agent/api/query.h"
-#include "alerting/re2_whole_match.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "alerting/re2_whole_match.h"
 #include "base/io/curl_transfers.h"
 #include "collector/exposition/sampler.h"
 #include "collector/node/workloads.h"
@@ -120,7 +120,7 @@ class PosixSamples::Round {
   collector::PosixHostFs fs_;
   collector::Workloads workloads_;
   collector::Sampler sampler_;
-  Selector::WholeMatch whole_match_ = make_whole_match();
+  Selector::WholeMatch whole_match_ = alerting::make_whole_match();
   CurlTransfers transfers_;
 };
 

@@ -5,12 +5,10 @@
 #include "alerting/routing.h"
 #include "base/problem.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 using namespace std::chrono_literals;
-using alerting::Channel;
-using alerting::Integration;
 
 constexpr std::size_t kReceiversMax = 256;
 constexpr std::size_t kConfigsMax = 16;  // configs of one kind in a receiver; also `alertmanagers`
@@ -99,8 +97,8 @@ class ReceiverReader {
     read_http_config(global.key("http_config"), values, global_http_);
   }
 
-  void read(const YamlNode& from, alerting::Document& out) {
-    alerting::Receiver receiver;
+  void read(const YamlNode& from, Document& out) {
+    Receiver receiver;
     refuse_other_receivers(from, values_);
     values_.note_new_keys(from, {"discord_configs", "pushover_configs", "opsgenie_configs"});
     const YamlNode name = from.key("name");
@@ -110,7 +108,7 @@ class ReceiverReader {
          !one_line_text(receiver.name))) {
       name.wrong("expected a line of 1 to " + std::to_string(kNameBytesMax) + " bytes");
     }
-    if (alerting::find_receiver(out, receiver.name) != nullptr)
+    if (find_receiver(out, receiver.name) != nullptr)
       name.wrong(in_quotes(receiver.name) + " is listed twice");
     for (const Kind& kind : kinds_) {
       std::size_t index = 0;
@@ -171,7 +169,7 @@ Integration read_target(const YamlNode& from, AlertValues& values, Channel chann
 
 }  // namespace
 
-void read_receivers(const YamlNode& root, AlertValues& values, alerting::Document& out) {
+void read_receivers(const YamlNode& root, AlertValues& values, Document& out) {
   ReceiverReader reader(root.key("global"), values);
   for (const YamlNode& item : root.key("receivers").items(kReceiversMax, "a list of receivers"))
     reader.read(item, out);
@@ -186,4 +184,4 @@ void read_receivers(const YamlNode& root, AlertValues& values, alerting::Documen
   }
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

@@ -4,21 +4,17 @@
 #include <charconv>
 #include <cmath>
 
-#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/receivers/mustache_templates.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/rules.h"
 #include "base/quantity.h"
 #include "base/query/selector.h"
 #include "collector/history/history_series.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 using namespace std::chrono_literals;
-using alerting::Aggregation;
-using alerting::Condition;
-using alerting::Measure;
-using alerting::NodeRule;
 
 constexpr std::size_t kRulesMax = 1000;
 constexpr std::size_t kConditionsMax = 4;
@@ -100,11 +96,10 @@ std::optional<double> read_threshold(const YamlNode& from, const Measure& measur
 }
 
 // Moves the matchers in braces from the end of `out.series` to `out.matchers`.
-Status take_series_matchers(const alerting::WholeMatch& whole_match, Measure& out) {
+Status take_series_matchers(const WholeMatch& whole_match, Measure& out) {
   const std::size_t brace = out.series.find('{');
   if (brace == std::string::npos || !out.series.ends_with('}')) return {};
-  const auto matchers =
-      alerting::read_matchers(std::string_view(out.series).substr(brace), whole_match);
+  const auto matchers = read_matchers(std::string_view(out.series).substr(brace), whole_match);
   if (!matchers) return tl::unexpected(matchers.error());
   std::string series = out.series.substr(0, brace);
   if (collector::kind_of(series) == nullptr && collector::kind_of(series + ":*") != nullptr)
@@ -128,8 +123,7 @@ Status take_series_matchers(const alerting::WholeMatch& whole_match, Measure& ou
 
 // A `stored` configuration may have invalid matchers, because an earlier release accepted any
 // matcher as a part of the device name.
-void read_series(const YamlNode& from, const alerting::WholeMatch& whole_match, bool stored,
-                 Measure& out) {
+void read_series(const YamlNode& from, const WholeMatch& whole_match, bool stored, Measure& out) {
   if (!from.read(out.series)) return;
   if (const Status taken = take_series_matchers(whole_match, out); !taken && !stored)
     return from.wrong(taken.error().text);
@@ -142,7 +136,7 @@ void read_series(const YamlNode& from, const alerting::WholeMatch& whole_match, 
              ": `muster history NODE` lists them; for a name on /metrics write metric");
 }
 
-void read_metric(const YamlNode& from, const alerting::WholeMatch& whole_match, Measure& out) {
+void read_metric(const YamlNode& from, const WholeMatch& whole_match, Measure& out) {
   std::string text;
   if (!from.read(text)) return;
   const std::size_t brace = std::min(text.find('{'), text.size());
@@ -153,7 +147,7 @@ void read_metric(const YamlNode& from, const alerting::WholeMatch& whole_match, 
     return from.wrong(R"(expected NAME or NAME{LABEL="VALUE"}, and no PromQL beyond that, found )" +
                       in_quotes(text));
   }
-  const auto matchers = alerting::read_matchers(std::string_view(text).substr(brace), whole_match);
+  const auto matchers = read_matchers(std::string_view(text).substr(brace), whole_match);
   if (matchers) out.matchers = *matchers;
   if (!matchers) from.wrong(matchers.error().text);
 }
@@ -161,7 +155,7 @@ void read_metric(const YamlNode& from, const alerting::WholeMatch& whole_match, 
 // The sampler converts a counter to a rate automatically, so `take: rate` is the mean of those
 // rates.
 void read_sampled_metric(const YamlNode& from, const YamlNode& condition,
-                         const alerting::WholeMatch& whole_match, Measure& out) {
+                         const WholeMatch& whole_match, Measure& out) {
   muster::Measure& sampled =
       out.sampled.emplace(muster::Measure{MeasureKind::Metric, "", "/metrics"});
   condition.key("port").read_number<std::uint16_t>(sampled.port, 1, 65535);
@@ -221,8 +215,8 @@ void complete_workload_rule(NodeRule& rule) {
 }
 
 struct RuleReader {
-  const alerting::DocumentReadOptions& reading;
-  const alerting::WholeMatch& whole_match;
+  const DocumentReadOptions& reading;
+  const WholeMatch& whole_match;
   bool is_on_workload;
 
   void window(const YamlNode& from, Measure& out) const {
@@ -322,8 +316,7 @@ struct RuleReader {
       std::string text;
       if (!node.read(text)) continue;
       out.annotations.set(name, text);
-      if (const Status good = alerting::check_annotation(text, known); !good)
-        node.wrong(good.error().text);
+      if (const Status good = check_annotation(text, known); !good) node.wrong(good.error().text);
     }
     if (out.annotations.contains("summary")) return;
     const bool each = first.series.find(':') != std::string::npos;
@@ -344,8 +337,7 @@ struct RuleReader {
     name.require("write the alert's name, such as MemoryShort");
     if (name.read(out.alert) && !valid_label_name(out.alert))
       name.wrong("expected letters, digits and _");
-    if (std::find(alerting::kAlertNames.begin(), alerting::kAlertNames.end(), out.alert) !=
-        alerting::kAlertNames.end()) {
+    if (std::find(kAlertNames.begin(), kAlertNames.end(), out.alert) != kAlertNames.end()) {
       name.wrong("the cluster itself has an alert of this name");
     }
     if (from.key("workload").read(out.workload) && !valid_name(out.workload))
@@ -381,8 +373,8 @@ struct RuleReader {
 
 }  // namespace
 
-void read_node_rules(const YamlNode& root, const alerting::DocumentReadOptions& reading,
-                     const alerting::WholeMatch& whole_match, alerting::Document& out) {
+void read_node_rules(const YamlNode& root, const DocumentReadOptions& reading,
+                     const WholeMatch& whole_match, Document& out) {
   const YamlNode rules = root.key("rules");
   const YamlNode certificates = root.key("certificates");
   std::string node_rules_json;  // the node rules, as JSON
@@ -394,7 +386,7 @@ void read_node_rules(const YamlNode& root, const alerting::DocumentReadOptions& 
   }
   root.key("builtin_rules").read(out.nodes.builtin);
   if (reading.stored && root.key("node_labels").present()) {
-    alerting::Labels& labels = out.nodes.node_labels.emplace();
+    Labels& labels = out.nodes.node_labels.emplace();
     for (const auto& [name, node] : root.key("node_labels").entries(kYamlKeysMax)) {
       std::string value;
       if (node.read(value)) labels.set(name, value);
@@ -410,4 +402,4 @@ void read_node_rules(const YamlNode& root, const alerting::DocumentReadOptions& 
                   (out.workload_rules.empty() ? rules.json() : "[" + node_rules_json + "]") + "}";
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

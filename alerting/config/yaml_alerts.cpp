@@ -10,13 +10,10 @@
 #include "base/io/absl_zones.h"
 #include "base/quantity.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 using namespace std::chrono_literals;
-using alerting::Document;
-using alerting::Matchers;
-using alerting::Route;
 
 constexpr std::size_t kItemsMax = 256;       // child routes, inhibit rules or time intervals
 constexpr std::size_t kRoutesMax = 1024;     // in the whole tree
@@ -42,7 +39,7 @@ std::vector<std::string> read_names(const YamlNode& from, bool may_be_all) {
 
 class Reader {
  public:
-  Reader(const alerting::DocumentReadOptions& reading, Document& out)
+  Reader(const DocumentReadOptions& reading, Document& out)
       : reading_(reading), out_(out), values_(reading, out) {}
 
   void read(const YamlNode& root, const YamlNode& attachment) {
@@ -116,7 +113,7 @@ class Reader {
   std::optional<std::size_t> receiver(const YamlNode& from) {
     std::string name;
     if (!from.read(name)) return std::nullopt;
-    if (const alerting::Receiver* found = alerting::find_receiver(out_, name)) {
+    if (const Receiver* found = find_receiver(out_, name)) {
       return static_cast<std::size_t>(found - out_.receivers.data());
     }
     from.wrong("no receiver is called " + in_quotes(name));
@@ -133,10 +130,10 @@ class Reader {
     return names;
   }
 
-  void escalations(const YamlNode& from, std::vector<alerting::Escalation>& out) {
+  void escalations(const YamlNode& from, std::vector<Escalation>& out) {
     if (from.present()) out.clear();
     for (const YamlNode& item : from.items(kEscalationsMax, "a list of {after, receiver}")) {
-      alerting::Escalation& step = out.emplace_back();
+      Escalation& step = out.emplace_back();
       item.key("after").require("write how long to wait before escalating, such as 15m");
       item.key("receiver").require("write the receiver to escalate to");
       read_between(item.key("after"), step.after, 1s, 24h * 30);
@@ -149,7 +146,7 @@ class Reader {
     if (++routes_ == kRoutesMax + 1)
       from.wrong("there are at most " + std::to_string(kRoutesMax) + " routes");
     out.matchers = matchers(from, "");
-    if (!is_root) out.key += "/" + alerting::matchers_text(out.matchers);
+    if (!is_root) out.key += "/" + matchers_text(out.matchers);
     if (is_root)
       require_value(from, "receiver", "the top route gets the alerts that no other route matches");
     if (const auto own = receiver(values_.given(from, "receiver"))) {
@@ -186,32 +183,31 @@ class Reader {
     }
   }
 
-  static void spans(const YamlNode& from, Result<alerting::Span> (*read)(std::string_view),
-                    std::vector<alerting::Span>& out) {
+  static void spans(const YamlNode& from, Result<Span> (*read)(std::string_view),
+                    std::vector<Span>& out) {
     for (const YamlNode& item : from.items(kListEntriesMax, "a list")) {
       std::string text;
       if (item.read(text)) keep(item, read(text), out);
     }
   }
-  static void keep(const YamlNode& from, const Result<alerting::Span>& span,
-                   std::vector<alerting::Span>& out) {
+  static void keep(const YamlNode& from, const Result<Span>& span, std::vector<Span>& out) {
     if (span) out.push_back(*span);
     if (!span) from.wrong(span.error().text);
   }
 
-  void interval(const YamlNode& from, alerting::TimeInterval& out) {
+  void interval(const YamlNode& from, TimeInterval& out) {
     for (const YamlNode& item :
          from.key("times").items(kListEntriesMax, "a list of {start_time, end_time}")) {
       std::string start;
       std::string end;
       item.key("start_time").read(start);
       item.key("end_time").read(end);
-      keep(item, alerting::read_times(start, end), out.minutes);
+      keep(item, read_times(start, end), out.minutes);
     }
-    spans(from.key("weekdays"), alerting::read_weekdays, out.weekdays);
-    spans(from.key("days_of_month"), alerting::read_days, out.days);
-    spans(from.key("months"), alerting::read_months, out.months);
-    spans(from.key("years"), alerting::read_years, out.years);
+    spans(from.key("weekdays"), read_weekdays, out.weekdays);
+    spans(from.key("days_of_month"), read_days, out.days);
+    spans(from.key("months"), read_months, out.months);
+    spans(from.key("years"), read_years, out.years);
     std::string location;
     if (!values_.given(from, "location").read(location)) return;
     const Result<Zone> zone = load_zone(location);
@@ -237,10 +233,10 @@ class Reader {
     }
   }
 
-  const alerting::DocumentReadOptions& reading_;
+  const DocumentReadOptions& reading_;
   Document& out_;
   AlertValues values_;
-  alerting::WholeMatch whole_match_ = make_whole_match();
+  WholeMatch whole_match_ = make_whole_match();
   // Counts the routes by key and receiver, for Route::twins.
   std::map<std::pair<std::string, std::vector<std::size_t>>, std::size_t> seen_;
   std::size_t routes_ = 0;
@@ -261,21 +257,21 @@ bool read_between(const YamlNode& from, Duration& out, Duration least, Duration 
   return true;
 }
 
-Matchers read_matcher_list(const YamlNode& from, const alerting::WholeMatch& whole_match) {
+Matchers read_matcher_list(const YamlNode& from, const WholeMatch& whole_match) {
   Matchers all;
   for (const YamlNode& item :
        from.items(kListEntriesMax, R"(a list such as ['severity="critical"'])")) {
     std::string text;
     if (!item.read(text)) continue;
-    const Result<Matchers> some = alerting::read_matchers(text, whole_match);
+    const Result<Matchers> some = read_matchers(text, whole_match);
     if (some) all.insert(all.end(), some->begin(), some->end());
     if (!some) item.wrong(some.error().text);
   }
   return all;
 }
 
-Result<std::shared_ptr<const Document>> read_alert_document(
-    std::string_view text, const alerting::DocumentReadOptions& reading) {
+Result<std::shared_ptr<const Document>> read_alert_document(std::string_view text,
+                                                            const DocumentReadOptions& reading) {
   // The size limit does not apply to a stored text: the text for nodes can have more quotes and
   // spaces than the original.
   if (text.size() > kAlertingConfigBytesMax && !reading.stored) {
@@ -305,7 +301,7 @@ Result<std::shared_ptr<const Document>> read_alert_document(
   if (const YamlNode files = attachment.key("template_files");
       files.is_mapping() && root.has("templates"))
     document->shown.insert(document->shown.size() - 1, R"(, "template_files": )" + files.json());
-  document->secrets = alerting::secrets_in(*document);
+  document->secrets = secrets_in(*document);
   if (!reading.stored) {
     auto again = read_alert_document(document->for_nodes,
                                      {reading.file + ", as nodes get it", reading.over_max, true});
@@ -314,4 +310,4 @@ Result<std::shared_ptr<const Document>> read_alert_document(
   return document;
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

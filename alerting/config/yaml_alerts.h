@@ -11,11 +11,11 @@
 #include "alerting/document.h"
 #include "base/error.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 
-// Implements alerting::ReadDocument. It can also parse the text Document::for_nodes, which gives
+// Implements ReadDocument. It can also parse the text Document::for_nodes, which gives
 // the same Document::nodes again.
-[[nodiscard]] Result<std::shared_ptr<const alerting::Document>> read_alert_document(
-    std::string_view text, const alerting::DocumentReadOptions& reading);
+[[nodiscard]] Result<std::shared_ptr<const Document>> read_alert_document(
+    std::string_view text, const DocumentReadOptions& reading);
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

@@ -4,7 +4,7 @@
 #include "base/io/brackets.h"
 #include "base/problem.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 
 bool is_http_url(std::string_view url) {
   constexpr std::size_t kUrlBytesMax = 2048;
@@ -23,4 +23,4 @@ std::string url_problem(std::string_view url) {
   return why.empty() ? why : in_quotes(authority) + " " + why;
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

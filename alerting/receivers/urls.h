@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace muster::agent {
+namespace muster::alerting {
 
 // Whether `url` starts with http:// or https://, has a host, has no spaces, and is not too long.
 [[nodiscard]] bool is_http_url(std::string_view url);
@@ -15,4 +15,4 @@ namespace muster::agent {
 // is_http_url().
 [[nodiscard]] std::string url_problem(std::string_view url);
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

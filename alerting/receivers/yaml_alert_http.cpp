@@ -6,11 +6,8 @@
 #include "base/problem.h"
 #include "workloads/spec/workload_check.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
-
-using alerting::Integration;
-using alerting::Secret;
 
 void read_tls_version(const YamlNode& from, int& out) {
   constexpr std::array<std::string_view, 4> kNames{"TLS10", "TLS11", "TLS12", "TLS13"};
@@ -22,7 +19,7 @@ void read_tls_version(const YamlNode& from, int& out) {
 }
 
 void read_header_values(const YamlNode& from, const std::string& name, bool are_files,
-                        AlertValues& values, alerting::SecretHeaders& out) {
+                        AlertValues& values, SecretHeaders& out) {
   if (!from.is_list()) from.conceal();
   for (const YamlNode& item : from.items(kAlertHeadersMax, "a list")) {
     Secret& value = out.emplace_back(name, Secret()).second;
@@ -32,7 +29,7 @@ void read_header_values(const YamlNode& from, const std::string& name, bool are_
   }
 }
 
-void read_proxy(const YamlNode& from, AlertValues& values, alerting::Transport& out) {
+void read_proxy(const YamlNode& from, AlertValues& values, Transport& out) {
   const YamlNode url = values.given(from, "proxy_url");
   values.secret_value(url, out.proxy);
   const std::string& text = out.proxy.text;
@@ -53,7 +50,7 @@ void read_proxy(const YamlNode& from, AlertValues& values, alerting::Transport& 
     headers.wrong("needs proxy_url or proxy_from_environment");
 }
 
-void read_oauth2(const YamlNode& from, AlertValues& values, alerting::OAuth2& out) {
+void read_oauth2(const YamlNode& from, AlertValues& values, OAuth2& out) {
   constexpr std::size_t kScopesMax = 64;
   require_value(from, "client_id",
                 "write the ID that the authorization server has given to muster");
@@ -97,7 +94,7 @@ void read_authentication(const YamlNode& from, AlertValues& values, Integration&
 
 }  // namespace
 
-void read_tls_config(const YamlNode& from, AlertValues& values, alerting::Transport& out) {
+void read_tls_config(const YamlNode& from, AlertValues& values, Transport& out) {
   values.note_new_keys(from, {"server_name", "min_version", "max_version"});
   values.path(values.given(from, "ca_file"), out.ca_file);
   values.path(values.given(from, "cert_file"), out.certificate_file);
@@ -130,4 +127,4 @@ void read_http_config(const YamlNode& from, AlertValues& values, Integration& ou
   }
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

@@ -2,34 +2,30 @@
 #include <algorithm>
 #include <array>
 
-#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/receivers/curl_mail.h"
 #include "alerting/receivers/wording.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "base/problem.h"
 #include "workloads/spec/workload_check.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
-
-using alerting::Integration;
 
 void read_addresses(const YamlNode& from, const std::string& key, AlertValues& values,
                     Integration& out) {
   std::string text;
   if (!from.read(text)) return;
   out.texts[key] = text;
-  const std::vector<std::string> all =
-      key == "to" ? alerting::addresses_in(text) : std::vector{text};
-  if (all.size() > alerting::kRecipientsMax)
-    from.wrong("more than " + std::to_string(alerting::kRecipientsMax));
+  const std::vector<std::string> all = key == "to" ? addresses_in(text) : std::vector{text};
+  if (all.size() > kRecipientsMax) from.wrong("more than " + std::to_string(kRecipientsMax));
   const bool has_tags = text.find("{{") != std::string::npos;
   if (has_tags) values.note_new_feature(from, "a template");
   for (const std::string& one : all) {
-    if (!alerting::mailbox_of(one).empty()) continue;
+    if (!mailbox_of(one).empty()) continue;
     if (has_tags) return void(values.text(from, text));
     values.note_new_feature(from, "the value");
-    const std::string address = alerting::trimmed_text(one);
-    if (!address.empty() && alerting::mailbox_of(address).empty())
+    const std::string address = trimmed_text(one);
+    if (!address.empty() && mailbox_of(address).empty())
       values.warn(from, in_quotes(one) +
                             " is not an address such as ops@example.org, so the mail will fail");
   }
@@ -124,4 +120,4 @@ void read_email(const YamlNode& from, AlertValues& values, Integration& out) {
   read_mail_headers(from.key("headers"), values, out);
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

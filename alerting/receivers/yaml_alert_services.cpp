@@ -4,15 +4,14 @@
 #include <functional>
 #include <limits>
 
-#include "alerting/receivers/yaml_alert_parts.h"
 #include "alerting/receivers/openssl_digests.h"
+#include "alerting/receivers/yaml_alert_parts.h"
 #include "workloads/spec/workload_check.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 using namespace std::chrono_literals;
-using alerting::Integration;
 using Format = AlertValues::Format;
 
 constexpr std::size_t kListItemsMax = 64;  // details, fields, responders and the like
@@ -36,16 +35,15 @@ void read_details(const YamlNode& from, AlertValues& values, Integration& out) {
 // Reads a list of mappings whose values are templates. `more` reads the other keys of an item.
 void read_list(const YamlNode& from, const char* key, std::initializer_list<const char*> keys,
                AlertValues& values, Integration& out,
-               const std::function<void(const YamlNode&, alerting::Texts&)>& more = {}) {
+               const std::function<void(const YamlNode&, Texts&)>& more = {}) {
   for (const YamlNode& item : from.key(key).items(kListItemsMax, "a list")) {
-    alerting::Texts& texts = out.lists[key].emplace_back();
+    Texts& texts = out.lists[key].emplace_back();
     values.texts(item, keys, texts);
     if (more) more(item, texts);
   }
 }
 
-void read_key(const YamlNode& from, const std::string& key, AlertValues& values,
-              alerting::Secret& out) {
+void read_key(const YamlNode& from, const std::string& key, AlertValues& values, Secret& out) {
   if (values.secret(from, key, out)) values.secret_template(from.key(key), out);
   require_secret(from, key, out.given());
 }
@@ -71,12 +69,12 @@ void read_webhook(const YamlNode& from, AlertValues& values, Integration& out) {
   require_secret(from, "url", out.url.given());
   values.given(from, "max_alerts").read_number<std::size_t>(out.max_alerts, 0, 1'000'000);
   values.secret(from, "secret", out.key);
-  if (!out.key.text.empty() && !alerting::signing_key(out.key.text)) {
+  if (!out.key.text.empty() && !signing_key(out.key.text)) {
     from.key("secret").wrong(
         "expected whsec_ and base64 of 24 to 64 bytes: `openssl rand -base64 32` generates them");
   }
   for (const auto& [name, node] : from.key("headers").entries(kAlertHeadersMax)) {
-    alerting::Secret value;
+    Secret value;
     values.secret_value(node, value);
     out.headers.emplace_back(name, value.text);
     if (!value.name.empty()) out.secret_headers[name] = value.name;
@@ -120,18 +118,18 @@ void read_slack(const YamlNode& from, AlertValues& values, Integration& out) {
   bool all_short = false;
   values.given(from, "short_fields").read(all_short);
   read_list(from, "fields", {"title", "value"}, values, out,
-            [&](const YamlNode& item, alerting::Texts& field) {
+            [&](const YamlNode& item, Texts& field) {
               bool is_short = all_short;
               values.given(item, "short").read(is_short);
               if (is_short) field["short"] = "true";
             });
   read_list(
       from, "actions", {"type", "text", "url", "name", "value", "style"}, values, out,
-      [&](const YamlNode& item, alerting::Texts& action) {
+      [&](const YamlNode& item, Texts& action) {
         require_value(item, "type", "write button");
         require_value(item, "text", "write the button's label");
         if (!action.contains("name")) require_value(item, "url", "write it, or name");
-        alerting::Texts confirm;
+        Texts confirm;
         values.texts(item.key("confirm"), {"text", "title", "ok_text", "dismiss_text"}, confirm);
         for (const auto& [key, text] : confirm) action["confirm." + key] = text;
       });
@@ -208,7 +206,7 @@ void read_opsgenie(const YamlNode& from, AlertValues& values, Integration& out) 
   values.flag(from, "update_alerts", out.texts);
   read_details(from.key("details"), values, out);
   read_list(from, "responders", {"type", "id", "name", "username"}, values, out,
-            [](const YamlNode& item, alerting::Texts& responder) {
+            [](const YamlNode& item, Texts& responder) {
               require_value(item, "type", "write team, teams, user, escalation or schedule");
               if (responder.size() < 2) item.wrong("needs id, name or username");
             });
@@ -235,4 +233,4 @@ void read_ntfy(const YamlNode& from, AlertValues& values, Integration& out) {
   values.texts(from, {"title", "message", "priority", "tags"}, out.texts);
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
-#include "alerting/receivers/urls.h"
 #include "alerting/gotemplate/re2_environment.h"
 #include "alerting/receivers/re2_message_texts.h"
+#include "alerting/receivers/urls.h"
 #include "alerting/receivers/wording.h"
 #include "base/problem.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 // Guesses whether a text that is not valid Mustache was meant as a Go template. This decides which
@@ -18,7 +18,7 @@ bool looks_like_go_template(std::string_view text) {
   for (std::size_t at = text.find("{{"); at != text.npos; at = text.find("{{", at + 2)) {
     const std::string_view rest = text.substr(at + 2);
     const std::string tag =
-        alerting::trimmed_text(rest.substr(0, std::min(rest.find("}}"), rest.find("{{"))));
+        trimmed_text(rest.substr(0, std::min(rest.find("}}"), rest.find("{{"))));
     if (tag.starts_with('#') || tag.starts_with('^')) return false;
     if (tag.find_first_of("!&>={") == 0) continue;
     has_go = has_go || tag.find_first_of(".$-\"`(") == 0 || tag.starts_with("/*") ||
@@ -54,7 +54,7 @@ void AlertValues::read_attachment(const YamlNode& templates, const YamlNode& att
     directory.wrong("expected an absolute path");
   const auto files = attachment.key("template_files").entries(kFilesMax);
   if (files.empty()) return;
-  const auto parsed = std::make_shared<alerting::gotemplate::Templates>();
+  const auto parsed = std::make_shared<gotemplate::Templates>();
   for (const auto& [name, node] : files) {
     std::string source;
     if (!node.read(source)) continue;
@@ -66,7 +66,7 @@ void AlertValues::read_attachment(const YamlNode& templates, const YamlNode& att
   templates_.parsed = parsed;
 }
 
-void AlertValues::add_template_files(alerting::Integration& to) const {
+void AlertValues::add_template_files(Integration& to) const {
   to.templates = templates_;
   redefined_.apply(to);
 }
@@ -106,7 +106,7 @@ bool AlertValues::path(const YamlNode& from, std::string& out) {
   return true;
 }
 
-bool AlertValues::secret_value(const YamlNode& from, alerting::Secret& out) {
+bool AlertValues::secret_value(const YamlNode& from, Secret& out) {
   if (from.is_mapping() && from.key("secret").is_text()) {
     from.key("secret").read(out.name);
     if (!valid_name(out.name))
@@ -117,7 +117,7 @@ bool AlertValues::secret_value(const YamlNode& from, alerting::Secret& out) {
   if (!from.read(out.text)) return from.present();
   if (out.text.ends_with('\n')) {  // a YAML block scalar ends with a newline
     note_new_feature(from, "a value with a line end");
-    out.text = alerting::trimmed_text(out.text);
+    out.text = trimmed_text(out.text);
   }
   if (out.text == YamlNode::kConcealed)
     from.wrong("this is the placeholder for a hidden secret: write the secret itself");
@@ -125,7 +125,7 @@ bool AlertValues::secret_value(const YamlNode& from, alerting::Secret& out) {
   return true;
 }
 
-bool AlertValues::secret(const YamlNode& from, const std::string& key, alerting::Secret& out) {
+bool AlertValues::secret(const YamlNode& from, const std::string& key, Secret& out) {
   const YamlNode value = given(from, key);
   const YamlNode file = given(from, key + "_file");
   if (value.present() && file.present()) file.wrong("write either this or " + key);
@@ -145,7 +145,7 @@ void AlertValues::check_url(const YamlNode& at, std::string& url) {
   if (const std::string why = url_problem(url); !why.empty()) at.wrong(why);
 }
 
-bool AlertValues::url(const YamlNode& from, const std::string& key, alerting::Secret& out) {
+bool AlertValues::url(const YamlNode& from, const std::string& key, Secret& out) {
   if (!secret(from, key, out)) return false;
   if (!out.text.empty()) check_url(from.key(key), out.text);
   return true;
@@ -153,15 +153,15 @@ bool AlertValues::url(const YamlNode& from, const std::string& key, alerting::Se
 
 Status AlertValues::examine(const std::string& text, Format format) const {
   if (!reading_.wants_advice) return {};
-  const alerting::gotemplate::Templates files =
-      templates_.parsed ? *templates_.parsed : alerting::gotemplate::Templates();
-  return files.check("text", text, alerting::gotemplate::environment_at({}), format);
+  const gotemplate::Templates files =
+      templates_.parsed ? *templates_.parsed : gotemplate::Templates();
+  return files.check("text", text, gotemplate::environment_at({}), format);
 }
 
 bool AlertValues::text(const YamlNode& from, std::string& out, Format format) {
   if (from.is_blank() && !from.is_text()) note_new_feature(from, "an empty value");
   if ((from.is_blank() && !from.is_text()) || !from.read(out)) return false;
-  const Status mustache = alerting::check_template(out);
+  const Status mustache = check_template(out);
   if (mustache) return true;
   const bool has_tags = out.find("{{") != std::string::npos;
   note_new_feature(from, has_tags ? "a Go template" : "a long text");
@@ -173,23 +173,23 @@ bool AlertValues::text(const YamlNode& from, std::string& out, Format format) {
   return true;
 }
 
-void AlertValues::texts(const YamlNode& from, std::initializer_list<const char*> keys,
-                        alerting::Texts& out, Format format) {
+void AlertValues::texts(const YamlNode& from, std::initializer_list<const char*> keys, Texts& out,
+                        Format format) {
   for (const char* key : keys) {
     if (std::string one; text(from.key(key), one, format)) out[key] = std::move(one);
   }
 }
 
-void AlertValues::flag(const YamlNode& from, const char* key, alerting::Texts& out) {
+void AlertValues::flag(const YamlNode& from, const char* key, Texts& out) {
   if (bool on = false; given(from, key).read(on) && on) out[key] = "true";
 }
 
-bool AlertValues::secret_template(const YamlNode& at, const alerting::Secret& secret) {
-  if (!alerting::is_go_template(secret.text)) return false;
+bool AlertValues::secret_template(const YamlNode& at, const Secret& secret) {
+  if (!is_go_template(secret.text)) return false;
   note_new_feature(at, "a Go template");
   if (!examine(secret.text, Format::Text))
     warn(at, "this template fails, and is then used as it is written");
   return true;
 }
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

@@ -14,21 +14,21 @@
 #include "alerting/receivers/redefined_defaults.h"
 #include "base/io/yaml_reader.h"
 
-namespace muster::agent {
+namespace muster::alerting {
 
 class AlertValues {
  public:
-  using Format = alerting::gotemplate::Format;
+  using Format = gotemplate::Format;
 
   // Both arguments must outlive this object.
-  AlertValues(const alerting::DocumentReadOptions& reading, alerting::Document& document)
+  AlertValues(const DocumentReadOptions& reading, Document& document)
       : reading_(reading), document_(document) {}
 
   // Reads the key `templates`, and the attachment that agent/config/posix_alert_attachment.h has
   // added. Call it before reading any path or template.
   void read_attachment(const YamlNode& templates, const YamlNode& attachment);
   // Call it after reading the integration's own templates.
-  void add_template_files(alerting::Integration& to) const;
+  void add_template_files(Integration& to) const;
 
   void note_new_feature(const YamlNode& at, std::string_view what);
   // Records the use of a new feature if `from` has one of `keys`, or its KEY_file variant.
@@ -41,28 +41,28 @@ class AlertValues {
 
   // These functions return whether a value is present.
   bool path(const YamlNode& from, std::string& out);
-  bool secret_value(const YamlNode& from, alerting::Secret& out);  // inline, or {secret: NAME}
+  bool secret_value(const YamlNode& from, Secret& out);  // inline, or {secret: NAME}
   // Reads the secret from `key` or from KEY_file.
-  bool secret(const YamlNode& from, const std::string& key, alerting::Secret& out);
-  bool url(const YamlNode& from, const std::string& key, alerting::Secret& out);
+  bool secret(const YamlNode& from, const std::string& key, Secret& out);
+  bool url(const YamlNode& from, const std::string& key, Secret& out);
   // Reads a template.
   bool text(const YamlNode& from, std::string& out, Format format = Format::Text);
-  void texts(const YamlNode& from, std::initializer_list<const char*> keys, alerting::Texts& out,
+  void texts(const YamlNode& from, std::initializer_list<const char*> keys, Texts& out,
              Format format = Format::Text);
   // Sets out[key] if the value is true.
-  void flag(const YamlNode& from, const char* key, alerting::Texts& out);
+  void flag(const YamlNode& from, const char* key, Texts& out);
 
   // Validates a secret that may be a Go template. Returns false if it is not a Go template.
-  bool secret_template(const YamlNode& at, const alerting::Secret& secret);
+  bool secret_template(const YamlNode& at, const Secret& secret);
   void check_url(const YamlNode& at, std::string& url);
 
  private:
   [[nodiscard]] Status examine(const std::string& text, Format format) const;
 
-  const alerting::DocumentReadOptions& reading_;
-  alerting::Document& document_;
-  alerting::TemplateFiles templates_;
-  alerting::RedefinedDefaults redefined_;
+  const DocumentReadOptions& reading_;
+  Document& document_;
+  TemplateFiles templates_;
+  RedefinedDefaults redefined_;
   std::string directory_;  // directory of the configuration file; empty if unknown
 };
 
@@ -71,4 +71,4 @@ void require_secret(const YamlNode& from, const std::string& key, bool has);
 // Reports an error with the hint `how` if the key is absent or empty.
 void require_value(const YamlNode& from, std::string_view key, std::string_view how);
 
-}  // namespace muster::agent
+}  // namespace muster::alerting

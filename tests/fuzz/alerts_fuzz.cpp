@@ -8,10 +8,10 @@
 #include <nlohmann/json.hpp>
 
 #include "agent/api/alertmanager.h"
-#include "alerting/re2_whole_match.h"
 #include "alerting/config/yaml_alerts.h"
 #include "alerting/node/builtin_rules.h"
 #include "alerting/node/rules_file.h"
+#include "alerting/re2_whole_match.h"
 #include "alerting/receivers/curl_messages.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "alerting/routing.h"
@@ -25,12 +25,9 @@ using namespace muster::alerting;
 constexpr WallTime kNow{std::chrono::seconds(1'800'000'000)};
 
 void evaluate(const std::vector<NodeRule>& rules, EvaluatorState state) {
-  Evaluator evaluator({{{"node", "n1"}},
-                       {},
-                       std::chrono::seconds(10),
-                       agent::make_whole_match(),
-                       render_annotation},
-                      std::move(state));
+  Evaluator evaluator(
+      {{{"node", "n1"}}, {}, std::chrono::seconds(10), make_whole_match(), render_annotation},
+      std::move(state));
   evaluator.configure(rules);
   for (int i = 0; i < 3; ++i) {
     const auto value = static_cast<float>(i);
@@ -54,7 +51,7 @@ void use(const Document& document) {
   notification.alerts = {
       {{{{"alertname", "A"}, {"team", "\xff\"<\n"}}, {{"summary", "{{a}}"}}, kNow}, "f"}};
   for (const DeliveryPath& path :
-       delivery_paths_of(document, notification.alerts[0].alert, agent::make_whole_match())) {
+       delivery_paths_of(document, notification.alerts[0].alert, make_whole_match())) {
     (void)is_open(document, *path.route, kNow);
   }
   for (const Receiver& receiver : document.receivers) {
@@ -67,8 +64,7 @@ void use(const Document& document) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto document = agent::read_alert_document(text, {.wants_advice = true}))
-    use(**document);
+  if (const auto document = read_alert_document(text, {.wants_advice = true})) use(**document);
   if (const auto file = read_rules_file(text)) evaluate(builtin_rules(), file->state);
   std::string problems;
   Notification posted;

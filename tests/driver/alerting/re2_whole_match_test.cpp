@@ -2,11 +2,11 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 TEST(WholeMatchTest, MatchesOnlyTheWholeTextAndRejectsInvalidPatterns) {
-  const alerting::WholeMatch match = make_whole_match();
+  const WholeMatch match = make_whole_match();
   for (int again = 0; again < 2; ++again) {
     EXPECT_EQ(match("web-1", "web.*"), true);
     EXPECT_EQ(match("a web", "web"), false);
@@ -20,4 +20,4 @@ TEST(WholeMatchTest, MatchesOnlyTheWholeTextAndRejectsInvalidPatterns) {
 }
 
 }  // namespace
-}  // namespace muster::agent
+}  // namespace muster::alerting

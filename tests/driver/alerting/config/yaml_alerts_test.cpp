@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace muster::agent {
+namespace muster::alerting {
 namespace {
 
 std::string with_receiver(const std::string& keys) {
@@ -99,4 +99,4 @@ TEST(YamlAlerts, AliasesAreBounded) {
 }
 
 }  // namespace
-}  // namespace muster::agent
+}  // namespace muster::alerting

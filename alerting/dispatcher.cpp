@@ -31,7 +31,7 @@ Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterStat
                        std::uint32_t version, Instant now)
     : options_(std::move(options)),
       self_(std::move(self)),
-      legacy_(version < kAlertingSince),
+      legacy_(version < kRelease0_9),
       intake_(state),
       pipeline_(options_),
       // A placeholder until refresh_muting().
@@ -348,7 +348,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   if (!evaluated_) return;
   restore(wall, now);
   if (silences_.step(now)) matches_due_ = std::min(matches_due_, now + kHoldMax);
-  if (legacy_ && version >= kAlertingSince && outbox_.empty()) upgrade(state);
+  if (legacy_ && version >= kRelease0_9 && outbox_.empty()) upgrade(state);
   if (std::exchange(changed_, false)) {
     if (options_.document->alertmanagers.empty()) {
       forwarding_.reset();

@@ -3,7 +3,7 @@
 // A core; one for each term. Every firing alert is first written to the replicated state
 // (alerting/intake.h). From there it goes to receivers (pipeline.h) and Alertmanagers
 // (forwarding.h), so the next coordinator can continue where this one stopped. While any master is
-// older than kAlertingSince, only cluster alerts exist, and they are written in the legacy format
+// older than 0.9, only cluster alerts exist, and they are written in the legacy format
 // that such a master reads.
 #pragma once
 
@@ -84,7 +84,7 @@ class Dispatcher {
 
   DeliveryOptions options_;
   NodeName self_;
-  bool legacy_;             // a master is older than kAlertingSince
+  bool legacy_;             // a master is older than 0.9
   bool changed_ = true;     // the alerting configuration has changed
   bool evaluated_ = false;  // of_cluster() was called; nothing is sent before that
   bool restored_ = false;

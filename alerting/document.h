@@ -185,11 +185,9 @@ struct Document {
   std::vector<std::string> secrets;      // every Secret::name, sorted
   // Likely mistakes and their locations. Filled only with DocumentReadOptions::wants_advice.
   std::vector<std::string> advice;
-  // The first feature used that masters older than kGoTemplatesSince cannot read; empty if none.
+  // The first feature used that masters older than 0.10 cannot read; empty if none.
   std::string first_new_feature;
 };
-
-inline constexpr std::uint32_t kGoTemplatesSince = 11;  // a value of kStateVersion
 
 [[nodiscard]] std::vector<Secret*> secrets_of(Integration& integration);
 

@@ -37,8 +37,7 @@ void Intake::adopt(const ClusterState& state) {
     const NodeName owner(alert.source == AlertSource::Node ? text_in(alert.labels, "node") : "");
     owned_[owner].emplace(id, Firing{alert.annotations, alert.starts_at});
     const auto node = nodes_.find(owner);
-    const bool runs_rules =
-        node != nodes_.end() && node->second.info.state_version >= kAlertingSince;
+    const bool runs_rules = node != nodes_.end() && node->second.info.state_version >= kRelease0_9;
     if (!owner.empty() && !runs_rules) end(owner, id);
   }
 }
@@ -91,7 +90,7 @@ void Intake::of_node(const NodeName& node, const rpc::NodeAlerts& report) {
 
 void Intake::follow_nodes(const ClusterState& state) {
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    if (is == nullptr || is->second.info.state_version < kAlertingSince) {
+    if (is == nullptr || is->second.info.state_version < kRelease0_9) {
       take((is != nullptr ? is : was)->first, {}, true);
     }
   });

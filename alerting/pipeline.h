@@ -76,9 +76,9 @@ class Pipeline {
   [[nodiscard]] std::size_t tracked() const { return alerts_.size(); }  // firing or not told over
   [[nodiscard]] bool tracks(const std::string& id) const { return alerts_.contains(id); }
   void each_firing(const std::function<void(const std::string&, const Alert&)>& visit) const;
-  // Notes who was told of these: the state has them from a coordinator before kAlertingSince.
+  // Notes who was told of these: the state has them from a coordinator before 0.9.
   void note_all(const std::function<bool(const std::string&)>& which);
-  // As a coordinator before kAlertingSince writes it down; nothing: it is not tracked.
+  // As a coordinator before 0.9 writes it down; nothing: it is not tracked.
   [[nodiscard]] std::optional<AlertRecord> legacy_record(const std::string& id) const;
 
  private:

@@ -14,7 +14,6 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kOutagesSince = 12;  // the state version that added outages
 inline constexpr std::size_t kCauseBytesMax = 512;
 inline constexpr std::size_t kOutagesMax = 100;  // per workload
 inline constexpr std::size_t kGapsMax = 8;       // per instance
@@ -41,7 +40,7 @@ struct RecentFailures {
 struct OutageLog {                // the outages of one workload
   std::vector<Outage> outages{};  // oldest first; only the last may be open
   UptimeHistory older{};          // sums of the outages that no longer fit into the list
-  TimeSpans planned{};            // planned downtime, past and future; since kMonitoringSince
+  TimeSpans planned{};            // planned downtime, past and future; since 0.11
 
   // Adds `found`. This replaces the open outage, and merges closed outages that touch each other.
   // The list keeps the newest `most` outages.

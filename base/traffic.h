@@ -14,8 +14,6 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kTrafficSince = 12;  // the state version that added these types
-
 struct Threshold {            // a percentage, or `off`
   std::uint32_t percent = 0;  // 0: the default
   bool is_off = false;

@@ -256,7 +256,7 @@ std::string PlanningRound::why_not_activated(const WorkloadRecord& record, const
 }
 
 void PlanningRound::update_promisers(const WorkloadRecord& record) {
-  if (draft_.context().version < kPromisersSince) return;
+  if (draft_.context().version < kRelease0_11) return;
   const auto placements = [&]() -> const Placements& {
     return draft_.occupancy().instances_of(record.spec.name);
   };

@@ -71,8 +71,7 @@ void add_master_status(const MasterView& master, json& out) {
 
 // Nobody ends its exclusive copies while its agent is frozen or dead. An older agent has none.
 bool lacks_fencer(const NodeInfo& info) {
-  constexpr std::uint32_t kFencersSince = 6;
-  return info.takes_workloads && info.state_version >= kFencersSince &&
+  return info.takes_workloads && info.state_version >= kRelease0_9 &&
          std::none_of(info.fencers.begin(), info.fencers.end(),
                       [](const std::string& one) { return one == "systemd" || one == "keeper"; });
 }

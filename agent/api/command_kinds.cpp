@@ -32,25 +32,25 @@ std::uint32_t version_of(const CommandBody& body) {
   if ((put != nullptr && (put->silence.is_downtime || !put->silence.during.empty())) ||
       (ping != nullptr && (ping->event != JobEvent::Succeeded || !ping->message.empty())) ||
       (check != nullptr && needs_monitoring_version(check->spec)))
-    return kMonitoringSince;
+    return kRelease0_11;
   const auto* token = get_if<PutToken>(&body);
   const auto* stop = get_if<StopWorkload>(&body);
   if ((token != nullptr && token->token.kind == TokenKind::Ping) || (stop != nullptr && stop->keep))
-    return kChecksSince;
+    return kRelease0_10;
   const auto* join = get_if<UseJoinToken>(&body);
   const auto* first = get_if<RecordCertificate>(&body);
   if ((join != nullptr && !join->dns_names.empty()) ||
       (first != nullptr && !first->dns_names.empty()))
-    return kArtifactsSince;
+    return kRelease0_10;
   const auto* set = get_if<PutConfig>(&body);
   const auto* secret = get_if<PutSecret>(&body);
   if ((set != nullptr && !are_small(set->files)) || (secret != nullptr && !secret->more.empty()))
-    return kSitesSince;
+    return kRelease0_10;
   const auto* workload = get_if<PutWorkload>(&body);
   const std::uint32_t spec = workload != nullptr ? read_since(workload->spec) : 1;
   if (workload != nullptr && (workload->retry || !workload->comment.empty()))
-    return std::max(kRolloutsSince, spec);
-  return std::max(regex ? 4U : kind_of(body).since, spec);
+    return std::max(kRelease0_9, spec);
+  return std::max(regex ? kRelease0_9 : kind_of(body).since, spec);
 }
 
 }  // namespace muster::agent

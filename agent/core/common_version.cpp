@@ -12,7 +12,7 @@ CommonVersion common_version(const ClusterState& state,
   for (const auto& [name, address] : masters) {
     const auto found = state.nodes.find(name);
     const bool known = found != state.nodes.end();
-    const std::uint32_t reads = known ? found->second.info.state_version : kAssumedStateVersion;
+    const std::uint32_t reads = known ? found->second.info.state_version : kRelease0_1;
     if (reads >= common.version) continue;
     common = {reads, name, known ? found->second.info.version : std::string()};
   }
@@ -37,7 +37,7 @@ std::uint32_t version_for(const CommandBody& body, std::uint32_t common) {
   // The first release reads up to version 3, and writes each command in the lowest version that has
   // the command's kind.
   const std::uint32_t least = version_of(body);
-  return common <= kAssumedStateVersion ? least : std::max(least, common);
+  return common < kRelease0_9 ? least : std::max(least, common);
 }
 
 }  // namespace muster::agent

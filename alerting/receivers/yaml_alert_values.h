@@ -1,7 +1,7 @@
 // Reads the kinds of values that receivers have: secrets, paths, URLs and templates.
 //
 // Internal to alerting/config/yaml_alerts.h. As in Alertmanager, an empty value counts as absent.
-// Document::novelty records a feature that a master older than kGoTemplatesSince would refuse. An
+// Document::novelty records a feature that a master older than 0.10 would refuse. An
 // error message never quotes a secret.
 #pragma once
 

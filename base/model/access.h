@@ -31,7 +31,7 @@ struct MasterRecord {
   bool operator==(const MasterRecord&) const = default;
 };
 
-enum class TokenKind { Api, Join, Ping };              // Ping: since kChecksSince
+enum class TokenKind { Api, Join, Ping };              // Ping: since 0.10
 inline constexpr std::string_view kPingRole = "ping";  // Actor::role of a ping token
 struct TokenRecord {
   std::string id;  // public: names the token in lists and events
@@ -76,7 +76,7 @@ struct CertificateRecord {
   WallTime expires{};
   std::vector<FormerCertificate> former{};  // oldest first
   std::string authority{};                  // id of the one that signed it; empty: not known
-  std::vector<std::string> dns_names{};  // further ones, that renewals keep; since kArtifactsSince
+  std::vector<std::string> dns_names{};     // further ones, that renewals keep; since 0.10
   bool operator==(const CertificateRecord&) const = default;
 };
 // What a person or a program was given to use the API with.

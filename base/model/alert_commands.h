@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// These two commands are used only while a master is older than kAlertingSince.
+// These two commands are used only while a master is older than 0.9.
 struct AlertFiring {
   static constexpr CommandKind kKind{.field = 17, .name = "alert-firing"};
   std::string fingerprint;
@@ -28,7 +28,7 @@ struct PutAlertingConfig {  // the coordinator parses the text before it propose
   static constexpr CommandKind kKind{.field = 55,
                                      .name = "put-alert-document",
                                      .role = Role::Admin,
-                                     .since = kAlertingSince,
+                                     .since = kRelease0_9,
                                      .leaves_plan = true};
   std::string text;
   bool operator==(const PutAlertingConfig&) const = default;
@@ -37,7 +37,7 @@ struct PutAlertingConfig {  // the coordinator parses the text before it propose
 // used.
 struct ChangeAlerts {
   static constexpr CommandKind kKind{
-      .field = 56, .name = "change-alerts", .since = kAlertingSince, .leaves_plan = true};
+      .field = 56, .name = "change-alerts", .since = kRelease0_9, .leaves_plan = true};
   AlertSource source = AlertSource::Cluster;
   std::vector<AlertRecord> firing{};
   // Fingerprints of resolved alerts. With AlertSource::Outside, an alert that was renewed is
@@ -53,7 +53,7 @@ struct PostAlerts {
   static constexpr CommandKind kKind{.field = 57,
                                      .name = "post-alerts",
                                      .role = Role::Operator,
-                                     .since = kAlertingSince,
+                                     .since = kRelease0_9,
                                      .leaves_plan = true};
   std::vector<AlertRecord> alerts;
   bool operator==(const PostAlerts&) const = default;
@@ -66,7 +66,7 @@ enum class NotificationStep {
 };
 struct RecordNotification {  // updates AlertRecord::notifications
   static constexpr CommandKind kKind{
-      .field = 58, .name = "note-telling", .since = kAlertingSince, .leaves_plan = true};
+      .field = 58, .name = "note-telling", .since = kRelease0_9, .leaves_plan = true};
   NotificationStep what = NotificationStep::Started;
   std::uint64_t flow = 0;
   std::vector<std::string> fingerprints{};
@@ -80,7 +80,7 @@ struct AcknowledgeAlert {  // NotFound unless a firing alert has such a fingerpr
   static constexpr CommandKind kKind{.field = 59,
                                      .name = "acknowledge-alert",
                                      .role = Role::Operator,
-                                     .since = kAlertingSince,
+                                     .since = kRelease0_9,
                                      .leaves_plan = true};
   std::string id;    // a fingerprint, or a unique prefix of one
   Duration time{0};  // counted from Command::at
@@ -91,7 +91,7 @@ struct AcknowledgeAlert {  // NotFound unless a firing alert has such a fingerpr
 // Proposed by the coordinator: moves a recurring silence to its next occurrence.
 struct MoveSilence {
   static constexpr CommandKind kKind{
-      .field = 104, .name = "move-silence", .since = kMonitoringSince, .leaves_plan = true};
+      .field = 104, .name = "move-silence", .since = kRelease0_11, .leaves_plan = true};
   std::string id;
   WallTime starts{};
   WallTime ends{};
@@ -106,7 +106,7 @@ struct FoundOutages {  // the outages of one workload, for OutageLog::merge()
 inline constexpr std::size_t kOutageLogsAtOnceMax = 256;
 struct RecordOutages {  // proposed by the coordinator
   static constexpr CommandKind kKind{
-      .field = 89, .name = "record-outages", .since = kOutagesSince, .leaves_plan = true};
+      .field = 89, .name = "record-outages", .since = kRelease0_11, .leaves_plan = true};
   std::vector<FoundOutages> found;
   bool operator==(const RecordOutages&) const = default;
 };

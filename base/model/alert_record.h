@@ -17,10 +17,6 @@
 
 namespace muster {
 
-// The state version that added the alerting configuration, alerts from nodes and external senders,
-// and the record of notifications.
-inline constexpr std::uint32_t kAlertingSince = 7;
-
 inline constexpr std::size_t kAlertsKeptMax = 32'768;    // per cluster
 inline constexpr std::size_t kAlertsOfNodeMax = 1'000;   // from the rules of one node
 inline constexpr std::size_t kAlertsAtOnceMax = 1'000;   // alerts that one command may start
@@ -29,7 +25,7 @@ inline constexpr std::size_t kAlertBytesMax = 16 << 10;  // all texts of one ale
 inline constexpr std::size_t kAlertingConfigBytesMax = 128 << 10;
 
 enum class AlertSource {
-  // From a coordinator older than kAlertingSince. AlertRecord::notified_at then shows whether the
+  // From a coordinator older than 0.9. AlertRecord::notified_at then shows whether the
   // receivers were notified.
   Unspecified,
   Cluster,  // the coordinator's own rules

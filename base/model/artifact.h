@@ -1,6 +1,6 @@
 // Files that a node downloads before it starts an instance.
 //
-// Plain values. They exist since kArtifactsSince.
+// Plain values. They exist since 0.10.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,6 @@
 
 namespace muster {
 
-// The kStateVersion that added artifacts, imagePullSecret, and extra DNS names in certificates.
-inline constexpr std::uint32_t kArtifactsSince = 11;
 inline constexpr std::size_t kArtifactsMax = 16;  // per workload
 inline constexpr std::size_t kArtifactHeadersMax = 16;
 inline constexpr const char* kArtifactsVariable = "MUSTER_ARTIFACTS";

@@ -1,7 +1,7 @@
 // Health checks of things that muster does not run: their specs, their replicated state, and the
 // messages about them between agents and the coordinator.
 //
-// Plain values and pure functions. All of these exist since kChecksSince.
+// Plain values and pure functions. All of these exist since 0.10.
 #pragma once
 
 #include <cstdint>
@@ -71,7 +71,7 @@ struct CheckSpec {
   std::string workload{};
   // Set if the check was registered at an agent. Only that agent runs it.
   SharedOptional<CheckRegistration> registered{};
-  // The members below exist since kMonitoringSince.
+  // The members below exist since 0.11.
   Duration retry{0};                         // delay after a bad run; 0: the default
   SharedOptional<FailedRuns> failed_runs{};  // empty: the defaults
   std::vector<std::string> depends_on{};     // names of other checks
@@ -133,7 +133,7 @@ struct CheckRecord {
   std::vector<Downtime> hours{};
   std::vector<Downtime> days{};
   WallTime pinged_at{};
-  // These four exist since kMonitoringSince.
+  // These four exist since 0.11.
   WallTime started_at{};    // start of a heartbeat's running job; 0: no job is running
   bool job_failed = false;  // the last ping reported a failure
   TimeSpans outages{};      // the most recent outages that have ended
@@ -168,7 +168,7 @@ struct CheckOrder {
   CheckSpec spec;
   std::uint64_t stamp = 0;                       // changes when the spec or its secrets change
   std::map<std::string, std::string> secrets{};  // plaintext; unavailable secrets are left out
-  TimeSpans planned{};                           // planned downtime; since kMonitoringSince
+  TimeSpans planned{};                           // planned downtime; since 0.11
   bool operator==(const CheckOrder&) const = default;
 };
 struct CheckOrders {  // coordinator to agent: all checks after a registration, then changes
@@ -178,7 +178,7 @@ struct CheckOrders {  // coordinator to agent: all checks after a registration, 
 };
 
 // Reachability: other nodes repeat an instance's readiness probe to see whether clients can
-// connect. The Reach types exist since kTrafficSince.
+// connect. The Reach types exist since 0.11.
 struct ReachId {
   InstanceId instance = 0;
   bool is_floating = false;  // probe the floating IP instead of the endpoint
@@ -250,7 +250,7 @@ struct CheckReport {
   std::string action{};
   Duration took{};    // duration of the last run
   WallTime ran_at{};  // 0: the check has not run yet
-  // These three exist since kMonitoringSince.
+  // These three exist since 0.11.
   std::string recent{};
   std::uint32_t runs = 0;       // runs with a known result in the last 24 hours
   std::uint32_t good_runs = 0;  // those of `runs` that did not fail

@@ -29,25 +29,10 @@
 #include "base/outages.h"
 #include "base/packed_list.h"
 #include "base/shared_map.h"
+#include "base/state_version.h"
 #include "base/time.h"
 
 namespace muster {
-
-// The newest format of the state, and of the commands that lead to it, that is read. 1: before
-// keys, leases, identity; 2: before users' certificates; 3: before nodes are forgotten, workloads
-// restarted, and requests remembered by time; 4: before drivers, limits, hooks and giving up; 5:
-// before exclusive workloads, groups, drains, brakes and the record of decisions; 6: before
-// kAlertingSince; 7: before kServicesSince; 8: before kConfigSince; 9: before kRolloutsSince; 10:
-// before kLimitsSince, kTypedEventsSince, kPausesSince, kConditionsSince, kChecksSince,
-// kSitesSince and kSessionsSince; 11: before kPromisersSince, kHealingSince, kOutagesSince and
-// kTrafficSince.
-inline constexpr std::uint32_t kStateVersion = 12;
-// kStateVersion: Promisers, conflicts and moves of floating IPs, and holders after a restore.
-inline constexpr std::uint32_t kPromisersSince = 12;
-// Of every command whose kind is not newer, so that older masters go on beside newer ones.
-inline constexpr std::uint32_t kCommandVersion = 2;
-// What an agent reads that does not say: the first release.
-inline constexpr std::uint32_t kAssumedStateVersion = 3;
 
 enum class NodeState { Alive, Failed, Left };
 [[nodiscard]] std::string_view to_text(NodeState state);  // "alive", "failed", "left"
@@ -72,10 +57,10 @@ struct NodeInfo {  // what an agent says of itself when it registers
   std::string version;
   bool master = false;
   bool takes_workloads = true;
-  bool takes_root_workloads = true;                    // those that would run as root there
-  std::uint32_t state_version = kAssumedStateVersion;  // its kStateVersion
-  std::string boot;                    // of this agent process: random, new at every start
-  std::vector<std::string> drivers{};  // besides "process", which every agent has
+  bool takes_root_workloads = true;           // those that would run as root there
+  std::uint32_t state_version = kRelease0_1;  // its kStateVersion
+  std::string boot;                           // of this agent process: random, new at every start
+  std::vector<std::string> drivers{};         // besides "process", which every agent has
   // What of WorkloadSpec::limits its kernel keeps: "cpu", "memory", "pids".
   std::vector<std::string> limits{};
   // Who ends its leased copies when its agent cannot: "keeper" or "systemd", and "watchdog".
@@ -93,7 +78,7 @@ struct NodeInfo {  // what an agent says of itself when it registers
 struct Setback {
   WallTime at{};
   std::string what;  // for people
-  // These two: since kTypedEventsSince.
+  // These two: since 0.10.
   bool failover = false;  // another member became the active one
   NodeName moved_off{};   // instances were moved off this node
   bool operator==(const Setback&) const = default;
@@ -132,14 +117,14 @@ struct NodeRecord {
   WallTime drain_by{};  // with Draining: what is still there then is stopped
   Setbacks setbacks{};  // since they were acknowledged; oldest first
   NodeMarks marks{};
-  // These three: since kConditionsSince.
+  // These three: since 0.10.
   NodeConditions conditions{};
   WallTime unhealthy_since{};  // it has had conditions without a break
   WallTime recovered_at{};     // a condition ended, or it came back: what had failed may work now
-  // These two: since kHealingSince.
+  // These two: since 0.11.
   Setbacks lost_work{};      // instances that failed here and then ran elsewhere; the last few
   std::string downloads{};   // the download_key() of each artifact and image that it has
-  ComponentFaults faults{};  // as its agent last reported them; since kOutagesSince
+  ComponentFaults faults{};  // as its agent last reported them; since 0.11
   [[nodiscard]] const std::map<std::string, std::string>& own_labels() const {
     return marks.labels.empty() ? info.labels : marks.own_labels;
   }
@@ -169,15 +154,15 @@ struct WorkloadRecord {
   WorkloadRollout roll{};
   std::optional<ReplicaCount> count{};
   // It runs only once and had no instance in the state that was restored, so it may have run since.
-  // It is not started until its next revision. Since kLimitsSince.
+  // It is not started until its next revision. Since 0.10.
   bool may_have_run = false;
-  // These two: since kConditionsSince.
+  // These two: since 0.10.
   std::vector<StartFailure> start_failures{};  // oldest first
   bool after_met = false;  // this revision was placed, so what it starts `after` was there once
   // It has a lease, and no instance has had that since the state was restored. Since
-  // kPromisersSince.
+  // 0.11.
   bool holder_unknown = false;
-  // These two: since kHealingSince. They are of instances that are no longer ready.
+  // These two: since 0.11. They are of instances that are no longer ready.
   StartTime start_time{};
   std::vector<IndexHome> homes{};  // oldest first
   // How many copies it wants, unless it is a job or on every node.
@@ -223,24 +208,24 @@ struct InstanceStatus {
   WallTime next_start{};  // with Backoff and Refused: when it is tried again; 0: unknown
   Standing standing = Standing::Standby;
   FilesStatus files{};
-  // These two are for failsafe mode (failover/leases/failsafe.h); since kPausesSince.
+  // These two are for failsafe mode (failover/leases/failsafe.h); since 0.10.
   InstanceId newest_peer =
       0;                      // it needs the promises of all others up to this one; 0: it uses none
   std::uint64_t follows = 0;  // it promises nothing to an instance with a lower fencing token
   bool took_over = false;     // it has the floating IP by withoutQuorum: takeover; likewise
-  // These three: since kConditionsSince.
+  // These three: since 0.10.
   bool cannot_start = false;  // for a fault of its node; Phase::Refused says the same
   bool was_ready = false;     // with Phase::Running: its present process has been ready
   std::string blind{};        // why a probe has not been run for a minute; empty: they are run
-  // These three: since kPromisersSince.
+  // These three: since 0.11.
   std::uint64_t peer_list = 0;     // the Promisers::version whose instances it asks
   bool paused = false;             // its lease has run out
   std::string address_conflict{};  // another host answers for its floating IP; for people
-  std::uint32_t start_ms = 0;      // from its last start until it was ready; since kHealingSince
-  // These two: since kOutagesSince.
+  std::uint32_t start_ms = 0;      // from its last start until it was ready; since 0.11
+  // These two: since 0.11.
   WallTime first_served_at{};  // by the agent's clock; 0: never. It serves except in its gaps
   BoxedOptional<RecentFailures> failures{};
-  Excluded excluded = Excluded::No;  // with Phase::Running; `probe` says why. Since kTrafficSince
+  Excluded excluded = Excluded::No;  // with Phase::Running; `probe` says why. Since 0.11
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -290,24 +275,24 @@ struct Placement {
   std::uint32_t failed_promotions = 0;  // since one succeeded here
   Pins pins{};
   std::uint32_t turn = 0;  // how many it was granted (GrantTurn)
-  // All below: since kRolloutsSince.
+  // All below: since 0.9.
   WallTime ready_at{};  // by the coordinator's clock; 0: it is not ready
   RolloutHealth rollout_health = RolloutHealth::None;
   std::uint32_t restarts_before = 0;  // setbacks() when it came to its revision
   std::uint64_t run = 0;              // JobRun::number of which it is an attempt; 0: of none
   WallTime scheduled{};               // JobRun::scheduled of that
   NodeName moves_to{};                // by a rebalance; empty: it stays
-  // These two: since kLimitsSince.
+  // These two: since 0.10.
   std::uint32_t spec_bytes = 0;  // what its spec adds to the assignments of its node
   // It runs only once, the state was restored, and its agent has not reported it since. If the
   // agent does not have it, it may have run already and must not be started.
   bool unconfirmed = false;
-  bool released = false;  // with Wanted::Stop: its unit is left running. Since kChecksSince
-  // These two: since kSitesSince.
+  bool released = false;  // with Wanted::Stop: its unit is left running. Since 0.10
+  // These two: since 0.10.
   NamedPorts ports{};  // all that it holds, if they are named; `port` is the first
   std::optional<std::uint32_t> index{};  // MUSTER_INDEX; nothing: it has none
-  BoxedOptional<Promisers> promisers{};  // while it may be active; since kPromisersSince
-  // These five: since kHealingSince.
+  BoxedOptional<Promisers> promisers{};  // while it may be active; since 0.11
+  // These five: since 0.11.
   bool is_second = false;      // of a SecondTry that is open, for the instance that it `replaces`
   bool was_ready = false;      // before its present phase
   WallTime unready_since{};    // by the coordinator's clock; 0: since it was placed
@@ -377,7 +362,7 @@ struct SilenceRecord {
   WallTime ends{};
   std::string created_by;
   std::string comment;
-  bool is_downtime = false;  // planned, of what its only matcher names; since kMonitoringSince
+  bool is_downtime = false;  // planned, of what its only matcher names; since 0.11
   std::string during{};      // the time interval in which it recurs (alerting/recurring_silences.h)
   bool operator==(const SilenceRecord&) const = default;
 };
@@ -468,21 +453,21 @@ struct ClusterState {
   CowMap<std::string, JobRecord> jobs;       // likewise
   MastersKept masters_kept;
   std::optional<Rebalancing> rebalancing;
-  // These three: since kLimitsSince.
+  // These three: since 0.10.
   CowMap<std::string, FreedServiceIp> freed_service_ips;  // by service
   std::uint32_t highest_service_ip = 0;                   // ever given out; 0: not counted yet
   WallTime restored_at{};  // by the last restore or recovery: jobs may have run until then
-  std::uint32_t decision_log_size = kDefaultDecisionLogSize;  // since kLimitsSince
-  CowMap<std::string, CheckRecord> checks;                    // since kChecksSince
-  Registrations registrations;                                // these two: since kCatalogSince
+  std::uint32_t decision_log_size = kDefaultDecisionLogSize;  // since 0.10
+  CowMap<std::string, CheckRecord> checks;                    // since 0.10
+  Registrations registrations;                                // these two: since 0.10
   std::uint64_t registered_bytes = 0;  // what they and their checks add to the service list
-  // These four: since kSessionsSince.
+  // These four: since 0.10.
   CowMap<std::string, SessionRecord> sessions;  // by id
   std::uint64_t sessions_changed = 0;           // index at which one was last created or ended
   CowMap<std::string, LockDelay> lock_delays;   // by key
   HeldKeys held_keys;
-  CowMap<InstanceId, SecondTry> second_tries;  // by the second instance; since kHealingSince
-  CowMap<std::string, OutageLog> outages;      // by workload; since kOutagesSince
+  CowMap<InstanceId, SecondTry> second_tries;  // by the second instance; since 0.11
+  CowMap<std::string, OutageLog> outages;      // by workload; since 0.11
   InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;

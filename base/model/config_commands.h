@@ -16,7 +16,7 @@ struct PutFile {
   std::string bytes;
   std::string sha256{};  // the coordinator sets this and `names`, ignoring the client's values
   TemplateNames names{};
-  std::uint32_t mode = 0;  // 0: the default; since kSitesSince
+  std::uint32_t mode = 0;  // 0: the default; since 0.10
   bool operator==(const PutFile&) const = default;
 };
 // Fails with InvalidArgument if there are no files, a name is invalid or repeated, or a limit is
@@ -29,7 +29,7 @@ struct PutFile {
 // Needs the admin role if is_builtin_set().
 struct PutConfig {
   static constexpr CommandKind kKind{
-      .field = 60, .name = "put-config", .role = Role::Operator, .since = kConfigSince};
+      .field = 60, .name = "put-config", .role = Role::Operator, .since = kRelease0_9};
   std::string name;
   std::vector<PutFile> files{};
   std::string comment{};
@@ -46,7 +46,7 @@ struct PutConfig {
 };
 struct DeleteConfig {  // Conflict while the config set is in use
   static constexpr CommandKind kKind{
-      .field = 61, .name = "delete-config", .role = Role::Operator, .since = kConfigSince};
+      .field = 61, .name = "delete-config", .role = Role::Operator, .since = kRelease0_9};
   std::string name;
   bool operator==(const DeleteConfig&) const = default;
 };
@@ -59,11 +59,11 @@ struct SecretValue {  // the members have the same meaning as in PutSecret
 };
 struct PutSecret {
   static constexpr CommandKind kKind{
-      .field = 62, .name = "put-secret", .role = Role::Operator, .since = kConfigSince};
+      .field = 62, .name = "put-secret", .role = Role::Operator, .since = kRelease0_9};
   std::string name;
   EncryptedValue value{};    // the coordinator encrypts it
   std::uint64_t equals = 0;  // set by the coordinator: the version with the same value; 0: none
-  // Further secrets that change in the same step; since kSitesSince.
+  // Further secrets that change in the same step; since 0.10.
   std::vector<SecretValue> more{};
   bool operator==(const PutSecret&) const = default;
   [[nodiscard]] std::vector<SecretValue> all() const;
@@ -72,7 +72,7 @@ struct PutSecret {
 [[nodiscard]] Error plain_cluster_secret_error();
 struct DeleteSecret {  // Conflict while the secret is in use
   static constexpr CommandKind kKind{
-      .field = 63, .name = "delete-secret", .role = Role::Operator, .since = kConfigSince};
+      .field = 63, .name = "delete-secret", .role = Role::Operator, .since = kRelease0_9};
   std::string name;
   bool operator==(const DeleteSecret&) const = default;
 };
@@ -80,7 +80,7 @@ struct DeleteSecret {  // Conflict while the secret is in use
 // `version` is 0, the private key of the CA whose ID is `name`.
 struct Reencrypt {
   static constexpr CommandKind kKind{
-      .field = 64, .name = "reseal", .since = kConfigSince, .leaves_plan = true};
+      .field = 64, .name = "reseal", .since = kRelease0_9, .leaves_plan = true};
   std::string name;
   std::uint64_t version = 0;
   WallTime at{};  // when the version was stored; needed because a deleted name can be reused
@@ -91,14 +91,14 @@ struct Reencrypt {
 // Gives an instance its turn to update its files. If the instance runs the workload's current
 // revision, it gets that revision's file versions. It may then restart for changed files.
 struct GrantTurn {
-  static constexpr CommandKind kKind{.field = 65, .name = "grant-turn", .since = kConfigSince};
+  static constexpr CommandKind kKind{.field = 65, .name = "grant-turn", .since = kRelease0_9};
   InstanceId instance = 0;
   bool awaited = true;  // the next instance waits until this instance is ready
   bool operator==(const GrantTurn&) const = default;
 };
 
 struct StepConfig {  // advances ClusterState::rollout, or rolls it back
-  static constexpr CommandKind kKind{.field = 66, .name = "step-config", .since = kConfigSince};
+  static constexpr CommandKind kKind{.field = 66, .name = "step-config", .since = kRelease0_9};
   std::uint64_t attempt = 0;
   Stage stage = Stage::Canary;
   std::vector<NodeName> nodes{};  // the nodes that this step adds
@@ -108,7 +108,7 @@ struct StepConfig {  // advances ClusterState::rollout, or rolls it back
 enum class ConfigRolloutOrder { Pause, Resume, Promote };
 struct SteerConfig {  // Conflict if no version of kAgentsSet is being rolled out
   static constexpr CommandKind kKind{
-      .field = 67, .name = "steer-config", .role = Role::Admin, .since = kConfigSince};
+      .field = 67, .name = "steer-config", .role = Role::Admin, .since = kRelease0_9};
   ConfigRolloutOrder what = ConfigRolloutOrder::Pause;
   bool operator==(const SteerConfig&) const = default;
 };

@@ -19,13 +19,11 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kConfigSince = 9;  // kStateVersion
-
 inline constexpr std::size_t kFileBytesMax = std::size_t{4} << 20;
 inline constexpr std::size_t kSetBytesMax = std::size_t{8} << 20;
 inline constexpr std::size_t kSecretBytesMax = std::size_t{512} << 10;
 inline constexpr std::size_t kSecretsAtOnceMax = 16;  // per PutSecret
-// The limits before kSitesSince. They still apply to the config sets that muster reads itself.
+// The limits before 0.10. They still apply to the config sets that muster reads itself.
 inline constexpr std::size_t kSmallFileBytesMax = std::size_t{512} << 10;
 inline constexpr std::size_t kSmallSetBytesMax = std::size_t{1} << 20;
 // All config sets and secrets together.
@@ -104,7 +102,7 @@ struct SecretVersion {
   WallTime at{};
   std::string by{};
   EncryptedValue value{};
-  bool by_operator = false;  // no admin has stored this value; since kLimitsSince
+  bool by_operator = false;  // no admin has stored this value; since 0.10
   bool operator==(const SecretVersion&) const = default;
 };
 struct SecretRecord {

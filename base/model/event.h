@@ -18,8 +18,6 @@
 
 namespace muster {
 
-// The state version from which events are stored as fields.
-inline constexpr std::uint32_t kTypedEventsSince = 11;
 inline constexpr std::size_t kEventsMax = 1024;
 
 // Values are never empty. The field "variant" selects one of several messages for a kind.
@@ -30,7 +28,7 @@ struct EventRecord {
   WallTime at{};
   std::string kind;     // "node-failed", "placed", ...: docs/reference/events.md lists them
   std::string subject;  // "node/n3", "workload/web", "instance/17", "cluster"
-  // Only one of these two is stored: the sentence before kTypedEventsSince, and the fields from
+  // Only one of these two is stored: the sentence before 0.10, and the fields from
   // then on.
   std::string stored_text{};
   EventFields stored_fields{};

@@ -21,9 +21,7 @@ namespace muster::gossip {
 // 1: the first release. 2: digests of the table, stream pings, the question who owns a name.
 inline constexpr std::uint32_t kProtocolMin = 1;
 inline constexpr std::uint32_t kProtocolMax = 2;
-inline constexpr std::uint32_t kDigestsSince = 2;
-inline constexpr std::uint32_t kStreamPingsSince = 2;
-inline constexpr std::uint32_t kNameQueriesSince = 2;
+inline constexpr std::uint32_t kProtocol2 = 2;
 // The versions that somebody speaks, both ends included.
 struct ProtocolRange {
   std::uint32_t min = kProtocolMin;

@@ -54,7 +54,7 @@ struct KeyRecord {
   std::uint64_t created = 0;   // index of the command that made the key
   std::uint64_t modified = 0;  // index of the last command that wrote it
   std::uint64_t version = 1;   // how often it was written since it was made
-  // These three are Consul's; since kSessionsSince.
+  // These three are Consul's; since 0.10.
   std::uint64_t flags = 0;
   std::uint64_t lock_index = 0;  // how often it was acquired
   std::string session{};         // that holds it; empty: none
@@ -93,8 +93,6 @@ struct LeaseRecord {
 //
 // A session ends when its client destroys it, when it is not renewed, or when its node or one of
 // its checks fails.
-
-inline constexpr std::uint32_t kSessionsSince = 11;  // kStateVersion
 
 inline constexpr std::size_t kLockSessionsMax = 10'000;
 inline constexpr std::size_t kSessionChecksMax = 16;      // of each kind

@@ -10,15 +10,13 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kLimitsSince = 11;  // kStateVersion
-
 inline constexpr std::size_t kClusterNodesMax = 20'000;
 inline constexpr std::size_t kClusterWorkloadsMax = 100'000;
 inline constexpr std::uint64_t kClusterReplicasMax = 1'000'000;  // all workloads together
 // Lost and stopping instances stay on record beside their replacements.
 inline constexpr std::size_t kPlacementRecordsMax = 2 * kClusterReplicasMax;
 
-// What a master older than kLimitsSince can load.
+// What a master older than 0.10 can load.
 inline constexpr std::size_t kWorkloadsMaxOfOlderMasters = 20'000;
 inline constexpr std::size_t kPlacementsMaxOfOlderMasters = 100'000;
 

@@ -15,8 +15,6 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kConditionsSince = 11;  // kStateVersion
-
 enum class ConditionKind {
   StateDirectory,  // the state directory is not writable, or is nearly full
   Interface,       // the interface of a floating IP is missing, or its link is down
@@ -54,9 +52,6 @@ struct StartFailure {
 inline constexpr std::size_t kStartFailuresMax = 64;  // per workload; the newest are kept
 // After this time the node is tried again, because a missing dependency may have been installed.
 inline constexpr std::chrono::minutes kStartFailureLifetime{5};
-
-// The kStateVersion that added second instances (failover/healing/healer.h) and their records.
-inline constexpr std::uint32_t kHealingSince = 12;
 
 // Records that a second instance was placed because the first was not ready in time.
 struct SecondTry {

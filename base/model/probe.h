@@ -17,12 +17,6 @@
 
 namespace muster {
 
-// The kStateVersion that added checks, the probe kinds after Grpc, and ProbeOptions.
-inline constexpr std::uint32_t kChecksSince = 11;
-// The kStateVersion that added assertions, proxies, client certificates, heartbeat schedules,
-// dependencies, planned downtime and public names.
-inline constexpr std::uint32_t kMonitoringSince = 12;
-
 enum class ProbeKind { Http, Tcp, Exec, Grpc, Tls, Icmp, Dns, Unit, Process, File, Heartbeat };
 [[nodiscard]] std::string_view to_text(ProbeKind kind);  // "http", "tcp", "exec", ...
 [[nodiscard]] std::string_view key_of(ProbeKind kind);   // "httpGet", "tcpSocket", "exec", ...
@@ -74,7 +68,7 @@ struct ProbeOptions {
   std::uint64_t max_bytes = 0;        // File: its size. Process: resident memory
   Duration max_age{0};                // File
 
-  // The members below exist since kMonitoringSince.
+  // The members below exist since 0.11.
   std::vector<std::string> json_assertions{};    // Http; see base/query/assertion.h
   std::vector<std::string> header_assertions{};  // Http; same syntax
   std::string client_certificate{};  // the secret that holds the certificate and its key

@@ -1,7 +1,7 @@
 // Services and checks that clients register at an agent, and the node list that accompanies them.
 //
 // Plain values and pure functions (in service.cpp). The model is that of Consul's catalog. All of
-// these exist since kCatalogSince.
+// these exist since 0.10.
 #pragma once
 
 #include <cstdint>
@@ -15,8 +15,6 @@
 #include "base/time.h"
 
 namespace muster {
-
-inline constexpr std::uint32_t kCatalogSince = 11;  // kStateVersion
 
 inline constexpr std::size_t kClusterRegistrationsMax = 20'000;
 inline constexpr std::size_t kNodeRegistrationsMax = 1'000;

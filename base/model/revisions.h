@@ -1,6 +1,6 @@
 // The replicated records of a workload's revisions and rollout, and of a job's runs.
 //
-// Plain values, a part of base/model/cluster_state.h. All exist since kRolloutsSince.
+// Plain values, a part of base/model/cluster_state.h. All exist since 0.9.
 #pragma once
 
 #include <cstddef>
@@ -105,7 +105,7 @@ struct RunTask {
   std::uint32_t failures = 0;
   WallTime not_before{};
   std::vector<NodeName> failed_on{};  // for a task on any node: the last kFailedOnMax nodes
-  std::uint32_t losses = 0;  // attempts that ended with TaskEnd::Lost; since kConditionsSince
+  std::uint32_t losses = 0;           // attempts that ended with TaskEnd::Lost; since 0.10
   bool operator==(const RunTask&) const = default;
 };
 
@@ -131,7 +131,7 @@ struct JobRun {
   InstanceId instance = 0;       // the last attempt that ended
   std::uint32_t missed = 0;  // with RunState::Missed: consecutive missed times, up to `scheduled`
   std::string why{};         // human-readable: the last failure, or why the run was missed
-  bool placed = false;       // the run has had an attempt; since kConditionsSince
+  bool placed = false;       // the run has had an attempt; since 0.10
   bool operator==(const JobRun&) const = default;
 };
 // The history limits of a Kubernetes CronJob. Replaced and missed runs have the same limit as

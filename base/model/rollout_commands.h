@@ -16,14 +16,14 @@ namespace muster {
 struct PutWorkload {
   static constexpr CommandKind kKind{.field = 13, .name = "put-workload", .role = Role::Operator};
   WorkloadSpec spec;
-  std::string comment{};  // this and `retry` exist since kRolloutsSince
+  std::string comment{};  // this and `retry` exist since 0.9
   bool retry = false;     // apply the spec even if it has failed before
   bool operator==(const PutWorkload&) const = default;
 };
 struct StopWorkload {
   static constexpr CommandKind kKind{.field = 14, .name = "stop-workload", .role = Role::Operator};
   std::string name;
-  bool keep = false;  // leave the workload's units running; since kChecksSince
+  bool keep = false;  // leave the workload's units running; since 0.10
   bool operator==(const StopWorkload&) const = default;
 };
 
@@ -44,7 +44,7 @@ struct PruneLabel {
 // line for each document, and one for each pruned object.
 struct ApplyManifest {
   static constexpr CommandKind kKind{
-      .field = 102, .name = "apply-manifest", .role = Role::Operator, .since = kReleasesSince};
+      .field = 102, .name = "apply-manifest", .role = Role::Operator, .since = kRelease0_11};
   std::vector<PutWorkload> workloads{};
   std::vector<RegisterService> services{};
   std::vector<PutCheck> checks{};
@@ -69,7 +69,7 @@ struct ApplyManifest {
 // The coordinator's commands fail with Conflict unless their revision is being rolled out.
 
 struct NoteHealthy {  // sets RolloutHealth::Healthy
-  static constexpr CommandKind kKind{.field = 68, .name = "note-healthy", .since = kRolloutsSince};
+  static constexpr CommandKind kKind{.field = 68, .name = "note-healthy", .since = kRelease0_9};
   std::string workload;
   std::uint64_t revision = 0;
   InstanceId instance = 0;
@@ -84,7 +84,7 @@ enum class RolloutStep {
   PassOver   // sets WorkloadRollout::refused_on
 };
 struct StepRollout {
-  static constexpr CommandKind kKind{.field = 69, .name = "step-rollout", .since = kRolloutsSince};
+  static constexpr CommandKind kKind{.field = 69, .name = "step-rollout", .since = kRelease0_9};
   std::string workload;
   std::uint64_t revision = 0;
   RolloutStep step = RolloutStep::Promote;
@@ -95,7 +95,7 @@ struct StepRollout {
 enum class RolloutOrder { Pause, Resume, Promote, Revert };
 struct SteerRollout {
   static constexpr CommandKind kKind{
-      .field = 70, .name = "steer-rollout", .role = Role::Operator, .since = kRolloutsSince};
+      .field = 70, .name = "steer-rollout", .role = Role::Operator, .since = kRelease0_9};
   std::string workload;
   RolloutOrder order = RolloutOrder::Pause;
   std::uint64_t revision = 0;  // the target of Revert; 0: the last fully healthy revision
@@ -105,13 +105,13 @@ struct SteerRollout {
 
 struct ScaleWorkload {
   static constexpr CommandKind kKind{
-      .field = 71, .name = "scale-workload", .role = Role::Operator, .since = kRolloutsSince};
+      .field = 71, .name = "scale-workload", .role = Role::Operator, .since = kRelease0_9};
   std::string workload;
   std::optional<std::uint32_t> replicas{};  // nullopt: the autoscaler decides
   bool operator==(const ScaleWorkload&) const = default;
 };
 struct Autoscale {  // Conflict unless the workload has `from` instances and the count is not pinned
-  static constexpr CommandKind kKind{.field = 72, .name = "autoscale", .since = kRolloutsSince};
+  static constexpr CommandKind kKind{.field = 72, .name = "autoscale", .since = kRelease0_9};
   std::string workload;
   std::uint32_t from = 0;
   std::uint32_t to = 0;
@@ -125,7 +125,7 @@ struct Autoscale {  // Conflict unless the workload has `from` instances and the
 // than JobRecord::last. Only the coordinator computes the times, because masters may have different
 // tzdata.
 struct KeepSchedule {
-  static constexpr CommandKind kKind{.field = 73, .name = "keep-schedule", .since = kRolloutsSince};
+  static constexpr CommandKind kKind{.field = 73, .name = "keep-schedule", .since = kRelease0_9};
   std::string workload;
   std::uint64_t revision = 0;
   WallTime until{};          // the new JobRecord::last
@@ -142,7 +142,7 @@ enum class TaskEnd {
   Lost,       // the outcome is unknown; the task is repeated without using up a retry
   Skipped,    // the task's node is not eligible for this job
   Abandoned,  // the task's node is gone, so the task has failed permanently
-  Moved       // the node could not start the task, or had to give it up; since kConditionsSince
+  Moved       // the node could not start the task, or had to give it up; since 0.10
 };
 struct TaskResult {
   NodeName node;            // identifies the task by RunTask::node
@@ -152,18 +152,18 @@ struct TaskResult {
   bool operator==(const TaskResult&) const = default;
 };
 struct AdvanceRun {  // records task results; the run ends with its last task
-  static constexpr CommandKind kKind{.field = 74, .name = "advance-run", .since = kRolloutsSince};
+  static constexpr CommandKind kKind{.field = 74, .name = "advance-run", .since = kRelease0_9};
   std::string workload;
   std::uint64_t run = 0;
   std::vector<TaskResult> results{};
   std::string failure{};  // if set, the run fails now for this reason
-  bool missed = false;    // with `failure`: the run never started; since kConditionsSince
+  bool missed = false;    // with `failure`: the run never started; since 0.10
   bool operator==(const AdvanceRun&) const = default;
 };
 enum class JobOrder { Start, Suspend, Resume };
 struct SteerJob {
   static constexpr CommandKind kKind{
-      .field = 75, .name = "steer-job", .role = Role::Operator, .since = kRolloutsSince};
+      .field = 75, .name = "steer-job", .role = Role::Operator, .since = kRelease0_9};
   std::string workload;
   JobOrder order = JobOrder::Start;
   bool operator==(const SteerJob&) const = default;
@@ -175,7 +175,7 @@ inline constexpr std::size_t kMarksMax = 64;  // per node, for admin-set labels 
 
 struct MarkNode {
   static constexpr CommandKind kKind{
-      .field = 76, .name = "mark-node", .role = Role::Admin, .since = kRolloutsSince};
+      .field = 76, .name = "mark-node", .role = Role::Admin, .since = kRelease0_9};
   NodeName node;
   std::map<std::string, std::string> labels{};  // see NodeMarks::labels
   std::vector<Taint> taints{};         // each replaces the taint with the same key and effect
@@ -184,7 +184,7 @@ struct MarkNode {
 };
 struct RetireNode {  // drains the node
   static constexpr CommandKind kKind{
-      .field = 77, .name = "retire-node", .role = Role::Admin, .since = kRolloutsSince};
+      .field = 77, .name = "retire-node", .role = Role::Admin, .since = kRelease0_9};
   NodeName node;
   NodeName successor{};  // also gets the node's labels and taints; empty: the node is removed
   Duration deadline{0};  // as in MaintainNode
@@ -192,13 +192,12 @@ struct RetireNode {  // drains the node
 };
 struct Rebalance {
   static constexpr CommandKind kKind{
-      .field = 78, .name = "rebalance", .role = Role::Admin, .since = kRolloutsSince};
+      .field = 78, .name = "rebalance", .role = Role::Admin, .since = kRelease0_9};
   bool stop = false;
   bool operator==(const Rebalance&) const = default;
 };
 struct StepRebalance {
-  static constexpr CommandKind kKind{
-      .field = 79, .name = "step-rebalance", .since = kRolloutsSince};
+  static constexpr CommandKind kKind{.field = 79, .name = "step-rebalance", .since = kRelease0_9};
   InstanceId instance = 0;  // the instance that moves next; 0: the rebalance ends
   NodeName to{};
   std::string why{};
@@ -207,7 +206,7 @@ struct StepRebalance {
 };
 struct KeepMasters {
   static constexpr CommandKind kKind{
-      .field = 80, .name = "keep-masters", .role = Role::Admin, .since = kRolloutsSince};
+      .field = 80, .name = "keep-masters", .role = Role::Admin, .since = kRelease0_9};
   MastersKept kept{};
   bool operator==(const KeepMasters&) const = default;
 };

@@ -23,8 +23,6 @@ inline constexpr std::uint32_t kProtocolMin = 1;
 inline constexpr std::uint32_t kProtocolMax = 1;
 inline constexpr std::size_t kFrameBytesMax = std::size_t{64} << 20;
 
-// kStateVersion: witnesses, partial assignments, and heartbeats with slack.
-inline constexpr std::uint32_t kWitnessesSince = 11;
 inline constexpr Duration kHeartbeatInterval = std::chrono::milliseconds(400);
 // What heartbeats and their answers say in milliseconds counts up to 10 s.
 [[nodiscard]] constexpr Duration slack_of(std::uint32_t ms) {
@@ -73,7 +71,7 @@ struct HelloReply {
   bool blank =
       false;  // to a master: the answering one has no word of any cluster in its log either
   // The newest commands that the answering one reads: others would make it cut the stream.
-  std::uint32_t state_version = kAssumedStateVersion;
+  std::uint32_t state_version = kRelease0_1;
   bool operator==(const HelloReply&) const = default;
 };
 // When an agent last had a sign of life of a node. Outages without a quorum are dated by it.
@@ -91,11 +89,11 @@ struct Register {
   std::uint64_t services = 0;  // discovery::digest_of() the list that it has; 0: it has none
   std::vector<HeldConfigItem> config_items{};
   AgentsReport config{};
-  // discovery::digest_of() the nodes that it has; 0: it wants no NodeUpdate. Since kCatalogSince.
+  // discovery::digest_of() the nodes that it has; 0: it wants no NodeUpdate. Since 0.10.
   std::uint64_t nodes = 0;
   // The nodes that fell silent most recently, and its own node before this agent started.
   std::vector<LastSeen> last_seen{};
-  bool serves_https = false;  // it needs the certificates of routes; since kReleasesSince
+  bool serves_https = false;  // it needs the certificates of routes; since 0.11
   bool operator==(const Register&) const = default;
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
@@ -103,7 +101,7 @@ struct Register {
 struct LeaseRequest {
   InstanceId instance = 0;  // 0: the coordinator, for its own address
   bool held = false;        // it has it when this is sent
-  // These two: since kPausesSince.
+  // These two: since 0.10.
   std::uint64_t paused_token = 0;  // it is paused, and has had the lease with this fencing token
   bool promised = false;           // it may have promised the active instance not to take over
   bool operator==(const LeaseRequest&) const = default;
@@ -115,12 +113,12 @@ struct LeaseAnswer {
   std::uint64_t token =
       0;  // of a grant: the copy's fencing token, which Assignments may bring later
   std::uint32_t extension_ms = 0;  // of a grant to an agent that restarts: it lasts so much longer
-  // Of a grant: an earlier holder may still have the floating IP. Since kPromisersSince.
+  // Of a grant: an earlier holder may still have the floating IP. Since 0.11.
   bool unproven = false;
   bool operator==(const LeaseAnswer&) const = default;
 };
 // Before a working instance is stopped for a successor, the successor's node prepares its start.
-// Coordinator to agents of kConditionsSince: always all that are wanted of the node.
+// Coordinator to agents of 0.10: always all that are wanted of the node.
 struct Preflight {
   std::uint64_t revision = 0;
   WorkloadSpec spec;
@@ -139,12 +137,12 @@ struct PreflightResult {
   bool waits = false;     // with `failure`: for a service that has no ready instance now
   bool operator==(const PreflightResult&) const = default;
 };
-struct NodeHealth {  // since kConditionsSince
+struct NodeHealth {  // since 0.10
   NodeConditions conditions{};
   std::vector<PreflightResult> checked{};
   std::string blocked{};    // a port or protocol that does not get through, for people
   std::string downloads{};  // as NodeRecord::downloads
-  // These two: since kOutagesSince.
+  // These two: since 0.11.
   ComponentFaults components{};
   // The agent has just started, so a component that is not listed may still be broken.
   bool is_starting = false;
@@ -198,17 +196,16 @@ struct Assignment {
   std::uint32_t turn = 0;  // Placement::turn; as an agent stores it: FilesStatus::turn
   // Only as an agent stores it: the digest of the files that its process has seen; 0: not known.
   std::uint64_t files_seen = 0;
-  // Only in Assignments, to agents of kLimitsSince: `spec` has only what differs from the spec of
+  // Only in Assignments, to agents of 0.10: `spec` has only what differs from the spec of
   // this earlier item (failover/placement/assignment_list.h). 0: `spec` is complete.
   InstanceId spec_of = 0;
-  // For failsafe mode; since kPausesSince.
+  // For failsafe mode; since 0.10.
   std::vector<LeasePeer> peers{};
   std::uint64_t active_token = 0;        // of the workload's active instance; 0: none is
   InstanceId newest_peer = 0;            // InstanceStatus::newest_peer, as the masters have it
   bool released = false;                 // Placement::released
   std::optional<std::uint32_t> index{};  // Placement::index
-  std::uint64_t peer_list =
-      0;                  // Promisers::version, if `peers` is that list; since kPromisersSince
+  std::uint64_t peer_list = 0;           // Promisers::version, if `peers` is that list; since 0.11
   std::string address{};  // only as an agent stores it: that of its node when it was started
   WallTime stopped_serving_at{};  // likewise: if that was without a coordinator, and still holds
   bool operator==(const Assignment&) const = default;
@@ -221,15 +218,15 @@ struct Assignments {  // the whole list of the node, unless `partial`
   std::uint64_t epoch = 0;
   std::vector<Assignment> items;
   std::vector<std::string> images{};  // of containers that may come to it: to be pulled ahead
-  // These two: since kArtifactsSince.
+  // These two: since 0.10.
   std::vector<Prefetch> prefetches{};  // the same for artifacts, and for images with a secret
   Pins download_secrets{};  // of `items` and `prefetches`; the node is supplied with them
-  // To agents of kWitnessesSince, after a whole list on the same stream: `items` has only what is
+  // To agents of 0.10, after a whole list on the same stream: `items` has only what is
   // new or has changed. The other lists above are always complete.
   bool partial = false;
   std::vector<RemovedAssignment> removed{};
   // The secrets that routes name, if the node serves HTTPS. Always complete; version 0: there is no
-  // such secret. Since kReleasesSince.
+  // such secret. Since 0.11.
   Pins certificates{};
   bool operator==(const Assignments&) const = default;
 };
@@ -344,12 +341,12 @@ struct CertifyUser {
   std::string authorization;  // as in Write
   bool operator==(const CertifyUser&) const = default;
 };
-// Coordinator to agents of kAlertingSince: after each registration, and when it changes.
+// Coordinator to agents of 0.9: after each registration, and when it changes.
 struct AlertRules {
   std::string text;  // alerting::Document::for_nodes
   bool operator==(const AlertRules&) const = default;
 };
-// Agent to a coordinator of kAlertingSince: all that fires there, as soon as that is known after a
+// Agent to a coordinator of 0.9: all that fires there, as soon as that is known after a
 // registration; then what changes. Of each alert its texts and its start count.
 struct NodeAlerts {
   bool whole = false;
@@ -363,14 +360,14 @@ struct IdleRule {  // a rule of the alerting configuration that has nothing to e
   std::uint32_t stage = 0;  // alerting::IdleReason::Stage; 0: the agent is older
   bool operator==(const IdleRule&) const = default;
 };
-// Agent to a coordinator of kChecksSince, if there are rules: after a registration, and when it
+// Agent to a coordinator of 0.10, if there are rules: after a registration, and when it
 // changes.
 struct IdleRules {
   std::uint64_t rules = 0;  // fnv1a64() of AlertRules::text; 0: there are none
   std::vector<IdleRule> items{};
   bool operator==(const IdleRules&) const = default;
 };
-struct Dismissal {  // coordinator to agents of kRolloutsSince: it is removed, and is to leave
+struct Dismissal {  // coordinator to agents of 0.9: it is removed, and is to leave
   std::string why;
   bool operator==(const Dismissal&) const = default;
 };
@@ -381,7 +378,7 @@ struct WitnessTarget {
   bool operator==(const WitnessTarget&) const = default;
 };
 inline constexpr std::size_t kWitnessTargetsMax = 32;
-// Coordinator to agents of kWitnessesSince: ping these nodes once. One WitnessReport answers it;
+// Coordinator to agents of 0.10: ping these nodes once. One WitnessReport answers it;
 // at once if there are no targets.
 struct WitnessRequest {
   std::uint64_t id = 0;
@@ -401,7 +398,7 @@ struct AddressHolder {
   bool has_moved = false;  // another node is known to have had it until then
   bool operator==(const AddressHolder&) const = default;
 };
-// Coordinator to agents of kPromisersSince: all after a registration, then those that move.
+// Coordinator to agents of 0.11: all after a registration, then those that move.
 struct AddressHolders {
   std::vector<AddressHolder> items{};
   bool operator==(const AddressHolders&) const = default;

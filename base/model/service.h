@@ -20,15 +20,6 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kServicesSince = 8;  // kStateVersion
-// The kStateVersion that added named ports, instance indexes, route options, directories and
-// validateFiles.
-inline constexpr std::uint32_t kSitesSince = 11;
-
-// The kStateVersion that added manifests in one command, confirmed drains, stopSignal, killMode,
-// templates in env, the protocol and certificate of a route, and key transactions.
-inline constexpr std::uint32_t kReleasesSince = 12;
-
 enum class Balance { RoundRobin, LeastConnections, IpHash };
 [[nodiscard]] std::string_view to_text(Balance balance);  // "round-robin", ...
 
@@ -59,7 +50,7 @@ struct RouteOptions {
   Duration timeout{0};               // how long an instance may stay silent; 0: the default
   std::vector<std::string> allow{};  // client networks; empty: all
   std::string port{};                // a named port; empty: the main port
-  // These two exist since kReleasesSince.
+  // These two exist since 0.11.
   RouteProtocol protocol = RouteProtocol::OfService;
   std::string certificate{};  // the secret that holds the certificate and key; empty: none
   auto operator<=>(const RouteOptions&) const = default;
@@ -100,14 +91,14 @@ struct ServiceSpec {
   Duration slow_start{0};
   // The minimum time from an instance's removal from the service list to its stop signal.
   Duration drain = std::chrono::seconds(2);
-  // The members below exist since kSitesSince.
+  // The members below exist since 0.10.
   Sticky sticky = Sticky::None;
   std::optional<BackendTls> tls{};
   std::uint16_t listen = 0;         // TCP port on the load balancers; 0: none
   bool publish_not_ready = false;   // list unready instances in DNS and templates
   NamedPorts ports{};               // ports at the service IP that differ from the workload's
-  std::vector<std::string> tags{};  // since kCatalogSince
-  // These two exist since kTrafficSince.
+  std::vector<std::string> tags{};  // since 0.10
+  // These two exist since 0.11.
   Threshold outlier_threshold{};  // margin of the failure rate over that of the other endpoints
   Threshold loss_threshold{};     // rate of failed connections from other nodes
   bool operator==(const ServiceSpec&) const = default;
@@ -198,7 +189,7 @@ struct GoneEndpoint {
   EndpointId id = 0;
   bool operator==(const GoneEndpoint&) const = default;
 };
-// Sent by the coordinator to agents of kServicesSince or later: one update after each registration,
+// Sent by the coordinator to agents of 0.9 or later: one update after each registration,
 // then the changes.
 struct ServiceUpdate {
   bool whole = false;  // the list is complete, so anything not in it has been removed

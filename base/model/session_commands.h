@@ -20,7 +20,7 @@ struct ChangeKey {
   static constexpr CommandKind kKind{.field = 90,
                                      .name = "change-key",
                                      .role = Role::Operator,
-                                     .since = kSessionsSince,
+                                     .since = kRelease0_10,
                                      .leaves_plan = true};
   KeyVerb verb = KeyVerb::Set;
   std::string key;
@@ -69,7 +69,7 @@ struct KeyTransaction {
   static constexpr CommandKind kKind{.field = 103,
                                      .name = "key-transaction",
                                      .role = Role::Operator,
-                                     .since = kReleasesSince,
+                                     .since = kRelease0_11,
                                      .leaves_plan = true};
   std::vector<KeyOperation> operations{};
   bool operator==(const KeyTransaction&) const = default;
@@ -79,7 +79,7 @@ struct CreateSession {
   static constexpr CommandKind kKind{.field = 91,
                                      .name = "create-session",
                                      .role = Role::Operator,
-                                     .since = kSessionsSince,
+                                     .since = kRelease0_10,
                                      .leaves_plan = true};
   std::string id;  // a UUID
   SessionSpec spec;
@@ -90,7 +90,7 @@ struct RenewSession {
   static constexpr CommandKind kKind{.field = 92,
                                      .name = "renew-session",
                                      .role = Role::Operator,
-                                     .since = kSessionsSince,
+                                     .since = kRelease0_10,
                                      .leaves_plan = true};
   std::string id;
   bool operator==(const RenewSession&) const = default;
@@ -99,7 +99,7 @@ struct DestroySession {
   static constexpr CommandKind kKind{.field = 93,
                                      .name = "destroy-session",
                                      .role = Role::Operator,
-                                     .since = kSessionsSince,
+                                     .since = kRelease0_10,
                                      .leaves_plan = true};
   std::string id;
   bool operator==(const DestroySession&) const = default;
@@ -121,7 +121,7 @@ struct LockDelayExpiry {
 // state are ignored.
 struct ExpireSessions {
   static constexpr CommandKind kKind{
-      .field = 94, .name = "expire-sessions", .since = kSessionsSince, .leaves_plan = true};
+      .field = 94, .name = "expire-sessions", .since = kRelease0_10, .leaves_plan = true};
   std::vector<SessionExpiry> sessions{};
   std::vector<LockDelayExpiry> lock_delays{};
   bool operator==(const ExpireSessions&) const = default;

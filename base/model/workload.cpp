@@ -8,16 +8,14 @@
 #include "base/ip_address.h"
 #include "base/model/config_set.h"
 #include "base/model/node_condition.h"
+#include "base/state_version.h"
 
 namespace muster {
 namespace {
 
-constexpr std::uint32_t kAlways = 1;
-constexpr std::uint32_t kWithDrivers = 5;
-constexpr std::uint32_t kWithFailover = 6;
-
-bool is_new(const BoxedOptional<ProbeSpec>& probe) {
-  return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0});
+bool needs_0_9(const BoxedOptional<ProbeSpec>& probe) {
+  return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0} ||
+                   is_ipv6(probe->host));
 }
 
 bool needs_checks_version(const WorkloadSpec& spec) {
@@ -29,14 +27,6 @@ bool needs_checks_version(const WorkloadSpec& spec) {
          is_extended(spec.readiness) ||
          std::any_of(spec.external.begin(), spec.external.end(),
                      [](const Address& endpoint) { return !parse_ip(endpoint.host); });
-}
-
-// An older agent would not publish a port with an IPv6 address.
-bool names_ipv6(const WorkloadSpec& spec) {
-  const auto probed = [](const BoxedOptional<ProbeSpec>& one) { return one && is_ipv6(one->host); };
-  return probed(spec.startup) || probed(spec.liveness) || probed(spec.readiness) ||
-         std::any_of(spec.ports.begin(), spec.ports.end(),
-                     [](const std::string& port) { return port.starts_with('['); });
 }
 
 bool mentions(const WorkloadSpec& spec, std::string_view text) {
@@ -122,10 +112,10 @@ std::uint32_t routers_since(const WorkloadSpec& spec) {
   bool has_settings = service.tls || service.sticky != Sticky::None || service.listen != 0;
   for (const HttpRoute& route : service.routes) {
     if (route.options.protocol != RouteProtocol::OfService || !route.options.certificate.empty())
-      return kReleasesSince;
+      return kRelease0_11;
     has_settings = has_settings || route.options != RouteOptions{};
   }
-  return has_settings ? kSitesSince : 0;
+  return has_settings ? kRelease0_10 : 0;
 }
 
 std::set<std::string> env_secrets_of(const WorkloadSpec& spec) {
@@ -293,40 +283,33 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                image_pull_secret, named_ports, validate_files, stop_signal, kill_mode, template_env,
                public_name] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
+  // An agent before 0.11 never restarts an instance immediately.
   if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
-      routers_since(spec) == kReleasesSince) {
-    return kReleasesSince;
+      routers_since(spec) == kRelease0_11 || !public_name.empty() || immediate == Switch::On ||
+      !elsewhere || needs_traffic_version(spec)) {
+    return kRelease0_11;
   }
   for (const BoxedOptional<ProbeSpec>* probe : {&startup, &liveness, &readiness}) {
-    if (*probe && needs_monitoring_version(**probe)) return kMonitoringSince;
+    if (*probe && needs_monitoring_version(**probe)) return kRelease0_11;
   }
-  if (!public_name.empty()) return kMonitoringSince;
-  // An older agent never restarts an instance immediately.
-  if (immediate == Switch::On || !elsewhere) return kHealingSince;
-  if (needs_traffic_version(spec)) return kTrafficSince;
-  if (service && !service->tags.empty()) return kCatalogSince;
-  if (needs_sites_version(spec)) return kSitesSince;
-  if (!artifacts.empty() || !image_pull_secret.empty()) return kArtifactsSince;
-  if (needs_checks_version(spec)) return kChecksSince;
-  if (max_pause != Duration{0} || never_pauses || !more_addresses.empty() ||
-      without_quorum != WithoutQuorum::Stay || !on_acquire.empty() || !on_release.empty()) {
-    return kPausesSince;
+  if ((service && !service->tags.empty()) || needs_sites_version(spec) || !artifacts.empty() ||
+      !image_pull_secret.empty() || needs_checks_version(spec) || max_pause != Duration{0} ||
+      never_pauses || !more_addresses.empty() || without_quorum != WithoutQuorum::Stay ||
+      !on_acquire.empty() || !on_release.empty()) {
+    return kRelease0_10;
   }
-  if (update || scale || job || !tolerations.empty()) return kRolloutsSince;
-  if (is_configured(spec) || on_file_change != OnFileChange{}) return kConfigSince;
-  if (service || auto_port || !external.empty() || !uses.empty()) return kServicesSince;
-  if (exclusive || lease != Duration{0} || floating_address || group ||
+  if (update || scale || job || !tolerations.empty() || is_configured(spec) ||
+      on_file_change != OnFileChange{} || service || auto_port || !external.empty() ||
+      !uses.empty() || exclusive || lease != Duration{0} || floating_address || group ||
       on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||
-      !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty()) {
-    return kWithFailover;
+      !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty() ||
+      driver != "process" || attempts != 0 || interval != Duration{0} || moves != 0 || startup ||
+      needs_0_9(liveness) || needs_0_9(readiness) || limits != Limits{} || !post_start.empty() ||
+      !pre_stop.empty() || !unit.empty() || dynamic_user || delegate || !image.empty() ||
+      !ports.empty() || !volumes.empty() || prefetch) {
+    return kRelease0_9;
   }
-  if (names_ipv6(spec)) return kWithFailover;
-  const bool drivers = driver != "process" || attempts != 0 || interval != Duration{0} ||
-                       moves != 0 || startup || is_new(liveness) || is_new(readiness) ||
-                       limits != Limits{} || !post_start.empty() || !pre_stop.empty() ||
-                       !unit.empty() || dynamic_user || delegate || !image.empty() ||
-                       !ports.empty() || !volumes.empty() || prefetch;
-  return drivers ? kWithDrivers : kAlways;
+  return 1;
 }
 
 }  // namespace muster

@@ -133,8 +133,6 @@ enum class KillMode {
 inline constexpr Duration kDefaultStopGrace = std::chrono::seconds(10);
 inline constexpr Duration kDefaultLeaseDuration = std::chrono::seconds(2);
 inline constexpr Duration kDefaultMaxPause = std::chrono::seconds(30);
-// kStateVersion: paused instances, extended leases, failsafe mode and lists of floating IPs.
-inline constexpr std::uint32_t kPausesSince = 11;
 
 // What the active instance does while no coordinator renews its lease.
 enum class WithoutQuorum {
@@ -211,11 +209,11 @@ struct WorkloadSpec {
   std::string image_pull_secret{};            // the name of a secret
   NamedPorts named_ports{};                   // the first is the main port, which `port` repeats
   std::vector<std::string> validate_files{};  // argv, run against new files before they are used
-  // These three: since kReleasesSince.
+  // These three: since 0.11.
   std::string stop_signal{};  // such as "SIGQUIT"; empty: SIGTERM, or that of its image
   KillMode kill_mode = KillMode::ControlGroup;
   std::map<std::string, std::string> template_env{};  // variables, and a base/env_template.h each
-  std::string public_name{};  // on the status page; empty: it is not shown. Since kMonitoringSince
+  std::string public_name{};  // on the status page; empty: it is not shown. Since 0.11
   bool operator==(const WorkloadSpec&) const = default;
 };
 
@@ -305,7 +303,7 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 // settings, and serve what it should not. 0: any.
 [[nodiscard]] std::uint32_t routers_since(const WorkloadSpec& spec);
 
-// The least kStateVersion (base/model/cluster_state.h) of an agent that reads all of it.
+// The least kStateVersion (base/state_version.h) of an agent that reads all of it.
 [[nodiscard]] std::uint32_t read_since(const WorkloadSpec& spec);
 
 }  // namespace muster

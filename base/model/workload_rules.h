@@ -15,8 +15,6 @@
 
 namespace muster {
 
-inline constexpr std::uint32_t kRolloutsSince = 10;  // kStateVersion
-
 struct Portion {  // an absolute number or a percentage
   std::uint32_t value = 0;
   bool percent = false;
@@ -47,7 +45,7 @@ enum class MeasureKind {
   Memory,      // in percent of the instance's reservation
   Metric,      // a metric that the instance exposes; for a counter, its rate per second
   Prometheus,  // one number for all instances
-  Traffic      // counted by the load balancers; since kTrafficSince
+  Traffic      // counted by the load balancers; since 0.11
 };
 // The queries of MeasureKind::Traffic.
 inline constexpr std::string_view kTrafficRequests = "requests";          // per second
@@ -89,7 +87,7 @@ struct UpdateSpec {
   OnFailure on_failure = OnFailure::Revert;
   std::vector<Gate> gates{};
   bool make_room = true;
-  // Margin of the failure rate over that of the old revision; since kTrafficSince.
+  // Margin of the failure rate over that of the old revision; since 0.11.
   Threshold error_threshold{};
   bool operator==(const UpdateSpec&) const = default;
 };

@@ -52,7 +52,7 @@ MESSAGE(rpc::HelloReply,
         field(8, "remembered", &T::remembered),
         list(9, "masters", &T::masters, rpc::kMastersMax),
         field(10, "blank", &T::blank),
-        field(11, "state_version", &T::state_version, DefaultsTo{kAssumedStateVersion}));
+        field(11, "state_version", &T::state_version, DefaultsTo{kRelease0_1}));
 
 MESSAGE(rpc::LastSeen,
         "last_seen",

@@ -16,7 +16,6 @@
 
 namespace muster::failover {
 
-inline constexpr std::uint32_t kCommandPiecesSince = 12;  // a kStateVersion
 inline constexpr std::size_t kCommandPieceBytes = std::size_t{64} << 10;
 
 // Used by the leader.

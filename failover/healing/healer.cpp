@@ -39,7 +39,7 @@ WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placeme
 }  // namespace
 
 bool Healer::is_enabled() const {
-  return std::min(draft_.state().version, draft_.context().version) >= kHealingSince;
+  return std::min(draft_.state().version, draft_.context().version) >= kRelease0_11;
 }
 
 const Placement* Healer::find(InstanceId instance) const {

@@ -48,7 +48,7 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
 bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& task,
                                   const Placement& attempt) const {
   if (!task.node.empty() || task.failed_on.size() >= kFailedOnMax ||
-      draft_.context().version < kConditionsSince)
+      draft_.context().version < kRelease0_10)
     return false;
   const Choice other = draft_.occupancy().choose(record.spec, task.failed_on, attempt.node);
   return !other.node.empty() && !other.last_resort;
@@ -139,11 +139,11 @@ std::optional<TaskResult> JobPlanner::result_of(const WorkloadRecord& record, co
   // The job itself may be what takes its node down or restarts its agent.
   if ((unknown || placement.lost) && task.losses >= kUnknownEndsMax)
     return make_result(TaskEnd::Abandoned, why + ", for the third time");
-  if (unknown && draft_.state().version < kConditionsSince &&
+  if (unknown && draft_.state().version < kRelease0_10 &&
       task.failed_on.size() >= std::min<std::size_t>(task.failures + kUnknownEndsMax, kFailedOnMax))
     return make_result(TaskEnd::Failed, why + ", again and again");
   std::string held = holds_.why_not_replaced(record, placement);
-  const bool by_order = !unknown && !gone && draft_.context().version >= kConditionsSince;
+  const bool by_order = !unknown && !gone && draft_.context().version >= kRelease0_10;
   if (held.empty()) return make_result(by_order ? TaskEnd::Moved : TaskEnd::Lost, std::move(why));
   draft_.wait(record, std::move(held));
   return std::nullopt;
@@ -172,7 +172,7 @@ bool JobPlanner::advance(const WorkloadRecord& record, const JobRun& run,
   }
   const bool unstarted = !run.placed && run.attempts == 0 && attempts.empty() &&
                          command.results.empty() && !run.tasks.empty() &&
-                         draft_.context().version >= kConditionsSince;
+                         draft_.context().version >= kRelease0_10;
   if (unstarted && command.failure.empty()) {
     command.failure = why_too_late(record, run);
     command.missed = !command.failure.empty();
@@ -202,7 +202,7 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
                        .rounded_down(run.tasks.size() + run.succeeded + run.failed));
   // A task that waits for a node must not hold up the next run.
   const auto gives_way = [&](const RunTask& task, const std::string& why) {
-    if (draft_.context().version < kConditionsSince || !is_next_run_due(record, run)) return false;
+    if (draft_.context().version < kRelease0_10 || !is_next_run_due(record, run)) return false;
     AdvanceRun command{spec.name, run.number};
     const std::string until = why + " until the next run was due";
     command.missed = task.node.empty() && !run.placed && run.attempts == 0;

@@ -29,17 +29,17 @@ bool is_in_reach(const ClusterState& state, const NodeName& name) {
 }
 
 bool has_list(const ClusterState& state, const Placement& holder) {
-  return holder.promisers && state.version >= kPromisersSince;
+  return holder.promisers && state.version >= kRelease0_11;
 }
 
 bool can_promise(const ClusterState& state, const Placement* peer) {
   return peer != nullptr && peer->wanted == Wanted::Run && !done(*peer) &&
-         !is_out_of_reach(state, *peer) && !is_older(state, peer->node, kPausesSince);
+         !is_out_of_reach(state, *peer) && !is_older(state, peer->node, kRelease0_10);
 }
 
 // An older agent confirms its list by the newest instance ID, so that list must have no gaps.
 bool belongs_on_list(const ClusterState& state, const Placement& holder, const Placement* peer) {
-  return is_older(state, holder.node, kPromisersSince) ? peer != nullptr : can_promise(state, peer);
+  return is_older(state, holder.node, kRelease0_11) ? peer != nullptr : can_promise(state, peer);
 }
 
 // A promise from the holder's own node is lost together with the holder.
@@ -51,7 +51,7 @@ bool counts_for(const Placement& holder, const Promiser& one) {
 bool has_confirmed(const ClusterState& state, const Placement& holder, const Promisers& list) {
   if (!holder.active || holder.status.newest_peer == 0 || is_out_of_reach(state, holder))
     return false;
-  if (!is_older(state, holder.node, kPromisersSince))
+  if (!is_older(state, holder.node, kRelease0_11))
     return list.version != 0 && holder.status.peer_list == list.version;
   return std::ranges::all_of(
       list.members, [&](const Promiser& one) { return one.instance <= holder.status.newest_peer; });
@@ -167,7 +167,7 @@ HolderFence fence_of(const ClusterState& state, const Placement& holder, const P
     const Placement* peer = find_instance(all, one.instance);
     if (!one.is_required() || is_only_assumed(state, holder, peer)) continue;
     if (one.instance == successor.instance) return {Kind::Successor};
-    if (one.state == State::Withheld || is_older(state, one.node, kPausesSince))
+    if (one.state == State::Withheld || is_older(state, one.node, kRelease0_10))
       fence = {Kind::Withheld, is_in_reach(state, one.node) ? one.node : ""};
     if (fence.kind == Kind::None && peer != nullptr && !is_out_of_reach(state, *peer))
       fence = {Kind::Reachable, peer->node};

@@ -20,7 +20,7 @@ bool vacated(const ClusterState& state, const Placement& placement) {
   if (node == state.nodes.end()) return false;
   const WorkloadSpec& spec = spec_of(state.workloads.at(placement.workload), placement.revision);
   return node->second.vacates() ||
-         (state.version >= kRolloutsSince && why_displaced(node->second, spec));
+         (state.version >= kRelease0_9 && why_displaced(node->second, spec));
 }
 
 // Lower is better. The newest revision ranks first once it is past its canaries. Until then,

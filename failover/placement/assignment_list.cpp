@@ -80,7 +80,7 @@ bool assignment_fits(const NodeInfo& node, const Placements& placed, std::uint64
   }
   std::uint64_t bytes = expanded_bytes + expanded_assignment_bytes(next);
   if (bytes <= kAssignmentBytesMax) return true;
-  if (bytes > kExpandedAssignmentBytesMax || node.state_version < kLimitsSince) return false;
+  if (bytes > kExpandedAssignmentBytesMax || node.state_version < kRelease0_10) return false;
   std::set<std::pair<std::string_view, std::uint64_t>> sent{{next.workload, next.revision}};
   for (const Placement* placement : placed) {
     if (!sent.emplace(placement->workload, placement->revision).second)
@@ -118,7 +118,7 @@ std::vector<rpc::Assignment> pack_assignments(const std::vector<rpc::Assignment>
       }
     }
     if (add(std::move(sent), shared_bytes)) {
-      if (agent_version >= kLimitsSince) complete.emplace(revision, &item);
+      if (agent_version >= kRelease0_10) complete.emplace(revision, &item);
     } else if (item.wanted == Wanted::Stop) {  // the name is enough to stop the instance
       rpc::Assignment stop{item.instance, item.token, item.revision, item.wanted, {}};
       stop.spec.name = item.spec.name;

@@ -13,7 +13,6 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::uint32_t kGroundsSince = 6;   // the first version with PlaceInstance::grounds
 constexpr std::size_t kNodesAskedMax = 8;    // for the preflight of one start
 constexpr std::size_t kRejectionsMax = 200;  // nodes whose reasons are stored for one workload
 // A higher priority waits this long for the replacement of an instance that it preempts.
@@ -126,7 +125,7 @@ const Placement* Placer::unreplaced(const WorkloadRecord& record, const Instance
 PlacementRequest Placer::request_for(const WorkloadRecord& record, const InstanceSets& instances,
                                      const Placement* replaces) const {
   PlacementRequest request;
-  request.with_grounds = draft_.context().version >= kGroundsSince;
+  request.with_grounds = draft_.context().version >= kRelease0_9;
   request.after_loss = replaces != nullptr && draft_.nodes().has_lost(*replaces);
   if (replaces != nullptr && draft_.evicted().contains(replaces->instance))
     request.gone = replaces->node;
@@ -251,8 +250,7 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
 }
 
 std::optional<Revision> Placer::former_revision(const WorkloadRecord& record) const {
-  if (record.roll.rollback_to != 0 || draft_.context().version < kConditionsSince)
-    return std::nullopt;
+  if (record.roll.rollback_to != 0 || draft_.context().version < kRelease0_10) return std::nullopt;
   std::optional<Revision> stable = stable_of(draft_.state(), record);
   if (stable && !stable->spec.exclusive) return std::nullopt;
   return stable;

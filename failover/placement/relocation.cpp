@@ -232,11 +232,11 @@ const Placement* with_duplicate_index(PlanDraft& draft, const WorkloadRecord& re
 }
 
 void find_displaced(PlanDraft& draft, const WorkloadRecord& record) {
-  if (draft.state().version < kRolloutsSince) return;
+  if (draft.state().version < kRelease0_9) return;
   Relocation relocation(draft, record);
   relocation.follow_orders();
   if (record.spec.job || record.spec.on_every_node) return;
-  if (draft.state().version >= kConditionsSince) {
+  if (draft.state().version >= kRelease0_10) {
     relocation.leave_faulty_nodes();
     relocation.give_room_back();
   }

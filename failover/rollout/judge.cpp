@@ -58,7 +58,7 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
   const UpdateSpec& update = update_of(record.spec);
   draft_.keep_on_agenda();
   if (roll.pause != Pause::No) draft_.wait(record, pause_text(record));
-  if (draft_.context().version < kRolloutsSince) return false;
+  if (draft_.context().version < kRelease0_9) return false;
   if (is_without_instances(record)) {
     draft_.wait(record, "its rollout continues when it has instances again");
     return false;
@@ -122,7 +122,7 @@ bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& placemen
   const bool may_move =
       record.spec.restart.elsewhere && record.spec.restart.attempts == 0 &&
       !stays_with_its_data(record, placement) && !took_change_in_place(record, placement) &&
-      placement.rollout_health == RolloutHealth::None && draft_.context().version >= kHealingSince;
+      placement.rollout_health == RolloutHealth::None && draft_.context().version >= kRelease0_11;
   // Without a free node, another try costs a healthy instance, and too many may be missing already.
   const InstanceSets& instances = draft_.instances_of(record);
   const bool is_short =
@@ -153,7 +153,7 @@ bool RolloutJudge::refuse(const WorkloadRecord& record, const NodeName& node, st
 
 bool RolloutJudge::judge_refusal(const WorkloadRecord& record) {
   const std::optional<StartFailure>& refusal = draft_.refusal();
-  if (!refusal || record.roll.pause != Pause::No || draft_.context().version < kRolloutsSince)
+  if (!refusal || record.roll.pause != Pause::No || draft_.context().version < kRelease0_9)
     return false;
   if (!refusal->node.empty() && refusal->node == record.roll.refused_on) return false;
   return refuse(record, refusal->node, refusal->why);
@@ -332,7 +332,7 @@ void RolloutJudge::conclude(const WorkloadRecord& record) {
       roll.pause == Pause::No || (roll.pause == Pause::Failed && roll.rollback_to != 0);
   const bool everywhere = record.spec.on_every_node;
   const InstanceSets& instances = draft_.instances_of(record);
-  bool whole = may && roll.stage == Stage::All && draft_.context().version >= kRolloutsSince &&
+  bool whole = may && roll.stage == Stage::All && draft_.context().version >= kRelease0_9 &&
                instances.moving.empty();
   bool served = !has_active(record.spec) || limits_.budget().wanted == 0;
   std::size_t healthy = 0;

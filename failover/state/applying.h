@@ -15,6 +15,7 @@
 #include "base/model/command.h"
 #include "base/problem.h"
 #include "failover/state/event_writer.h"
+#include "failover/state/interim_versions.h"
 
 namespace muster::failover {
 
@@ -163,7 +164,7 @@ class Applying {
   // Answers and events are of the state, so that what is quoted in them is fixed by the version
   // too.
   [[nodiscard]] std::string quoted(std::string_view outside) const {
-    return version_ >= 4 ? in_quotes(outside) : in_ascii_quotes(outside);
+    return interim::quotes_unicode(version_) ? in_quotes(outside) : in_ascii_quotes(outside);
   }
   // The fencing token of the lease that was granted; 0: none was.
   [[nodiscard]] std::uint64_t token() const { return token_; }
@@ -179,8 +180,8 @@ class Applying {
   }
   Said down(const NodeName& name, NodeState to, const char* kind, const std::string& reason);
   // Not by the command's version: a master that is new to the record lowers that for a moment.
-  [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRolloutsSince; }
-  [[nodiscard]] bool keeps_conditions() const { return state_.version >= kConditionsSince; }
+  [[nodiscard]] bool keeps_revisions() const { return state_.version >= kRelease0_9; }
+  [[nodiscard]] bool keeps_conditions() const { return state_.version >= kRelease0_10; }
   // As runs_the_same(), but an older master restarts instances for a label.
   [[nodiscard]] bool runs_alike(const WorkloadSpec& one, const WorkloadSpec& other) const {
     return runs_the_same(one, other) && (keeps_conditions() || one.labels == other.labels);
@@ -199,7 +200,7 @@ class Applying {
   [[nodiscard]] Status run_operation(const KeyOperation& operation, std::string& results);
   void note_start(const Placement& placement);
   void on_promoted(InstanceId instance, std::uint64_t token);
-  [[nodiscard]] bool enforces_limits() const { return state_.version >= kLimitsSince; }
+  [[nodiscard]] bool enforces_limits() const { return state_.version >= kRelease0_10; }
   // revising.cpp
   enum class Cause { Applied, Retried, Files, Restart, Revert };
   struct Change {
@@ -308,10 +309,6 @@ class Applying {
   std::uint64_t token_ = 0;
   bool already_done_ = false;
 };
-
-inline constexpr std::uint32_t kFormerSince = 4;  // version that knows what earlier revisions run
-inline constexpr std::uint32_t kFailoverSince =
-    6;  // version that counts setbacks and keeps decisions
 
 [[nodiscard]] tl::unexpected<Error> no_node(const NodeName& name);
 [[nodiscard]] tl::unexpected<Error> no_workload(const std::string& name);

@@ -15,7 +15,6 @@ namespace muster::failover {
 namespace {
 
 constexpr std::size_t kAnswerBytesKept = 1024;  // of the text of a remembered answer
-constexpr std::uint32_t kTimedSince = 4;        // version that remembers requests by time
 
 // 0: nobody can say.
 std::uint64_t asked_of(const Command& command) {
@@ -52,7 +51,7 @@ void remember(ClusterState& state, const Command& command, const Result<Outcome>
     record.error = result.error();
     record.error->text = result.error().text.substr(0, kAnswerBytesKept);
   }
-  if (command.version < kTimedSince) {
+  if (!interim::remembers_requests_by_time(command.version)) {
     return state.requests.remember(std::move(record), kRequestsMax);
   }
   state.requests.remember(std::move(record), command.at, kRequestsMax, kRequestsKeptMs,
@@ -107,8 +106,7 @@ Status check_comment(std::string_view what, std::string_view text, std::size_t m
 
 Result<Outcome> apply(ClusterState& state, std::uint64_t index, const Command& command) {
   state.index = std::max(state.index, index);
-  if (state.version < kHealingSince && command.version >= kHealingSince)
-    assume_past_readiness(state);
+  if (state.version < kRelease0_11 && command.version >= kRelease0_11) assume_past_readiness(state);
   state.version = std::max(state.version, command.version);
   if (!command.request.empty()) {
     if (const auto done = state.requests.find(command.request)) return answer_of(*done, command);

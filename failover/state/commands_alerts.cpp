@@ -44,7 +44,7 @@ std::vector<std::string> grounds_of(const AlertRecord& alert) {
   return grounds;
 }
 
-// For the commands of versions before kAlertingSince. Its grounds are the subjects that it is
+// For the commands of versions before 0.9. Its grounds are the subjects that it is
 // about.
 Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequence, WallTime at) {
   const std::string name(name_of(alert));

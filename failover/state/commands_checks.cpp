@@ -86,7 +86,7 @@ void Applying::erase_check(const std::string& name) {
 
 Applying::Said Applying::operator()(const DeleteCheck& c) {
   // Nothing can depend on the check of an endpoint or of a registered service.
-  if (state_.version < kMonitoringSince || !valid_name(c.name)) return delete_check(c.name);
+  if (state_.version < kRelease0_11 || !valid_name(c.name)) return delete_check(c.name);
   const ClusterState before = state_;
   Said said = delete_check(c.name);
   const Status ok = check_dependencies_exist(state_);
@@ -167,8 +167,7 @@ void Applying::change_check(CheckRecord& record, const CheckChange& change) {
     if (only_nodes && !old.absent && vote_of(change.votes, old.node) == nullptr)
       add("check-passing.node", old.node, "");
   }
-  if (before == CheckState::Failing && change.state != before &&
-      state_.version >= kMonitoringSince) {
+  if (before == CheckState::Failing && change.state != before && state_.version >= kRelease0_11) {
     record.outages.push_back({record.since, at_});
     if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
   }

@@ -232,7 +232,7 @@ std::string Applying::repin(const std::vector<std::string>& changed, bool secret
     Pins kept = record.pins;
     for (const std::string& name : changed)
       std::erase_if(kept, [&](const Pin& pin) { return is_of(pin, name, secret); });
-    if (secret && kept.size() != record.pins.size() && version_ >= kSitesSince)
+    if (secret && kept.size() != record.pins.size() && version_ >= kRelease0_10)
       std::erase_if(kept,
                     [&](const Pin& pin) { return awaits_paired_secret(state_, record, pin, at_); });
     return pins_of(state_, record.spec, kept);

@@ -195,7 +195,7 @@ void Applying::on_promoted(InstanceId instance, std::uint64_t token) {
   const ClusterState& state = state_;
   const Placement successor = state.placements.at(instance);
   const auto record = state.workloads.find(successor.workload);
-  const bool is_new = state.version >= kPromisersSince;
+  const bool is_new = state.version >= kRelease0_11;
   if (is_new && (!successor.active || successor.status.paused)) return;
   const bool may_lack_proof =
       is_new && (record == state.workloads.end() || successor.wanted == Wanted::Stop ||

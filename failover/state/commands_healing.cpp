@@ -91,7 +91,7 @@ void revoke_win(ClusterState& state, const Placement& winner, WallTime at) {
 
 void note_report(ClusterState& state, Placement& placement, const InstanceStatus& reported,
                  WallTime at) {
-  if (state.version < kHealingSince) return;
+  if (state.version < kRelease0_11) return;
   if (reported.start_ms != 0 && reported.start_ms != placement.status.start_ms)
     placement.start_ms = std::max(placement.start_ms / 2, reported.start_ms);
   if (placement.status.phase != Phase::Ready) return;
@@ -119,7 +119,7 @@ void assume_past_readiness(ClusterState& state) {
 void note_placed(ClusterState& state, Placement& placement) {
   const ClusterState& known = state;
   const auto before = known.placements.find(placement.replaces);
-  if (known.version < kHealingSince || !placement.exclusive || before == known.placements.end())
+  if (known.version < kRelease0_11 || !placement.exclusive || before == known.placements.end())
     return;
   const auto node = known.nodes.find(before->second.node);
   if (node != known.nodes.end() && node->second.maintenance == Maintenance::Draining) {
@@ -130,7 +130,7 @@ void note_placed(ClusterState& state, Placement& placement) {
 }
 
 void note_forgotten(ClusterState& state, InstanceId instance, WallTime at) {
-  if (state.version < kHealingSince) return;
+  if (state.version < kRelease0_11) return;
   const Placement placement = std::as_const(state).placements.at(instance);
   remember_readiness(state, placement, at);
   if (!placement.exclusive || placement.lost) return;
@@ -148,7 +148,7 @@ void note_forgotten(ClusterState& state, InstanceId instance, WallTime at) {
 void open_second_try(ClusterState& state, Placement& second, bool proven, WallTime at) {
   const ClusterState& known = state;
   const auto first = known.placements.find(second.replaces);
-  if (known.version < kHealingSince || first == known.placements.end()) return;
+  if (known.version < kRelease0_11 || first == known.placements.end()) return;
   second.is_second = true;
   using Kind = SecondTry::Kind;
   Kind kind = first->second.was_ready ? Kind::Instance : proven ? Kind::Revision : Kind::Nothing;

@@ -113,7 +113,8 @@ Applying::Said Applying::operator()(const DeletePrefix& c) {
   if (Status ok = check_comment("the prefix", c.prefix, kKeyBytesMax); !ok) {
     return tl::unexpected(ok.error());
   }
-  const std::size_t most = version_ >= 4 ? kDeletedAtOnceMax : kDeletedAtOnceMaxBefore4;
+  const std::size_t most =
+      interim::has_new_deletion_limit(version_) ? kDeletedAtOnceMax : kDeletedAtOnceMaxBefore4;
   std::vector<std::string> keys;
   for (auto it = state_.kv.lower_bound(c.prefix); it != state_.kv.end(); ++it) {
     if (!it->first.starts_with(c.prefix)) break;

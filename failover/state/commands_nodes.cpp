@@ -126,7 +126,7 @@ Applying::Said Applying::down(const NodeName& name, NodeState to, const char* ki
   record.cut_off = false;
   record.shutdown_notice.reset();
   record.since = at_;
-  if (to == NodeState::Failed && version_ >= kFailoverSince)
+  if (to == NodeState::Failed && interim::counts_setbacks(version_))
     add_setback(record.setbacks, {.what = "it failed"});
   // Its copies may still run there: they stay on record as lost until the node says otherwise.
   edit_placements(state_, placements_on(state_, name),

@@ -131,7 +131,7 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   if (Status ok = check_limits(change); !ok) return tl::unexpected(ok.error());
   const std::string next = std::to_string(known.revision + 1);
   std::string text = revision_text(known) + " is reverted: revision " + next + " is as " + which;
-  if (state.version >= kReleasesSince) text += secrets_text(known.pins, back->pins, change.pins);
+  if (state.version >= kRelease0_11) text += secrets_text(known.pins, back->pins, change.pins);
   events_.add("rollout-reverted", {"workload", name},
               {{"revision", std::to_string(known.revision)},
                {"new_revision", next},
@@ -141,7 +141,7 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   assign_service_ip(state_, record, change.spec);
   revise(record, change);
   // The revision has run before, so the failed migration of a later release does not block it.
-  if (state.version >= kReleasesSince && back->outcome == RevisionOutcome::Done &&
+  if (state.version >= kRelease0_11 && back->outcome == RevisionOutcome::Done &&
       !record.spec.after.empty())
     record.after_met = true;
   return text;
@@ -162,7 +162,7 @@ Applying::Said Applying::operator()(const StepRollout& c) {
     case RolloutStep::LackData: return pause(record, Pause::NoData, c.why);
     case RolloutStep::PassOver:
       roll.refused_on = c.node;
-      if (state_.version >= kHealingSince) roll.progress_at = at_;
+      if (state_.version >= kRelease0_11) roll.progress_at = at_;
       return c.node + " is passed over";
     case RolloutStep::Fail: break;
     case RolloutStep::Finish: {

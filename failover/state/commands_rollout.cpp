@@ -73,7 +73,7 @@ Applying::Said Applying::operator()(const SteerConfig& c) {
   } else {
     const bool was_paused = std::exchange(rollout.paused, c.what == ConfigRolloutOrder::Pause);
     key = rollout.paused ? "config-step.paused" : "config-step.resumed";
-    if (was_paused == rollout.paused && version_ >= kHealingSince) {  // older masters add an event
+    if (was_paused == rollout.paused && version_ >= kRelease0_11) {  // older masters add an event
       return unchanged(EventWriter::answer(key, agents_subject(),
                                            {{"version", std::to_string(rollout.version)}}));
     }

@@ -53,7 +53,7 @@ const HttpRoute* route_that_differs(const WorkloadSpec& spec, const WorkloadSpec
 
 Status Applying::check_service(const WorkloadSpec& spec) const {
   const std::string service(service_of(spec));
-  if (service.empty() || version_ < kServicesSince) return {};
+  if (service.empty() || !interim::checks_services(version_)) return {};
   for (const std::string& name : workloads_with_same_claims(state_, spec)) {
     const WorkloadSpec& other = std::as_const(state_).workloads.at(name).spec;
     if (service_of(other) == service) {
@@ -76,7 +76,7 @@ Status Applying::check_service(const WorkloadSpec& spec) const {
     }
     // An older master treats two spellings of a path as two routes.
     const auto key = [&](const HttpRoute& route) {
-      return version_ >= kSitesSince ? route.canonical() : route.text();
+      return version_ >= kRelease0_10 ? route.canonical() : route.text();
     };
     std::set<std::string> its;
     for (const HttpRoute& route : other.service->routes) its.insert(key(route));

@@ -241,7 +241,7 @@ Applying::Said Applying::operator()(const RevokeNode& c) {
   const ClusterState& state = state_;
   const auto known = state.certificates.find(c.node);
   const bool on_record = known != state.certificates.end();
-  if (!on_record && !(version_ >= kPromisersSince && may_have_lost_certificate(state, c.node)))
+  if (!on_record && !(version_ >= kRelease0_11 && may_have_lost_certificate(state, c.node)))
     return fail(Code::NotFound, "node " + quoted(c.node) + " has no certificate");
   std::vector<FormerCertificate> all = on_record ? known->second.former : decltype(all)();
   // The masters refuse a certificate that they never saw by the node's name, so any serial will do.

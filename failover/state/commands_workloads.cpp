@@ -17,10 +17,6 @@
 namespace muster::failover {
 namespace {
 
-constexpr std::uint32_t kProbesSince = 4;     // version whose events tell what probes say
-constexpr std::uint32_t kNextStartSince = 5;  // and when a copy is started again
-constexpr std::uint32_t kOutcomesSince = 5;   // and that it failed, and when a probe answered
-
 // By the coordinator's clock, for phases carry those of the agents.
 void time_readiness(Placement& copy, const InstanceStatus& said, WallTime at) {
   const InstanceStatus& known = copy.status;
@@ -62,7 +58,7 @@ Status check_releasable(const ClusterState& state, const WorkloadRecord& record)
     const auto node = state.nodes.find(copy->node);
     if (copy->lost || node == state.nodes.end()) return refuse("node " + copy->node + " is down");
     if (copy->revision != record.revision) return refuse("its rollout is not finished");
-    if (node->second.info.state_version < kChecksSince)
+    if (node->second.info.state_version < kRelease0_10)
       return refuse("node " + copy->node + " runs an older muster");
   }
   return {};
@@ -190,7 +186,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     return fail(Code::Conflict, "node " + c.node + " is not alive any more");
   }
   if (enforces_limits()) {
-    const Status ok = check_placement_limit(state_.placements.size(), kLimitsSince);
+    const Status ok = check_placement_limit(state_.placements.size(), kRelease0_10);
     if (!ok) return tl::unexpected(ok.error());
   }
   Placement placement;
@@ -230,7 +226,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
                         {"replaced_gave_up", was_given_up ? "true" : ""}},
                        c.grounds);
   if (placement.exclusive) stop_others(placement);
-  if (version_ >= kFailoverSince) count_move(placement);
+  if (interim::counts_setbacks(version_)) count_move(placement);
   const InstanceId instance = placement.instance;
   const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
   state_.placements.put(instance, std::move(placement));
@@ -254,7 +250,7 @@ void Applying::note_start(const Placement& copy) {
       copy.revision == record->second.revision && copy.rollout_health == RolloutHealth::None;
   const bool failed = crashes || cannot_start(copy.status);
   const bool runs =
-      state.version >= kHealingSince ? copy.status.phase == Phase::Ready : copy.status.pid != 0;
+      state.version >= kRelease0_11 ? copy.status.phase == Phase::Ready : copy.status.pid != 0;
   if (!failed && (!runs || copy.wanted == Wanted::Stop)) return;
   const auto is_here = [&](const StartFailure& one) {
     return one.node == copy.node && one.revision == copy.revision;
@@ -297,7 +293,7 @@ Applying::Said Applying::operator()(const ForgetInstance& c) {
   std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
   note_forgotten(state_, c.instance, at_);
   erase_placement(state_, c.instance);
-  if (version_ >= kFormerSince) prune_former(workload);
+  if (interim::keeps_former_specs(version_)) prune_former(workload);
   return text;
 }
 
@@ -320,8 +316,8 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (status.phase != Phase::Done && status.phase != Phase::Stopped)
       placement.unconfirmed = false;
     const bool moved = placement.status.phase != status.phase;
-    const bool asked =
-        version_ >= kProbesSince && !status.probe.empty() && placement.status.probe != status.probe;
+    const bool asked = interim::reports_probes(version_) && !status.probe.empty() &&
+                       placement.status.probe != status.probe;
     note_report(state_, placement, status, at_);
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
@@ -341,7 +337,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
                          {{"role", role}, {"reason", status.why}});
     }
     if (!moved && !asked) continue;
-    const bool outcomes = version_ >= kOutcomesSince;
+    const bool outcomes = interim::reports_outcomes(version_);
     const bool failed = outcomes && status.phase == Phase::Done && status.failed;
     const std::string phase(to_text(status.phase));
     const bool probe_is_news = asked && status.why.find(status.probe) == std::string::npos;
@@ -353,7 +349,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
          {"pid", status.pid == 0 ? "" : std::to_string(status.pid)},
          {"reason", moved ? status.why : ""},
          {"probe", probe_is_news ? status.probe : ""},
-         {"next_start", version_ >= kNextStartSince ? next_start_delay(status) : ""},
+         {"next_start", outcomes ? next_start_delay(status) : ""},
          {"given_up", given_up(state_, placement) == GivenUp::Everywhere ? "true" : ""}});
   }
   for (const auto& [instance, token] : promoted) on_promoted(instance, token);

@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "base/model/legacy_texts.h"
+#include "failover/state/interim_versions.h"
 
 namespace muster::failover {
 namespace {
 
 constexpr int kExpiredAtOnce = 4;
-constexpr std::uint32_t kDecisionsSince = 6;
 
 std::string_view kind_in(std::string_view key) { return key.substr(0, key.find('.')); }
 
@@ -109,7 +109,7 @@ void EventWriter::add_status(std::string_view key, const Placement& instance, Wa
 }
 
 void EventWriter::record(Decision decision) {
-  if (command_.version < kDecisionsSince) return;
+  if (!interim::records_decisions(command_.version)) return;
   CowList<Decision>& decisions = state_.decisions;
   // Only a few are dropped at a time, so that a clock that is briefly wrong cannot empty the log.
   for (int dropped = 0; dropped < kExpiredAtOnce && !decisions.empty(); ++dropped) {
@@ -118,7 +118,7 @@ void EventWriter::record(Decision decision) {
     drop_oldest_decision();
   }
   state_.decision_bytes.total += DecisionBytes::of(decision);
-  if (state_.version >= kLimitsSince) trim_decisions();
+  if (state_.version >= kRelease0_10) trim_decisions();
   decisions.push_back(std::move(decision));
 }
 

@@ -44,7 +44,7 @@ class EventWriter {
   // Pre: `state` and `command` outlive this object.
   EventWriter(ClusterState& state, const Command& command) : state_(state), command_(command) {}
 
-  [[nodiscard]] bool is_typed() const { return state_.version >= kTypedEventsSince; }
+  [[nodiscard]] bool is_typed() const { return state_.version >= kRelease0_10; }
 
   [[nodiscard]] bool has_written() const { return has_written_; }
 

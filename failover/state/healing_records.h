@@ -1,7 +1,7 @@
 // Maintains the records that the healing rule reads: which instances and revisions have been ready,
 // on which nodes, how long they took to start, and the outcome of second instances.
 //
-// Pure; called by the commands in Applying. It changes nothing before kHealingSince.
+// Pure; called by the commands in Applying. It changes nothing before 0.11.
 #pragma once
 
 #include <vector>
@@ -10,7 +10,7 @@
 
 namespace muster::failover {
 
-void assume_past_readiness(ClusterState& state);  // Called when the state reaches kHealingSince.
+void assume_past_readiness(ClusterState& state);  // Called when the state reaches 0.11.
 // Called just before the instance is placed.
 void note_placed(ClusterState& state, Placement& placement);
 // `placement` is part of `state`, and its status is about to become `reported`.

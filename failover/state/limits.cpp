@@ -99,7 +99,7 @@ Status check_node_limit(const ClusterState& state, const NodeName& node) {
 }
 
 std::size_t placement_records_max(std::uint32_t version) {
-  return version >= kLimitsSince ? kPlacementRecordsMax : kPlacementsMaxOfOlderMasters;
+  return version >= kRelease0_10 ? kPlacementRecordsMax : kPlacementsMaxOfOlderMasters;
 }
 
 Status check_placement_limit(std::size_t placements, std::uint32_t version) {
@@ -107,7 +107,7 @@ Status check_placement_limit(std::size_t placements, std::uint32_t version) {
   return fail(Code::Exhausted,
               "the cluster has " + std::to_string(placement_records_max(version)) +
                   " instances on record, which is the limit" +
-                  (version >= kLimitsSince ? "" : " until every master is upgraded"));
+                  (version >= kRelease0_10 ? "" : " until every master is upgraded"));
 }
 
 Status check_limits_of_older_masters(const ClusterState& state, const CommandBody& body,

@@ -24,7 +24,7 @@ namespace muster::failover {
 [[nodiscard]] std::size_t placement_records_max(std::uint32_t version);
 [[nodiscard]] Status check_placement_limit(std::size_t placements, std::uint32_t version);
 
-// While a master is older than kLimitsSince, apply() enforces no limits, and the coordinator must
+// While a master is older than 0.10, apply() enforces no limits, and the coordinator must
 // keep the state small enough for that master to load. `pending` is the number of commands that are
 // proposed but not yet applied.
 [[nodiscard]] Status check_limits_of_older_masters(const ClusterState& state,

@@ -126,7 +126,7 @@ Pins pins_of(const ClusterState& state, const WorkloadSpec& spec, const Pins& ke
 }
 
 Pins pins_on_return(const ClusterState& state, const WorkloadRecord& record, const Revision& back) {
-  if (state.version < kReleasesSince) return back.pins;
+  if (state.version < kRelease0_11) return back.pins;
   const auto is_older = [&](const Pin& pin) {
     const Pin* present = find_pin(record.pins, pin.source, pin.name);
     return is_secret_pin(pin) && present != nullptr && pin.version < present->version;

@@ -22,7 +22,7 @@ bool instances_seem_healthy(const ClusterState& state, const WorkloadRecord& rec
     if (placement->lost || placement->wanted == Wanted::Stop) continue;
     const Phase phase = placement->status.phase;
     if (placement->revision != record.revision || placement->status.failed) return false;
-    if (cannot_start(placement->status) && state.version >= kConditionsSince)
+    if (cannot_start(placement->status) && state.version >= kRelease0_10)
       continue;  // the node is at fault
     if (phase == Phase::Backoff || phase == Phase::Refused) return false;
     any = any || phase == Phase::Ready;
@@ -124,7 +124,8 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
     const std::optional<Revision> healthy = last_healthy(state_, record, false);
     if (!record.roll.open() && healthy) stable = healthy->number;
   }
-  if (!fresh && version_ >= kFormerSince) record.former.push_back({record.revision, before});
+  if (!fresh && interim::keeps_former_specs(version_))
+    record.former.push_back({record.revision, before});
   std::set<std::uint64_t> same;  // revisions whose instances already run the new spec
   if (alike && cause != Cause::Restart) same.insert(record.revision);
   for (FormerSpec& former : record.former) {
@@ -173,7 +174,7 @@ void Applying::revise(WorkloadRecord& record, const Change& change) {
     roll.comment = change.comment;
     update_job_record(before, record, cause);
   }
-  if (version_ >= kFormerSince) prune_former(record.spec.name);
+  if (interim::keeps_former_specs(version_)) prune_former(record.spec.name);
 }
 
 void Applying::start_rollout(WorkloadRecord& record, const Change& change, std::uint64_t stable,

@@ -102,7 +102,7 @@ bool pass_to_waiting_service(ClusterState& state, std::uint32_t number) {
 }  // namespace
 
 void release_service_ip(ClusterState& state, const WorkloadRecord& record) {
-  if (state.version < kLimitsSince || record.address_number == 0) return;
+  if (state.version < kRelease0_10 || record.address_number == 0) return;
   const std::string service(service_of(record.spec));
   if (service.empty() || ip_held_for(state, service, record.spec.name) != 0) return;
   count_highest_ip(state);
@@ -121,7 +121,7 @@ void assign_service_ip(ClusterState& state, WorkloadRecord& record, const Worklo
     number = wants ? ip_held_for(state, service) : 0;
   }
   if (wants && number == 0)
-    number = state.version < kLimitsSince ? lowest_unknown_ip(state) : allocate_ip(state, service);
+    number = state.version < kRelease0_10 ? lowest_unknown_ip(state) : allocate_ip(state, service);
   record.address_number = number;
 }
 

@@ -49,8 +49,7 @@ ProbeSpec for_observers(const ProbeSpec& own) {
 }
 
 bool is_present(const NodeRecord& node) {
-  return node.state == NodeState::Alive && !node.cut_off &&
-         node.info.state_version >= kTrafficSince;
+  return node.state == NodeState::Alive && !node.cut_off && node.info.state_version >= kRelease0_11;
 }
 
 // Hashes twice, so that names that differ only in their last character end up far apart.

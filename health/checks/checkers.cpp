@@ -10,7 +10,7 @@ namespace muster::health {
 bool CheckerChoice::follow(const ClusterState& state) {
   bool changed = false;
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    if (is == nullptr || is->second.info.state_version < kChecksSince) {
+    if (is == nullptr || is->second.info.state_version < kRelease0_10) {
       changed = candidates_.erase((is != nullptr ? is : was)->first) != 0 || changed;
       return;
     }

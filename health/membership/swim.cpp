@@ -300,7 +300,7 @@ void Swim::fill(gossip::Packet& packet, const NodeName& to_name) {
   const std::uint32_t version = receiver == nullptr ? 0 : version_with(*receiver);
   packet.version = version == 0 ? options_.protocol.min : version;
   const bool compared = packet.kind == PacketKind::Ping || packet.kind == PacketKind::Ack;
-  if (compared && joined_ && queue_.empty() && packet.version >= gossip::kDigestsSince) {
+  if (compared && joined_ && queue_.empty() && packet.version >= gossip::kProtocol2) {
     packet.digest = table_.digest();
   }
   std::size_t used = gossip::packet_bytes_max(packet);

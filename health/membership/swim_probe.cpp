@@ -93,7 +93,7 @@ void Swim::ask_relays(std::uint32_t sequence, Probe& probe, Instant now) {
 
 // Beside the relays: where UDP is filtered or floods, TCP may still tell that the member lives.
 bool Swim::stream_ping(std::uint32_t sequence, const Member& target, Duration within) {
-  if (!speaks(target, gossip::kStreamPingsSince)) return false;
+  if (!speaks(target, gossip::kProtocol2)) return false;
   gossip::Packet ping;
   ping.kind = PacketKind::Ping;
   ping.sequence = sequence;

@@ -68,7 +68,7 @@ void Swim::push_pull(Instant now) {
   next_push_pull_ = now + push_pull_wait_ / 2 + rng_.below(push_pull_wait_);
   const auto alive = [](const Member& member) { return member.state == MemberState::Alive; };
   for (const Member* peer : table_.pick(1, alive, rng_)) {
-    const bool asks = speaks(*peer, gossip::kDigestsSince);
+    const bool asks = speaks(*peer, gossip::kProtocol2);
     start_sync(peer->gossip(), peer->name(), asks ? Asking::Digest : Asking::Whole);
   }
 }
@@ -111,7 +111,7 @@ gossip::Sync Swim::own_digest() const {
   sync.from = self_;
   sync.joining = !joined_;
   sync.protocol = options_.protocol;
-  if (options_.protocol.max >= gossip::kDigestsSince) sync.digest = table_.digest();
+  if (options_.protocol.max >= gossip::kProtocol2) sync.digest = table_.digest();
   return sync;
 }
 
@@ -156,7 +156,7 @@ void Swim::on_sync_reply(std::uint64_t id, const gossip::Sync& sync, Instant now
     ++counters_.wrong_version;
     return;
   }
-  if (sync.protocol.max >= gossip::kDigestsSince && !sync.answer) {  // our own question, reflected
+  if (sync.protocol.max >= gossip::kProtocol2 && !sync.answer) {  // our own question, reflected
     ++counters_.misaddressed;
     return;
   }
@@ -219,7 +219,7 @@ Duration Swim::digest_patience(Instant now) const {
 // Whoever sends a digest has nothing left to tell, and we compare only while we have nothing to
 // tell either: then a difference is no news on its way but something that one of us has missed.
 void Swim::compare(const gossip::Packet& packet, Instant now) {
-  const bool compares = options_.protocol.max >= gossip::kDigestsSince;
+  const bool compares = options_.protocol.max >= gossip::kProtocol2;
   if (packet.digest == 0 || leaving_ || !joined_ || !compares) return;
   if (packet.digest == table_.digest() || !queue_.empty()) return;
   if (differs_since_ == kNever || now - differs_seen_ > digest_patience(now)) differs_since_ = now;

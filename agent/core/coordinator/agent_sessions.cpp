@@ -84,13 +84,13 @@ void AgentSessions::set_facts(rpc::Facts facts) {
 
 void AgentSessions::send_rules(StreamId stream, AgentSession& agent) {
   const bool runs =
-      agent.info.state_version >= kAlertingSince && agent.info.history_keep > Duration{0};
+      agent.info.state_version >= kRelease0_9 && agent.info.history_keep > Duration{0};
   agent.rules_sent = 0;
   if (!agent.registered || !runs) return;
   rpc::AlertRules rules = rules_;
   const auto node = nodes_.find(agent.node);
   if (node != nodes_.end() && !node->second.marks.labels.empty() &&
-      agent.info.state_version >= kChecksSince)
+      agent.info.state_version >= kRelease0_10)
     rules.text = alerting::with_node_labels(rules.text, node->second.info.labels);
   agent.rules_sent = fnv1a64(rules.text);
   effects_.emplace_back(SendFrame{stream, std::move(rules)});
@@ -312,7 +312,7 @@ void AgentSessions::disconnect(const NodeName& node, const std::string& why) {
 void AgentSessions::dismiss(const std::set<NodeName>& nodes) {
   if (nodes.empty()) return;
   for (auto& [stream, agent] : agents_) {
-    const bool understands = agent.registered && agent.info.state_version >= kRolloutsSince;
+    const bool understands = agent.registered && agent.info.state_version >= kRelease0_9;
     if (understands && nodes.contains(agent.node) && !std::exchange(agent.dismissed, true))
       effects_.emplace_back(SendFrame{stream, rpc::Dismissal{"an admin has removed this node"}});
   }

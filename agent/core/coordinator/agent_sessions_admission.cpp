@@ -10,7 +10,7 @@ namespace muster::agent {
 void AgentSessions::note_admissible(const CommandBatch& batch) {
   const ClusterState& state = batch.scratch();
   // apply() reads the size of a node's services.range, and an older master would not store it.
-  const bool stores = std::max(batch.written_for(), state.version) >= kLimitsSince;
+  const bool stores = std::max(batch.written_for(), state.version) >= kRelease0_10;
   if (std::exchange(stores_service_ips_, stores) != stores) admitted_nodes_ = {};
   state.nodes.changes_since(admitted_nodes_, [&](const auto* was, const auto* is) {
     if (const StreamId stream = stream_of((is == nullptr ? was : is)->first))

@@ -35,7 +35,7 @@ std::optional<WallTime> deadline_of(const CheckRecord* record, const Zones& zone
 // after a downgrade the node's record briefly has the newer version.
 StreamId checker_stream(const AgentSessions& sessions, const NodeName& node) {
   const StreamId stream = sessions.stream_of(node);
-  return stream != 0 && sessions.all().at(stream).info.state_version >= kChecksSince ? stream : 0;
+  return stream != 0 && sessions.all().at(stream).info.state_version >= kRelease0_10 ? stream : 0;
 }
 
 }  // namespace

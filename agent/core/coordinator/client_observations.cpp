@@ -25,7 +25,7 @@ bool ClientObservations::is_informed(Instant now) const { return now >= began_ +
 void ClientObservations::on_registered(const NodeName& node, const rpc::Register& registration) {
   targets_.on_registered(node);
   balancers_.erase(node);
-  if (registration.info.has_router && registration.info.state_version >= kTrafficSince)
+  if (registration.info.has_router && registration.info.state_version >= kRelease0_11)
     balancers_.insert(node);
   sent_.erase(node);
   for (const InstanceStatus& status : registration.instances) {
@@ -64,7 +64,7 @@ Result<double> ClientObservations::measure(const std::string& workload, Instance
 
 void ClientObservations::send(const NodeName& node, rpc::Frame frame) {
   const AgentSession* agent = sessions_.of_node(node);
-  if (agent != nullptr && agent->info.state_version >= kTrafficSince)
+  if (agent != nullptr && agent->info.state_version >= kRelease0_11)
     effects_.emplace_back(SendFrame{sessions_.stream_of(node), std::move(frame)});
 }
 
@@ -137,7 +137,7 @@ bool ClientObservations::step(const ClusterState& state, Instant now) {
     has_failed_canary = !traffic_.failed_canaries().empty();
   }
   // An older master would not keep InstanceStatus::excluded.
-  if (state.version < kTrafficSince) return has_failed_canary;
+  if (state.version < kRelease0_11) return has_failed_canary;
   follow_reach(state, now);
   send_exclusions(state, now);
   is_due_ = targets_.has_more();

@@ -223,7 +223,7 @@ void Coordinator::sample(const ClusterState& state, Instant now) {
 }
 
 failover::Plan Coordinator::timed_plan(const ClusterState& state, WallTime wall, bool doubted) {
-  if (state.version < kRolloutsSince || written_for_ < kRolloutsSince) return {};
+  if (state.version < kRelease0_9 || written_for_ < kRelease0_9) return {};
   const std::string doubt =
       !doubted ? ""
                : "no run begins: most masters do not confirm the clock of coordinator " + self_ +
@@ -328,15 +328,15 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     pause_until(now + std::min(reconnect_wait(sightings_.size()) / 4, kCrowdPauseMax));
   sessions_.add_shutdown_notices(batch);
   batch.add_all(verdicts_.take_cut_offs(batch.scratch(), now));
-  if (written_for_ >= kConditionsSince)
+  if (written_for_ >= kRelease0_10)
     batch.add_all(term_->fitness.take_changes(batch.scratch(), written_for_, wall));
   sessions_.add_reports(batch);
-  if (written_for_ >= kOutagesSince) {
+  if (written_for_ >= kRelease0_11) {
     batch.add_all(term_->outages.take_changes(state, batch.scratch(),
                                               evidence_.at({now, wall}, term_->began, sessions_)));
   }
   batch.add_all(notes_);
-  if (written_for_ >= kLimitsSince && state.decision_log_size != options_.decision_log_size)
+  if (written_for_ >= kRelease0_10 && state.decision_log_size != options_.decision_log_size)
     batch.add(ResizeDecisionLog{options_.decision_log_size});
   if (has_check_changes()) batch.add_all(term_->checks.take_changes(batch.scratch(), wall));
   dirty_ = has_check_changes() || term_->outages.has_more() ||

@@ -198,7 +198,7 @@ class Coordinator {
   [[nodiscard]] failover::Plan timed_plan(const ClusterState& state, WallTime wall, bool doubted);
   void add_plan(CommandBatch& batch, Instant now);
   [[nodiscard]] bool has_check_changes() const {
-    return written_for_ >= kChecksSince && term_->checks.may_have_changes();
+    return written_for_ >= kRelease0_10 && term_->checks.may_have_changes();
   }
   void push_assignments(const ClusterState& state);
 

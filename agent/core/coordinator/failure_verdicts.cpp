@@ -25,8 +25,6 @@ constexpr Duration kTimeToRegister = std::chrono::seconds(2);  // with a new coo
 // The limit for failures, and separately for cut-offs, because each affects all instances of its
 // node. The batch changes the state, so another batch follows with the rest.
 constexpr std::size_t kVerdictsPerBatch = 250;
-// From this state version on, an idle agent also announces that it leaves.
-constexpr std::uint32_t kLeaveAnnouncedSince = 11;
 
 }  // namespace
 
@@ -84,8 +82,8 @@ std::optional<std::string> FailureVerdicts::why_failed(const NodeRecord& record,
 // stream.
 bool FailureVerdicts::has_left(const NodeRecord& record, Instant now) {
   const AgentSession* agent = sessions_.of_node(record.info.name);
-  if (agent == nullptr || record.leaves() || agent->info.state_version < kLeaveAnnouncedSince)
-    return true;
+  // Since 0.10, an idle agent also announces that it leaves.
+  if (agent == nullptr || record.leaves() || agent->info.state_version < kRelease0_10) return true;
   return (agent->shutdown_notice && agent->shutdown_notice->for_good()) ||
          !is_contradicted(record.info.name, now);
 }

@@ -86,8 +86,8 @@ std::vector<CommandBody> NodeFitness::take_changes(const ClusterState& state, st
     if (wrong)
       conditions.push_back(
           before != known.end() ? *before : NodeCondition{ConditionKind::Clock, judged->second});
-    std::string downloads = state.version >= kHealingSince ? agent->beat.health.downloads : "";
-    ComponentFaults faults = version >= kOutagesSince
+    std::string downloads = state.version >= kRelease0_11 ? agent->beat.health.downloads : "";
+    ComponentFaults faults = version >= kRelease0_11
                                  ? faults_of(node->second.faults, agent->beat.health, now)
                                  : ComponentFaults();
     if (conditions != known || downloads != node->second.downloads || faults != node->second.faults)
@@ -101,7 +101,7 @@ std::optional<rpc::PreflightResult> NodeFitness::preflight_result(
     const NodeName& node, const WorkloadRecord& record) const {
   const AgentSession* agent = sessions_.of_node(node);
   if (agent == nullptr) return std::nullopt;
-  if (agent->info.state_version < kConditionsSince)
+  if (agent->info.state_version < kRelease0_10)
     return rpc::PreflightResult();  // the agent is too old for preflights
   for (const rpc::PreflightResult& one : agent->beat.health.checked) {
     if (one.workload == record.spec.name && one.revision == record.revision) return one;

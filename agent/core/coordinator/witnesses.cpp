@@ -17,9 +17,7 @@ constexpr int kLastAskIntervals = 10;
 constexpr Duration kVerdictKept = std::chrono::seconds(5);  // an older verdict may be wrong
 constexpr std::size_t kWitnessesNamedMax = 4;
 
-bool can_be_asked(const AgentSession& agent) {
-  return agent.info.state_version >= rpc::kWitnessesSince;
-}
+bool can_be_asked(const AgentSession& agent) { return agent.info.state_version >= kRelease0_10; }
 
 std::string evidence_of(const std::set<NodeName>& witnesses, Duration took) {
   std::string names;

@@ -32,7 +32,7 @@ Status check_token_deletion(const ClusterState& state, const Command& command) {
 
 bool has_older_node(const ClusterState& state) {
   return std::any_of(state.nodes.begin(), state.nodes.end(), [](const auto& node) {
-    return node.second.state == NodeState::Alive && node.second.info.state_version < kLimitsSince;
+    return node.second.state == NodeState::Alive && node.second.info.state_version < kRelease0_10;
   });
 }
 
@@ -49,7 +49,7 @@ Status admit_command(const ClusterState& state, const Command& command, std::uin
   if (Status ok = check_alerting_secrets(state, scratch, command); !ok) return ok;
   // The limits also apply while an older agent runs, which cannot read a much longer service list.
   Status fits = failover::check_limits_of_older_masters(state, command.body, pending);
-  if (fits || std::max(version, state.version) < kLimitsSince || has_older_node(state)) return fits;
+  if (fits || std::max(version, state.version) < kRelease0_10 || has_older_node(state)) return fits;
   return {};
 }
 

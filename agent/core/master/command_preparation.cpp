@@ -104,7 +104,7 @@ using SharedDocument = std::shared_ptr<const alerting::Document>;
 Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument document) {
   for (const auto& [name, node] : state.nodes) {  // any node may become a master
     if (document->first_new_feature.empty() || node.state == NodeState::Left ||
-        node.info.state_version >= alerting::kGoTemplatesSince) {
+        node.info.state_version >= kRelease0_10) {
       continue;
     }
     return fail(Code::Conflict, "node " + name + " is too old for " + document->first_new_feature +
@@ -113,11 +113,11 @@ Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument
   NodeName old;
   for (const auto& [name, node] : state.nodes) {
     if (!document->workload_rules.empty() && node.state != NodeState::Left &&
-        node.info.state_version < kTrafficSince) {
+        node.info.state_version < kRelease0_11) {
       return fail(Code::Conflict,
                   "node " + name + " is too old for rules with `workload`: upgrade it first");
     }
-    if (node.info.state_version < kChecksSince) old = name;
+    if (node.info.state_version < kRelease0_10) old = name;
   }
   const auto has_series_matchers = [](const alerting::Condition& condition) {
     return !condition.of.series.empty() && !condition.of.matchers.empty();
@@ -166,9 +166,9 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   }
   if (Status ok = check_readable(command.body, common); !ok) return ok;
   // An older master would drop these fields, and its state would then differ.
-  if (auto* put = get_if<PutWorkload>(&command.body); put && common.version < kHealingSince)
+  if (auto* put = get_if<PutWorkload>(&command.body); put && common.version < kRelease0_11)
     put->spec.restart.immediate = Switch::Default;
-  if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kMonitoringSince)
+  if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kRelease0_11)
     ping->age = {};
   if (Status ok = prepare_configuration(command, common.version); !ok) return ok;
   if (Status ok = prepare_alerts(command); !ok) return ok;
@@ -182,10 +182,10 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
   if (!wrong.empty()) return tl::unexpected(to_error(wrong.front()));
   if (Status ok = check_lease(spec); !ok) return ok;
   if (const std::uint32_t since = routers_since(spec); since != 0) {
-    Status ok =
-        check_all_nodes_know(context_.state, since,
-                             since == kSitesSince ? "sticky, tls, listen and the settings of routes"
-                                                  : "the protocol and the certificate of a route");
+    Status ok = check_all_nodes_know(context_.state, since,
+                                     since == kRelease0_10
+                                         ? "sticky, tls, listen and the settings of routes"
+                                         : "the protocol and the certificate of a route");
     if (!ok) return ok;
   }
   return spec.job ? check_zone("job.timeZone", spec.job->time_zone) : Status();
@@ -193,7 +193,7 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
 
 Status CommandPreparation::check_can_run(const CheckSpec& spec) const {
   if (!needs_monitoring_version(spec)) return {};
-  return check_all_nodes_know(context_.state, kMonitoringSince, "some keys of check " + spec.name)
+  return check_all_nodes_know(context_.state, kRelease0_11, "some keys of check " + spec.name)
       .and_then([&] { return check_zone("heartbeat.timeZone", options_of(spec.probe).time_zone); });
 }
 
@@ -234,14 +234,14 @@ Status CommandPreparation::check_lease(const WorkloadSpec& spec) const {
 }
 
 Status CommandPreparation::prepare_configuration(Command& command, std::uint32_t version) const {
-  if (version < kConfigSince) return {};
+  if (version < kRelease0_9) return {};
   if (const auto* alerts = get_if<PutAlertingConfig>(&command.body);
       alerts && !alerts->text.empty()) {
     command.body = alerts_as_set(context_.state, alerts->text);
   }
   if (auto* set = get_if<PutConfig>(&command.body)) {
     // An older master would drop the modes, and its state would then differ.
-    const bool keeps_modes = version >= kSitesSince && !is_builtin_set(set->name);
+    const bool keeps_modes = version >= kRelease0_10 && !is_builtin_set(set->name);
     for (PutFile& file : set->files) {
       if (!keeps_modes || file.mode == kDefaultFileMode) file.mode = 0;
     }
@@ -276,7 +276,7 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
           Code::InvalidArgument,
           "the config set " + put.name + " has at most 1 MiB, and a file in it at most 512 KiB");
     }
-    Status ok = check_all_nodes_know(context_.state, kSitesSince,
+    Status ok = check_all_nodes_know(context_.state, kRelease0_10,
                                      "files above 512 KiB and config sets above 1 MiB");
     if (!ok) return ok;
   }

@@ -65,7 +65,7 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   const bool is_write =
       holds_alternative<LocalWrite>(origin) || holds_alternative<RemoteWrite>(origin);
   if (is_write && proposal->bytes.size() > failover::kCommandPieceBytes &&
-      std::min(state().version, common.version) >= failover::kCommandPiecesSince) {
+      std::min(state().version, common.version) >= kRelease0_11) {
     auto [number, bytes] = proposals_.begin(std::move(*proposal));
     return engine_->propose_in_pieces(number, std::move(bytes), now);
   }

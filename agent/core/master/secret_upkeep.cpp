@@ -24,7 +24,7 @@ std::optional<CommandBody> SecretUpkeep::step(const ClusterState& state,
   }
   if (!coordinates || under_way_) return std::nullopt;
   // A master that is not in the state counts as too old.
-  if (common_version(state, electorate.masters()).version < kConfigSince) return std::nullopt;
+  if (common_version(state, electorate.masters()).version < kRelease0_9) return std::nullopt;
   std::optional<CommandBody> next = next_upkeep(state, electorate);
   under_way_ = next.has_value();
   return next;

@@ -218,8 +218,7 @@ void Node::on(const AddressChanged& event, Instant now) {
 
 // An older coordinator would cut the stream.
 void Node::on(const SamplesTaken& event, Instant /*now*/) {
-  if (session_.registered() && session_.peer_reads() >= kRolloutsSince)
-    session_.send(event.readings);
+  if (session_.registered() && session_.peer_reads() >= kRelease0_9) session_.send(event.readings);
 }
 
 void Node::on(const RulesEvaluated& event, Instant now) {

@@ -220,7 +220,7 @@ class Node {
   void drain_checks(Instant now);
   // An older coordinator would cut the stream.
   [[nodiscard]] bool can_report_checks() const {
-    return session_.registered() && session_.peer_reads() >= kChecksSince;
+    return session_.registered() && session_.peer_reads() >= kRelease0_10;
   }
 
   // node_services.cpp

@@ -79,7 +79,7 @@ bool Node::drain_probation() {
     std::visit(Overloaded{
                    [&](AgentsReport& report) {
                      // An older coordinator would close the stream.
-                     if (session_.peer_reads() >= kConfigSince) session_.send(std::move(report));
+                     if (session_.peer_reads() >= kRelease0_9) session_.send(std::move(report));
                    },
                    [&](configuration::ProbationFailed& failed) {
                      emit(Notice{Level::Error, std::move(failed.text)});

@@ -35,7 +35,7 @@ void Node::on(const OutputRead& event, Instant now) {
 
 // An older coordinator would close the stream.
 void Node::on(const RequestsCounted& event, Instant /*now*/) {
-  if (session_.registered() && session_.peer_reads() >= kTrafficSince) session_.send(event.report);
+  if (session_.registered() && session_.peer_reads() >= kRelease0_11) session_.send(event.report);
 }
 
 void Node::report_health(Instant now) {

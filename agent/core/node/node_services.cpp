@@ -27,7 +27,7 @@ bool Node::request_drains(Instant now) {
   if (!session_.registered()) return false;
   std::optional<DrainRequests> requests = drains_.take_requests(supervisor_.drains());
   if (!requests) return false;
-  if (session_.peer_reads() >= kReleasesSince) {
+  if (session_.peer_reads() >= kRelease0_11) {
     session_.send(std::move(*requests));
     return false;
   }

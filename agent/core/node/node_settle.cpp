@@ -159,7 +159,7 @@ bool Node::drain_session(Instant now) {
                 checks_.on_registered(now);
                 reach_.drop_all();
                 // An older coordinator would not keep the list of nodes up to date.
-                if (session_.peer_reads() < kCatalogSince)
+                if (session_.peer_reads() < kRelease0_10)
                   directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
                 drain_supervisor(now);
                 reports_.clear();  // the registration says everything
@@ -247,7 +247,7 @@ void Node::send_register(Instant now) {
 
 // An older coordinator would cut the stream.
 void Node::send_alerts() {
-  if (!session_.registered() || session_.peer_reads() < kAlertingSince) return;
+  if (!session_.registered() || session_.peer_reads() < kRelease0_9) return;
   if (auto news = alerts_.take_update()) session_.send(std::move(*news));
   if (idle_rules_.rules != 0 && can_report_checks() && !std::exchange(idle_rules_sent_, true))
     session_.send(idle_rules_);
@@ -266,7 +266,7 @@ void Node::on_leases(const LeasesAnswered& answered, Instant now) {
   if (ends) shutdown_->by = now;
   for (rpc::LeaseAnswer answer : answered.answers) {
     if (!ends) answer.extension_ms = 0;
-    if (session_.peer_reads() < kPromisersSince) answer.unproven = true;  // it would not say so
+    if (session_.peer_reads() < kRelease0_11) answer.unproven = true;  // it would not say so
     if (answer.instance != 0) supervisor_.on_lease(answer, answered.sent_at, now);
     if (answer.instance == 0 && own_address_)
       own_address_->on_answer(answer, answered.sent_at, now);

@@ -72,7 +72,7 @@ void Node::on_shutdown_confirmed(const ShutdownNotice& notice, Instant now) {
   shutdown_->known = true;
   shutdown_->by = now + kMoveTimeout;
   if (notice.for_good()) return;
-  const bool extends = session_.wants_leases() && session_.peer_reads() >= kPausesSince;
+  const bool extends = session_.wants_leases() && session_.peer_reads() >= kRelease0_10;
   shutdown_->by = extends ? now + kConfirmTimeout : now;
   shutdown_->extension_asked = now;
   session_.beat_now(now);

@@ -183,7 +183,7 @@ class Session {
   State state_ = State::Idle;
   StreamId stream_ = 0;  // 0: none
   NodeName peer_;        // at the other end of stream_
-  std::uint32_t peer_reads_ = kAssumedStateVersion;
+  std::uint32_t peer_reads_ = kRelease0_1;
   NodeName coordinator_;
   NodeName unreachable_;  // a coordinator whose stream broke or was refused
   Instant unreachable_until_{};

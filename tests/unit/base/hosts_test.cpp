@@ -4,6 +4,7 @@
 
 #include "base/ids.h"
 #include "base/model/workload.h"
+#include "base/state_version.h"
 
 namespace muster {
 namespace {
@@ -35,13 +36,11 @@ TEST(Hosts, AnIpv6ClientIsIdentifiedByItsNetwork) {
 
 TEST(Hosts, AWorkloadWithAnIpv6AddressNeedsANewerAgent) {
   WorkloadSpec published;
-  published.ports = {"127.0.0.1:8080:80"};
-  const std::uint32_t before = read_since(published);
   published.ports = {"[::1]:8080:80"};
-  EXPECT_GT(read_since(published), before);
+  EXPECT_EQ(read_since(published), kRelease0_9);
   WorkloadSpec probed;
   probed.readiness.emplace().host = "::1";
-  EXPECT_GT(read_since(probed), before);
+  EXPECT_EQ(read_since(probed), kRelease0_9);
 }
 
 }  // namespace

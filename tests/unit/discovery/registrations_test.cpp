@@ -9,7 +9,7 @@ namespace {
 
 struct RegistrationCommands : StateTest {
   RegistrationCommands() {
-    rules = kCatalogSince;
+    rules = kRelease0_10;
     node("n1");
     node("n2");
   }

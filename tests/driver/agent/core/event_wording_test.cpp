@@ -77,11 +77,8 @@ TEST(EventWording, EachEventOfTheGoldenExamplesHasAMessage) {
   for (const EventRecord& event : state.events) {
     EXPECT_NE(message_for(event_messages(), event.kind, event.stored_fields), nullptr)
         << event.text();
-    static_assert(kChecksSince >= kTypedEventsSince);
     if (event.kind.starts_with("check-")) continue;  // never stored as a sentence
-    static_assert(kSessionsSince >= kTypedEventsSince);
     if (event.kind == "session-expired") continue;
-    static_assert(kCatalogSince >= kTypedEventsSince);
     if (event.kind == "service-registered" || event.kind == "service-deregistered") continue;
     EXPECT_NE(message_for(frozen_event_messages(), event.kind, event.stored_fields), nullptr)
         << event.text();

@@ -19,7 +19,7 @@ inline std::vector<CommandBody> configuration_examples(std::uint64_t index) {
   };
   NodeInfo node;
   node.name = "n21";
-  node.state_version = kConfigSince;
+  node.state_version = 9;
   node.secret_keys = {"0a1b2c3d"};
   WorkloadSpec spec;
   spec.name = "site";

@@ -50,7 +50,7 @@ class Examples {
     artifacts();
     sessions();
     registrations();
-    add(ResizeDecisionLog{kDecisionLogSizeMin}, {}, {}, 0, kLimitsSince);
+    add(ResizeDecisionLog{kDecisionLogSizeMin}, {}, {}, 0, kRelease0_10);
     promisers();
     healing();
     outages();
@@ -299,19 +299,19 @@ class Examples {
     spec.without_quorum = WithoutQuorum::Release;
     spec.on_acquire = {"/usr/bin/cloud", "attach"};
     spec.on_release = {"/usr/bin/cloud", "detach"};
-    add(PutWorkload{spec}, {}, ann_, 0, kPausesSince);
+    add(PutWorkload{spec}, {}, ann_, 0, kRelease0_10);
     spec.name = "edge-2";
     spec.floating_address->ip = "10.0.9.3/32";
     spec.max_pause = {};
     spec.never_pauses = true;
-    add(PutWorkload{spec}, {}, ann_, 0, kPausesSince);  // its second address is taken
+    add(PutWorkload{spec}, {}, ann_, 0, kRelease0_10);  // its second address is taken
   }
 
   void promisers() {
     using State = Promiser::State;
     constexpr InstanceId kEdgeInstance = 18;
     constexpr std::uint64_t kEdgeToken = 24;
-    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kPromisersSince); };
+    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kRelease0_11); };
     now(PlaceInstance{"edge", 1, "ranged", 0, "room"});
     now(SetPromisers{kEdgeInstance, kEdgeToken,
                      Promisers{9,
@@ -329,7 +329,7 @@ class Examples {
   }
 
   void outages() {
-    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kOutagesSince); };
+    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kRelease0_11); };
     const WallTime from = at_;
     const WallTime until = from + std::chrono::seconds(9);
     now(SetConditions{"n20", {}, "", {{"router", "port 80 is in use", from}}});
@@ -344,7 +344,7 @@ class Examples {
 
   void healing() {
     constexpr InstanceId kFirst = 19;
-    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kHealingSince); };
+    const auto now = [this](CommandBody body) { add(std::move(body), {}, {}, 0, kRelease0_11); };
     WorkloadSpec spec;
     spec.name = "healed";
     spec.command = {"/usr/bin/healed"};
@@ -376,10 +376,10 @@ class Examples {
     NodeInfo node;
     node.name = "n20";
     node.rpc = {"10.0.0.20", 7947};
-    add(NodeUp{node}, {}, {}, 0, kConditionsSince);
+    add(NodeUp{node}, {}, {}, 0, kRelease0_10);
     add(SetConditions{"n20", {{ConditionKind::Interface, "the link of eth1 is down", "eth1"}}}, {},
-        {}, 0, kConditionsSince);
-    add(SetConditions{"n20", {}}, {}, {}, 0, kConditionsSince);
+        {}, 0, kRelease0_10);
+    add(SetConditions{"n20", {}}, {}, {}, 0, kRelease0_10);
   }
 
   void checks() {
@@ -388,19 +388,19 @@ class Examples {
     shop.probe.host = "shop.example";
     shop.probe.port = 443;
     shop.probe.options = ProbeOptions{.status = {"200"}, .pattern = "ok", .warn_days = 7};
-    add(PutCheck{shop}, {}, ann_, 0, kChecksSince);
+    add(PutCheck{shop}, {}, ann_, 0, kRelease0_10);
     const CheckChange failing{"shop",
                               all_.size(),
                               CheckState::Failing,
                               "n1: status 502",
                               {{"n1", CheckState::Failing, "status 502"}}};
-    add(ChangeChecks{{failing}}, {}, {}, 0, kChecksSince);
-    add(ChangeChecks{{{"shop", failing.version, CheckState::Passing}}}, {}, {}, 0, kChecksSince);
+    add(ChangeChecks{{failing}}, {}, {}, 0, kRelease0_10);
+    add(ChangeChecks{{{"shop", failing.version, CheckState::Passing}}}, {}, {}, 0, kRelease0_10);
     CheckSpec backup{.name = "backup"};
     backup.probe.kind = ProbeKind::Heartbeat;
-    add(PutCheck{backup}, {}, ann_, 0, kChecksSince);
-    add(PingCheck{"backup"}, {}, ann_, 0, kChecksSince);
-    add(DeleteCheck{"backup"}, {}, ann_, 0, kChecksSince);
+    add(PutCheck{backup}, {}, ann_, 0, kRelease0_10);
+    add(PingCheck{"backup"}, {}, ann_, 0, kRelease0_10);
+    add(DeleteCheck{"backup"}, {}, ann_, 0, kRelease0_10);
   }
 
   void registrations() {
@@ -412,14 +412,14 @@ class Examples {
     add(
         RegisterService{
             {"n20", "api-1", "API", "10.0.0.7", 81, "v1\n", "team\nweb\n"}, {check}, true},
-        {}, ann_, 0, kCatalogSince);
-    add(RegisterService{{"n20", "api-2", "API"}}, {}, ann_, 0, kCatalogSince);
-    add(DeregisterService{"n20", "api-2"}, {}, ann_, 0, kCatalogSince);
+        {}, ann_, 0, kRelease0_10);
+    add(RegisterService{{"n20", "api-2", "API"}}, {}, ann_, 0, kRelease0_10);
+    add(DeregisterService{"n20", "api-2"}, {}, ann_, 0, kRelease0_10);
     WorkloadSpec spec;
     spec.name = "tagged";
     spec.external = {{"10.0.0.8", 80}};
     spec.service.emplace().tags = {"v1"};
-    add(PutWorkload{spec}, {}, ann_, 0, kCatalogSince);
+    add(PutWorkload{spec}, {}, ann_, 0, kRelease0_10);
   }
 
   void artifacts() {
@@ -433,14 +433,14 @@ class Examples {
                        true,
                        {{"X-Site", "a"}},
                        {{"Authorization", "files"}}}};
-    add(PutWorkload{spec}, {}, ann_, 0, kArtifactsSince);
+    add(PutWorkload{spec}, {}, ann_, 0, kRelease0_10);
     RecordCertificate named{"n21", "d1", "keyn21", "", NodeRole::Master, at_, in(24)};
     named.dns_names = {"muster.example"};
-    add(named, {}, {}, 0, kArtifactsSince);
+    add(named, {}, {}, 0, kRelease0_10);
   }
 
   void sessions() {
-    const auto add11 = [&](CommandBody body) { add(std::move(body), {}, ann_, 0, kSessionsSince); };
+    const auto add11 = [&](CommandBody body) { add(std::move(body), {}, ann_, 0, kRelease0_10); };
     const std::string first = "00000000-0000-0000-0000-000000000001";
     const std::string second = "00000000-0000-0000-0000-000000000002";
     const std::string third = "00000000-0000-0000-0000-000000000003";

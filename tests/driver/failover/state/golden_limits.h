@@ -11,7 +11,7 @@ namespace muster::golden {
 inline std::vector<CommandBody> limit_examples() {
   NodeInfo node;
   node.name = "ranged";
-  node.state_version = kLimitsSince;
+  node.state_version = kRelease0_10;
   node.service_ips = 4;
   const auto served = [](const std::string& name) {
     WorkloadSpec spec;

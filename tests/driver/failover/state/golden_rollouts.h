@@ -12,7 +12,7 @@ inline std::vector<CommandBody> rollout_examples(InstanceId instance) {
   NodeInfo node;
   node.name = "n22";
   node.labels = {{"old", "yes"}};
-  node.state_version = kRolloutsSince;
+  node.state_version = kRelease0_9;
   WorkloadSpec one;
   one.name = "rolled";
   one.command = {"/bin/one"};

@@ -10,7 +10,7 @@ namespace muster::golden {
 inline std::vector<CommandBody> service_examples() {
   NodeInfo node;
   node.name = "r1";
-  node.state_version = kServicesSince;
+  node.state_version = 8;
   node.router_metrics = {"10.0.0.7", 8405};
   WorkloadSpec front;
   front.name = "front";

@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
+#include "base/state_version.h"
 #include "workloads/spec/probe_json.h"
 #include "workloads/spec/workload_json.h"
 #include "workloads/spec/yaml_workload.h"
@@ -72,7 +73,7 @@ TEST(YamlCheck, AWorkloadWithOnlyAProbeHasNoDriver) {
   const auto read = parse_workloads("name: w\nport: 80\nreadiness: {tls: {warnDays: 3}}", "f");
   ASSERT_TRUE(read) << read.error().text;
   EXPECT_EQ(read->at(0).driver, kNoDriver);
-  EXPECT_EQ(read_since(read->at(0)), kChecksSince);
+  EXPECT_EQ(read_since(read->at(0)), kRelease0_10);
   EXPECT_EQ(parse_workloads(write_json(to_json(read->at(0))), "json"), read);
   EXPECT_FALSE(
       parse_workloads("name: w\nport: 80\nexclusive: true\nreadiness: {tcpSocket: {}}", "f"));

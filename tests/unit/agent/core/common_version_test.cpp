@@ -28,10 +28,10 @@ TEST_F(Masters, OfTheSameReleaseReadAllCommands) {
 }
 
 TEST_F(Masters, TheErrorNamesAMasterThatIsTooOld) {
-  runs("n2", kAssumedStateVersion, "0.1.0");
-  runs("w1", kAssumedStateVersion, "0.1.0");  // not a master, so it reads no log
+  runs("n2", kRelease0_1, "0.1.0");
+  runs("w1", kRelease0_1, "0.1.0");  // not a master, so it reads no log
   const CommonVersion common = common_version(state, kMasters);
-  EXPECT_EQ(common.version, kAssumedStateVersion);
+  EXPECT_EQ(common.version, kRelease0_1);
   const Status status = check_readable(RestartWorkload{"web"}, common);
   ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, Code::Conflict);
@@ -40,10 +40,10 @@ TEST_F(Masters, TheErrorNamesAMasterThatIsTooOld) {
 }
 
 TEST_F(Masters, TheErrorNamesAMasterThatIsTooOldForConfigSets) {
-  runs("n2", kConfigSince - 1, "0.6.0");
+  runs("n2", kRelease0_1, "0.1.0");
   for (const CommandBody& body : {CommandBody(PutConfig{"web"}), CommandBody(PutSecret{"db"})}) {
     const Error error = check_readable(body, common_version(state, kMasters)).error();
-    EXPECT_NE(error.text.find("master n2 runs muster 0.6.0"), std::string::npos) << error.text;
+    EXPECT_NE(error.text.find("master n2 runs muster 0.1.0"), std::string::npos) << error.text;
   }
 }
 
@@ -56,14 +56,15 @@ TEST_F(Masters, AMasterThatIsNotInTheStateCountsAsTooOld) {
 }
 
 TEST_F(Masters, OlderFormsAreWrittenForOlderMasters) {
-  EXPECT_EQ(version_for(PutWorkload{}, kAssumedStateVersion), kCommandVersion);
-  EXPECT_EQ(version_for(RevokeUserCertificates{}, kAssumedStateVersion), 3U);
-  EXPECT_EQ(version_for(PutWorkload{}, 4), 4U);
+  EXPECT_EQ(version_for(PutWorkload{}, kRelease0_1), kCommandVersion);
+  EXPECT_EQ(version_for(RevokeUserCertificates{}, kRelease0_1), kRelease0_1);
+  EXPECT_EQ(version_for(PutWorkload{}, kRelease0_9 - 1), kCommandVersion) << "no release";
+  EXPECT_EQ(version_for(PutWorkload{}, kRelease0_9), kRelease0_9);
 }
 
 // The kind of command is old, but this content is new.
 TEST_F(Masters, ASilenceWithARegularExpressionNeedsNewerMasters) {
-  runs("n1", kAssumedStateVersion, "0.1.0");
+  runs("n1", kRelease0_1, "0.1.0");
   const CommonVersion common = common_version(state, kMasters);
   PutSilence put{"s1",
                  {.matchers = {{"node", MatchKind::Like, "w*"}}, .created_by = {}, .comment = {}}};

@@ -134,7 +134,7 @@ struct FailsafeGateTest : StateTest {
     lb.floating_address = FloatingAddress{"10.0.0.50/24", "eth0"};
     for (const char* name : {"n1", "n2", "n3"}) {
       node(name);
-      state.nodes[name].info.state_version = kPausesSince;
+      state.nodes[name].info.state_version = kRelease0_10;
     }
     ASSERT_TRUE(put(PutWorkload{lb}));
     for (const char* name : {"n1", "n2", "n3"})

@@ -109,7 +109,7 @@ TEST_F(PromisersTest, EvidenceIsDroppedOnceTheHolderNoLongerNeedsThatPromise) {
 }
 
 TEST_F(PromisersTest, AnOlderHolderKeepsEveryInstanceOnRecord) {
-  state.nodes["n1"].info.state_version = kPausesSince;
+  state.nodes["n1"].info.state_version = kRelease0_10;
   ASSERT_TRUE(put(NodeFailed{"n2", "silent"}));
   place("n3");
   update();

@@ -110,7 +110,8 @@ TEST_F(RandomEventsTest, AReusedPlannerPlansLikeAFreshOne) {
     context.brakes.flaps_within = 30s;
     context.brakes.moves_per_minute = seed % 3 == 0 ? 2 : 0;
     run_random_events(seed, [&] {
-      if (rng.chance(2)) context.version = context.version == kStateVersion ? 5 : kStateVersion;
+      if (rng.chance(2))
+        context.version = context.version == kStateVersion ? kRelease0_1 : kStateVersion;
       Plan fresh = plan(state, wall, context);
       const Plan followed = kept.plan(state, wall, context);
       EXPECT_EQ(followed.waits, fresh.waits);

@@ -36,7 +36,7 @@ TEST_F(AssignmentListTest, InstancesWithTheirOwnPortsShareOneSpec) {
 
 TEST_F(AssignmentListTest, AnOlderAgentGetsCompleteSpecsAndOnlyAsManyAsFit) {
   NodeInfo older = info("n1");
-  older.state_version = kLimitsSince - 1;
+  older.state_version = kRelease0_9;
   now(NodeUp{older});
   run(large("big", 80));
   const std::vector<rpc::Assignment> items = assignments_for(state, "n1");

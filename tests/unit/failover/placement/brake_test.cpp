@@ -136,7 +136,7 @@ TEST_F(BrakeTest, IsReleasedAfterADelayWhenEnoughNodesHaveReturned) {
 }
 
 TEST_F(BrakeTest, IsDisabledWithOlderMasters) {
-  context.version = 5;
+  context.version = kRelease0_1;
   context.suspected = {"n4"};
   fail_all({"n1", "n2", "n3"});
   EXPECT_EQ(moved(), 3U);

@@ -54,7 +54,7 @@ TEST_F(InstanceNumbers, HaveNoGapsAfterARolloutOrAChangeOfTheCount) {
 }
 
 TEST_F(InstanceNumbers, AreNotAssignedWithAnOlderMaster) {
-  context.version = kSitesSince - 1;
+  context.version = kRelease0_9;
   run(ring);
   EXPECT_EQ(indexes(), (Indexes{99, 99, 99}));
 }

@@ -311,7 +311,7 @@ TEST_F(PlacementPreferencesTest, TheGroundsAreBoundedAndNotForOlderMasters) {
   ASSERT_EQ(grounds.size(), 9U);
   EXPECT_EQ(grounds[7], "n7: it is failed");
   EXPECT_EQ(grounds[8], "and 991 more");
-  context.version = 5;
+  context.version = kRelease0_1;
   EXPECT_EQ(decided<PlaceInstance>().at(0).grounds, Names{});
 }
 

@@ -32,7 +32,7 @@ struct EventWriterTest : StateTest {
 };
 
 TEST_F(EventWriterTest, StoresFieldsAndNoSentence) {
-  start(kTypedEventsSince);
+  start(kRelease0_10);
   crash(1);
   const EventRecord event = of_kind("instance-backoff").at(0);
   EXPECT_EQ(event.stored_text, "");
@@ -41,7 +41,7 @@ TEST_F(EventWriterTest, StoresFieldsAndNoSentence) {
 }
 
 TEST_F(EventWriterTest, StoresTheSentenceWhileAnOlderMasterReadsIt) {
-  start(kTypedEventsSince - 1);
+  start(kRelease0_9);
   for (std::uint32_t restarts = 1; restarts <= 10; ++restarts) crash(restarts);
   ASSERT_EQ(of_kind("instance-backoff").size(), 10U) << "that master folds nothing";
   const EventRecord event = of_kind("instance-backoff").at(0);
@@ -50,7 +50,7 @@ TEST_F(EventWriterTest, StoresTheSentenceWhileAnOlderMasterReadsIt) {
 }
 
 TEST_F(EventWriterTest, ACrashLoopEvictsNoOtherEvents) {
-  start(kTypedEventsSince);
+  start(kRelease0_10);
   for (std::uint32_t restarts = 1; restarts < kRestartsUntilFolded; ++restarts) crash(restarts);
   EXPECT_EQ(of_kind("instance-backoff").size(), kRestartsUntilFolded - 1);
   const std::size_t decisions = state.decisions.size();
@@ -64,7 +64,7 @@ TEST_F(EventWriterTest, ACrashLoopEvictsNoOtherEvents) {
 }
 
 TEST_F(EventWriterTest, AFoldedEventEvictsNothingFromAFullList) {
-  start(kTypedEventsSince);
+  start(kRelease0_10);
   for (std::size_t i = 0; i < kEventsMax; ++i) ASSERT_TRUE(put(NodeSuspected{"n1", "silent"}));
   crash(kRestartsUntilFolded);
   const std::uint64_t oldest = state.events.front().sequence;
@@ -73,7 +73,7 @@ TEST_F(EventWriterTest, AFoldedEventEvictsNothingFromAFullList) {
 }
 
 TEST_F(EventWriterTest, RestartsThatAreFarApartStaySeparate) {
-  start(kTypedEventsSince);
+  start(kRelease0_10);
   crash(20);
   wall += kFoldedWithin + 1min;
   crash(21);

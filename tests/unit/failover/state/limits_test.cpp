@@ -115,7 +115,7 @@ TEST_F(LimitsTest, ASmallerDecisionLogDropsTheOldestAtOnce) {
 }
 
 TEST_F(LimitsTest, WithAnOlderMasterTheStateIsLimitedToWhatItCanLoad) {
-  rules = kLimitsSince - 1;
+  rules = kRelease0_9;
   store_many(kWorkloadsMaxOfOlderMasters - 1, spec("w", 0));
   EXPECT_TRUE(check_limits_of_older_masters(state, PutWorkload{spec("last", 0)}, 0));
   EXPECT_FALSE(check_limits_of_older_masters(state, PutWorkload{spec("last", 0)}, 1));

@@ -69,7 +69,7 @@ TEST_F(ServiceIpsTest, InAFullRangeARenameKeepsItsAddressAndAWaitingServiceGetsT
 }
 
 TEST_F(ServiceIpsTest, AddressesFreedByAnEarlierVersionComeAfterUnusedOnes) {
-  rules = kLimitsSince - 1;
+  rules = kRelease0_9;
   for (const char* name : {"a", "b", "c"}) serve(name);
   stop("a");
   rules = kStateVersion;

@@ -1,5 +1,6 @@
 // Tests when the coordinator removes a dead node from the state, and what it writes while a master
 // is old.
+#include "base/state_version.h"
 #include "coordinator_fixture.h"
 
 namespace muster::agent {
@@ -48,7 +49,7 @@ TEST_F(CoordinatorForgets, AChangeOfForgetAfterAppliesAtOnce) {
 }
 
 TEST_F(CoordinatorForgets, ACommandThatAMasterCannotReadWaitsForItsUpgrade) {
-  coordinator.write_for(kAssumedStateVersion);
+  coordinator.write_for(kRelease0_1);
   settle_at(WallTime{73h});
   EXPECT_TRUE(state.nodes.contains("n2"));
   coordinator.write_for(kStateVersion);
@@ -57,7 +58,7 @@ TEST_F(CoordinatorForgets, ACommandThatAMasterCannotReadWaitsForItsUpgrade) {
 }
 
 TEST_F(CoordinatorForgets, TheDecisionLogIsResizedOnceAllMastersAreUpgraded) {
-  coordinator.write_for(kLimitsSince - 1);
+  coordinator.write_for(kRelease0_9);
   coordinator.set_decision_log_size(kDecisionLogSizeMin);
   settle_at(WallTime{1h});
   EXPECT_EQ(state.decision_log_size, kDefaultDecisionLogSize);
@@ -72,8 +73,8 @@ TEST_F(CoordinatorForgets, AnAgentThatCannotReadTheStateCannotBecomeAMaster) {
   rpc::Register made = registration("n3");
   made.info.master = true;
   coordinator.on_register(3, made, now);
-  state.version = kAssumedStateVersion;
-  coordinator.write_for(kAssumedStateVersion);
+  state.version = kRelease0_1;
+  coordinator.write_for(kRelease0_1);
   coordinator.on_state(state);
   settle();
   EXPECT_EQ(coordinator.candidates().count("n3"), 1U);
@@ -85,8 +86,8 @@ TEST_F(CoordinatorForgets, AnAgentThatCannotReadTheStateCannotBecomeAMaster) {
 }
 
 TEST_F(CoordinatorForgets, TheSizeOfAServiceRangeIsStoredOnceAllMastersReadIt) {
-  state.version = kLimitsSince - 1;
-  coordinator.write_for(kLimitsSince - 1);
+  state.version = kRelease0_9;
+  coordinator.write_for(kRelease0_9);
   see("n3");
   coordinator.on_agent(3, "n3", now);
   rpc::Register made = registration("n3");
@@ -94,14 +95,14 @@ TEST_F(CoordinatorForgets, TheSizeOfAServiceRangeIsStoredOnceAllMastersReadIt) {
   coordinator.on_register(3, made, now);
   settle();
   EXPECT_EQ(state.nodes.at("n3").info.service_ips, 0U);
-  coordinator.write_for(kLimitsSince);
+  coordinator.write_for(kRelease0_10);
   coordinator.on_state(state);
   settle();
   EXPECT_EQ(state.nodes.at("n3").info.service_ips, 14U);
 }
 
 TEST_F(CoordinatorForgets, CommandsAreWrittenInTheVersionThatAllMastersRead) {
-  for (const std::uint32_t reads : {kAssumedStateVersion, kStateVersion}) {
+  for (const std::uint32_t reads : {kRelease0_1, kStateVersion}) {
     coordinator.write_for(reads);
     coordinator.note(NodeSuspected{"n2", "silent"});
     const auto batch = step();

@@ -276,7 +276,7 @@ TEST_F(WitnessesTest, NobodyIsAskedInASmallCluster) {
 }
 
 TEST_F(WitnessesTest, OlderAgentsAreNotAsked) {
-  form(20, rpc::kWitnessesSince - 1);
+  form(20, kRelease0_9);
   kill(7);
   pass(2s);
   EXPECT_TRUE(requests.empty());

@@ -154,11 +154,11 @@ TEST_F(MasterClassesTest, NoOlderNodeIsHandedAnAlertingConfigurationThatItCannot
     const Status prepared = preparation.prepare(command, {}, wall);
     return prepared ? "" : prepared.error().text;
   };
-  state.nodes["n2"].info.state_version = alerting::kGoTemplatesSince - 1;
+  state.nodes["n2"].info.state_version = kRelease0_9;
   EXPECT_EQ(refusal(), "");
   document->first_new_feature = "a Go template (text)";
   EXPECT_EQ(refusal(), "node n2 is too old for a Go template (text): upgrade it first");
-  state.nodes["n2"].info.state_version = alerting::kGoTemplatesSince;
+  state.nodes["n2"].info.state_version = kRelease0_10;
   EXPECT_EQ(refusal(), "");
 }
 

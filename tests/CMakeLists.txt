@@ -70,14 +70,13 @@ set_target_properties(golden_log_append PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PR
 
 # tests/sim: production Nodes in one process, virtual time, one seed. The world is a library of its
 # tests and of muster-sim, which runs seeds and scenarios.
-file(GLOB sources CONFIGURE_DEPENDS sim/*.cpp)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS sim/*.cpp)
 set(sim_tests ${sources})
 list(FILTER sim_tests INCLUDE REGEX "_test\\.cpp$")
 list(FILTER sources EXCLUDE REGEX "(_test|/main)\\.cpp$")
 add_library(sim_world STATIC ${sources})
 muster_batches(sim_world)
 target_link_libraries(sim_world PUBLIC agent_core base)
-target_include_directories(sim_world PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/sim)
 add_executable(muster-sim sim/main.cpp)
 target_link_libraries(muster-sim PRIVATE sim_world)
 set_target_properties(muster-sim PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})

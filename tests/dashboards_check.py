@@ -3,7 +3,7 @@
 
 What can be said without a running Prometheus: every expression parses, every metric is one that muster or
 node_exporter has, every rule has a test, panels do not overlap and take their data source from the variable.
-tests/e2e/test_dashboards.py asks a real Prometheus for the data. Needs promtool (Debian's package prometheus).
+tests/e2e/observability/test_dashboards.py asks a real Prometheus for the data. Needs promtool (Debian's package prometheus).
 """
 import itertools
 import json

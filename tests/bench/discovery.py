@@ -15,7 +15,7 @@ import time
 import cluster as harness
 import lan
 from services import Clients, backend, dig, external, metric, running, wait_listed, within
-from test_traffic import HOST, SHOP, Routed
+from service_discovery.test_traffic import HOST, SHOP, Routed
 
 PLAIN = """global
   nbthread 2

@@ -12,7 +12,7 @@ import cluster as harness
 import drivers
 from idle import processor_seconds
 from system import wait_for
-from test_busy import BusyAwareCluster
+from health_checks.test_busy import BusyAwareCluster
 
 INSTANCES = 2500  # each has two probes
 WATCH = 60  # seconds

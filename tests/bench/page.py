@@ -13,7 +13,7 @@ import cluster as harness
 import masters
 import peers
 from idle import processor_seconds, resident_mib
-from made_up_cluster import page_files, ten_a_second
+from fake_cluster import page_files, ten_a_second
 
 VIEWERS = 60
 TOPICS = "agent,cluster,masters,nodes,workloads,alerts,silences,events"  # the topics of the overview

@@ -9,7 +9,7 @@ import time
 
 import cluster as harness
 from browser import Browser, chromium
-from made_up_cluster import MadeUpCluster, changing
+from fake_cluster import MadeUpCluster, changing
 from page import busy, five_agents
 from page_netdata import netdata
 from system import Load

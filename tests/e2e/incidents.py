@@ -13,7 +13,7 @@ import lan
 from browser import Browser
 from configured import Configuring
 from receiver import Receiver
-from test_page_incidents import FIRST_SCREEN
+from web_ui.test_web_ui_incidents import FIRST_SCREEN
 
 Cause = collections.namedtuple("Cause", "subject words")  # each report must contain the subject and all words
 PHONE = (390, 664)  # the screen size without the browser's bars

@@ -17,7 +17,7 @@ import unittest
 import cluster as harness
 from configured import OwnCase
 from receiver import Receiver
-from test_artifacts import Artifacts, release
+from instances.test_artifacts import Artifacts, release
 
 TARBALL, GLIBC = map(pathlib.Path, sys.argv[1:3])
 PREFIX = pathlib.Path(tempfile.mkdtemp(prefix="muster-glibc-")) / "files"

@@ -3,7 +3,7 @@
 
 run.py [--binaries DIRECTORY] [--counts FILE] [--failures FILE] [--list] [--heavy] [WORD ...]
 
-Only tests whose name (file.Class.test) contains one of the WORDs run. A sanitizer's report in an
+Only tests whose name (folder.file.Class.test) contains one of the WORDs run. A sanitizer's report in an
 agent's log, or an agent that does not end, counts as a failure too.
 """
 import argparse
@@ -23,34 +23,54 @@ import cluster as harness  # noqa: E402
 import shared  # noqa: E402
 import used  # noqa: E402
 
-FILES = ("run_script_test", "build_test",
-         "test_bad_input", "test_web_config", "test_workloads", "test_units", "test_agent",
-         "test_commands", "test_restarts", "test_ladder", "test_placement", "test_forgotten", "test_released",
-         "test_processes", "test_limits", "test_containers", "test_podman", "test_failover", "test_alerts",
-         "test_probes", "test_busy", "test_kernels", "test_silences", "test_metrics", "test_hung_mount",
-         "test_healing",
-         "test_maintenance", "test_brake", "test_side_by_side", "test_dashboards", "test_later", "test_history",
-         "test_why", "test_quorum", "test_groups", "test_postgresql", "test_exclusive", "test_full_disk",
-         "test_bad_servers", "test_keyring", "test_masters", "test_api", "test_api_secured", "test_kv",
-         "test_secured", "test_joins", "test_users", "test_guards", "test_clones", "test_clusters_meet",
-         "test_parting", "test_clocks", "test_snapshots", "test_disaster", "test_readme", "linearizable_test",
-         "test_torture", "test_ipv6", "test_settings", "test_options", "test_reload", "test_addresses",
-         "test_alert_document", "test_alert_rules", "test_alert_receivers", "test_alert_mail", "test_alertmanager",
-         "test_alert_templates", "test_go_templates", "test_alert_services", "test_alert_http",
-         "test_alert_reports", "test_services", "test_routes", "test_traffic", "test_networks", "test_mdns",
-         "test_consul_catalog", "test_browser", "test_sets", "test_files", "test_secrets", "test_agents_config",
-         "test_rollouts", "test_scaling", "test_jobs", "test_marks", "test_live", "test_page", "test_page_secured",
-         "test_page_reports", "test_unheard", "test_aborts", "test_large_state", "test_unknown_outcomes",
-         "test_service_ips", "test_page_large", "test_availability", "test_sick_nodes", "test_address_moves",
-         "test_recipes", "test_check_kinds", "test_check_verdicts", "test_probed_services", "test_artifacts",
-         "test_exec", "test_usage", "test_bastion", "test_doctor", "test_container_network", "test_route_settings",
-         "test_named_ports", "test_file_trees", "test_validate_files", "test_etcd",
-         "test_page_incidents", "test_page_details", "test_page_actions", "test_witnesses", "test_holders",
-         "test_consul_kv", "test_consul_reference", "test_patroni", "test_slow_links", "test_budgets",
-         "test_gate", "test_secret_output", "test_lock_out", "test_long_life", "test_problems", "test_client_view",
-         "test_json_output", "test_manifests", "test_stops", "test_monitoring",
-         "test_used")  # last: it looks back on all others
-HEAVY = ("test_slow_links_large", "test_incidents_all", "test_client_view_all", "test_stack")
+# In the order in which they run. test_used is last, because it examines what all others have used.
+FILES = ("run_script_test", "build_test", "command_line.test_bad_input", "security.test_web_config",
+         "instances.test_workloads", "instances.test_units", "instances.test_agent", "command_line.test_commands",
+         "instances.test_restarts", "instances.test_restart_escalation", "scheduling.test_placement",
+         "replication.test_node_records", "replication.test_released", "instances.test_processes",
+         "instances.test_limits", "instances.test_containers", "instances.test_podman",
+         "high_availability.test_failover", "notifications.test_alerts", "health_checks.test_probes",
+         "health_checks.test_busy", "agent_process.test_kernels", "notifications.test_silences",
+         "observability.test_metrics", "observability.test_hung_mount", "high_availability.test_healing",
+         "scheduling.test_maintenance", "high_availability.test_brake", "observability.test_side_by_side",
+         "observability.test_dashboards", "notifications.test_alert_resolution", "observability.test_history",
+         "command_line.test_why", "replication.test_quorum", "high_availability.test_groups",
+         "high_availability.test_postgresql", "high_availability.test_exclusive", "agent_process.test_full_disk",
+         "health_checks.test_bad_servers", "security.test_keyring", "replication.test_masters", "http_api.test_api",
+         "http_api.test_api_secured", "http_api.test_kv", "security.test_secured", "security.test_joins",
+         "security.test_users", "security.test_revocation", "replication.test_clones",
+         "replication.test_clusters_meet", "agent_process.test_shutdown", "security.test_clocks",
+         "replication.test_snapshots", "replication.test_disaster", "documentation.test_readme", "linearizable_test",
+         "high_availability.test_torture", "agent_process.test_ipv6", "agent_process.test_settings",
+         "command_line.test_options", "agent_process.test_reload", "high_availability.test_addresses",
+         "notifications.test_alert_configuration", "notifications.test_alert_rules",
+         "notifications.test_alert_receivers", "notifications.test_alert_mail", "notifications.test_alertmanager",
+         "notifications.test_alert_templates", "notifications.test_go_templates", "notifications.test_alert_services",
+         "notifications.test_alert_http", "notifications.test_alert_edge_cases", "service_discovery.test_services",
+         "service_discovery.test_routes", "service_discovery.test_traffic", "service_discovery.test_networks",
+         "service_discovery.test_mdns", "consul_clients.test_consul_catalog", "service_discovery.test_browser",
+         "config_sets.test_config_sets", "config_sets.test_files", "config_sets.test_secrets",
+         "config_sets.test_agents_config", "scheduling.test_rollouts", "scheduling.test_scaling",
+         "scheduling.test_jobs", "scheduling.test_labels_and_taints", "web_ui.test_web_ui_api", "web_ui.test_web_ui",
+         "web_ui.test_web_ui_secured", "web_ui.test_web_ui_edge_cases", "agent_process.test_blocked_output",
+         "replication.test_aborts", "replication.test_large_state", "scheduling.test_unknown_outcomes",
+         "service_discovery.test_service_ips", "web_ui.test_web_ui_large", "high_availability.test_availability",
+         "high_availability.test_unhealthy_nodes", "high_availability.test_address_moves",
+         "documentation.test_recipes", "health_checks.test_check_kinds", "health_checks.test_check_verdicts",
+         "health_checks.test_probed_services", "instances.test_artifacts", "command_line.test_exec",
+         "observability.test_usage", "command_line.test_bastion", "command_line.test_doctor",
+         "service_discovery.test_container_network", "service_discovery.test_route_settings",
+         "service_discovery.test_named_ports", "config_sets.test_file_trees", "config_sets.test_validate_files",
+         "documentation.test_etcd", "web_ui.test_web_ui_incidents", "web_ui.test_web_ui_details",
+         "web_ui.test_web_ui_actions", "high_availability.test_witnesses", "high_availability.test_active_members",
+         "consul_clients.test_consul_kv", "consul_clients.test_consul_reference", "consul_clients.test_patroni",
+         "replication.test_slow_links", "http_api.test_client_limits", "security.test_workload_permissions",
+         "config_sets.test_secret_output", "security.test_lock_out", "security.test_long_life",
+         "observability.test_problems", "service_discovery.test_client_view", "command_line.test_json_output",
+         "scheduling.test_manifests", "service_discovery.test_planned_stops", "health_checks.test_monitoring",
+         "test_used")
+HEAVY = ("replication.test_slow_links_large", "observability.test_incidents_all",
+         "service_discovery.test_client_view_all", "documentation.test_stack")
 # These wait for timers of a minute or so. In a whole run they have a second process, beside the others.
 WAITING = ("test_long_life.", "test_consul_catalog.Reaping.", "test_steps_outlive_their_coordinator_and_files",
            "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.",

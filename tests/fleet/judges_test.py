@@ -18,8 +18,8 @@ import week
 import writes
 from agents import Node
 from reused import HERE, Figures
-from told import Notification, AlertLog
-from twice import Holders, Witnesses
+from alert_log import Notification, AlertLog
+from split_brain import Holders, Witnesses
 from verdicts import Violated
 
 

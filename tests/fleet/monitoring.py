@@ -6,7 +6,7 @@ import time
 import types
 from typing import Any
 
-from estate import Fleet, summarize
+from fleet_cluster import Fleet, summarize
 from machines import OPERATOR, set_session_nice
 from reused import HTTP, Prometheus
 

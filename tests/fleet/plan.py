@@ -4,8 +4,8 @@ import random
 import time
 from typing import Callable, Iterator, Sequence
 
-import acts_of_care as care
-import acts_of_loss as loss
+import maintenance_acts as care
+import failure_acts as loss
 from reused import Load
 from verdicts import Violated, clock
 from week import Week

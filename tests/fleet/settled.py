@@ -4,9 +4,9 @@ from typing import Iterator, Mapping
 
 from api import Json
 from catalogue import FLOATING, SERVICES
-from estate import Fleet, summarize
+from fleet_cluster import Fleet, summarize
 from reused import process_of
-from twice import Holders
+from split_brain import Holders
 
 Workloads = dict[str, Json]
 

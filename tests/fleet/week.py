@@ -15,12 +15,12 @@ import settled
 import usage
 from agents import Node
 from api import Json
-from estate import Fleet, summarize
+from fleet_cluster import Fleet, summarize
 from monitoring import Monitoring
 from reused import FINDINGS, HTTP, Figures, Receiver
-from told import AlertLog
+from alert_log import AlertLog
 from traffic import Loss, Traffic, socket_of, unexcused
-from twice import Addresses, Witnesses
+from split_brain import Addresses, Witnesses
 from verdicts import Stuck, Verdicts, Violated
 from writes import Writer
 

@@ -8,7 +8,7 @@ from typing import Sequence
 
 from agents import Node
 from api import HttpError, Api
-from estate import Fleet
+from fleet_cluster import Fleet
 
 EVERY = 0.1
 KEPT_FOR = 5  # a key is verified after this many acts, and then deleted so that the state does not grow

@@ -12,8 +12,8 @@
 
 #include "agent/core/master/master.h"
 #include "failover/consensus/raft_engine.h"
-#include "network.h"
-#include "violations.h"
+#include "tests/sim/world/network.h"
+#include "tests/sim/world/violations.h"
 
 namespace muster::sim {
 

@@ -3,8 +3,8 @@
 
 #include <gtest/gtest.h>
 
-#include "membership_checker.h"
-#include "network.h"
+#include "tests/sim/membership/membership_checker.h"
+#include "tests/sim/world/network.h"
 
 namespace muster::sim {
 namespace {

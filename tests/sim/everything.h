@@ -10,10 +10,10 @@
 #include <set>
 #include <string>
 
-#include "availability_checker.h"
 #include "base/rng.h"
-#include "outage_checker.h"
-#include "world.h"
+#include "tests/sim/alerts/outage_checker.h"
+#include "tests/sim/placement/availability_checker.h"
+#include "tests/sim/world/world.h"
 
 namespace muster::sim {
 

@@ -13,13 +13,13 @@
 #include <CLI/Formatter.hpp>
 #include <nlohmann/json.hpp>
 
-#include "crowd_run.h"
 #include "jobs.h"
-#include "operation_pairs.h"
-#include "quorum_run.h"
 #include "report.h"
-#include "scenario.h"
 #include "seed_run.h"
+#include "tests/sim/consensus/quorum_run.h"
+#include "tests/sim/leases/operation_pairs.h"
+#include "tests/sim/membership/crowd_run.h"
+#include "tests/sim/scenarios/scenario.h"
 #include "week.h"
 
 namespace muster::sim {

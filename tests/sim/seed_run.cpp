@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "alarms.h"
-#include "configurer.h"
 #include "everything.h"
-#include "healing.h"
-#include "operations.h"
-#include "releaser.h"
+#include "tests/sim/alerts/alerts_mode.h"
+#include "tests/sim/config/config_mode.h"
+#include "tests/sim/leases/operations.h"
+#include "tests/sim/placement/healing.h"
+#include "tests/sim/rollouts/rollouts_mode.h"
 
 namespace muster::sim {
 namespace {

@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-#include "faults.h"
-#include "violations.h"
+#include "tests/sim/world/faults.h"
+#include "tests/sim/world/violations.h"
 
 namespace muster::sim {
 

@@ -8,8 +8,8 @@
 #include <malloc.h>
 #include <nlohmann/json.hpp>
 
-#include "configurer.h"
-#include "world.h"
+#include "tests/sim/config/config_mode.h"
+#include "tests/sim/world/world.h"
 
 namespace muster::sim {
 namespace {

@@ -19,8 +19,8 @@ import unittest
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
 import cluster as harness  # noqa: E402
 import lan  # noqa: E402
-from test_availability import HAS_FREEZER  # noqa: E402
-from test_exclusive import LEASE, now  # noqa: E402
+from high_availability.test_availability import HAS_FREEZER  # noqa: E402
+from high_availability.test_exclusive import LEASE, now  # noqa: E402
 
 MASTERS, WORKERS, STAMPERS = ("n1", "n2", "n3"), ("n4", "n5"), ("only", "db")
 ADDRESSES = {"db": f"{lan.NETWORK}50", "web": f"{lan.NETWORK}51"}

@@ -1,5 +1,5 @@
 // docs/openapi.yaml against the table of routes, both ways. What is answered is held against its
-// schemas by tests/e2e/test_api.py.
+// schemas by tests/e2e/http_api/test_api.py.
 #include <set>
 #include <string>
 

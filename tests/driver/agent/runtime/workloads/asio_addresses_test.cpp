@@ -1,5 +1,5 @@
-// Tests which thread talks to the kernel. tests/e2e/test_addresses.py tests the addresses
-// themselves.
+// Tests which thread talks to the kernel. tests/e2e/high_availability/test_addresses.py tests the
+// addresses themselves.
 #include "agent/runtime/workloads/asio_addresses.h"
 
 #include <array>

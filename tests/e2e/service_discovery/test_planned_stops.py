@@ -1,0 +1,89 @@
+"""Tests that a planned stop waits for open requests, however they reached the instance. On a Lan, as root."""
+import contextlib
+import http.client
+import signal
+import unittest
+
+from services import wait_listed, within
+from service_discovery.test_traffic import HOST, SHOP, Case
+
+SERVICE = {**SHOP, "drain": "0s", "listen": 7000}
+
+
+class Download:
+    """A response in progress. The rest arrives `seconds` later. The instance exits at once on SIGTERM."""
+
+    def __init__(self, address, port, seconds=2):
+        self.connection = http.client.HTTPConnection(address, port, timeout=30)
+        self.connection.request("GET", f"/download/{seconds}", headers=HOST)
+        self.response = self.connection.getresponse()
+        self.node = self.response.headers["Node"]
+
+    def is_whole(self):
+        with contextlib.closing(self.connection), contextlib.suppress(OSError, http.client.HTTPException):
+            return self.response.read() == b"whole"
+        return False
+
+
+class Stops(Case):
+    def setUp(self):
+        super().setUp()
+        self.shop(service=SERVICE, port="auto", stopGracePeriod="20s")
+        self.wait(lambda: self.get("/", at="n2").status == 200, "the second load balancer")
+
+    def muster(self, *words):
+        done = self.lan.muster(*words)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def leave(self, name):
+        node = self.lan.nodes[name]
+        node.wanted = False
+        self.addCleanup(self.lan.start, name)
+        node.agent.send_signal(signal.SIGINT)
+        return node.agent
+
+    def on_both(self, begin):
+        """Starts downloads until both instances serve at least one."""
+        downloads = []
+        while len({one.node for one in downloads}) < 2:
+            downloads.append(begin())
+        return downloads
+
+    def test_a_scale_down_waits_for_requests_by_route_tcp_port_and_service_ip(self):
+        address = self.service_ip()
+
+        def by_service_ip():
+            with within(self.lan.hosts["n3"]):
+                return Download(address, 80)
+        for way, begin in (("route", lambda: Download(self.lan.nodes["n2"].address, 80)),
+                           ("TCP port", lambda: Download(self.router, 7000)), ("service IP", by_service_ip)):
+            with self.subTest(way):
+                self.muster("scale", "web", "2")
+                self.wait(lambda: self.lan.settled("web"), "two instances")
+                wait_listed(self.lan, "web", 2)
+                downloads = self.wait(lambda: self.on_both(begin), "the downloads")
+                self.muster("scale", "web", "1")
+                self.assertEqual([one.is_whole() for one in downloads], [True] * len(downloads))
+                self.wait(lambda: len(self.lan.processes("web")) == 1, "the stop")
+
+    def test_a_node_and_a_load_balancer_that_leave_finish_their_requests(self):
+        for name in (None, "n2"):
+            download = Download(self.lan.nodes["n2"].address, 80)
+            agent = self.leave(name or download.node)
+            self.assertTrue(download.is_whole(), name)
+            self.assertEqual(agent.wait(20), 0)
+            wait_listed(self.lan, "web", 2)
+        self.assertEqual(self.lan.haproxies("n2"), [])
+
+    def test_a_request_outlives_its_route_and_the_grace_period_bounds_the_wait(self):
+        download = Download(self.router, 80, 4)
+        self.muster("stop", "web")
+        self.place("brief", 1, {**SHOP, "drain": "0s"}, port="auto", stopGracePeriod="1s")
+        self.wait(lambda: self.get_json("/")["workload"] == "brief", "the reload")
+        endless = Download(self.router, 80, 600)
+        self.muster("stop", "brief")
+        self.assertEqual([endless.is_whole(), download.is_whole()], [False, True])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,293 @@
+// Tests the times and instance counts that the healing rule promises with default settings. Runs
+// production Nodes in virtual time.
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "base/model/fitness.h"
+#include "base/model/instance_index.h"
+#include "tests/sim/world/world.h"
+
+namespace muster::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Heals : testing::Test {
+  static WorkloadSpec service(const std::string& name, std::uint32_t replicas = 1) {
+    WorkloadSpec spec;
+    spec.name = name;
+    spec.command = {"service"};
+    spec.replicas = replicas;
+    spec.readiness.emplace().kind = ProbeKind::Exec;
+    spec.readiness->command = {"ready"};
+    return spec;
+  }
+  static WorkloadSpec on_n4(WorkloadSpec spec, bool exclusive = false) {
+    spec.affinity = {{"node", true, "n4"}};
+    spec.exclusive = exclusive;
+    return spec;
+  }
+
+  // The workers are n4 to n7. Among equal nodes, n5 is chosen after n4.
+  void form(const std::vector<WorkloadSpec>& specs, Duration start_takes = 1s) {
+    unready.clear();
+    crashing.clear();
+    WorldOptions options;
+    options.nodes = 7;
+    world = std::make_unique<World>(options, 1);
+    for (const NodeName& name : world->names()) {
+      NodeInfo& info = world->configure(name).info;
+      info.takes_workloads = !info.master;
+      info.zone = "a";
+      info.volumes = {{"data", "/data"}};
+    }
+    world->listens_after = [=](const WorkloadSpec&) { return start_takes; };
+    world->is_unready_on = [&](const NodeName& node, const auto&) {
+      return unready.contains(node);
+    };
+    world->crashes_on = [&](const NodeName& node, const auto&) { return crashing.contains(node); };
+    world->start_all();
+    ASSERT_TRUE(world->run_until([&] { return world->state() && state().nodes.size() == 7; }, 15s));
+    for (const WorkloadSpec& spec : specs) world->write(world->coordinator(), PutWorkload{spec});
+    world->run_for(start_takes + 15s);
+    for (const WorkloadSpec& spec : specs) ASSERT_EQ(serving(spec.name), spec.replicas);
+    placed_before = state().next_instance;
+  }
+  void TearDown() override { EXPECT_EQ(world->violation(), ""); }
+
+  [[nodiscard]] const ClusterState& state() const {
+    return world->node(world->coordinator()).master()->state();
+  }
+  [[nodiscard]] std::size_t serving(const std::string& name) const {
+    return std::ranges::count_if(placements_of(state(), name), [&](const Placement* placement) {
+      return placement->status.phase == Phase::Ready && !placement->lost &&
+             std::ranges::any_of(world->processes_on(placement->node), [&](const auto& one) {
+               return one.second.instance == placement->instance &&
+                      world->answers(placement->node, one.second);
+             });
+    });
+  }
+  [[nodiscard]] bool is_served_within(Duration limit, const std::string& name = "web") {
+    return world->run_until([&] { return serving(name) != 0; }, limit);
+  }
+  [[nodiscard]] InstanceId extra() const { return state().next_instance - placed_before; }
+  [[nodiscard]] std::vector<NodeName> nodes_of(const std::string& name = "web") const {
+    std::vector<NodeName> nodes;
+    for (const Placement* placement : placements_of(state(), name)) {
+      if (!placement->lost) nodes.push_back(placement->node);
+    }
+    return nodes;
+  }
+  [[nodiscard]] std::set<InstanceId> running() const {
+    std::set<InstanceId> all;
+    for (const auto& [id, placement] : state().placements) all.insert(id);
+    return all;
+  }
+  void crash_all() {
+    for (const NodeName& node : world->names()) {
+      for (const auto all = world->processes_on(node); const auto& [pid, process] : all)
+        world->kill_process(node, pid);
+    }
+  }
+
+  std::unique_ptr<World> world;
+  std::set<NodeName> unready;
+  std::set<NodeName> crashing;
+  InstanceId placed_before = 0;
+};
+
+using Nodes = std::vector<NodeName>;
+
+TEST_F(Heals, ACrashAfterAGoodRunCostsLittleMoreThanTheStart) {
+  form({service("web")});
+  crash_all();
+  EXPECT_TRUE(is_served_within(1300ms));
+  EXPECT_EQ(extra(), 0U);
+}
+
+TEST_F(Heals, AReplacementThatFailsBecauseOfItsNodeGetsASecondInstance) {
+  for (const bool exclusive : {false, true}) {
+    for (std::set<NodeName>* sick : {&crashing, &unready}) {
+      form({on_n4(service("web"), exclusive)});
+      sick->insert("n5");
+      world->power_off("n4");
+      EXPECT_TRUE(is_served_within(sick == &crashing ? 8s : 17s)) << exclusive;
+      world->run_for(5s);
+      EXPECT_EQ(nodes_of(), Nodes{"n6"});
+      EXPECT_EQ(extra(), 2U);
+    }
+  }
+}
+
+TEST_F(Heals, ADrainedInstanceReturnsAndStaysIfAllItsSuccessorsCrash) {
+  form({on_n4(service("web"), true)});
+  crashing = {"n5", "n6", "n7"};
+  world->write(world->coordinator(), MaintainNode{"n4", Maintenance::Draining, 1h});
+  world->run_for(40s);
+  const InstanceId tried = extra();
+  world->run_for(10min);
+  EXPECT_EQ(nodes_of(), Nodes{"n4"});
+  EXPECT_EQ(serving("web"), 1U);
+  EXPECT_EQ(extra(), tried);
+}
+
+TEST_F(Heals, ARevisionIsBlamedOnlyAfterItHasFailedOnTwoNodes) {
+  for (const bool is_bad : {false, true}) {
+    WorkloadSpec spec = on_n4(service("web"));
+    form({spec});
+    world->crashes_on = [=](const NodeName& node, const WorkloadSpec& one) {
+      return one.command.size() == 2 && (is_bad || node == "n4");
+    };
+    spec.command.emplace_back("new");
+    world->write(world->coordinator(), PutWorkload{spec});
+    world->run_for(90s);
+    EXPECT_EQ(state_of(state().workloads.at("web").roll),
+              is_bad ? RolloutState::Reverted : RolloutState::Done);
+    EXPECT_EQ(extra(), 2U);
+  }
+}
+
+TEST_F(Heals, AProgramThatNeedsThreeMinutesToStartGetsNoSecondInstance) {
+  for (const bool exclusive : {false, true}) {
+    form({on_n4(service("web"), exclusive)}, 3min);
+    EXPECT_EQ(state().next_instance, 2U);
+    world->power_off("n4");
+    EXPECT_TRUE(is_served_within(3min + 6s));
+    EXPECT_EQ(extra(), 1U);
+  }
+}
+
+TEST_F(Heals, TheClientsOfAnUnavailableDatabaseAreNotMoved) {
+  std::vector<WorkloadSpec> many;
+  for (int i = 0; i < 100; ++i) many.push_back(service("web" + std::to_string(i)));
+  for (const auto& specs : {std::vector{service("web", 100)}, many}) {
+    for (std::set<NodeName>* fault : {&unready, &crashing}) {
+      form(specs);
+      const std::set<InstanceId> before = running();
+      *fault = {"n4", "n5", "n6", "n7"};
+      if (fault == &crashing) crash_all();
+      world->run_for(5min);
+      fault->clear();
+      world->run_for(1min);
+      EXPECT_LE(extra(), 5U) << specs.size();
+      EXPECT_EQ(running(), before) << specs.size();
+    }
+  }
+}
+
+TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsNotMoved) {
+  WorkloadSpec unprobed = service("web", 6);
+  unprobed.readiness = {};
+  for (const WorkloadSpec& spec : {unprobed, service("web", 6)}) {
+    form({spec});
+    world->lasts = [](const WorkloadSpec&) { return std::pair(Duration(5s), true); };
+    crash_all();
+    world->run_for(5min);
+    EXPECT_LE(extra(), 6U) << "each recovery ends the back-off, so a try counts for a minute";
+    for (const auto& [name, node] : state().nodes)
+      EXPECT_EQ(why_avoided(node, {}, world->wall_of("n1")), "");
+  }
+}
+
+TEST_F(Heals, AnOutageOfOtherWorkloadsDoesNotDelayAFailover) {
+  form({on_n4(service("web")), service("a"), service("b"), service("c"), service("d")});
+  world->is_unready_on = [](const NodeName&, const std::string& name) { return name != "web"; };
+  world->run_for(75s);
+  world->crashes_on = [first = NodeName()](const NodeName& node, const WorkloadSpec& spec) mutable {
+    if (first.empty() && spec.name == "web") first = node;
+    return spec.name == "web" && node == first;
+  };
+  world->power_off("n4");
+  EXPECT_TRUE(is_served_within(10s));
+}
+
+TEST_F(Heals, ASecondInstanceInADrainHasTheIndexOfTheDrainedOne) {
+  form({on_n4(service("web"))});
+  crashing = {"n5"};
+  world->write(world->coordinator(), MaintainNode{"n4", Maintenance::Draining, 1h});
+  world->run_for(15s);
+  ASSERT_EQ(nodes_of(), Nodes{"n6"});
+  EXPECT_EQ(placements_of(state(), "web").front()->index, 0U);
+}
+
+TEST_F(Heals, ServicesThatUseEachOtherLeaveASickNode) {
+  std::vector<WorkloadSpec> pair{on_n4(service("web")), on_n4(service("api"))};
+  for (std::size_t i = 0; i < 2; ++i) {
+    pair[i].auto_port = true;
+    pair[i].uses = {pair[1 - i].name};
+  }
+  form(pair);
+  unready = {"n4"};
+  world->run_for(1min);
+  EXPECT_EQ(serving("web") + serving("api"), 2U);
+}
+
+TEST_F(Heals, ASickNodeLosesAllItsWorkAndIsThenChosenLast) {
+  std::vector<WorkloadSpec> many;
+  for (int i = 0; i < 20; ++i) many.push_back(on_n4(service("web" + std::to_string(i))));
+  form(many);
+  unready = {"n4"};
+  world->run_for(70s);
+  for (const WorkloadSpec& spec : many) EXPECT_EQ(serving(spec.name), 1U) << spec.name;
+  EXPECT_NE(why_avoided(state().nodes.at("n4"), {}, world->wall_of("n1")), "");
+  world->write(world->coordinator(), PutWorkload{on_n4(service("next"))});
+  EXPECT_TRUE(is_served_within(2s, "next"));
+}
+
+TEST_F(Heals, AWorkloadWithLocalDataOrWithHealingDisabledIsNotMoved) {
+  WorkloadSpec with_data = on_n4(service("db"));
+  with_data.host_volumes = {"data"};
+  WorkloadSpec off = on_n4(service("web"));
+  off.restart.elsewhere = false;
+  form({with_data, off});
+  unready = {"n4"};
+  world->run_for(10min);
+  EXPECT_EQ(extra(), 0U);
+  EXPECT_TRUE(std::ranges::any_of(state().alerts, [](const auto& one) {
+    return !one.second.over && text_in(one.second.labels, "workload") == "db";
+  }));
+}
+
+TEST_F(Heals, AnIndexStaysWithItsDataThroughRebootsAndARestart) {
+  WorkloadSpec spec = service("web", 3);
+  spec.host_volumes = {"data"};
+  spec.port = 80;
+  form({spec});
+  const auto indexes = [&] {
+    std::map<NodeName, std::uint32_t> found;
+    for (const Placement* placement : placements_of(state(), "web"))
+      found[placement->node] = *placement->index;
+    return found;
+  };
+  const auto before = indexes();
+  world->write(world->coordinator(), RestartWorkload{"web"});
+  world->run_for(2min);
+  EXPECT_EQ(extra(), 3U);
+  EXPECT_EQ(indexes(), before);
+  world->write(world->coordinator(), MaintainNode{"n7", Maintenance::Cordoned});
+  for (const char* node : {"n5", "n6"}) world->power_off(node);
+  world->run_for(20s);
+  for (const char* node : {"n6", "n5"}) {
+    world->start(node);
+    world->run_for(20s);
+  }
+  EXPECT_EQ(indexes(), before);
+}
+
+TEST_F(Heals, AProcessWhoseExitIsNotReportedGivesUpItsLease) {
+  form({on_n4(service("web"), true)});
+  const std::vector<Answers> all = awaited_answers();
+  world->withhold("n4", *std::ranges::find(all, "SignalProcess", &Answers::effect), std::nullopt);
+  world->write(world->coordinator(), MaintainNode{"n4", Maintenance::Draining, 1h});
+  world->run_for(2s);
+  EXPECT_TRUE(is_served_within(16s));
+  world->run_for(30s);
+  EXPECT_EQ(nodes_of(), Nodes{"n5"});
+}
+
+}  // namespace
+}  // namespace muster::sim

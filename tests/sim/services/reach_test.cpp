@@ -1,0 +1,160 @@
+// Tests instances that other nodes cannot reach, with default settings. Runs production Nodes in
+// virtual time.
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "base/model/instance_index.h"
+#include "base/rng.h"
+#include "tests/sim/world/world.h"
+
+namespace muster::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Reach : testing::Test {
+  static WorldOptions options() {
+    WorldOptions options;
+    options.nodes = 8;
+    return options;
+  }
+
+  // The first instance starts on n4. The workers are n4 to n8.
+  void place(std::uint32_t replicas, bool exclusive = false) {
+    for (const NodeName& name : world.names()) {
+      NodeInfo& info = world.configure(name).info;
+      info.takes_workloads = !info.master;
+      info.state_version = kStateVersion;
+      nodes_by_host[info.rpc.host] = name;
+    }
+    world.misses = [this](const NodeName& from, const std::string& host) {
+      ++probes;
+      return from == blind || rng.chance(loss_percent[nodes_by_host[host]]);
+    };
+    world.start_all();
+    ASSERT_TRUE(
+        world.run_until([&] { return world.state() && world.state()->nodes.size() == 8; }, 15s));
+    WorkloadSpec spec;
+    spec.name = "web";
+    spec.command = {"service"};
+    spec.replicas = replicas;
+    spec.exclusive = exclusive;
+    spec.port = 8080;
+    spec.affinity = {{"node", true, "n4"}};
+    spec.readiness.emplace().kind = ProbeKind::Tcp;
+    world.write(world.coordinator(), PutWorkload{spec});
+    world.run_for(20s);
+    ASSERT_EQ(ready().size(), replicas);
+    ASSERT_TRUE(ready().contains("n4"));
+    placed = world.state()->next_instance;
+  }
+  void TearDown() override { EXPECT_EQ(world.violation(), ""); }
+
+  std::set<NodeName> ready() {
+    std::set<NodeName> nodes;
+    const auto state = world.state();
+    for (const Placement* one : state ? placements_of(*state, "web") : Placements()) {
+      if (one->status.phase == Phase::Ready && !one->lost) nodes.insert(one->node);
+    }
+    return nodes;
+  }
+  bool stays_ready(Duration time) {
+    const std::set<NodeName> before = ready();
+    for (Duration passed{}; passed < time && ready() == before; passed += 1s) world.run_for(1s);
+    return ready() == before;
+  }
+  bool fires() {
+    return std::ranges::any_of(world.state()->alerts, [](const auto& one) {
+      return !one.second.over && one.second.labels.at("alertname") == "EndpointUnreachable";
+    });
+  }
+  void block_all() {
+    for (const NodeName& name : world.names()) loss_percent[name] = 100;
+  }
+
+  World world{options(), 1};
+  Rng rng{1};
+  std::map<std::string, NodeName> nodes_by_host;
+  std::map<NodeName, unsigned> loss_percent;
+  NodeName blind;
+  std::uint64_t probes = 0;
+  InstanceId placed = 0;
+};
+
+TEST_F(Reach, ABlockedInstanceIsReplacedOnAnotherNode) {
+  place(3);
+  loss_percent["n4"] = 100;
+  EXPECT_TRUE(world.run_until([&] { return !ready().contains("n4"); }, 20s));
+  EXPECT_TRUE(world.run_until([&] { return fires() && ready().size() == 3; }, 30s));
+  EXPECT_TRUE(stays_ready(5min));
+  EXPECT_FALSE(fires());
+}
+
+TEST_F(Reach, AnExclusiveInstanceLeavesANodeThatLosesAQuarterOfItsProbes) {
+  place(1, true);
+  loss_percent["n4"] = 25;
+  EXPECT_TRUE(world.run_until([&] { return !ready().empty() && !ready().contains("n4"); }, 90s));
+}
+
+TEST_F(Reach, SiblingsThatAreAllBlockedStayAndAlert) {
+  place(3);
+  block_all();
+  EXPECT_TRUE(stays_ready(10min));
+  EXPECT_TRUE(fires());
+  loss_percent.clear();
+  EXPECT_TRUE(world.run_until([&] { return !fires(); }, 30s));
+}
+
+TEST_F(Reach, ASingleInstanceThatWouldBeBlockedEverywhereStays) {
+  place(1);
+  block_all();
+  world.run_for(10min);
+  EXPECT_EQ(world.state()->next_instance, placed);
+  EXPECT_EQ(ready().size(), 1U);
+  EXPECT_TRUE(fires());
+}
+
+TEST_F(Reach, AnInPlaceUpdateRemembersThatAnInstanceWasReachable) {
+  place(3);
+  WorkloadSpec spec = world.state()->workloads.at("web").spec;
+  spec.labels["team"] = "pay";
+  world.write(world.coordinator(), PutWorkload{spec});
+  world.run_for(20s);
+  loss_percent["n4"] = 100;
+  EXPECT_TRUE(world.run_until([&] { return !ready().contains("n4"); }, 20s));
+}
+
+TEST_F(Reach, AnInstanceThatWasNeverReachableIsLeftAlone) {
+  block_all();
+  place(1);
+  EXPECT_TRUE(stays_ready(5min));
+  EXPECT_FALSE(fires());
+}
+
+TEST_F(Reach, NeitherOneFaultyObserverNorSlightLossChangesTheState) {
+  place(3);
+  world.run_for(1min);
+  const std::uint64_t index = world.state()->index;
+  for (const NodeName& name : world.names()) {
+    blind = name;
+    world.run_for(1min);
+  }
+  blind.clear();
+  for (const NodeName& name : world.names()) loss_percent[name] = 1;
+  world.run_for(10min);
+  EXPECT_EQ(world.state()->index, index);
+}
+
+TEST_F(Reach, AHealthyInstanceGetsThreeProbesEachPeriod) {
+  place(1);
+  probes = 0;
+  world.run_for(10min);
+  EXPECT_NEAR(static_cast<double>(probes), 3 * 60, 15);
+}
+
+}  // namespace
+}  // namespace muster::sim

@@ -70,6 +70,7 @@ endif()
 # Warnings are for our own code only: libraries come in as system headers.
 add_library(muster_options INTERFACE)
 target_compile_options(muster_options INTERFACE -Wall -Wextra -Wpedantic -Wconversion -Wshadow
+                                                -Werror=switch  # a forgotten value of an enum
                                                 $<$<BOOL:${MUSTER_WERROR}>:-Werror>)
 if(MUSTER_BATCHES)  # as if each source were the main file and saw no other: builds without it check
   target_compile_options(muster_options INTERFACE -Wno-shadow

@@ -24,20 +24,15 @@ bool keeps_failing(const NodeRecord& node, const Brakes& brakes, WallTime now) {
 
 }  // namespace
 
-std::string_view to_text(ConditionKind kind) {
-  switch (kind) {
-    case ConditionKind::StateDirectory: return "state-directory";
-    case ConditionKind::Interface: return "interface";
-    case ConditionKind::Clock: return "clock";
-    case ConditionKind::Starts: return "starts";
+const NodeCondition* condition_that(const NodeRecord& node, bool ConditionTraits::*consequence) {
+  for (const NodeCondition& one : node.conditions) {
+    if (traits_of(one.kind).*consequence) return &one;
   }
-  return "";
+  return nullptr;
 }
 
 bool is_unhealthy(const NodeRecord& node) {
-  return std::ranges::any_of(node.conditions, [](const NodeCondition& one) {
-    return one.kind != ConditionKind::Interface;
-  });
+  return condition_that(node, &ConditionTraits::affects_every_workload) != nullptr;
 }
 
 const NodeCondition* link_condition(const NodeRecord& node, std::string_view interface) {

@@ -11,6 +11,9 @@
 
 namespace muster {
 
+// The node's first condition with this consequence, or null if there is none.
+[[nodiscard]] const NodeCondition* condition_that(const NodeRecord& node,
+                                                  bool ConditionTraits::*consequence);
 // Whether the node has a condition that affects every workload.
 [[nodiscard]] bool is_unhealthy(const NodeRecord& node);
 [[nodiscard]] const NodeCondition* link_condition(const NodeRecord& node,

@@ -4,12 +4,15 @@
 // Plain values, a part of base/model/cluster_state.h.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/enum_table.h"
 #include "base/ids.h"
 #include "base/time.h"
 
@@ -21,7 +24,59 @@ enum class ConditionKind {
   Clock,           // the node's clock disagrees with the masters' clocks
   Starts,          // several workloads in a row could not be started
 };
-[[nodiscard]] std::string_view to_text(ConditionKind kind);  // "state-directory", ...
+
+// The name and the consequences of a kind of condition. In addition, a node with any condition is
+// shown as unhealthy, and a failure on it is no evidence against a new revision.
+struct ConditionTraits {
+  ConditionKind kind;
+  std::string_view name;  // in the API and in metrics
+  std::uint32_t since;    // the first kStateVersion that reads it
+  // The node gets new instances only if no other node can take them, and an alert fires.
+  bool affects_every_workload;
+  // A rollout on every node skips the node, once the new revision is healthy elsewhere.
+  bool may_fail_starts;
+  // A standby that needs a promotion moves to another node.
+  bool blocks_promotion;
+};
+
+inline constexpr std::array kConditionTraits{
+    ConditionTraits{.kind = ConditionKind::StateDirectory,
+                    .name = "state-directory",
+                    .since = kConditionsSince,
+                    .affects_every_workload = true,
+                    .may_fail_starts = true,
+                    .blocks_promotion = true},  // a promotion must be stored on disk first
+    ConditionTraits{.kind = ConditionKind::Interface,
+                    .name = "interface",
+                    .since = kConditionsSince,
+                    .affects_every_workload = false,  // see link_condition()
+                    .may_fail_starts = false,
+                    .blocks_promotion = false},
+    ConditionTraits{.kind = ConditionKind::Clock,
+                    .name = "clock",
+                    .since = kConditionsSince,
+                    .affects_every_workload = true,
+                    .may_fail_starts = false,
+                    .blocks_promotion = false},
+    ConditionTraits{.kind = ConditionKind::Starts,
+                    .name = "starts",
+                    .since = kConditionsSince,
+                    .affects_every_workload = true,
+                    .may_fail_starts = true,
+                    .blocks_promotion = false},
+};
+static_assert(has_row_for_each_kind(kConditionTraits));
+static_assert(std::all_of(kConditionTraits.begin(), kConditionTraits.end(),
+                          [](const ConditionTraits& row) { return row.since == kConditionsSince; }),
+              "older masters refuse a newer condition: leave it out of heartbeats and of "
+              "SetConditions until they can read it");
+
+[[nodiscard]] constexpr const ConditionTraits& traits_of(ConditionKind kind) {
+  return kConditionTraits.at(static_cast<std::size_t>(kind));
+}
+[[nodiscard]] constexpr std::string_view to_text(ConditionKind kind) {
+  return traits_of(kind).name;
+}
 
 struct NodeCondition {
   ConditionKind kind = ConditionKind::StateDirectory;

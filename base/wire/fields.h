@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/enum_table.h"
 #include "base/time.h"
 #include "base/variant.h"
 
@@ -391,17 +392,6 @@ constexpr std::size_t highest_number(const All& parts) {
   return static_cast<std::size_t>(highest);
 }
 
-// Whether `value` is a named enumerator. The compiler prints other values as a cast number.
-template <auto value>
-consteval bool has_name() {
-  const std::string_view text = __PRETTY_FUNCTION__;
-  return text.substr(text.rfind("value = ") + 8, 1) != "(";
-}
-template <class Enum, std::size_t... i>
-consteval std::size_t enumerators_of(std::index_sequence<i...> /*values*/) {
-  return (std::size_t{has_name<static_cast<Enum>(i)>()} + ...);
-}
-
 }  // namespace muster::protobuf
 
 #define MESSAGE(Type, name, ...)                                                                   \
@@ -413,11 +403,10 @@ consteval std::size_t enumerators_of(std::index_sequence<i...> /*values*/) {
   static_assert(is_complete<Type>(Message<Type>::kFields.parts), "a member has no field, or two"); \
   static_assert(ascending(Message<Type>::kFields.parts), "a number is out of order, or twice")
 
-#define ENUMERATORS(Enum, ...)                                                                     \
-  template <>                                                                                      \
-  inline constexpr auto kEnumerators<Enum> = [] {                                                  \
-    using enum Enum;                                                                               \
-    return std::array{__VA_ARGS__};                                                                \
-  }();                                                                                             \
-  static_assert(kEnumerators<Enum>.size() == enumerators_of<Enum>(std::make_index_sequence<32>()), \
-                "an enumerator has no number")
+#define ENUMERATORS(Enum, ...)                    \
+  template <>                                     \
+  inline constexpr auto kEnumerators<Enum> = [] { \
+    using enum Enum;                              \
+    return std::array{__VA_ARGS__};               \
+  }();                                            \
+  static_assert(kEnumerators<Enum>.size() == kEnumeratorCount<Enum>, "an enumerator has no number")

@@ -69,9 +69,7 @@ const NodeCondition* Relocation::hindrance(const Placement& placement,
     return link;
   if (placement.active || !record_.spec.group || record_.spec.group->promote.empty())
     return nullptr;
-  const auto disk =
-      std::ranges::find(node.conditions, ConditionKind::StateDirectory, &NodeCondition::kind);
-  return disk == node.conditions.end() ? nullptr : &*disk;
+  return condition_that(node, &ConditionTraits::blocks_promotion);
 }
 
 std::size_t Relocation::count_unhindered() const {

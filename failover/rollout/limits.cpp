@@ -9,12 +9,6 @@
 
 namespace muster::failover {
 
-static bool may_fail_to_start(const NodeRecord& node) {
-  return std::ranges::any_of(node.conditions, [](const NodeCondition& one) {
-    return one.kind == ConditionKind::StateDirectory || one.kind == ConditionKind::Starts;
-  });
-}
-
 bool is_only_tainted(const NodeRecord& node, const WorkloadSpec& spec) {
   if (node.marks.taints.empty() || ever_fits(node, spec) || why_displaced(node, spec)) return false;
   WorkloadSpec tolerant = spec;
@@ -40,7 +34,7 @@ bool RolloutLimits::is_set_aside(const Placement& placement, bool any_good) cons
   const auto node = state_.nodes.find(placement.node);
   if (placement.node == roll.refused_on || node == state_.nodes.end() || why_closed(node->second) ||
       is_only_tainted(node->second, record_.spec) ||
-      (any_good && may_fail_to_start(node->second) &&
+      (any_good && condition_that(node->second, &ConditionTraits::may_fail_starts) != nullptr &&
        (!is_new(record_, placement) || placement.rollout_health != RolloutHealth::Healthy)) ||
       node->second.info.state_version < read_since(record_.spec))
     return true;

@@ -99,10 +99,10 @@ CommandBody RandomCommands::lose_node() {
     case 1:
       if (rng_.chance(50)) return NodeCutOff{node(), rng_.chance(60)};
       return SetConditions{
-          node(), rng_.chance(40)
-                      ? NodeConditions()
-                      : NodeConditions{{static_cast<ConditionKind>(rng_.below(std::uint64_t{4})),
-                                        "sick", "eth0"}}};
+          node(), rng_.chance(40) ? NodeConditions()
+                                  : NodeConditions{{static_cast<ConditionKind>(rng_.below(
+                                                        std::uint64_t{kConditionTraits.size()})),
+                                                    "sick", "eth0"}}};
     case 2: return NodeShutdownNotice{node(), {rng_.chance(50) ? 0U : 5000U}};
     default: return NodeFailed{node(), "silent"};
   }

@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul_catalog.h"
+#include "agent/consul/catalog.h"
 #include "agent/api/json.h"
 #include "base/problem.h"
 

@@ -3,8 +3,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "agent/api/consul_sessions.h"
-#include "agent/api/consul_state_read.h"
+#include "agent/consul/sessions.h"
+#include "agent/consul/state_read.h"
 #include "failover/state/sessions.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "agent/api/changes.h"
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 
 namespace muster::agent {
 

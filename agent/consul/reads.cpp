@@ -1,4 +1,4 @@
-#include "agent/api/consul.h"
+#include "agent/consul/reads.h"
 
 #include <algorithm>
 #include <array>
@@ -9,8 +9,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul_catalog.h"
-#include "agent/api/consul_routes.h"
+#include "agent/consul/catalog.h"
+#include "agent/consul/routes.h"
 #include "agent/api/json.h"
 #include "base/problem.h"
 #include "base/text_list.h"

@@ -1,4 +1,4 @@
-#include "agent/api/consul_sessions.h"
+#include "agent/consul/sessions.h"
 
 #include <algorithm>
 #include <map>
@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul.h"
-#include "agent/api/consul_state_read.h"
+#include "agent/consul/reads.h"
+#include "agent/consul/state_read.h"
 #include "agent/api/json.h"
 #include "base/json_text.h"
 #include "base/problem.h"

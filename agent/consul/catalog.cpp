@@ -1,4 +1,4 @@
-#include "agent/api/consul_catalog.h"
+#include "agent/consul/catalog.h"
 
 #include <algorithm>
 #include <charconv>

@@ -1,10 +1,10 @@
 // The route table for the keys, transactions and sessions of the Consul API.
 #include <array>
 
-#include "agent/api/consul_kv.h"
-#include "agent/api/consul_routes.h"
-#include "agent/api/consul_sessions.h"
-#include "agent/api/consul_transactions.h"
+#include "agent/consul/kv.h"
+#include "agent/consul/routes.h"
+#include "agent/consul/sessions.h"
+#include "agent/consul/transactions.h"
 
 namespace muster::agent {
 

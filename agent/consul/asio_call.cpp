@@ -1,4 +1,4 @@
-#include "agent/http/asio_consul_call.h"
+#include "agent/consul/asio_call.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,7 +6,7 @@
 #include <asio/post.hpp>
 
 #include "agent/api/api.h"
-#include "agent/api/consul.h"
+#include "agent/consul/reads.h"
 #include "agent/api/redaction.h"
 #include "agent/api/transfer_time.h"
 #include "agent/api/web_ui.h"

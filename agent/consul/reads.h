@@ -1,6 +1,6 @@
 // The Consul API's reads of the catalog, of health and of the cluster status.
 //
-// Pure. Responses come from this agent's own lists (agent/api/consul_catalog.h). Equal requests get
+// Pure. Responses come from this agent's own lists (agent/consul/catalog.h). Equal requests get
 // equal responses, so the server builds one response for all waiting clients.
 #pragma once
 

@@ -1,4 +1,4 @@
-#include "agent/api/consul_state_read.h"
+#include "agent/consul/state_read.h"
 
 #include <algorithm>
 #include <array>
@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "agent/api/api.h"
-#include "agent/api/consul.h"
+#include "agent/consul/reads.h"
 #include "agent/api/json.h"
 #include "base/problem.h"
 

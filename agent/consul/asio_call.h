@@ -16,7 +16,7 @@
 
 #include <asio/io_context.hpp>
 
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 #include "agent/net/http_head.h"
 #include "identity/attempts.h"
 

@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 
 namespace muster::agent {
 

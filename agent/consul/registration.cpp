@@ -1,4 +1,4 @@
-#include "agent/api/consul_registration.h"
+#include "agent/consul/registration.h"
 
 #include <algorithm>
 #include <functional>
@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul.h"
-#include "agent/api/consul_catalog.h"
+#include "agent/consul/reads.h"
+#include "agent/consul/catalog.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "workloads/spec/consul_definition.h"

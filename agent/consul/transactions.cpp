@@ -1,4 +1,4 @@
-#include "agent/api/consul_transactions.h"
+#include "agent/consul/transactions.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul.h"
+#include "agent/consul/reads.h"
 #include "agent/api/writes.h"
 #include "base/base64.h"
 #include "base/json_text.h"

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 #include "agent/api/request.h"
 #include "base/model/key_value.h"
 

@@ -1,7 +1,7 @@
 // The listener for the Consul API, where thousands of clients may wait in blocking queries.
 //
 // A driver (Asio) with its own thread, so a waiting request costs a socket and no thread. Plain
-// HTTP, on loopback. agent/api/consul_routes.h defines the routes.
+// HTTP, on loopback. agent/consul/routes.h defines the routes.
 #pragma once
 
 #include <cstddef>

@@ -1,12 +1,12 @@
-#include "agent/api/consul_kv.h"
+#include "agent/consul/kv.h"
 
 #include <algorithm>
 #include <limits>
 #include <memory>
 #include <utility>
 
-#include "agent/api/consul.h"
-#include "agent/api/consul_state_read.h"
+#include "agent/consul/reads.h"
+#include "agent/consul/state_read.h"
 #include "agent/api/writes.h"
 #include "base/json_text.h"
 #include "base/problem.h"

@@ -1,11 +1,11 @@
 // The Consul API's writes to an agent: services, checks, TTL updates and maintenance.
 //
-// Pure. Each handles a route of agent/api/consul_catalog_routes.cpp. A request that would change
+// Pure. Each handles a route of agent/consul/catalog_routes.cpp. A request that would change
 // nothing is answered from this agent's lists, without the masters. Any other response waits until
 // the lists show the change, so that the client can read its own writes.
 #pragma once
 
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 
 namespace muster::agent {
 

@@ -1,4 +1,4 @@
-#include "agent/api/consul_agent_reads.h"
+#include "agent/consul/agent_reads.h"
 
 #include <algorithm>
 #include <array>
@@ -6,8 +6,8 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/api/consul.h"
-#include "agent/api/consul_catalog.h"
+#include "agent/consul/reads.h"
+#include "agent/consul/catalog.h"
 #include "agent/api/json.h"
 #include "base/json_text.h"
 #include "base/problem.h"

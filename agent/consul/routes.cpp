@@ -1,10 +1,10 @@
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 
 #include <algorithm>
 
 #include "agent/api/changes.h"
-#include "agent/api/consul.h"
-#include "agent/api/consul_state_read.h"
+#include "agent/consul/reads.h"
+#include "agent/consul/state_read.h"
 #include "base/problem.h"
 #include "base/quantity.h"
 

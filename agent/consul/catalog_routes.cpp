@@ -1,10 +1,10 @@
 // The route table for the services and checks of the Consul API (/v1/agent).
 #include <array>
 
-#include "agent/api/consul.h"
-#include "agent/api/consul_agent_reads.h"
-#include "agent/api/consul_registration.h"
-#include "agent/api/consul_routes.h"
+#include "agent/consul/reads.h"
+#include "agent/consul/agent_reads.h"
+#include "agent/consul/registration.h"
+#include "agent/consul/routes.h"
 
 namespace muster::agent {
 namespace {

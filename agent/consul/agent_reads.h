@@ -1,10 +1,10 @@
 // The Consul API's reads of this agent's own services, checks and health.
 //
-// Pure. Each handles a route of agent/api/consul_catalog_routes.cpp. A check that runs on this node
+// Pure. Each handles a route of agent/consul/catalog_routes.cpp. A check that runs on this node
 // is shown with its latest result. The catalog gets a result only when the state changes.
 #pragma once
 
-#include "agent/api/consul_routes.h"
+#include "agent/consul/routes.h"
 
 namespace muster::agent {
 

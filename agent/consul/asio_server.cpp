@@ -1,4 +1,4 @@
-#include "agent/http/asio_consul_server.h"
+#include "agent/consul/asio_server.h"
 
 #include <optional>
 #include <set>
@@ -7,9 +7,9 @@
 
 #include <asio/post.hpp>
 
-#include "agent/api/consul.h"
+#include "agent/consul/reads.h"
 #include "agent/api/redaction.h"
-#include "agent/http/asio_consul_call.h"
+#include "agent/consul/asio_call.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/http_head.h"
 #include "base/ip_address.h"

@@ -4,9 +4,9 @@
 
 #include <nlohmann/json.hpp>
 
-#include "agent/consul/catalog.h"
 #include "agent/api/json.h"
 #include "base/problem.h"
+#include "base/text_list.h"
 
 namespace muster::agent {
 namespace {
@@ -167,6 +167,18 @@ ApiResponse service_targets(const ViewRead& read) {
                         {"__meta_muster_state", to_text(state)}}}});
   }
   return ok_json(groups);
+}
+
+const std::vector<ListedCheck>& registered_node_checks(const View& view, const NodeName& node) {
+  static const std::vector<ListedCheck> none;
+  const auto listed = view.services.nodes.find(node);
+  return listed != view.services.nodes.end() ? listed->second.checks : none;
+}
+
+json packed_pairs_json(std::string_view packed) {
+  json out = json::object();
+  for (const auto& [key, value] : unpack_pairs(packed)) out[std::string(key)] = value;
+  return out;
 }
 
 }  // namespace muster::agent

@@ -4,6 +4,11 @@
 // first list.
 #pragma once
 
+#include <string_view>
+#include <vector>
+
+#include <nlohmann/json_fwd.hpp>
+
 #include "agent/api/request.h"
 
 namespace muster::agent {
@@ -13,5 +18,11 @@ namespace muster::agent {
 // Targets for Prometheus' http_sd: the running instances of ?service=.
 [[nodiscard]] ApiResponse service_targets(const ViewRead& read);
 [[nodiscard]] ApiResponse no_service_list();
+
+// The checks that were registered for the node itself, not for a service.
+[[nodiscard]] const std::vector<ListedCheck>& registered_node_checks(const View& view,
+                                                                     const NodeName& node);
+// `packed` is in the format of unpack_pairs().
+[[nodiscard]] nlohmann::json packed_pairs_json(std::string_view packed);
 
 }  // namespace muster::agent

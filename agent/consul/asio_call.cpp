@@ -6,10 +6,10 @@
 #include <asio/post.hpp>
 
 #include "agent/api/api.h"
-#include "agent/consul/reads.h"
 #include "agent/api/redaction.h"
 #include "agent/api/transfer_time.h"
 #include "agent/api/web_ui.h"
+#include "agent/consul/reads.h"
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
 

@@ -7,9 +7,9 @@
 
 #include <asio/post.hpp>
 
-#include "agent/consul/reads.h"
 #include "agent/api/redaction.h"
 #include "agent/consul/asio_call.h"
+#include "agent/consul/reads.h"
 #include "agent/http/asio_http_connection.h"
 #include "agent/net/http_head.h"
 #include "base/ip_address.h"

@@ -6,6 +6,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/api/services.h"
 #include "base/problem.h"
 #include "base/rng.h"
 #include "base/text_list.h"
@@ -142,12 +143,6 @@ std::string node_uuid(const View& view, const NodeName& node) {
   return uuid;
 }
 
-const std::vector<ListedCheck>& registered_node_checks(const View& view, const NodeName& node) {
-  static const std::vector<ListedCheck> none;
-  const ListedNode* listed = find_listed_node(view, node);
-  return listed != nullptr ? listed->checks : none;
-}
-
 std::vector<ListedCheck> node_checks(const View& view, const NodeName& node) {
   const ListedNode* listed = find_listed_node(view, node);
   const bool alive = (listed == nullptr || listed->alive) && !view.services.down.contains(node);
@@ -174,12 +169,6 @@ std::vector<ListedCheck> own_checks(const View& view, const CatalogEntry& entry)
                     state == EndpointState::Ready ? Health::Passing : Health::Critical,
                     std::string(to_text(state))});
   return checks;
-}
-
-json packed_pairs_json(std::string_view packed) {
-  json out = json::object();
-  for (const auto& [key, value] : unpack_pairs(packed)) out[std::string(key)] = value;
-  return out;
 }
 
 json consul_node_json(const View& view, const NodeName& node) {

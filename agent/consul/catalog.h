@@ -42,14 +42,10 @@ void each_entry_at(const View& view, std::string_view node, const VisitEntry& vi
 [[nodiscard]] std::string_view node_meta(const View& view, const NodeName& node);
 [[nodiscard]] std::string node_uuid(const View& view, const NodeName& node);
 
-// The checks that were registered for the node itself, not for a service.
-[[nodiscard]] const std::vector<ListedCheck>& registered_node_checks(const View& view,
-                                                                     const NodeName& node);
-// the same, plus serfHealth
+// registered_node_checks() plus serfHealth
 [[nodiscard]] std::vector<ListedCheck> node_checks(const View& view, const NodeName& node);
 [[nodiscard]] std::vector<ListedCheck> own_checks(const View& view, const CatalogEntry& entry);
 
-[[nodiscard]] nlohmann::json packed_pairs_json(std::string_view packed);
 [[nodiscard]] nlohmann::json consul_node_json(const View& view, const NodeName& node);
 [[nodiscard]] nlohmann::json entry_node_json(const View& view, const CatalogEntry& entry);
 [[nodiscard]] nlohmann::json consul_service_json(const CatalogEntry& entry);

@@ -1,8 +1,8 @@
 // The route table for the services and checks of the Consul API (/v1/agent).
 #include <array>
 
-#include "agent/consul/reads.h"
 #include "agent/consul/agent_reads.h"
+#include "agent/consul/reads.h"
 #include "agent/consul/registration.h"
 #include "agent/consul/routes.h"
 

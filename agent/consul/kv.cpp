@@ -1,38 +1,17 @@
 #include "agent/consul/kv.h"
 
-#include <algorithm>
 #include <limits>
 #include <memory>
 #include <utility>
 
+#include "agent/api/consul_views.h"
+#include "agent/api/writes.h"
 #include "agent/consul/reads.h"
 #include "agent/consul/state_read.h"
-#include "agent/api/writes.h"
-#include "base/json_text.h"
 #include "base/problem.h"
-#include "base/quantity.h"
-#include "failover/state/consul_entry.h"
 
 namespace muster::agent {
 namespace {
-
-constexpr std::size_t kConsulListBytesMax = std::size_t{48} << 20;  // must fit into one frame
-
-std::uint64_t last_key_change(const ClusterState& state) {
-  return state.kv_changes.empty() ? state.kv_changes_from : state.kv_changes.rbegin()->index;
-}
-
-// The index never decreases, even after a deletion has been dropped from the change history.
-std::uint64_t last_change_below(const ClusterState& state, const std::string& prefix, bool empty) {
-  for (auto change = state.kv_changes.rbegin(); change != state.kv_changes.rend(); ++change) {
-    if (concerns(*change, prefix)) return change->index;
-  }
-  return empty ? last_key_change(state) : state.kv_changes_from;
-}
-
-// Returns a string that sorts after every key below `folder`. Keys are UTF-8, which has no byte
-// 0xff.
-std::string after_folder(std::string_view folder) { return std::string(folder) + '\xff'; }
 
 // Responds with an error to an invalid key or prefix, so that it is never forwarded.
 bool accepts_key(ConsulCall& call, bool may_be_empty) {
@@ -68,56 +47,6 @@ void propose_key_change(const ConsulCallPtr& call, Result<ChangeKey> change) {
 }
 
 }  // namespace
-
-ApiResponse consul_key(const ViewRead& read) {
-  const ClusterState& state = read.state();
-  const auto found = state.kv.find(read.name);
-  if (found == state.kv.end()) {
-    return consul_indexed(problem(Error{Code::NotFound, "there is no key " + in_quotes(read.name)}),
-                          last_key_change(state), state);
-  }
-  ApiResponse response;
-  if (read.query.has("raw")) {
-    response.content_type = kBytesType;
-    response.body = *found->second.value;
-  } else {
-    response.body = "[";
-    failover::append_consul_entry(response.body, found->first, found->second);
-    response.body += ']';
-  }
-  return consul_indexed(std::move(response), found->second.modified, state);
-}
-
-ApiResponse consul_key_list(const ViewRead& read) {
-  const ClusterState& state = read.state();
-  const std::string prefix = read.query.text("prefix");
-  const bool keys_only = read.query.has("keys");
-  const std::string separator = keys_only ? read.query.text("separator") : "";
-  std::string body = "[";
-  auto key = state.kv.lower_bound(prefix);
-  while (key != state.kv.end() && key->first.starts_with(prefix)) {
-    if (body.size() > kConsulListBytesMax) {
-      return problem(Error{Code::Exhausted,
-                           "the keys below " + in_quotes(prefix) + " take more than " +
-                               size_text(kConsulListBytesMax) + ": read them by longer prefixes"});
-    }
-    if (body.size() > 1) body += ',';
-    const std::size_t cut =
-        separator.empty() ? std::string::npos : key->first.find(separator, prefix.size());
-    if (cut != std::string::npos) {
-      const std::string folder = key->first.substr(0, cut + separator.size());
-      append_json_string(body, folder);
-      const std::string next = after_folder(folder);
-      key = key->first < next ? state.kv.lower_bound(next) : std::next(key);
-      continue;
-    }
-    keys_only ? append_json_string(body, key->first)
-              : failover::append_consul_entry(body, key->first, key->second);
-    ++key;
-  }
-  const std::uint64_t index = last_change_below(state, prefix, body.size() == 1);
-  return consul_indexed({.body = std::move(body += ']')}, index, state);
-}
 
 void consul_get_keys(const ConsulCallPtr& call) {
   const Query& query = call->query;

@@ -1,8 +1,8 @@
 // The routes of Consul's HTTP API, and the interface between their handlers and the agent.
 //
 // Pure. Each subject has its own route table. A request that is in no table is tried as a read of
-// agent/consul/reads.h. Everything else gets 501, because Consul's clients interpret 404 as "does not
-// exist".
+// agent/consul/reads.h. Everything else gets 501, because Consul's clients interpret 404 as "does
+// not exist".
 #pragma once
 
 #include <cstddef>

@@ -6,9 +6,10 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/api/consul_views.h"
+#include "agent/api/json.h"
 #include "agent/consul/reads.h"
 #include "agent/consul/state_read.h"
-#include "agent/api/json.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 #include "failover/state/sessions.h"
@@ -81,23 +82,6 @@ class SessionFields {
   Status status_;
 };
 
-json consul_session_json(const std::string& id, const SessionRecord& session) {
-  const SessionSpec& spec = session.spec;
-  json services;
-  for (const std::string& check : spec.service_checks)
-    services.push_back({{"ID", check}, {"Namespace", ""}});
-  return {{"ID", id},
-          {"Name", spec.name},
-          {"Node", spec.node},
-          {"LockDelay", spec.lock_delay.count()},
-          {"Behavior", spec.deletes ? "delete" : "release"},
-          {"TTL", spec.ttl_text},
-          {"NodeChecks", spec.node_checks},
-          {"ServiceChecks", std::move(services)},
-          {"CreateIndex", session.created},
-          {"ModifyIndex", session.created}};
-}
-
 // Returns the session ID in the path. On nullopt, an error response has already been sent.
 std::optional<std::string> session_id_of(ConsulCall& call) {
   std::string id = lower_case(call.name);
@@ -113,23 +97,6 @@ void answer_with_sessions(const ConsulCallPtr& call, std::string query) {
 }
 
 }  // namespace
-
-ApiResponse consul_session_list(const ViewRead& read) {
-  const ClusterState& state = read.state();
-  json list = json::array();
-  const std::string node = lower_case(read.query.text("node"));
-  const auto add = [&](const auto& session) {
-    if (node.empty() || lower_case(session.second.spec.node) == node)
-      list.push_back(consul_session_json(session.first, session.second));
-  };
-  if (!read.query.has("id")) {
-    std::for_each(state.sessions.begin(), state.sessions.end(), add);
-  } else if (const auto one = state.sessions.find(read.query.text("id"));
-             one != state.sessions.end()) {
-    add(*one);
-  }
-  return consul_indexed(ok_json(list), state.sessions_changed, state);
-}
 
 Result<SessionSpec> parse_consul_session(std::string_view body, const NodeName& node) {
   const json object = body.empty() ? json::object() : read_json(body);

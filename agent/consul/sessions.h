@@ -6,21 +6,15 @@
 #include <string_view>
 
 #include "agent/consul/routes.h"
-#include "agent/api/request.h"
 #include "base/model/key_value.h"
 
 namespace muster::agent {
-
-// A route of muster's own API that responds in Consul's format.
-inline constexpr std::string_view kConsulSessionsPath = "/v1/consul/sessions";
-[[nodiscard]] ApiResponse consul_session_list(const ViewRead& read);
 
 // Parses the body of /v1/session/create, whose keys are case-insensitive. `node` is this agent's
 // node. Fails with InvalidArgument if the JSON is malformed, and with Conflict if a value is
 // invalid, for which Consul answers 500.
 [[nodiscard]] Result<SessionSpec> parse_consul_session(std::string_view body, const NodeName& node);
 
-// Routes of the Consul port.
 void consul_create_session(const ConsulCallPtr& call);
 void consul_renew_session(const ConsulCallPtr& call);
 void consul_destroy_session(const ConsulCallPtr& call);

@@ -8,8 +8,9 @@
 #include <utility>
 
 #include "agent/api/api.h"
-#include "agent/consul/reads.h"
+#include "agent/api/consul_views.h"
 #include "agent/api/json.h"
+#include "agent/consul/reads.h"
 #include "base/problem.h"
 
 namespace muster::agent {
@@ -141,11 +142,6 @@ void answer_from_state(const ConsulCallPtr& call, ConsulStateRead read) {
   const auto wait = consul_wait(query);
   if (!wait) return call->answer(consul_error(wait.error()));
   std::make_shared<StateReader>(call, std::move(read), *index, *wait)->ask();
-}
-
-ApiResponse consul_indexed(ApiResponse response, std::uint64_t index, const ClusterState& state) {
-  return indexed(std::move(response), state)
-      .with(kConsulIndexHeader, std::to_string(std::max<std::uint64_t>(index, 1)));
 }
 
 Result<Duration> parse_go_duration(std::string_view text) {

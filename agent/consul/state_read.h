@@ -5,7 +5,6 @@
 // coordinator.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -14,20 +13,14 @@
 
 namespace muster::agent {
 
-inline constexpr std::string_view kConsulIndexHeader = "X-Consul-Index";
-
 struct ConsulStateRead {
-  std::string path;              // of a route that responds with consul_indexed()
+  std::string path;              // of a route in agent/api/consul_views.h
   std::string query;             // percent-encoded
   Blocking watched;              // Keys or Sessions; index and wait are not set
   bool empty_is_absent = false;  // respond with 404 instead of an empty list
 };
 // Responds to the call. Blocks for a change first if the query has an index.
 void answer_from_state(const ConsulCallPtr& call, ConsulStateRead read);
-
-// `index` is the index at which the result last changed.
-[[nodiscard]] ApiResponse consul_indexed(ApiResponse response, std::uint64_t index,
-                                         const ClusterState& state);
 
 // Parses a Go duration: 1h30m, 0.25s, 100us, 0. Fails with InvalidArgument, also above 100 years.
 [[nodiscard]] Result<Duration> parse_go_duration(std::string_view text);

@@ -14,8 +14,8 @@
 
 #include "agent/api/view.h"
 #include "agent/config/config.h"
-#include "agent/core/events.h"
 #include "agent/consul/asio_server.h"
+#include "agent/core/events.h"
 #include "agent/http/asio_status_server.h"
 #include "agent/runtime/host/posix_follower.h"
 #include "agent/runtime/posix_dns_answers.h"

@@ -7,6 +7,7 @@
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/quantity.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -62,9 +63,7 @@ std::string why_down(const ClusterState& state, const WorkloadRecord& record,
     const std::string& why = context.waits->at(name);
     if (std::ranges::count(reasons, why) == 0) reasons.push_back(why);
   }
-  std::string text;
-  for (const std::string& one : reasons) text += (text.empty() ? "" : "; ") + one;
-  return text;
+  return join(reasons, "; ");
 }
 
 // Whether an instance is between two crashes. Its status does not show the cause then.

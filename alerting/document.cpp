@@ -6,6 +6,7 @@
 
 #include "base/json_text.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -61,7 +62,7 @@ Document with_secrets(Document document,
                       const std::function<Result<Blob>(const std::string&)>& open) {
   each_secret(document, [&](const std::string& name, std::string& text) {
     const Result<Blob> value = open(name);
-    if (value) text = (*value)->substr(0, (*value)->find_last_not_of("\r\n") + 1);
+    if (value) text = trim_end(**value, "\r\n");
     if (value && one_line_text(text)) return;
     text.clear();
     document.warnings.push_back("a receiver of alerts goes without secret " + name + ": " +

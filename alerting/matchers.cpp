@@ -9,6 +9,7 @@
 
 #include "base/ids.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -17,12 +18,6 @@ constexpr std::string_view kBlanks = " \t";
 // Characters that are common in regular expressions and never occur in names.
 constexpr std::string_view kRegexCharacters = "()[]{}|^$+?\\";
 constexpr std::array<std::string_view, 6> kOperators{"=~", "!~", "!=", "==", "=", "~"};
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
-  const std::size_t end = text.find_last_not_of(kBlanks) + 1;  // npos + 1 is 0
-  return text.substr(begin, end > begin ? end - begin : 0);
-}
 
 bool in_identifier(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
@@ -127,11 +122,11 @@ std::size_t length_of_first(std::string_view text) {
 }  // namespace
 
 Result<WrittenMatcher> split_matcher(std::string_view text) {
-  text = trimmed(text);
+  text = trim(text, kBlanks);
   const auto sign = std::find_if_not(text.begin(), text.end(), in_identifier);
   WrittenMatcher written;
   written.label = std::string(text.begin(), sign);
-  const std::string_view rest = trimmed(text.substr(written.label.size()));
+  const std::string_view rest = trim(text.substr(written.label.size()), kBlanks);
   if (rest.empty() && !written.label.empty())
     return WrittenMatcher{"alertname", "==", written.label};
   const auto op = std::find_if(kOperators.begin(), kOperators.end(),
@@ -142,7 +137,7 @@ Result<WrittenMatcher> split_matcher(std::string_view text) {
                  "LABEL~PATTERN and LABEL!~PATTERN, in which * stands for any text");
   }
   written.op = *op;
-  written.value = trimmed(rest.substr(op->size()));
+  written.value = trim(rest.substr(op->size()), kBlanks);
   return written;
 }
 
@@ -157,15 +152,15 @@ Result<Matcher> read_matcher(const WrittenMatcher& written, const WholeMatch& wh
 }
 
 Result<Matchers> read_matchers(std::string_view text, const WholeMatch& whole_match) {
-  text = trimmed(text);
+  text = trim(text, kBlanks);
   if (text.starts_with('{') && text.ends_with('}')) text = text.substr(1, text.size() - 2);
   Matchers matchers;
-  while (!trimmed(text).empty()) {
+  while (!trim(text, kBlanks).empty()) {
     const std::string_view one = text.substr(0, length_of_first(text));
     text.remove_prefix(std::min(text.size(), one.size() + 1));
     const auto written = split_matcher(one);
     if (!written || written->op == "~" || written->op == "==") {
-      return wrong(in_quotes(trimmed(one)) +
+      return wrong(in_quotes(trim(one, kBlanks)) +
                    R"(: expected LABEL="VALUE", LABEL!="VALUE", LABEL=~"REGEX" or LABEL!~"REGEX")");
     }
     auto matcher =
@@ -320,7 +315,8 @@ std::string required_text(const Matcher& matcher) {
 WrittenMatcher write_matcher(const Matcher& matcher) {
   const bool regex = matcher.kind == MatchKind::Regex || matcher.kind == MatchKind::NotRegex;
   const bool opposite = matcher.kind == MatchKind::NotRegex;  // quotes distinguish it from NotLike
-  const bool needs_quotes = is_quoted(matcher.value) || trimmed(matcher.value) != matcher.value;
+  const bool needs_quotes =
+      is_quoted(matcher.value) || trim(matcher.value, kBlanks) != matcher.value;
   return {matcher.label, opposite ? "!~" : std::string(to_text(matcher.kind)),
           regex || needs_quotes ? in_double_quotes(matcher.value) : matcher.value};
 }

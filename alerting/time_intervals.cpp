@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -85,8 +86,7 @@ std::optional<int> number_in(std::string_view text, int least, int most) {
 
 std::optional<int> index_in(std::span<const std::string_view> names, std::string_view text) {
   const auto found = std::find_if(names.begin(), names.end(), [&](std::string_view name) {
-    return std::equal(name.begin(), name.end(), text.begin(), text.end(),
-                      [](char a, char b) { return a == (b | 0x20); });
+    return equal_ignoring_case(name, text);
   });
   return found == names.end() ? std::nullopt
                               : std::optional(static_cast<int>(found - names.begin()));

@@ -6,6 +6,7 @@
 #include "base/ids.h"
 #include "base/percent.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster {
 namespace {
@@ -16,11 +17,6 @@ struct TemplatePart {
   bool is_for_url = false;
 };
 
-std::string_view trim_spaces(std::string_view text) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(' ')));
-  return text.substr(0, text.find_last_not_of(' ') + 1);
-}
-
 Result<std::vector<TemplatePart>> template_parts(std::string_view text) {
   constexpr std::string_view kWord = "secret ";
   std::vector<TemplatePart> parts;
@@ -28,12 +24,12 @@ Result<std::vector<TemplatePart>> template_parts(std::string_view text) {
     const std::size_t close = text.find("}}", open);
     if (close == std::string_view::npos)
       return fail(Code::InvalidArgument, "a tag is never closed: }} is missing");
-    const std::string_view tag = trim_spaces(text.substr(open + 2, close - open - 2));
+    const std::string_view tag = trim(text.substr(open + 2, close - open - 2), " ");
     const std::string_view rest = tag.starts_with(kWord) ? tag.substr(kWord.size()) : "";
     const std::size_t bar = rest.find('|');
-    const std::string_view name = trim_spaces(rest.substr(0, bar));
+    const std::string_view name = trim(rest.substr(0, bar), " ");
     const bool has_filter = bar != std::string_view::npos;
-    if (!valid_name(name) || (has_filter && trim_spaces(rest.substr(bar + 1)) != "url")) {
+    if (!valid_name(name) || (has_filter && trim(rest.substr(bar + 1), " ") != "url")) {
       return fail(Code::InvalidArgument,
                   in_quotes(tag) + " is not known: write {{secret NAME}} or {{secret NAME | url}}");
     }
@@ -71,7 +67,7 @@ Result<std::string> render_env_template(std::string_view text, const FindSecret&
     if (!part.secret.empty()) {
       const std::string* whole = find(part.secret);
       if (whole == nullptr) return fail(Code::NotFound, "there is no secret " + part.secret);
-      const std::string secret = whole->substr(0, whole->find_last_not_of("\r\n") + 1);
+      const std::string secret(trim_end(*whole, "\r\n"));
       value += part.is_for_url ? url_component(secret) : secret;
     }
     if (value.size() > bytes_max)

@@ -123,9 +123,4 @@ bool one_line_text(std::string_view bytes) {
   return std::none_of(bytes.begin(), bytes.end(), control) && valid_utf8(bytes);
 }
 
-std::string lower_case(std::string text) {
-  for (char& c : text) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-  return text;
-}
-
 }  // namespace muster

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/error.h"
+#include "base/text.h"
 
 namespace muster {
 
@@ -34,8 +35,5 @@ struct Problem {
 [[nodiscard]] bool valid_utf8(std::string_view bytes);
 // valid_utf8() and no control characters (below 0x20, and 0x7f).
 [[nodiscard]] bool one_line_text(std::string_view bytes);
-
-// Of A to Z alone.
-[[nodiscard]] std::string lower_case(std::string text);
 
 }  // namespace muster

@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/text.h"
+
 namespace muster::collector {
 namespace {
 
@@ -71,11 +73,7 @@ Result<std::vector<std::string_view>> split_lines(const Source& source, std::str
   return lines;
 }
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(kAround);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kAround) + 1 - begin);
-}
+std::string_view trimmed(std::string_view text) { return trim(text, kAround); }
 
 // Runs for every field of every file: character by character is fastest for fields this short.
 std::string_view next_field(std::string_view& rest) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/problem.h"
+#include "base/text.h"
 #include "configuration/rendering.h"
 #include "workloads/spec/workload_check.h"
 
@@ -16,22 +17,17 @@ constexpr std::string_view kBlanks = " \t\n\v\f\r";
 constexpr std::array<std::string_view, 8> kInstanceFields{
     "index", "address", "ip", "port", "node", "workload", "weight", "instance"};
 
-std::string_view trimmed_view(std::string_view text) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(kBlanks)));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
 Piece tag_of(std::string_view name, bool section) {
   std::string_view escape;
   if (const std::size_t bar = name.rfind(" |"); bar != name.npos && !section) {
-    const std::string_view language = trimmed_view(name.substr(bar + 2));
+    const std::string_view language = trim(name.substr(bar + 2), kBlanks);
     if (language == "json" || language == "yaml" || language == "shell" || language == "url") {
       escape = language;
-      name = trimmed_view(name.substr(0, bar));
+      name = trim(name.substr(0, bar), kBlanks);
     }
   }
   const std::size_t blank = std::min(name.size(), name.find_first_of(kBlanks));
-  return {name.substr(0, blank), trimmed_view(name.substr(blank)), section, escape};
+  return {name.substr(0, blank), trim(name.substr(blank), kBlanks), section, escape};
 }
 
 bool is_go_syntax(const Piece& tag) {
@@ -119,8 +115,8 @@ class Scanner {
     if (to == text_.npos)
       return void(flaw_ = "a tag is never closed: " + in_quotes(end) + " is missing");
     if (++tags_ > kTagsMax) return void(flaw_ = "it has more than 10,000 tags");
-    const std::string_view inside = trimmed_view(text_.substr(from, to - from));
-    const std::string_view rest = trimmed_view(inside.substr(inside.empty() ? 0 : 1));
+    const std::string_view inside = trim(text_.substr(from, to - from), kBlanks);
+    const std::string_view rest = trim(inside.substr(inside.empty() ? 0 : 1), kBlanks);
     const char sign = triple || inside.empty() ? ' ' : inside.front();
     pass_tag(to + end.size(), std::string_view("=!#^/").find(sign) != std::string_view::npos);
     switch (sign) {
@@ -137,7 +133,7 @@ class Scanner {
 
   void set_delimiters(std::string_view inside) {
     if (inside.size() >= 5 && inside.ends_with('=')) {
-      const std::string_view both = trimmed_view(inside.substr(1, inside.size() - 2));
+      const std::string_view both = trim(inside.substr(1, inside.size() - 2), kBlanks);
       const std::size_t blank = both.find(' ');
       begin_ = both.substr(0, blank);
       end_ = blank == both.npos ? "" : both.substr(both.find_first_not_of(' ', blank));

@@ -5,6 +5,7 @@
 #include <openssl/pem.h>
 
 #include "base/problem.h"
+#include "base/text.h"
 #include "identity/openssl_handles.h"
 
 namespace muster::identity {
@@ -19,7 +20,7 @@ std::string serial_of(X509* certificate) {
   const int size = BN_num_bytes(number.get());
   if (size > static_cast<int>(bytes.size())) return "0";
   BN_bn2bin(number.get(), bytes.data());
-  std::string text = hex(bytes.data(), static_cast<std::size_t>(size));
+  std::string text = to_hex({bytes.data(), static_cast<std::size_t>(size)});
   const std::size_t first = text.find_first_not_of('0');
   return first == std::string::npos ? "0" : text.substr(first);
 }

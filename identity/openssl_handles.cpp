@@ -6,6 +6,8 @@
 
 #include <openssl/pem.h>
 
+#include "base/text.h"
+
 namespace muster::identity {
 namespace {
 
@@ -76,21 +78,11 @@ std::string pem_of(X509* certificate) {
   return written(out.get());
 }
 
-std::string hex(const unsigned char* bytes, std::size_t size) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (std::size_t i = 0; i < size; ++i) {
-    text.push_back(kDigits[bytes[i] >> 4]);
-    text.push_back(kDigits[bytes[i] & 15]);
-  }
-  return text;
-}
-
 std::string sha256_hex(const void* bytes, std::size_t size) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned length = 0;
   CHECK(EVP_Digest(bytes, size, digest.data(), &length, EVP_sha256(), nullptr) == 1);
-  return hex(digest.data(), length);
+  return to_hex({digest.data(), length});
 }
 
 WallTime wall_time(const ASN1_TIME* time) {

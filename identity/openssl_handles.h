@@ -59,7 +59,6 @@ using Names = std::unique_ptr<GENERAL_NAMES, Freed<GENERAL_NAMES_free>>;
 [[nodiscard]] std::string pem_of(X509* certificate);
 
 // In lower case, two digits a byte.
-[[nodiscard]] std::string hex(const unsigned char* bytes, std::size_t size);
 [[nodiscard]] std::string sha256_hex(const void* bytes, std::size_t size);
 
 // By the calendar of ASN.1; the epoch where it cannot be read.

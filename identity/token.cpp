@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/text.h"
 #include "identity/base32.h"
 
 namespace muster::identity {
@@ -72,23 +73,6 @@ std::string head(std::string_view kind, const std::string& id, const std::string
   return text;
 }
 
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  const std::size_t first = text.find_first_not_of(kBlank);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlank) - first + 1);
-}
-
-std::vector<std::string_view> split(std::string_view text) {
-  std::vector<std::string_view> parts;
-  while (true) {
-    const std::size_t dash = text.find('-');
-    parts.push_back(text.substr(0, dash));
-    if (dash == std::string_view::npos) return parts;
-    text.remove_prefix(dash + 1);
-  }
-}
-
 tl::unexpected<Error> refuse(const std::string& why) {
   return fail(Code::InvalidArgument, "this is no token of muster: " + why);
 }
@@ -114,10 +98,10 @@ std::string text_of(const ApiToken& token) {
 }
 
 Result<Token> parse_token(std::string_view text) {
-  text = trimmed(text);
+  text = trim(text);
   if (text.empty()) return refuse("it is empty");
   if (text.size() > kTokenBytesMax) return refuse("it is too long");
-  const std::vector<std::string_view> parts = split(text);
+  const std::vector<std::string_view> parts = split(text, "-");
   if (parts[0] != kMark) return refuse("it does not begin with MUSTER-1-");
   if (parts.size() < 2 || parts[1] != kFormat) {
     return refuse("it is of a format that this version does not know: upgrade muster");

@@ -2,12 +2,12 @@
 // the time, and ten times the body's size in memory.
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "agent/api/alertmanager.h"
+#include "base/text.h"
 #include "identity/json_fields.h"
 
 namespace muster::agent {
@@ -56,10 +56,7 @@ class PostedAlerts {
 
   // Finds a member case-insensitively, as Go does. Returns kMembers.size() for an unknown name.
   static std::size_t member_index(std::string_view name) {
-    const auto lower = [](unsigned char c) { return std::tolower(c); };
-    const auto same = [&](std::string_view one) {
-      return std::ranges::equal(one, name, {}, lower, lower);
-    };
+    const auto same = [&](std::string_view one) { return equal_ignoring_case(one, name); };
     return static_cast<std::size_t>(std::ranges::find_if(kMembers, same) - kMembers.begin());
   }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/api/query.h"
+#include "base/text.h"
 
 namespace muster::agent {
 namespace {
@@ -25,9 +26,8 @@ Letter letter_at(std::string_view text, std::size_t at) {
   return {text[at], 1};
 }
 
-char upper(char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; }
 bool is_alphanumeric(char c) {
-  return (upper(c) >= 'A' && upper(c) <= 'Z') || (c >= '0' && c <= '9');
+  return (ascii_upper(c) >= 'A' && ascii_upper(c) <= 'Z') || (c >= '0' && c <= '9');
 }
 
 // Returns the position after kTokenPrefix if the prefix starts at `at`, and otherwise `at`.
@@ -36,7 +36,7 @@ std::size_t skip_token_prefix(std::string_view text, std::size_t at) {
   for (const char expected : kTokenPrefix) {
     if (end >= text.size()) return at;
     const Letter letter = letter_at(text, end);
-    if (upper(letter.value) != expected) return at;
+    if (ascii_upper(letter.value) != expected) return at;
     end += letter.bytes;
   }
   return end;
@@ -69,7 +69,7 @@ std::size_t skip_token(std::string_view text, std::size_t at) {
 
 std::string without_secrets(std::string text) {
   for (std::size_t at = 0; at < text.size(); ++at) {
-    if (upper(text[at]) != kTokenPrefix.front() && text[at] != '%') continue;
+    if (ascii_upper(text[at]) != kTokenPrefix.front() && text[at] != '%') continue;
     const std::size_t begin = skip_token_prefix(text, at);
     if (begin == at) continue;
     const std::size_t end = skip_token(text, begin);

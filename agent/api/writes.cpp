@@ -11,6 +11,7 @@
 #include "base/base64.h"
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "base/text.h"
 #include "identity/json_fields.h"
 #include "identity/user_certificate.h"
 
@@ -91,10 +92,8 @@ class Fields {  // NOLINT(bugprone-exception-escape): the destructor of a json a
     }
     for (const auto& [key, value] : fields.object_.items()) {
       if (std::find(known.begin(), known.end(), key) != known.end()) continue;
-      std::string all;
-      for (const char* one : known) all += (all.empty() ? "" : ", ") + std::string(one);
       return fail(Code::InvalidArgument,
-                  "body: no such key: " + in_quotes(key) + "; there are " + all);
+                  "body: no such key: " + in_quotes(key) + "; there are " + join(known, ", "));
     }
     return fields;
   }

@@ -263,7 +263,7 @@ Status join_again(const Target& target, JoinArguments from, const identity::Join
   return {};
 }
 
-Status join(const Target& target, JoinArguments from) {
+Status join_as_node(const Target& target, JoinArguments from) {
   if (Status names = identity::check_dns_names(from.dns_names); !names) return names;
   const auto text = token_text(from);
   if (!text) return tl::unexpected<Error>(text.error());
@@ -314,7 +314,7 @@ Status join(const Target& target, JoinArguments from) {
 }  // namespace
 
 Exit run_join(const Target& target, const JoinArguments& arguments) {
-  const Status done = join(target, arguments);
+  const Status done = join_as_node(target, arguments);
   return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
 }
 

@@ -6,6 +6,7 @@
 
 #include "agent/net/http_head.h"
 #include "base/base64.h"
+#include "base/text.h"
 
 namespace muster::agent {
 namespace {
@@ -18,16 +19,15 @@ constexpr int kCostMax = 14;
 constexpr std::size_t kSaltAt = 7;
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 bool is_bcrypt_base64(char c) {
-  return is_digit(c) || (lower(c) >= 'a' && lower(c) <= 'z') || c == '.' || c == '/';
+  return is_digit(c) || (ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z') || c == '.' || c == '/';
 }
 
 }  // namespace
 
 std::optional<BasicCredentials> basic_credentials(std::string_view authorization) {
   if (authorization.size() > kAuthorizationBytesMax ||
-      !same_word(authorization.substr(0, kScheme.size()), kScheme)) {
+      !starts_with_ignoring_case(authorization, kScheme)) {
     return std::nullopt;
   }
   authorization.remove_prefix(kScheme.size());

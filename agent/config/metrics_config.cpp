@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/quantity.h"
+#include "base/text.h"
 #include "collector/node/collectors.h"
 
 namespace muster::agent {
@@ -70,10 +71,8 @@ class Check {
     const auto look_up = [&](const std::string& key, const std::vector<std::string>& named) {
       for (std::size_t i = 0; i < named.size(); ++i) {
         if (known.contains(named[i])) continue;
-        std::string all;
-        for (const std::string& name : known) (all += all.empty() ? "" : ", ") += name;
         add(key + "[" + std::to_string(i) + "]",
-            in_quotes(named[i]) + " is no collector; there are " + all);
+            in_quotes(named[i]) + " is no collector; there are " + join(known, ", "));
       }
     };
     look_up("enable", config_.enable);

@@ -8,6 +8,7 @@
 
 #include "agent/config/basic_auth.h"
 #include "base/io/yaml_reader.h"
+#include "base/text.h"
 #include "identity/openssl_server_tls.h"
 
 namespace muster::agent {
@@ -248,9 +249,7 @@ class Reader {
     for (const auto& [name, node] : headers.entries(kHeaders.size())) {
       std::string value;
       if (std::find(kHeaders.begin(), kHeaders.end(), name) == kHeaders.end()) {
-        std::string all;
-        for (const auto& one : kHeaders) (all += all.empty() ? "" : ", ") += one;
-        node.wrong("is no header that can be set here; there are " + all);
+        node.wrong("is no header that can be set here; there are " + join(kHeaders, ", "));
       } else if (is_set(node) && node.read(value)) {
         check_header(name, node, value);
         out.headers.emplace_back(name, value);

@@ -12,6 +12,7 @@
 #include "agent/consul/reads.h"
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::agent {
 namespace {
@@ -30,7 +31,7 @@ constexpr std::size_t kConsulAuditBytesMax = 1024;
 
 std::optional<std::string_view> consul_header(const HttpHead& head, std::string_view name) {
   for (const auto& [field, value] : head.fields) {
-    if (same_word(field, name)) return value;
+    if (equal_ignoring_case(field, name)) return value;
   }
   return std::nullopt;
 }

@@ -14,6 +14,7 @@
 #include "agent/net/http_head.h"
 #include "base/ip_address.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::agent {
 namespace {
@@ -25,10 +26,10 @@ constexpr Duration kConsulBodyTimeout = std::chrono::seconds(30);
 // read the responses.
 bool has_foreign_host_name(const HttpHead& head) {
   for (const auto& [name, value] : head.fields) {
-    if (!same_word(name, "host")) continue;
+    if (!equal_ignoring_case(name, "host")) continue;
     std::string_view host = value.substr(0, value.find(':'));
     if (host.ends_with('.')) host.remove_suffix(1);
-    return !host.empty() && !host.starts_with('[') && !same_word(host, "localhost") &&
+    return !host.empty() && !host.starts_with('[') && !equal_ignoring_case(host, "localhost") &&
            !parse_ip(host);
   }
   return false;

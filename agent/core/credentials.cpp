@@ -5,6 +5,7 @@
 #include "agent/api/routes.h"
 #include "agent/api/status_page.h"
 #include "agent/net/http_head.h"
+#include "base/text.h"
 #include "identity/token.h"
 
 namespace muster::agent {
@@ -31,7 +32,7 @@ std::optional<Role> role_to_read(std::string_view path) {
 
 std::string_view bearer_token(std::string_view authorization) {
   constexpr std::string_view kScheme = "bearer ";
-  if (!same_word(authorization.substr(0, kScheme.size()), kScheme)) return authorization;
+  if (!starts_with_ignoring_case(authorization, kScheme)) return authorization;
   authorization.remove_prefix(kScheme.size());
   authorization.remove_prefix(std::min(authorization.find_first_not_of(' '), authorization.size()));
   return authorization;

@@ -6,6 +6,7 @@
 #include <asio/post.hpp>
 
 #include "agent/net/posix_clock.h"
+#include "base/text.h"
 
 namespace muster::agent {
 namespace {
@@ -22,7 +23,7 @@ std::string field(const HttpHead& head, std::string_view lower_name, int& times)
   std::string out;
   times = 0;
   for (const auto& [name, value] : head.fields) {
-    if (!same_word(name, lower_name)) continue;
+    if (!equal_ignoring_case(name, lower_name)) continue;
     if (++times > 1) out += ", ";
     out += value;
   }

@@ -8,6 +8,7 @@
 #include <civetweb.h>
 
 #include "agent/net/posix_clock.h"
+#include "base/text.h"
 
 namespace muster::agent {
 namespace {
@@ -77,8 +78,9 @@ void Exchange::read_front(std::string_view front) {
 }
 
 const HttpField* Exchange::field(std::string_view name) const {
-  const auto found = std::find_if(head_.fields.begin(), head_.fields.end(),
-                                  [&](const HttpField& one) { return same_word(one.first, name); });
+  const auto found =
+      std::find_if(head_.fields.begin(), head_.fields.end(),
+                   [&](const HttpField& one) { return equal_ignoring_case(one.first, name); });
   return found == head_.fields.end() ? nullptr : &*found;
 }
 

@@ -8,6 +8,7 @@
 #include "agent/api/redaction.h"
 #include "agent/http/handlers.h"
 #include "base/problem.h"
+#include "base/text.h"
 #include "identity/join_json.h"
 #include "identity/token.h"
 
@@ -73,7 +74,7 @@ bool Handlers::misdirected(const Exchange& exchange, const Route& route) {
   const std::string_view name = host.substr(0, host.find(':'));
   const std::string page = origin_of(ports_.page.url);
   const std::string_view there = std::string_view(page).substr(page.rfind('/') + 1);
-  if (!there.empty() && same_word(name, there.substr(0, there.find(':')))) return false;
+  if (!there.empty() && equal_ignoring_case(name, there.substr(0, there.find(':')))) return false;
   const auto view = ports_.view();
   for (const std::string& domain : {view->naming.domain, discovery::Naming{}.domain}) {
     if (name == view->self.name + ".node." + domain) return false;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
+
 namespace muster::agent {
 namespace {
 
@@ -24,9 +26,8 @@ unexpected<HttpRefusal> refuse(int status, std::string why) {
   return unexpected<HttpRefusal>(HttpRefusal{status, std::move(why)});
 }
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c; }
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
-bool is_letter(char c) { return lower(c) >= 'a' && lower(c) <= 'z'; }
+bool is_letter(char c) { return ascii_lower(c) >= 'a' && ascii_lower(c) <= 'z'; }
 bool is_visible(char c) { return c >= 0x21 && c <= 0x7e; }
 bool is_blank(char c) { return c == ' ' || c == '\t'; }
 bool is_token(char c) {
@@ -38,20 +39,10 @@ bool all(std::string_view text, Is is) {
   return std::all_of(text.begin(), text.end(), is);
 }
 
-bool begins(std::string_view text, std::string_view lower_case) {
-  return same_word(text.substr(0, lower_case.size()), lower_case);
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
-  return text;
-}
-
 bool has_option(std::string_view list, std::string_view option) {
   while (true) {
     const std::size_t comma = list.find(',');
-    if (same_word(trimmed(list.substr(0, comma)), option)) return true;
+    if (equal_ignoring_case(trim(list.substr(0, comma), " \t"), option)) return true;
     if (comma == std::string_view::npos) return false;
     list.remove_prefix(comma + 1);
   }
@@ -101,7 +92,7 @@ std::optional<HttpRefusal> take_fields(std::string_view lines, HttpHead& head) {
     if (head.fields.size() == kHttpFieldsMax) {
       return HttpRefusal{431, "more than " + std::to_string(kHttpFieldsMax) + " fields"};
     }
-    head.fields.emplace_back(name, trimmed(line.substr(colon + 1)));
+    head.fields.emplace_back(name, trim(line.substr(colon + 1), " \t"));
   }
   return std::nullopt;
 }
@@ -114,7 +105,7 @@ struct Single {
 Single single(const HttpHead& head, std::string_view lower_name) {
   Single found;
   for (const auto& [name, value] : head.fields) {
-    if (!same_word(name, lower_name)) continue;
+    if (!equal_ignoring_case(name, lower_name)) continue;
     found.repeated = found.value.has_value();
     if (found.repeated) break;
     found.value = value;
@@ -133,7 +124,7 @@ std::optional<HttpRefusal> frame_body(HttpHead& head) {
   }
   if (encoding.value) {
     if (head.old) return HttpRefusal{400, "HTTP/1.0 has no Transfer-Encoding"};
-    if (!same_word(*encoding.value, "chunked")) {
+    if (!equal_ignoring_case(*encoding.value, "chunked")) {
       return HttpRefusal{501, "a Transfer-Encoding other than chunked"};
     }
     head.body = HttpBody::Chunked;
@@ -153,14 +144,15 @@ std::optional<HttpRefusal> frame_body(HttpHead& head) {
 void read_connection(HttpHead& head) {
   head.keep_alive = !head.old;
   for (const auto& [name, value] : head.fields) {
-    if (same_word(name, "connection") && has_option(value, "close")) head.keep_alive = false;
+    if (equal_ignoring_case(name, "connection") && has_option(value, "close"))
+      head.keep_alive = false;
   }
 }
 
 // Of a whole URL, which clients of proxies send (RFC 9112, 3.2.2).
 std::string_view path_of(std::string_view target) {
   constexpr std::string_view kScheme = "http://";
-  if (!begins(target, kScheme)) return target;
+  if (!starts_with_ignoring_case(target, kScheme)) return target;
   return target.substr(std::min(target.size(), target.find('/', kScheme.size())));
 }
 
@@ -173,7 +165,7 @@ std::optional<HttpRefusal> read_request_line(std::string_view line, HttpHead& he
   head.method = line.substr(0, first);
   head.target = line.substr(first + 1, last - first - 1);
   const bool lenient = head.reading == Reading::Lenient;
-  if (lenient) head.target = path_of(trimmed(head.target));
+  if (lenient) head.target = path_of(trim(head.target, " \t"));
   const std::string_view version = line.substr(last + 1);
   head.old = version == "HTTP/1.0";
   if (!head.old && version != "HTTP/1.1") {
@@ -199,7 +191,7 @@ std::optional<HttpRefusal> check_request_fields(HttpHead& head) {
   }
   const Single expect = single(head, "expect");
   if (!expect.value || head.old) return std::nullopt;  // RFC 9110, 10.1.1
-  if (expect.repeated || !same_word(*expect.value, "100-continue")) {
+  if (expect.repeated || !equal_ignoring_case(*expect.value, "100-continue")) {
     return HttpRefusal{417, "an Expect other than 100-continue"};
   }
   head.wants_continue = head.body != HttpBody::None;
@@ -214,7 +206,7 @@ std::optional<HttpRefusal> read_status_line(std::string_view line, HttpHead& hea
   const std::string_view digits = line.substr(kVersion.size(), 3);
   if (!all(digits, is_digit)) return HttpRefusal{502, "the answer has no status"};
   for (const char digit : digits) head.status = head.status * 10 + (digit - '0');
-  head.reason = trimmed(line.substr(kVersion.size() + 3));
+  head.reason = trim(line.substr(kVersion.size() + 3), " \t");
   return std::nullopt;
 }
 
@@ -249,12 +241,12 @@ ParsedHead parse_leniently(std::string_view bytes) {
       read_connection(head);
       return head;
     } else if (const std::size_t colon = line->find(':'); !is_blank(line->front())) {
-      const std::string_view name = trimmed(line->substr(0, colon));
+      const std::string_view name = trim(line->substr(0, colon), " \t");
       if (colon == std::string_view::npos) return refuse(400, "a field has no name");
       if (head.fields.size() == kLenientFieldsMax)
         return refuse(431, "more than " + std::to_string(kLenientFieldsMax) + " fields");
       if (!name.empty() && all(name, is_token))
-        head.fields.emplace_back(name, trimmed(line->substr(colon + 1)));
+        head.fields.emplace_back(name, trim(line->substr(colon + 1), " \t"));
     }
   }
   if (rest.ends_with('\r')) rest.remove_suffix(1);
@@ -264,17 +256,12 @@ ParsedHead parse_leniently(std::string_view bytes) {
 }
 
 bool is_relayed(std::string_view name) {
-  return !begins(name, kOurs) &&
+  return !starts_with_ignoring_case(name, kOurs) &&
          std::none_of(kNotRelayed.begin(), kNotRelayed.end(),
-                      [&](std::string_view other) { return same_word(name, other); });
+                      [&](std::string_view other) { return equal_ignoring_case(name, other); });
 }
 
 }  // namespace
-
-bool same_word(std::string_view text, std::string_view word) {
-  return std::equal(text.begin(), text.end(), word.begin(), word.end(),
-                    [](char a, char b) { return lower(a) == lower(b); });
-}
 
 ParsedHead parse_request_head(std::string_view bytes, Reading reading) {
   if (reading == Reading::Lenient) return parse_leniently(bytes);
@@ -385,7 +372,7 @@ tl::expected<HttpBodyReader::Piece, HttpRefusal> HttpBodyReader::take_size(std::
   std::uint64_t size = 0;
   std::size_t digits = 0;
   for (; digits < bytes.size() && bytes[digits] != '\r'; ++digits) {
-    const char c = lower(bytes[digits]);
+    const char c = ascii_lower(bytes[digits]);
     const bool hex = is_digit(c) || (c >= 'a' && c <= 'f');
     // An extension, a sign or a blank: nobody needs them, and not everybody reads them alike.
     if (!hex || digits == kChunkSizeDigitsMax) return refuse(400, "a chunk's size is no number");

@@ -17,9 +17,6 @@
 
 namespace muster::agent {
 
-// Names of fields and of schemes may be written in any case.
-[[nodiscard]] bool same_word(std::string_view text, std::string_view word);
-
 inline constexpr std::size_t kHttpHeadBytesMax = std::size_t{12} << 10;
 inline constexpr std::size_t kHttpFieldsMax = 48;
 inline constexpr std::size_t kLenientHeadBytesMax = std::size_t{16} << 10;

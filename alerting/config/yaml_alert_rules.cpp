@@ -9,6 +9,7 @@
 #include "alerting/rules.h"
 #include "base/quantity.h"
 #include "base/query/selector.h"
+#include "base/text.h"
 #include "collector/history/history_series.h"
 
 namespace muster::alerting {
@@ -37,9 +38,7 @@ void read_enum(const YamlNode& from, const std::array<std::string_view, kCount>&
   if (!from.read(word)) return;
   const auto found = std::find(words.begin(), words.end(), word);
   if (found != words.end()) return void(out = static_cast<Enum>(found - words.begin()));
-  std::string all;
-  for (const std::string_view one : words) all.append(all.empty() ? "" : ", ").append(one);
-  from.wrong("expected one of " + all + ", found " + in_quotes(word));
+  from.wrong("expected one of " + join(words, ", ") + ", found " + in_quotes(word));
 }
 
 std::string unit_of(const Measure& measure) {

@@ -12,13 +12,6 @@ bool take_prefix(std::string_view& text, std::string_view prefix) {
   return true;
 }
 
-bool starts_with_any_case(std::string_view text, std::string_view prefix) {
-  return text.size() >= prefix.size() &&
-         std::equal(prefix.begin(), prefix.end(), text.begin(), [](char one, char other) {
-           return one == other || (is_letter(one) && (one ^ other) == 'a' - 'A');
-         });
-}
-
 std::string digits_of(std::uint64_t number, int base, std::size_t digits, bool upper) {
   const std::string_view signs = upper ? "0123456789ABCDEF" : "0123456789abcdef";
   const auto radix = static_cast<std::uint64_t>(base);

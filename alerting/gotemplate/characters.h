@@ -37,9 +37,6 @@ std::string_view take_while(std::string_view& text, const Predicate& fits) {
   return taken;
 }
 
-// Ignores the case of ASCII letters.
-[[nodiscard]] bool starts_with_any_case(std::string_view text, std::string_view prefix);
-
 // Formats `number` with at least `digits` digits, in lower case unless `upper`.
 [[nodiscard]] std::string digits_of(std::uint64_t number, int base, std::size_t digits = 1,
                                     bool upper = false);

@@ -10,6 +10,7 @@
 #include "alerting/gotemplate/time_layout.h"
 #include "alerting/gotemplate/value.h"
 #include "base/json_text.h"
+#include "base/text.h"
 
 namespace muster::alerting::gotemplate {
 namespace {
@@ -75,7 +76,7 @@ class DataStorage {
       const nlohmann::json* found = &missing;
       for (const auto& entry : json.items()) {
         if (entry.key().size() == field.json_key.size() &&
-            starts_with_any_case(entry.key(), field.json_key))
+            starts_with_ignoring_case(entry.key(), field.json_key))
           found = &entry.value();
       }
       auto value = read(*found, field.type, path + "." + std::string(field.json_key));

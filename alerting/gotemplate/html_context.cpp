@@ -7,6 +7,7 @@
 #include "alerting/gotemplate/characters.h"
 #include "alerting/gotemplate/escaping.h"
 #include "alerting/gotemplate/faults.h"
+#include "base/text.h"
 
 namespace muster::alerting::gotemplate {
 namespace {
@@ -52,7 +53,7 @@ std::size_t tag_name_length(std::string_view text) {
 
 // Appends a < that starts no tag.
 void append_stray_bracket(std::string_view& text, std::string& out) {
-  out += starts_with_any_case(text, "<!doctype") ? "<" : "&lt;";
+  out += starts_with_ignoring_case(text, "<!doctype") ? "<" : "&lt;";
   text.remove_prefix(1);
 }
 
@@ -82,7 +83,8 @@ std::string with_references_resolved(std::string_view text) {
 // `code` is the CSS that precedes an opening parenthesis.
 bool ends_with_url_keyword(std::string_view code) {
   while (!code.empty() && is_html_space(code.back())) code.remove_suffix(1);
-  if (code.size() < 3 || !starts_with_any_case(code.substr(code.size() - 3), "url")) return false;
+  if (code.size() < 3 || !starts_with_ignoring_case(code.substr(code.size() - 3), "url"))
+    return false;
   const char before = char_at(code, code.size() - 4);
   return !is_alphanumeric(before) && !is_one_of(before, "-_");
 }
@@ -144,7 +146,7 @@ void HtmlContext::read_text(std::string_view& text, std::string& out) {
   const std::string_view name = text.substr(start, tag_name_length(text.substr(start)));
   if (name.empty()) return append_stray_bracket(text, out);
   for (const std::string_view element : kRawTextElements) {
-    if (start == 1 && name.size() == element.size() && starts_with_any_case(name, element))
+    if (start == 1 && name.size() == element.size() && starts_with_ignoring_case(name, element))
       element_ = element;
   }
   out += text.substr(0, start + name.size());
@@ -155,7 +157,7 @@ void HtmlContext::read_text(std::string_view& text, std::string& out) {
 void HtmlContext::read_raw_text(std::string_view& text, std::string& out) {
   std::size_t end = text.find("</");
   while (end != std::string_view::npos &&
-         !(starts_with_any_case(text.substr(end + 2), element_) &&
+         !(starts_with_ignoring_case(text.substr(end + 2), element_) &&
            is_one_of(char_at(text, end + 2 + element_.size()), "> \t\n\f/"))) {
     end = text.find("</", end + 2);
   }

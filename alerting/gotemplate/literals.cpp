@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "alerting/gotemplate/characters.h"
+#include "base/text.h"
 
 namespace muster::alerting::gotemplate {
 namespace {
@@ -16,7 +17,7 @@ bool take_minus(std::string_view& text) {
 
 bool has_hex_prefix(std::string_view text) {
   take_minus(text);
-  return starts_with_any_case(text, "0x");
+  return starts_with_ignoring_case(text, "0x");
 }
 
 std::optional<std::uint64_t> parse_digits(std::string_view digits, int base) {

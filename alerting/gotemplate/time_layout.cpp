@@ -7,6 +7,7 @@
 #include <span>
 
 #include "alerting/gotemplate/characters.h"
+#include "base/text.h"
 
 namespace muster::alerting::gotemplate {
 namespace {
@@ -234,7 +235,7 @@ class TimeReader {
     for (std::string_view name : names) {
       ++number;
       if (pattern.size() == 3) name = name.substr(0, 3);
-      if (!starts_with_any_case(rest_, name)) continue;
+      if (!starts_with_ignoring_case(rest_, name)) continue;
       rest_.remove_prefix(name.size());
       return true;
     }

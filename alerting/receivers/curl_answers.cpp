@@ -20,7 +20,7 @@ struct Url {
   std::string_view path;    // without the query, which may contain secrets
 };
 
-Url split(std::string_view url) {
+Url split_url(std::string_view url) {
   Url parts;
   const std::size_t authority = std::min(url.find("://"), url.size() - 3) + 3;
   const std::size_t path = std::min(url.find_first_of("/?#", authority), url.size());
@@ -35,8 +35,8 @@ Url split(std::string_view url) {
 // webhook's only protection.
 std::string redirect_text(const std::string& target, const std::string& configured) {
   if (target.size() < 3 || configured.size() < 3) return "nowhere";
-  const Url to = split(target);
-  const std::string_view secret = split(configured).path;
+  const Url to = split_url(target);
+  const std::string_view secret = split_url(configured).path;
   std::string path(to.path);
   const std::size_t at = secret.size() > 1 ? path.find(secret) : path.npos;
   if (at != path.npos) path.replace(at, secret.size(), "/[its path]");
@@ -102,7 +102,7 @@ std::string problem_of(const HttpOutcome& outcome, const Integration& to) {
 
 // A receiver's response may quote the request.
 std::string without_secrets(std::string text, const Integration& to) {
-  const Url url = split(to.url.text);
+  const Url url = split_url(to.url.text);
   const std::string_view whole = to.url.text;
   std::vector<std::string_view> secrets{
       to.key.text,       to.password.text,        to.credentials.text,

@@ -14,6 +14,7 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -81,8 +82,8 @@ Status compose_webhook(MessageTexts& texts, HttpRequest& request) {
 }
 
 bool has_header(const std::vector<std::pair<std::string, std::string>>& headers, const char* name) {
-  return std::ranges::any_of(
-      headers, [&](const auto& one) { return ::strcasecmp(one.first.c_str(), name) == 0; });
+  return std::ranges::any_of(headers,
+                             [&](const auto& one) { return equal_ignoring_case(one.first, name); });
 }
 
 void add_settings(const Integration& to, HttpRequest& request) {

@@ -8,7 +8,7 @@
 
 #include "base/base64.h"
 #include "base/error.h"
-#include "base/model/alert_record.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -38,13 +38,7 @@ std::string webhook_signature(std::string_view key, std::string_view id, std::st
 std::string sha256_hex(std::string_view bytes) {
   Digest digest{};
   CHECK(EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, EVP_sha256(), nullptr) == 1);
-  std::string hex;
-  std::uint64_t word = 0;
-  for (std::size_t i = 0; i < digest.size(); ++i) {
-    word = word << 8 | digest[i];
-    if (i % 8 == 7) hex += hex16(word);
-  }
-  return hex;
+  return to_hex(digest);
 }
 
 }  // namespace muster::alerting

@@ -7,6 +7,7 @@
 
 #include "base/base64.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::alerting {
 namespace {
@@ -108,10 +109,7 @@ std::string on_one_line(std::string_view text) {
   return line;
 }
 
-std::string trimmed_text(std::string_view text) {
-  text = text.substr(0, text.find_last_not_of(" \t\r\n") + 1);  // npos + 1 is 0
-  return std::string(text.substr(std::min(text.find_first_not_of(" \t\r\n"), text.size())));
-}
+std::string trimmed_text(std::string_view text) { return std::string(trim(text)); }
 
 std::size_t utf16_length(std::string_view text) {
   std::size_t units = 0;

@@ -13,6 +13,7 @@
 #include "base/io/posix_route.h"
 #include "base/io/posix_socket.h"
 #include "base/ip_address.h"
+#include "base/text.h"
 #include "base/version.h"
 
 namespace muster {
@@ -39,10 +40,7 @@ std::string url_part(const char* url, CURLUPart part) {
 }
 
 std::string host_of(const char* url) {
-  std::string text = url_part(url, CURLUPART_HOST);
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
-  return normalized_host(text);
+  return normalized_host(lower_case(url_part(url, CURLUPART_HOST)));
 }
 
 // A query may hold a token, too.
@@ -68,12 +66,6 @@ std::string resolved(const std::string& base, const char* reference) {
   }
   const std::unique_ptr<char, TextDeleter> text(raw);
   return text.get();
-}
-
-bool has_scheme(const std::string& url, std::string_view scheme) {
-  return std::equal(scheme.begin(), scheme.end(), url.begin(),
-                    url.begin() + static_cast<std::ptrdiff_t>(std::min(scheme.size(), url.size())),
-                    [](char a, char b) { return a == (b >= 'A' && b <= 'Z' ? b + 32 : b); });
 }
 
 // A line break or a NUL in one field would smuggle another field into the request.
@@ -311,7 +303,7 @@ std::optional<HttpOutcome> CurlRequest::take_early_outcome() {
 
 bool CurlRequest::finish(CURLcode code) {
   note_times();
-  outcome_.over_tls = has_scheme(request_.url, "https:");
+  outcome_.over_tls = starts_with_ignoring_case(request_.url, "https:");
   if (!request_.connect_only) note_status();
   if (code != CURLE_OK && !outcome_.truncated && !ended_by_closing(code)) {
     outcome_.body.clear();
@@ -345,8 +337,9 @@ void CurlRequest::fail_with(CURLcode code) {
   const bool unresolved = resolved_us == 0 && request_.unix_socket.empty();
   const std::string system = std::generic_category().message(static_cast<int>(error));
   // libcurl has one code for a URL of another protocol and for an answer in one.
-  const bool strange = code == CURLE_UNSUPPORTED_PROTOCOL &&
-                       (has_scheme(request_.url, "http:") || has_scheme(request_.url, "https:"));
+  const bool strange =
+      code == CURLE_UNSUPPORTED_PROTOCOL && (starts_with_ignoring_case(request_.url, "http:") ||
+                                             starts_with_ignoring_case(request_.url, "https:"));
   if (strange) return fail("its answer is not HTTP");
   const bool bad_url = code == CURLE_URL_MALFORMAT || code == CURLE_UNSUPPORTED_PROTOCOL;
   outcome_.unresolved = code == CURLE_COULDNT_RESOLVE_HOST || (late && unresolved);
@@ -373,7 +366,8 @@ bool CurlRequest::may_follow(const std::string& target) const {
   if (host.empty() || host != host_of(request_.url.c_str())) return false;
   if (request_.method == "GET" || request_.method == "HEAD") return true;
   const bool same_request = outcome_.status == 307 || outcome_.status == 308;
-  return same_request && (has_scheme(target, "https:") || !has_scheme(request_.url, "https:"));
+  return same_request && (starts_with_ignoring_case(target, "https:") ||
+                          !starts_with_ignoring_case(request_.url, "https:"));
 }
 
 bool CurlRequest::stays_in_domain(const std::string& target) {
@@ -386,10 +380,11 @@ bool CurlRequest::stays_in_domain(const std::string& target) {
 
 bool CurlRequest::follow_anywhere(const std::string& target) {
   const char* const from = request_.url.c_str();
-  const bool to_tls = has_scheme(target, "https:");
+  const bool to_tls = starts_with_ignoring_case(target, "https:");
   const bool same_port = url_part(target.c_str(), CURLUPART_PORT) == url_part(from, CURLUPART_PORT);
-  const bool trusted = host_of(target.c_str()) == host_of(from) &&
-                       (to_tls == has_scheme(request_.url, "https:") ? same_port : to_tls);
+  const bool trusted =
+      host_of(target.c_str()) == host_of(from) &&
+      (to_tls == starts_with_ignoring_case(request_.url, "https:") ? same_port : to_tls);
   const bool same_request = outcome_.status == 307 || outcome_.status == 308;
   if (!trusted && same_request && !request_.body.empty()) return false;
   if (!same_request && request_.method != "HEAD") {

@@ -11,6 +11,7 @@
 
 #include "base/io/yaml_tree.h"
 #include "base/quantity.h"
+#include "base/text.h"
 
 namespace muster {
 namespace {
@@ -58,9 +59,7 @@ std::string unknown_key(std::string_view key, const Item& item) {
       return "unknown key, did you mean " + *nearest + "?";
     }
   }
-  std::string all;
-  for (const std::string& known : asked) all += (all.empty() ? "" : ", ") + known;
-  return "unknown key, the keys here are " + all;
+  return "unknown key, the keys here are " + join(asked, ", ");
 }
 
 bool is_x_key(const YamlTree::Entry& entry) { return entry.key.starts_with("x-"); }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster {
 namespace {
@@ -62,16 +63,6 @@ std::uint64_t bits_of(std::string_view item, const CronField& field) {
   std::uint64_t bits = 0;
   for (unsigned value = *first; value <= *last; value += *step) bits |= std::uint64_t{1} << value;
   return bits;
-}
-
-std::vector<std::string_view> split_at(std::string_view text, std::string_view marks) {
-  std::vector<std::string_view> parts;
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t end = std::min(text.find_first_of(marks, at), text.size());
-    parts.push_back(text.substr(at, end - at));
-    at = end + 1;
-  }
-  return parts;
 }
 
 bool is_its_day(const Crontab& line, chrono::sys_days day) {
@@ -134,15 +125,14 @@ Result<Crontab> parse_crontab(std::string_view text) {
   if (text.size() > kScheduleBytesMax) return refuse("is too long");
   const std::string lower = lower_case(std::string(text));
   if (lower.find("tz=") != lower.npos) return refuse("names a time zone: write timeZone");
-  std::vector<std::string_view> words = split_at(lower, " \t");
-  std::erase(words, "");
+  std::vector<std::string_view> words = split_nonempty(lower, " \t");
   if (words.size() == 1 && words.front() == "@reboot") {
     return refuse(
         "is not supported: muster starts workloads after every boot, so remove job, and write "
         "`on: every node` to run one on each node");
   }
   for (const auto& [nickname, meant] : kNicknames) {
-    if (words.size() == 1 && words.front() == nickname) words = split_at(meant, " ");
+    if (words.size() == 1 && words.front() == nickname) words = split(meant, " ");
   }
   if (words.size() != kCronFields.size()) {
     return refuse(
@@ -152,7 +142,7 @@ Result<Crontab> parse_crontab(std::string_view text) {
   std::array<std::uint64_t, kCronFields.size()> bits{};
   for (std::size_t i = 0; i < bits.size(); ++i) {
     const CronField& field = kCronFields[i];
-    for (const std::string_view item : split_at(words[i], ",")) {
+    for (const std::string_view item : split(words[i], ",")) {
       const std::uint64_t some = bits_of(item, field);
       bits[i] |= some;
       if (some != 0) continue;

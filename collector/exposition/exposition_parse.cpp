@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/problem.h"
+#include "base/text.h"
 #include "collector/exposition/exposition.h"
 #include "collector/family_table.h"
 #include "collector/proc_text.h"
@@ -55,13 +56,11 @@ std::optional<std::string> unescaped(std::string_view text) {
 }
 
 std::optional<MetricType> type_of(std::string_view text) {
-  std::string small(text);
-  for (char& c : small) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
   for (const auto& [name, type] :
        {std::pair{"counter", MetricType::Counter}, std::pair{"gauge", MetricType::Gauge},
         std::pair{"untyped", MetricType::Untyped}, std::pair{"histogram", MetricType::Histogram},
         std::pair{"summary", MetricType::Summary}}) {
-    if (small == name) return type;
+    if (equal_ignoring_case(text, name)) return type;
   }
   return std::nullopt;
 }

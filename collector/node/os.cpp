@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/text.h"
 #include "collector/family.h"
 #include "collector/proc_text.h"
 
@@ -19,12 +20,6 @@ constexpr std::array<std::string_view, 2> kPaths{"/etc/os-release", "/usr/lib/os
 constexpr std::array<std::string_view, 12> kLabels{
     "build_id",    "id",      "id_like",    "image_id", "image_version",    "name",
     "pretty_name", "variant", "variant_id", "version",  "version_codename", "version_id"};
-
-std::string capitals(std::string_view name) {
-  std::string out(name);
-  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return out;
-}
 
 // What a shell would assign: quotes go, and a backslash takes the meaning off the next character
 // (between double quotes only off those that have one there).
@@ -112,7 +107,7 @@ Result<Families> parse_os_release(std::string_view path, std::string_view text, 
   const auto assigned = parse_assignments(source, text, complaints);
   if (!assigned) return tl::unexpected(assigned.error());
   const auto value = [&](std::string_view label) {
-    const auto found = assigned->find(capitals(label));
+    const auto found = assigned->find(upper_case(std::string(label)));
     return found == assigned->end() ? std::string() : found->second;
   };
   Family info = gauge("node_os_info",

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::discovery {
 namespace {
@@ -38,13 +39,7 @@ std::string data_of(const IpAddress& ip) {
 }
 
 // An address without a node gets its own name, as in Consul: 0a000032.addr.muster.
-std::string hex_of(const IpAddress& ip) {
-  std::string hex;
-  for (std::size_t i = 0; i < 2 * ip.size(); ++i) {
-    hex += "0123456789abcdef"[ip.bytes[i / 2] >> (i % 2 == 0 ? 4 : 0) & 15];
-  }
-  return hex;
-}
+std::string hex_of(const IpAddress& ip) { return to_hex({ip.bytes.data(), ip.size()}); }
 
 std::optional<IpAddress> address_in(std::string_view hex) {
   IpAddress ip{hex.size() == 32, {}};

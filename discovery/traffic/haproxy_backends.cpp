@@ -3,20 +3,11 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/text.h"
 #include "workloads/spec/route_validation.h"
 
 namespace muster::discovery {
 namespace {
-
-std::string hexadecimal(std::string_view bytes) {
-  std::string out;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += "0123456789abcdef"[byte >> 4];
-    out += "0123456789abcdef"[byte & 15];
-  }
-  return out;
-}
 
 std::string in_milliseconds(Duration time) {
   return std::to_string(std::chrono::ceil<std::chrono::milliseconds>(time).count()) + "ms";
@@ -107,7 +98,7 @@ std::string options_text(const HttpRoute& route, const std::string& id, const st
         std::pair{"http-after-response", &options.response_headers}}) {
     for (const auto& [name, value] : *headers) {
       rule(when + (value.empty() ? " del-header " + name
-                                 : " set-header " + name + " %[bin(" + hexadecimal(value) + ")]"));
+                                 : " set-header " + name + " %[bin(" + to_hex(value) + ")]"));
     }
   }
   return text;

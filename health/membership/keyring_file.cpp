@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "base/text.h"
+
 namespace muster::health {
 namespace {
 
@@ -12,12 +14,6 @@ constexpr std::string_view kBlanks = " \t\r";
 constexpr std::string_view kTitle =
     "# muster keyring: a secret of this cluster. One key a line; the first encrypts, all decrypt.";
 constexpr std::size_t kKeyChars = 44;  // 32 bytes in base64: 43 digits and one =
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
-}
 
 // A key that somebody typed, not one that was drawn.
 bool is_weak(const RingKey& key) {
@@ -33,7 +29,7 @@ tl::unexpected<Error> weak() {
 }  // namespace
 
 Result<RingKey> parse_ring_key(std::string_view text) {
-  const std::string_view digits = trimmed(text);
+  const std::string_view digits = trim(text, kBlanks);
   const auto refuse = [](const std::string& why) {
     return fail(Code::InvalidArgument,
                 why + ": a key is 32 random bytes in base64, which is 43 characters and one =");
@@ -87,7 +83,7 @@ Result<KeyringFile> KeyringFile::parse(std::string_view text, const std::string&
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
-    const std::string_view content = trimmed(line.substr(0, line.find('#')));
+    const std::string_view content = trim(line.substr(0, line.find('#')), kBlanks);
     ring.lines_.push_back({std::string(line), !content.empty()});
     if (content.empty()) continue;
     const std::string at = file + ":" + std::to_string(ring.lines_.size()) + ": ";

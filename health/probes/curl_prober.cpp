@@ -11,6 +11,7 @@
 #include "base/ip_address.h"
 #include "base/problem.h"
 #include "base/quantity.h"
+#include "base/text.h"
 #include "base/version.h"
 #include "health/probes/protobuf_health_check.h"
 #include "health/probes/re2_assertions.h"
@@ -168,7 +169,7 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   request.headers = order.probe.headers;
   const auto line_of = [&](const std::string& secret) {
     const std::string& value = order.secrets.at(secret);  // a file ends with a line break
-    return value.substr(0, value.find_last_not_of("\r\n") + 1);
+    return std::string(trim_end(value, "\r\n"));
   };
   for (const auto& [name, secret] : options.secret_headers)
     request.headers.emplace_back(name, line_of(secret));

@@ -6,11 +6,11 @@
 #include <cmath>
 
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::health {
 namespace {
 
-constexpr std::string_view kBlanks = " \t\r\n";
 constexpr std::size_t kPerformanceLabelBytesMax = 128;
 
 struct PluginUnit {
@@ -28,11 +28,6 @@ constexpr std::array kPluginUnits{
     PluginUnit{"gb", "bytes", 0x1p30}, PluginUnit{"gib", "bytes", 0x1p30},
     PluginUnit{"tb", "bytes", 0x1p40}, PluginUnit{"tib", "bytes", 0x1p40},
 };
-
-std::string_view trimmed(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
 
 // Removes a quoted label from the start of `data` and returns it. Inside it, '' means one quote.
 std::string take_quoted_label(std::string_view& data) {
@@ -67,9 +62,9 @@ void add_value(std::string label, std::string_view written, std::vector<Performa
 }
 
 void read_performance(std::string_view data, std::vector<PerformanceValue>& out) {
-  while (!(data = trimmed(data)).empty() && out.size() < kPerformanceValuesMax) {
+  while (!(data = trim(data)).empty() && out.size() < kPerformanceValuesMax) {
     std::string label = data.front() == '\'' ? take_quoted_label(data) : "";
-    const std::string_view item = data.substr(0, data.find_first_of(kBlanks));
+    const std::string_view item = data.substr(0, data.find_first_of(kWhiteSpace));
     data.remove_prefix(item.size());
     const std::size_t equals = item.find('=');
     if (equals != item.npos)
@@ -85,13 +80,13 @@ std::string_view after_bar(std::string_view text) {
 }  // namespace
 
 ProbeResult read_plugin_result(int exit_code, std::string_view output) {
-  output = trimmed(output);
+  output = trim(output);
   const std::string_view first = output.substr(0, output.find('\n'));
   ProbeResult result{exit_code == 0   ? CheckState::Passing
                      : exit_code == 1 ? CheckState::Warning
                      : exit_code == 3 ? CheckState::Unknown
                                       : CheckState::Failing,
-                     std::string(trimmed(first.substr(0, first.find('|'))))};
+                     std::string(trim(first.substr(0, first.find('|'))))};
   if (result.message.empty() || exit_code > 3)
     result.message =
         "exit " + std::to_string(exit_code) + (result.message.empty() ? "" : ": " + result.message);

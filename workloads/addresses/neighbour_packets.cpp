@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "base/text.h"
+
 namespace muster::workloads {
 namespace {
 
@@ -90,12 +92,10 @@ AddressClaim claim_by_discovery(const IpAddress& ip, Octets packet) {
 }  // namespace
 
 std::string mac_text(const Mac& mac) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::string out;
   for (const std::uint8_t octet : mac) {
     if (!out.empty()) out += ':';
-    out += kDigits[octet / 16U];
-    out += kDigits[octet % 16U];
+    out += to_hex({&octet, 1});
   }
   return out;
 }

@@ -10,6 +10,7 @@
 
 #include "base/io/curl_proxy.h"
 #include "base/io/posix_file.h"
+#include "base/text.h"
 #include "workloads/spec/artifact_validation.h"
 
 namespace muster::workloads {
@@ -25,12 +26,9 @@ class Sha256 {
     CHECK(EVP_DigestUpdate(context_.get(), bytes.data(), bytes.size()) == 1);
   }
   std::string finish() {
-    constexpr std::string_view kDigits = "0123456789abcdef";
     std::array<unsigned char, 32> digest{};
     CHECK(EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr) == 1);
-    std::string text;
-    for (const unsigned char byte : digest) text += {kDigits[byte >> 4], kDigits[byte & 15]};
-    return text;
+    return to_hex(digest);
   }
 
  private:
@@ -49,7 +47,7 @@ Result<HttpRequest> request_for(const Artifact& artifact, const DownloadSecrets&
     const auto secret = secrets.find(name);
     if (secret == secrets.end()) return fail(Code::Exhausted, "it waits for secret " + name);
     const std::string& value = secret->second;  // a secret read from a file ends with a newline
-    request.headers.emplace_back(header, value.substr(0, value.find_last_not_of("\r\n") + 1));
+    request.headers.emplace_back(header, trim_end(value, "\r\n"));
   }
   return request;
 }

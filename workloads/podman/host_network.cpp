@@ -5,20 +5,12 @@
 
 #include "base/ids.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::workloads {
 namespace {
 
 using Words = std::vector<std::string_view>;
-
-Words split_at(std::string_view text, std::string_view separators) {
-  Words words;
-  for (std::size_t at = 0; (at = text.find_first_not_of(separators, at)) != text.npos;) {
-    words.push_back(text.substr(at, text.find_first_of(separators, at) - at));
-    at += words.back().size();
-  }
-  return words;
-}
 
 std::uint32_t hex_after_colon(std::string_view field) {
   field.remove_prefix(std::min(field.size(), field.find(':') + 1));
@@ -30,7 +22,7 @@ std::uint32_t hex_after_colon(std::string_view field) {
 // Errs towards true, so that a working firewall is not reported. A rule does not count if it
 // applies only to replies, to another interface or to another network.
 bool may_accept_new(const std::string& rule, const ContainerNetwork& network) {
-  const Words words = split_at(rule, " \t,{}\"");
+  const Words words = split_nonempty(rule, " \t,{}\"");
   const auto has = [&](std::string_view word) { return std::ranges::count(words, word) != 0; };
   if (!has("accept") || has("policy") || has("icmp") || has("icmpv6")) return false;
   if (has("established") && !has("new") && !has("dnat")) return false;
@@ -58,8 +50,8 @@ bool may_accept_new(const std::string& rule, const ContainerNetwork& network) {
 
 std::map<std::uint16_t, std::uint32_t> accept_queues(std::string_view table) {
   std::map<std::uint16_t, std::uint32_t> queues;
-  for (const std::string_view line : split_at(table, "\n")) {
-    const Words words = split_at(line, " ");  // sl local remote state tx_queue:rx_queue
+  for (const std::string_view line : split_nonempty(table, "\n")) {
+    const Words words = split_nonempty(line, " ");  // sl local remote state tx_queue:rx_queue
     if (words.size() > 4 && words[3] == "0A")
       queues[static_cast<std::uint16_t>(hex_after_colon(words[1]))] += hex_after_colon(words[4]);
   }
@@ -67,12 +59,12 @@ std::map<std::uint16_t, std::uint32_t> accept_queues(std::string_view table) {
 }
 
 bool iptables_drops_forwarding(std::string_view rules, const ContainerNetwork& network) {
-  const Words lines = split_at(rules, "\n");
+  const Words lines = split_nonempty(rules, "\n");
   if (std::ranges::count(lines, "-P FORWARD DROP") == 0) return false;
   Words chains{"FORWARD"};  // plus the chains that it jumps to
   for (std::size_t next = 0; next < chains.size(); ++next) {
     for (const std::string_view line : lines) {
-      const Words words = split_at(line, " ");
+      const Words words = split_nonempty(line, " ");
       if (words.size() < 4 || words[0] != "-A" || words[1] != chains[next]) continue;
       if (may_accept_new(lower_case(std::string(line)), network)) return false;
       if (std::ranges::count(chains, words.back()) == 0) chains.push_back(words.back());
@@ -86,7 +78,7 @@ bool nftables_drops_forwarding(std::string_view ruleset, const ContainerNetwork&
   bool drops = false;
   bool accepts = false;
   bool other_hook = false;  // the current chain has a hook other than forward
-  for (const std::string_view line : split_at(ruleset, "\n")) {
+  for (const std::string_view line : split_nonempty(ruleset, "\n")) {
     const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
     if (line.starts_with("table ")) {
       counts = has("table inet ") || (has("table ip ") && !has("table ip filter "));
@@ -102,15 +94,15 @@ bool nftables_drops_forwarding(std::string_view ruleset, const ContainerNetwork&
 }
 
 bool filters_input(std::string_view iptables_rules, std::string_view nftables_ruleset) {
-  for (const std::string_view line : split_at(iptables_rules, "\n")) {
+  for (const std::string_view line : split_nonempty(iptables_rules, "\n")) {
     if (line == "-P INPUT DROP" || line == "-A INPUT -j DROP" ||
         line.starts_with("-A INPUT -j REJECT"))
       return true;
   }
   bool is_input = false;  // the current chain has the input hook
-  for (const std::string_view line : split_at(nftables_ruleset, "\n")) {
+  for (const std::string_view line : split_nonempty(nftables_ruleset, "\n")) {
     const auto has = [&](std::string_view text) { return line.find(text) != line.npos; };
-    const Words words = split_at(line, " \t");
+    const Words words = split_nonempty(line, " \t");
     if (has("chain ")) is_input = false;
     is_input = is_input || has("hook input");
     // nft prints a rule's conditions first, so a rule that starts with these words has none.

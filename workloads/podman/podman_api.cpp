@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
+#include "base/percent.h"
 #include "base/problem.h"
 #include "workloads/logs/last_line.h"
 #include "workloads/spec/container.h"
@@ -210,7 +211,7 @@ ContainerEnd how_it_ended(int code, int signal) {
 
 std::string own_containers_query(const std::string& agent) {
   const json filters{{"label", {std::string(kAgent) + "=" + agent}}};
-  return "all=true&filters=" + url_part(write_json(filters));
+  return "all=true&filters=" + url_component(write_json(filters));
 }
 
 std::optional<std::vector<ListedContainer>> read_containers(std::string_view text_of) {
@@ -302,22 +303,6 @@ Error start_error(const std::string& message) {
       std::any_of(kTransientStartErrors.begin(), kTransientStartErrors.end(),
                   [&](const char* words) { return message.find(words) != std::string::npos; });
   return {is_transient ? Code::Exhausted : Code::InvalidArgument, message};
-}
-
-std::string url_part(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  std::string out;
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '_' || c == '.' || c == '~';
-    const auto byte = static_cast<unsigned char>(c);
-    if (plain) {
-      out += c;
-    } else {
-      out += {'%', kDigits[byte >> 4], kDigits[byte & 15]};
-    }
-  }
-  return out;
 }
 
 void ExecOutput::append(std::string_view bytes) {

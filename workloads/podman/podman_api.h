@@ -108,9 +108,6 @@ struct Exec {  // GET /exec/ID/json
 // fine, and a retry may soon work. InvalidArgument: an operator must fix something.
 [[nodiscard]] Error start_error(const std::string& message);
 
-// Percent-encodes `text` for a URL's path or query.
-[[nodiscard]] std::string url_part(std::string_view text);
-
 // Decodes the output of a program run in a container. It arrives in frames, each with an 8-byte
 // header that gives the stream and the length. Only the last line is of interest.
 class ExecOutput {

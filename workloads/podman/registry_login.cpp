@@ -7,6 +7,7 @@
 #include "base/base64.h"
 #include "base/json_text.h"
 #include "base/problem.h"
+#include "base/text.h"
 
 namespace muster::workloads {
 namespace {
@@ -48,7 +49,7 @@ Result<std::string> registry_login(const std::string& image, const std::string& 
                                    const DownloadSecrets& secrets) {
   const auto secret = secrets.find(name);
   if (secret == secrets.end()) return fail(Code::Exhausted, "it waits for secret " + name);
-  std::string login = secret->second.substr(0, secret->second.find_last_not_of("\r\n") + 1);
+  std::string login(trim_end(secret->second, "\r\n"));
   if (const nlohmann::json file = read_json(login); file.is_object()) {
     const bool has_entries = file.contains("auths") && file["auths"].is_object();
     login = has_entries ? login_in(file["auths"], image) : "";

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "base/io/posix_file.h"
+#include "base/text.h"
 #include "workloads/process/posix_proc.h"
 
 namespace muster::workloads {
@@ -31,16 +32,6 @@ void for_lines(std::string_view text, const Take& take) {
     take(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
   }
-}
-
-std::vector<std::string_view> words_of(std::string_view line, char separator) {
-  std::vector<std::string_view> words;
-  while (!line.empty()) {
-    const auto space = std::min(line.find(separator), line.size());
-    if (space > 0) words.push_back(line.substr(0, space));
-    line.remove_prefix(std::min(space + 1, line.size()));
-  }
-  return words;
 }
 
 // proc(5): mountinfo escapes spaces, tabs, newlines and backslashes in paths as \ and three octal
@@ -111,7 +102,7 @@ ControlGroupPaths control_group_paths(std::string_view cgroup) {
     const std::string_view controllers = line.substr(first + 1, second - first - 1);
     const std::string path(line.substr(second + 1));
     if (controllers.empty() && line.substr(0, first) == "0") paths.emplace(kUnified, path);
-    for (const std::string_view one : words_of(controllers, ',')) paths.emplace(one, path);
+    for (const std::string_view one : split_nonempty(controllers, ",")) paths.emplace(one, path);
   });
   return paths;
 }
@@ -120,7 +111,7 @@ std::vector<MountPoint> mount_points(std::int64_t pid) {
   std::vector<MountPoint> mounts;
   const std::string process = pid == 0 ? "self" : std::to_string(pid);
   for_lines(text_of("/proc/" + process + "/mountinfo"), [&](std::string_view line) {
-    const std::vector<std::string_view> words = words_of(line, ' ');
+    const std::vector<std::string_view> words = split_nonempty(line, " ");
     if (words.size() > 6) mounts.push_back({unescaped(words[4]), words[6].starts_with("shared:")});
   });
   return mounts;
@@ -130,7 +121,7 @@ ControlGroupPaths control_group_directories(const ControlGroupPaths& paths,
                                             std::string_view mountinfo) {
   ControlGroupPaths directories;
   for_lines(mountinfo, [&](std::string_view line) {
-    const std::vector<std::string_view> words = words_of(line, ' ');
+    const std::vector<std::string_view> words = split_nonempty(line, " ");
     const auto dash = std::find(words.begin(), words.end(), "-");
     if (words.size() < 6 || words.end() - dash < 4) return;
     const auto place = [&](std::string_view hierarchy) {
@@ -142,7 +133,7 @@ ControlGroupPaths control_group_directories(const ControlGroupPaths& paths,
     };
     if (dash[1] == "cgroup2") place(kUnified);
     if (dash[1] != "cgroup") return;
-    for (const std::string_view option : words_of(dash[3], ',')) place(option);
+    for (const std::string_view option : split_nonempty(dash[3], ",")) place(option);
   });
   return directories;
 }

@@ -10,6 +10,7 @@
 
 #include "base/hosts.h"
 #include "base/ip_address.h"
+#include "base/text.h"
 
 namespace muster::workloads {
 namespace {
@@ -18,16 +19,6 @@ constexpr std::size_t kPublishedMax = 256;
 constexpr std::size_t kVolumesMax = 256;
 constexpr std::size_t kTextBytesMax = 4096;
 constexpr std::size_t kImageBytesMax = 512;
-
-std::vector<std::string_view> split(std::string_view text, char at) {
-  std::vector<std::string_view> parts;
-  for (std::size_t end = text.find(at); end != std::string_view::npos; end = text.find(at)) {
-    parts.push_back(text.substr(0, end));
-    text.remove_prefix(end + 1);
-  }
-  parts.push_back(text);
-  return parts;
-}
 
 template <class T>
 std::optional<T> number(std::string_view text) {
@@ -81,7 +72,7 @@ Result<PublishedPort> parse_published_port(std::string_view text) {
     if (!parse_ip(port.address) || is_ipv6(address) != address.starts_with('[')) return refuse();
     rest.remove_prefix(address.size() + 1);
   }
-  const std::vector<std::string_view> parts = split(rest, ':');
+  const std::vector<std::string_view> parts = split(rest, ":");
   if (parts.size() != 2) return refuse();
   port.node = number<std::uint16_t>(parts[0]).value_or(0);
   port.container = number<std::uint16_t>(parts[1]).value_or(0);
@@ -91,10 +82,10 @@ Result<PublishedPort> parse_published_port(std::string_view text) {
 
 Result<Volume> parse_volume(std::string_view text) {
   constexpr std::array<std::string_view, 4> kOptions{"ro", "rw", "z", "Z"};
-  const auto parts = split(text, ':');
+  const auto parts = split(text, ":");
   const bool paths = (parts.size() == 2 || parts.size() == 3) && absolute(parts[0]) &&
                      absolute(parts[1]) && parts[1] != "/";
-  const auto options = parts.size() == 3 ? split(parts[2], ',') : std::vector<std::string_view>{};
+  const auto options = parts.size() == 3 ? split(parts[2], ",") : std::vector<std::string_view>{};
   const bool known = std::all_of(options.begin(), options.end(), [&](std::string_view option) {
     return std::find(kOptions.begin(), kOptions.end(), option) != kOptions.end();
   });

@@ -4,6 +4,7 @@
 
 #include "base/env_template.h"
 #include "base/model/config_set.h"
+#include "base/text.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::workloads {
@@ -83,9 +84,7 @@ std::vector<Problem> file_problems(const WorkloadSpec& spec) {
 
 std::string signal_problem(const std::string& name) {
   if (std::ranges::count(kSignalNames, name) != 0) return "";
-  std::string all;
-  for (const std::string_view one : kSignalNames) all.append(all.empty() ? "" : ", ").append(one);
-  return in_quotes(name) + " is not one of " + all;
+  return in_quotes(name) + " is not one of " + join(kSignalNames, ", ");
 }
 
 std::string mode_text(std::uint32_t mode) {

@@ -10,6 +10,7 @@
 #include "base/hosts.h"
 #include "base/ids.h"
 #include "base/quantity.h"
+#include "base/text.h"
 #include "workloads/spec/artifact_validation.h"
 #include "workloads/spec/check_rules.h"
 #include "workloads/spec/container.h"
@@ -384,13 +385,10 @@ std::vector<Error> check(const WorkloadSpec& spec) {
 }
 
 Result<Constraint> parse_constraint(std::string_view text) {
-  const auto trim = [](std::string_view part) {
-    const std::size_t first = std::min(part.find_first_not_of(' '), part.size());
-    return std::string(part.substr(first, part.find_last_not_of(' ') + 1 - first));
-  };
   const std::size_t at = std::min(text.find("=="), text.find("!="));
   if (at != std::string_view::npos) {
-    Constraint constraint{trim(text.substr(0, at)), text[at] == '=', trim(text.substr(at + 2))};
+    Constraint constraint{std::string(trim(text.substr(0, at), " ")), text[at] == '=',
+                          std::string(trim(text.substr(at + 2), " "))};
     if (!constraint.label.empty() && !constraint.value.empty()) return constraint;
   }
   return fail(

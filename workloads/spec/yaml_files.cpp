@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/model/config_set.h"
+#include "base/text.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::workloads {
@@ -97,7 +98,7 @@ void read_secret_name(const YamlNode& from, std::string& out) {
 
 void read_signal(const YamlNode& from, std::string& out) {
   if (!from.read(out)) return;
-  for (char& c : out) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  out = upper_case(out);
   if (!out.starts_with("SIG")) out.insert(0, "SIG");
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/io/re2_pattern.h"
 #include "base/query/assertion.h"
+#include "base/text.h"
 #include "workloads/spec/probe_keys.h"
 #include "workloads/spec/probe_validation.h"
 #include "workloads/spec/unit_name.h"
@@ -51,11 +52,6 @@ constexpr std::array kForeignHeartbeat{
     ForeignKey{"cron", "write schedule"},
     ForeignKey{"tz", "write timeZone"},
 };
-
-std::string upper_case(std::string text) {
-  for (char& c : text) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  return text;
-}
 
 // Reads the keys that workloads/spec/probe_keys.h lists from one YAML mapping.
 class ProbeReader {

@@ -11,6 +11,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "base/hosts.h"
+#include "base/percent.h"
 #include "workloads/process/posix_limits.h"
 #include "workloads/spec/container.h"
 
@@ -360,7 +361,7 @@ void AsioContainers::signal(const SignalProcess& order) {
 }
 
 void AsioContainers::kill(Entry& entry, const std::string& signal) {
-  podman_.ask({"POST", path_of(entry.container, "/kill?signal=" + workloads::url_part(signal))},
+  podman_.ask({"POST", path_of(entry.container, "/kill?signal=" + url_component(signal))},
               if_current(entry, [signal](Entry& current, const PodmanAnswer& answer) {
                 if (answer.good()) return;
                 // podman is down or has lost track of the container, which must stop anyway.

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/runtime/host/spdlog_journal.h"
+#include "base/percent.h"
 #include "workloads/podman/podman_api.h"
 #include "workloads/podman/registry_login.h"
 #include "workloads/process/posix_machine.h"
@@ -16,7 +17,7 @@ constexpr Duration kPullMax = std::chrono::hours(2);
 constexpr Duration kImageInspectInterval = std::chrono::minutes(5);
 
 std::string path_of(const std::string& image) {
-  return "/images/" + workloads::url_part(image) + "/json";
+  return "/images/" + url_component(image) + "/json";
 }
 std::string text_of(const std::string& image) { return "image " + image + ": "; }
 
@@ -49,8 +50,7 @@ void AsioImages::pull(const std::string& image) {
   if (!login) return answer(image, fail(login.error().code, text_of(image) + login.error().text));
   say(Level::Info, "pulls " + text_of(image) + "it is not here");
   pulls_(image);
-  PodmanQuestion question{"POST",
-                          "/images/pull?quiet=true&reference=" + workloads::url_part(image)};
+  PodmanQuestion question{"POST", "/images/pull?quiet=true&reference=" + url_component(image)};
   question.timeout = kPullMax;
   question.registry_login = *login;
   podman_.ask(std::move(question), [this, image](const PodmanAnswer& pulled) {

@@ -3,6 +3,7 @@
 #include <fstream>
 #include <iostream>
 
+#include "base/text.h"
 #include "tests/driver/failover/state/golden_examples.h"
 #include "tests/driver/failover/state/golden_log.h"
 
@@ -28,11 +29,11 @@ int main(int count, char** arguments) {
   for (std::size_t i = have; i < examples.size(); ++i) {
     const std::string bytes = replay.codec().encode_command(examples[i]);
     if (!replay.apply(bytes, 1)) return 1;
-    file << kind_of(examples[i].body).name << " 1 " << golden::to_hex(bytes) << " " << replay.hash()
+    file << kind_of(examples[i].body).name << " 1 " << to_hex(bytes) << " " << replay.hash()
          << "\n";
   }
   if (have < examples.size()) {
-    file << "state " << golden::to_hex(replay.codec().encode_state(replay.state())) << "\n";
+    file << "state " << to_hex(replay.codec().encode_state(replay.state())) << "\n";
   }
   std::cout << examples.size() - have << " lines appended\n";
   return file.good() ? 0 : 1;

@@ -1,7 +1,8 @@
 // An optional value that is stored on the heap, so it costs only one pointer while it is empty.
 //
 // Pure. Use it for large members that most objects lack. It is copied, changed and compared like a
-// std::optional. For a value that never changes, base/shared_optional.h is cheaper.
+// std::optional. It is never shared, so a reference to the value stays valid when the optional is
+// copied. For a value that never changes, SharedOptional (base/copy_on_write.h) is cheaper.
 #pragma once
 
 #include <memory>

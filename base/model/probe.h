@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/shared_optional.h"
+#include "base/copy_on_write.h"
 #include "base/time.h"
 
 namespace muster {

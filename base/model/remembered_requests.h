@@ -15,10 +15,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/copy_on_write.h"
 #include "base/cow_list.h"
 #include "base/error.h"
 #include "base/ids.h"
-#include "base/shared_optional.h"
 #include "base/time.h"
 
 namespace muster {

@@ -11,10 +11,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/copy_on_write.h"
 #include "base/cow_map.h"
 #include "base/ids.h"
 #include "base/model/registration.h"
-#include "base/shared_optional.h"
 #include "base/time.h"
 #include "base/traffic.h"
 

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "agent/api/command_kinds.h"
+#include "base/copy_on_write.h"
 #include "base/model/cluster_state.h"
 #include "failover/state/commands.h"
 
@@ -28,10 +29,10 @@ class Replica {
   Result<Outcome> apply(std::uint64_t index, const Command& command) {
     ++commands_[command.body.index()];
     changed_ = changed_ || !leaves_plan(command.body);
-    return failover::apply(writable(), index, command);
+    return failover::apply(unshare(state_), index, command);
   }
   void restore(ClusterState state) {
-    writable() = std::move(state);
+    unshare(state_) = std::move(state);
     changed_ = true;
   }
 
@@ -41,11 +42,6 @@ class Replica {
   [[nodiscard]] bool take_changed() { return std::exchange(changed_, false); }
 
  private:
-  ClusterState& writable() {
-    if (state_.use_count() > 1) state_ = std::make_shared<ClusterState>(*state_);
-    return *state_;
-  }
-
   std::shared_ptr<ClusterState> state_ = std::make_shared<ClusterState>();
   std::array<std::uint64_t, kCommandKinds> commands_{};
   bool changed_ = false;

@@ -1,7 +1,7 @@
 // Reads the destinations of notifications in the alerting configuration.
 #include <array>
 
-#include "alerting/receivers/yaml_alert_parts.h"
+#include "alerting/config/yaml_alert_parts.h"
 #include "alerting/routing.h"
 #include "base/problem.h"
 

@@ -5,7 +5,7 @@
 #include <cmath>
 
 #include "alerting/receivers/mustache_templates.h"
-#include "alerting/receivers/yaml_alert_parts.h"
+#include "alerting/config/yaml_alert_parts.h"
 #include "alerting/rules.h"
 #include "base/quantity.h"
 #include "base/query/selector.h"

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "alerting/re2_whole_match.h"
-#include "alerting/receivers/yaml_alert_parts.h"
+#include "alerting/config/yaml_alert_parts.h"
 #include "alerting/routing.h"
 #include "base/io/absl_zones.h"
 #include "base/quantity.h"

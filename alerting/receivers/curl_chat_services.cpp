@@ -5,7 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "alerting/receivers/curl_services.h"
+#include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/wording.h"
 #include "base/json_text.h"
 

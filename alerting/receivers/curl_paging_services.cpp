@@ -4,7 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "alerting/receivers/curl_services.h"
+#include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_transport.h"
 #include "alerting/receivers/openssl_digests.h"
 #include "alerting/receivers/wording.h"

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <array>
 
-#include "alerting/receivers/yaml_alert_parts.h"
+#include "alerting/config/yaml_alert_parts.h"
 #include "base/problem.h"
 #include "workloads/spec/workload_check.h"
 

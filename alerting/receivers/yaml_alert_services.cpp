@@ -5,7 +5,7 @@
 #include <limits>
 
 #include "alerting/receivers/openssl_digests.h"
-#include "alerting/receivers/yaml_alert_parts.h"
+#include "alerting/config/yaml_alert_parts.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::alerting {

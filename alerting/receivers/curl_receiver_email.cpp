@@ -4,7 +4,7 @@
 
 #include "alerting/receivers/curl_mail.h"
 #include "alerting/receivers/wording.h"
-#include "alerting/receivers/yaml_alert_parts.h"
+#include "alerting/config/yaml_alert_parts.h"
 #include "base/problem.h"
 #include "workloads/spec/workload_check.h"
 

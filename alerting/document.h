@@ -38,6 +38,7 @@ struct Secret {
   bool operator==(const Secret&) const = default;
 };
 
+// The kind of an integration. alerting/receivers/curl_receiver_kind.h says what each kind does.
 enum class Channel {
   Webhook,
   Email,
@@ -99,6 +100,8 @@ struct Integration {
   std::string name{};
   Secret url{};  // Email: the smarthost, as host:port
   bool send_resolved = true;
+  // A pager keeps one incident per group, and notifies people only when an incident is opened.
+  bool is_pager = false;
   // Webhook: the signing key. Email: the CRAM-MD5 secret. Others: the service's key or token.
   Secret key{};
   Secret recipient{};  // Pushover: the user key. Telegram: the chat ID, if it is in a file.

@@ -80,11 +80,10 @@ void Pipeline::on_noted(std::uint64_t flow, WallTime wall, Instant now) {
   conclude(now);
 }
 
-// PagerDuty and Opsgenie keep one incident per group, however many delivery paths lead to them. The
+// A pager keeps one incident per group, however many delivery paths lead to it. The
 // incident is resolved only by the last of those paths that has a firing alert.
 bool Pipeline::incident_goes_on(const Flow& flow) const {
-  const Channel channel = flow.path.to->channel;
-  if (channel != Channel::PagerDuty && channel != Channel::Opsgenie) return false;
+  if (!flow.path.to->is_pager) return false;
   const std::uint64_t first = flow.path.flow - std::min(flow.path.flow, kFlowsAlikeSpan);
   for (auto at = flows_.lower_bound(first);
        at != flows_.end() && at->first - first < 2 * kFlowsAlikeSpan; ++at) {

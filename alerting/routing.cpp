@@ -28,13 +28,8 @@ Labels group_by_labels(const Route& route, const Labels& labels) {
   return route.group_by_all ? labels : group_labels(labels, route.group_by);
 }
 
-// A pager keeps one incident per group, and notifies people only when an incident is opened.
-bool is_pager(const Integration& to) {
-  return to.channel == Channel::PagerDuty || to.channel == Channel::Opsgenie;
-}
-
 Labels group_towards(const Route& route, const Integration& to, const Alert& alert) {
-  const std::string incident = route.groups_by_default && is_pager(to) ? incident_of(alert) : "";
+  const std::string incident = route.groups_by_default && to.is_pager ? incident_of(alert) : "";
   return incident.empty() ? group_of(route, alert) : Labels{{kIncident, incident}};
 }
 

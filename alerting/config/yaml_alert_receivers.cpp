@@ -2,6 +2,8 @@
 #include <array>
 
 #include "alerting/config/yaml_alert_parts.h"
+#include "alerting/receivers/curl_receiver_kind.h"
+#include "alerting/receivers/yaml_alert_http.h"
 #include "alerting/routing.h"
 #include "base/problem.h"
 
@@ -51,49 +53,25 @@ void refuse_other_receivers(const YamlNode& receiver, AlertValues& values) {
   }
 }
 
-struct Kind {
-  const char* name;  // the KIND of the key KIND_configs
-  void (*read)(const YamlNode&, AlertValues&, Integration&);
-  Integration defaults;
-};
-
-// Returns the kinds of receiver, each with Alertmanager's defaults overridden by `global`.
-std::vector<Kind> receiver_kinds(const YamlNode& global, AlertValues& values) {
+// Returns the defaults of each kind of receiver: Alertmanager's, overridden by `global`.
+std::vector<Integration> read_receiver_defaults(const YamlNode& global, AlertValues& values) {
   values.note_new_keys(
       global, {"http_config", "smtp_auth_identity", "smtp_auth_secret", "smtp_tls_config",
                "smtp_force_implicit_tls", "slack_app_token", "slack_app_url", "telegram_bot_token",
                "opsgenie_api_key", "opsgenie_api_url"});
-  Integration email{.channel = Channel::Email, .send_resolved = false, .timeout = 30s};
-  Integration slack{.channel = Channel::Slack, .send_resolved = false};
-  Integration pagerduty{.channel = Channel::PagerDuty,
-                        .url = {"https://events.pagerduty.com/v2/enqueue"}};
-  Integration telegram{.channel = Channel::Telegram, .url = {"https://api.telegram.org"}};
-  Integration opsgenie{.channel = Channel::Opsgenie, .url = {"https://api.opsgenie.com"}};
-  const Integration pushover{.channel = Channel::Pushover, .url = {"https://api.pushover.net"}};
-  read_mail_server(global, "smtp_", values, email);
-  read_slack_access(global, "slack_", values, slack);
-  values.url(global, "pagerduty_url", pagerduty.url);
-  values.url(global, "telegram_api_url", telegram.url);
-  values.secret(global, "telegram_bot_token", telegram.key);
-  values.url(global, "opsgenie_api_url", opsgenie.url);
-  values.secret(global, "opsgenie_api_key", opsgenie.key);
+  std::vector<Integration> all;
+  for (const Channel channel : receiver_channels()) {
+    Integration& defaults = all.emplace_back(Integration{.channel = channel});
+    if (const auto set = receiver_kind(channel).set_defaults) set(global, values, defaults);
+  }
   skip_defaults_of_other_receivers(global, values);
-  return {{"webhook", read_webhook, {}},
-          {"email", read_email, email},
-          {"slack", read_slack, slack},
-          {"msteamsv2", read_teams, {.channel = Channel::Teams}},
-          {"pagerduty", read_pagerduty, pagerduty},
-          {"telegram", read_telegram, telegram},
-          {"ntfy", read_ntfy, {.channel = Channel::Ntfy}},
-          {"discord", read_discord, {.channel = Channel::Discord}},
-          {"pushover", read_pushover, pushover},
-          {"opsgenie", read_opsgenie, opsgenie}};
+  return all;
 }
 
 class ReceiverReader {
  public:
   ReceiverReader(const YamlNode& global, AlertValues& values)
-      : values_(values), kinds_(receiver_kinds(global, values)) {
+      : values_(values), defaults_(read_receiver_defaults(global, values)) {
     read_http_config(global.key("http_config"), values, global_http_);
   }
 
@@ -110,15 +88,16 @@ class ReceiverReader {
     }
     if (find_receiver(out, receiver.name) != nullptr)
       name.wrong(in_quotes(receiver.name) + " is listed twice");
-    for (const Kind& kind : kinds_) {
+    for (const Integration& defaults : defaults_) {
+      const ReceiverKind& kind = receiver_kind(defaults.channel);
+      const std::string kind_name(kind.name);
       std::size_t index = 0;
-      for (const YamlNode& item :
-           from.key(std::string(kind.name) + "_configs").items(kConfigsMax, "a list")) {
-        Integration& to = receiver.integrations.emplace_back(kind.defaults);
+      for (const YamlNode& item : from.key(kind_name + "_configs").items(kConfigsMax, "a list")) {
+        Integration& to = receiver.integrations.emplace_back(defaults);
         to.receiver = receiver.name;
-        to.name = receiver.name + "/" + kind.name + "[" + std::to_string(index++) + "]";
+        to.name = receiver.name + "/" + kind_name + "[" + std::to_string(index++) + "]";
         kind.read(item, values_, to);
-        values_.add_template_files(to);
+        values_.add_template_files(kind.default_texts, to);
         read_common(item, to);
       }
     }
@@ -149,8 +128,8 @@ class ReceiverReader {
   }
 
   AlertValues& values_;
-  std::vector<Kind> kinds_;
-  Integration global_http_;  // global.http_config
+  std::vector<Integration> defaults_;  // one for each kind
+  Integration global_http_;            // global.http_config
 };
 
 // Reads either a plain URL or a mapping {url, http_config}.

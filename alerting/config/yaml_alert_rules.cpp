@@ -4,8 +4,8 @@
 #include <charconv>
 #include <cmath>
 
-#include "alerting/receivers/mustache_templates.h"
 #include "alerting/config/yaml_alert_parts.h"
+#include "alerting/receivers/mustache_templates.h"
 #include "alerting/rules.h"
 #include "base/quantity.h"
 #include "base/query/selector.h"

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
-#include "alerting/re2_whole_match.h"
 #include "alerting/config/yaml_alert_parts.h"
+#include "alerting/re2_whole_match.h"
 #include "alerting/routing.h"
 #include "base/io/absl_zones.h"
 #include "base/quantity.h"
@@ -243,19 +243,6 @@ class Reader {
 };
 
 }  // namespace
-
-bool read_between(const YamlNode& from, Duration& out, Duration least, Duration most) {
-  Duration value{0};
-  // Alertmanager accepts 0 without a unit.
-  if (from.json() != "0" && !from.read_duration(value)) return false;
-  if (value < least || value > most) {
-    from.wrong(duration_text(value) + " is not between " + duration_text(least) + " and " +
-               duration_text(most));
-    return false;
-  }
-  out = value;
-  return true;
-}
 
 Matchers read_matcher_list(const YamlNode& from, const WholeMatch& whole_match) {
   Matchers all;

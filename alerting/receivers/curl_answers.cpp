@@ -1,11 +1,11 @@
 #include "alerting/receivers/curl_answers.h"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 #include <nlohmann/json.hpp>
 
+#include "alerting/receivers/curl_receiver_kind.h"
 #include "base/json_text.h"
 #include "base/problem.h"
 
@@ -42,45 +42,6 @@ std::string redirect_text(const std::string& target, const std::string& configur
   if (at != path.npos) path.replace(at, secret.size(), "/[its path]");
   std::string text = std::string(to.scheme) + std::string(to.host) + path;
   return one_line_text(text) && text.size() <= kShownBytesMax ? text : in_quotes(text);
-}
-
-// Telegram and Discord give the retry delay in the body, in seconds.
-std::optional<Duration> retry_after_of(const HttpOutcome& outcome, const Integration& to) {
-  constexpr std::size_t kBytesMax = 1024;
-  constexpr double kSecondsMax = 86'400;
-  if (to.channel == Channel::Pushover && worth_a_retry(outcome.status)) {
-    // Pushover's documentation asks for 5 s between attempts. 429 means that the monthly quota is
-    // used up.
-    return outcome.retry_after.value_or(std::chrono::seconds(outcome.status == 429 ? 900 : 5));
-  }
-  const bool in_body = to.channel == Channel::Telegram || to.channel == Channel::Discord;
-  if (!in_body || outcome.body.size() > kBytesMax) return outcome.retry_after;
-  const nlohmann::json body = read_json(outcome.body);
-  const auto inner = body.find("parameters");
-  const nlohmann::json& place = inner == body.end() ? body : *inner;
-  const auto wait = place.find("retry_after");
-  if (wait == place.end() || !wait->is_number()) return outcome.retry_after;
-  return std::chrono::ceil<std::chrono::milliseconds>(
-      std::chrono::duration<double>(std::clamp(wait->get<double>(), 0.0, kSecondsMax)));
-}
-
-// Unlike an incoming webhook, chat.postMessage reports an error with 200 and {"ok": false}.
-std::optional<DeliveryOutcome> refusal_by_slack(const HttpOutcome& outcome, const Integration& to) {
-  constexpr std::size_t kBytesMax = 4096;
-  if (to.channel != Channel::Slack || !succeeded(outcome.status) || outcome.body.size() > kBytesMax)
-    return std::nullopt;
-  const nlohmann::json body = read_json(outcome.body);
-  const auto ok = body.find("ok");
-  if (ok == body.end() || *ok != false) return std::nullopt;
-  // The errors that Slack's Web API documents as temporary.
-  constexpr std::array kTransient{"internal_error",  "fatal_error", "service_unavailable",
-                                  "request_timeout", "ratelimited", "rate_limited"};
-  const bool is_transient =
-      body.contains("error") &&
-      std::ranges::any_of(kTransient, [&](const char* one) { return body["error"] == one; });
-  return DeliveryOutcome{is_transient ? 503 : 400,
-                         is_transient ? outcome.retry_after : std::nullopt,
-                         "Slack says " + in_quotes(without_secrets(outcome.body, to))};
 }
 
 // Returns the error text, which is empty for 2xx.
@@ -137,11 +98,24 @@ std::string without_secrets(std::string text, const Integration& to) {
   return text;
 }
 
+void use_retry_after_in_body(const HttpOutcome& outcome, const Integration& /*to*/,
+                             DeliveryOutcome& out) {
+  constexpr std::size_t kBytesMax = 1024;
+  constexpr double kSecondsMax = 86'400;
+  if (outcome.body.size() > kBytesMax) return;
+  const nlohmann::json body = read_json(outcome.body);
+  const auto inner = body.find("parameters");
+  const nlohmann::json& place = inner == body.end() ? body : *inner;
+  const auto wait = place.find("retry_after");
+  if (wait == place.end() || !wait->is_number()) return;
+  out.retry_after = std::chrono::ceil<std::chrono::milliseconds>(
+      std::chrono::duration<double>(std::clamp(wait->get<double>(), 0.0, kSecondsMax)));
+}
+
 DeliveryOutcome delivery_outcome(const HttpOutcome& outcome, const Integration& to) {
-  if (auto refusal = refusal_by_slack(outcome, to)) return std::move(*refusal);
-  // PagerDuty's Events API v1 limits the rate with 403.
-  const bool is_limited = outcome.status == 403 && to.texts.contains("service_key");
-  return {is_limited ? 429 : outcome.status, retry_after_of(outcome, to), problem_of(outcome, to)};
+  DeliveryOutcome result{outcome.status, outcome.retry_after, problem_of(outcome, to)};
+  if (const auto adjust = receiver_kind(to.channel).adjust_outcome) adjust(outcome, to, result);
+  return result;
 }
 
 }  // namespace muster::alerting

@@ -15,4 +15,8 @@ namespace muster::alerting {
 [[nodiscard]] DeliveryOutcome delivery_outcome(const HttpOutcome& outcome, const Integration& to);
 [[nodiscard]] std::string without_secrets(std::string text, const Integration& to);
 
+// A ReceiverKind::adjust_outcome for services that give the retry delay in the body, in seconds.
+void use_retry_after_in_body(const HttpOutcome& outcome, const Integration& to,
+                             DeliveryOutcome& out);
+
 }  // namespace muster::alerting

@@ -1,7 +1,6 @@
-// Declares the message builder of each service, and the functions that the builders share.
+// Renders and escapes the fields of a message. The kinds of receiver share these functions.
 //
-// Internal to alerting/receivers/curl_messages.h. Each builder receives a JSON POST request to the
-// integration's URL, and completes it.
+// Driver (templates; no IO).
 #pragma once
 
 #include <cstddef>
@@ -11,29 +10,22 @@
 
 #include <nlohmann/json_fwd.hpp>
 
-#include "alerting/receivers/curl_messages.h"
 #include "alerting/receivers/re2_message_texts.h"
 
 namespace muster::alerting {
 
 inline constexpr std::size_t kTitleBytesMax = 1024;  // Slack's title, PagerDuty's summary
 
-// curl_chat_services.cpp
-void compose_slack(MessageTexts& texts, HttpMessage& message);
-void compose_teams(MessageTexts& texts, HttpMessage& message);
-void compose_telegram(MessageTexts& texts, HttpMessage& message);
-void compose_discord(MessageTexts& texts, HttpMessage& message);
-
-// curl_paging_services.cpp
-void compose_pagerduty(MessageTexts& texts, HttpMessage& message);
-void compose_opsgenie(MessageTexts& texts, HttpMessage& message);
-void compose_pushover(MessageTexts& texts, HttpMessage& message);
-void compose_ntfy(MessageTexts& texts, HttpMessage& message);
-
-// curl_messages.cpp
 [[nodiscard]] std::string markup_escaped(const std::string& text);  // escapes &, < and >
 [[nodiscard]] TextStyle html_style();
+// Puts a backslash before each of `signs`, which must outlive the result.
+[[nodiscard]] Templates::Escape backslashed(std::string_view signs);
 [[nodiscard]] std::string url_with_path(const std::string& url, const std::string& path);
+// Returns the field's value if it is in `known`, or else `fallback`. The service would reject the
+// whole message for an unknown value.
+[[nodiscard]] std::string one_of(MessageTexts& texts, const char* key,
+                                 std::initializer_list<std::string_view> known,
+                                 const std::string& fallback);
 // Renders the integration's texts for `keys`, and adds the non-empty results to `object`.
 void add_fields(MessageTexts& texts, nlohmann::json& object,
                 std::initializer_list<const char*> keys, const TextStyle& style = {});

@@ -2,7 +2,7 @@
 //
 // Driver (templates, digests; no IO). Each body follows the service's documentation and is
 // truncated to its limits. Data from an alert stays plain text: it is escaped for JSON and, in
-// Mustache templates, for the service's markup.
+// Mustache templates, for the service's markup. The curl_receiver_*.cpp files build the bodies.
 #pragma once
 
 #include <optional>

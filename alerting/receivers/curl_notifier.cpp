@@ -9,6 +9,7 @@
 #include "alerting/receivers/curl_answers.h"
 #include "alerting/receivers/curl_mail.h"
 #include "alerting/receivers/curl_messages.h"
+#include "alerting/receivers/curl_receiver_kind.h"
 #include "base/io/posix_file.h"
 #include "base/problem.h"
 
@@ -72,7 +73,7 @@ DeliveryOutcome CurlNotifier::send_to_remaining(Mail mail, const Integration& ho
 void CurlNotifier::start(HttpRequest request, const std::shared_ptr<Exchange>& exchange,
                          std::function<void(DeliveryOutcome)> then) {
   request.body_bytes_max = kAnswerBytesMax;
-  request.status_is_enough = exchange->to.channel != Channel::Slack;
+  request.status_is_enough = !receiver_kind(exchange->to.channel).needs_success_body;
   transfers_.start(std::move(request), [exchange, then = std::move(then)](const HttpOutcome& got) {
     then(delivery_outcome(got, exchange->to));
   });

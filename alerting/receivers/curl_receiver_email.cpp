@@ -1,15 +1,30 @@
-// Reads the mail settings of the alerting configuration: `email_configs` and `global.smtp_*`.
+// The receiver `email_configs`, with its defaults in `global.smtp_*`. curl_mail.h sends the mail.
+//
+// Driver (YAML, templates; no IO).
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <utility>
 
 #include "alerting/receivers/curl_mail.h"
+#include "alerting/receivers/curl_message_fields.h"
+#include "alerting/receivers/curl_receiver_kind.h"
 #include "alerting/receivers/wording.h"
-#include "alerting/config/yaml_alert_parts.h"
+#include "alerting/receivers/yaml_alert_http.h"
 #include "base/problem.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::alerting {
 namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::size_t kMailBytesMax = std::size_t{1} << 20;
+
+constexpr std::array kEmailDefaultTexts{
+    DefaultText{"Subject", "email.default.subject"},
+    DefaultText{"html", "email.default.html"},
+};
 
 void read_addresses(const YamlNode& from, const std::string& key, AlertValues& values,
                     Integration& out) {
@@ -82,8 +97,7 @@ void read_mail_headers(const YamlNode& from, AlertValues& values, Integration& o
   }
 }
 
-}  // namespace
-
+// `prefix` starts each key: "smtp_" in `global`, otherwise "".
 void read_mail_server(const YamlNode& from, const std::string& prefix, AlertValues& values,
                       Integration& out) {
   const auto key = [&](const char* name) { return values.given(from, prefix + name); };
@@ -107,6 +121,12 @@ void read_mail_server(const YamlNode& from, const std::string& prefix, AlertValu
   read_tls_config(tls, values, out.transport);
 }
 
+void set_email_defaults(const YamlNode& global, AlertValues& values, Integration& out) {
+  out.send_resolved = false;
+  out.timeout = 30s;
+  read_mail_server(global, "smtp_", values, out);
+}
+
 void read_email(const YamlNode& from, AlertValues& values, Integration& out) {
   values.note_new_keys(from, {"auth_identity", "auth_secret", "force_implicit_tls"});
   read_mail_server(from, "", values, out);
@@ -116,8 +136,69 @@ void read_email(const YamlNode& from, AlertValues& values, Integration& out) {
   require_value(from, "to", "write the recipients' addresses");
   read_addresses(values.given(from, "to"), "to", values, out);
   values.texts(from, {"text"}, out.texts);
-  values.texts(from, {"html"}, out.texts, AlertValues::Format::Html);
+  values.texts(from, {"html"}, out.texts, gotemplate::Format::Html);
   read_mail_headers(from.key("headers"), values, out);
+}
+
+// An address has no default. If its template fails, the template text is used literally.
+std::string address_field(MessageTexts& texts, const std::string& key) {
+  const auto found = texts.to().texts.find(key);
+  if (found == texts.to().texts.end()) return {};
+  return trimmed_text(on_one_line(texts.render(key, found->second).value_or(found->second)));
+}
+
+void add_mail_headers(MessageTexts& texts, Mail& mail) {
+  std::string subject = title_of(texts.notification());
+  for (const auto& [name, one] : texts.to().details) {
+    const std::optional<std::string> value = texts.render(name, one);
+    if (!value) continue;
+    const std::string small = lower_case(name);
+    const std::string addresses = addresses_text(addresses_in(cut_text(*value, kTitleBytesMax)));
+    if (name == "Subject") {
+      subject = is_go_template(one) ? trimmed_text(*value) : *value;
+    } else if (small == "to" || small == "from") {
+      (small == "to" ? mail.shown_to : mail.shown_from) = addresses;
+    } else {
+      const bool has_addresses = small == "reply-to" || small == "cc";
+      mail.headers.push_back(name + ": " +
+                             (has_addresses ? addresses : header_text(*value, "\r\n ")));
+    }
+  }
+  mail.headers.push_back("Subject: " + header_text(subject, "\r\n "));
+}
+
+}  // namespace
+
+const ReceiverKind kEmailReceiver{
+    .name = "email",
+    .read = read_email,
+    .compose = nullptr,
+    .set_defaults = set_email_defaults,
+    .default_texts = kEmailDefaultTexts,
+};
+
+Mail mail_for(const Integration& to, const Notification& notification) {
+  MessageTexts texts(to, notification);
+  Mail mail;
+  mail.server = to.url.text;
+  mail.hello = texts.field("hello");
+  mail.from = address_field(texts, "from");
+  for (std::string& one : addresses_in(address_field(texts, "to"))) {
+    if (mailbox_of(one).empty()) {
+      if (!one.empty()) texts.report("the recipient " + in_quotes(one) + " is not a valid address");
+    } else if (mail.to.size() < kRecipientsMax) {
+      mail.to.push_back(std::move(one));
+    } else {
+      texts.report("a mail has at most " + std::to_string(kRecipientsMax) + " recipients");
+    }
+  }
+  mail.at = notification.at;
+  mail.id = notification.idempotency_key;
+  add_mail_headers(texts, mail);
+  mail.text = cut_text(texts.field("text", "{{text}}\n{{externalURL}}\n"), kMailBytesMax);
+  mail.html = cut_text(texts.field("html", "", html_style()), kMailBytesMax);
+  mail.problems = texts.problems();
+  return mail;
 }
 
 }  // namespace muster::alerting

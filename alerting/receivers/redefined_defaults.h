@@ -6,6 +6,7 @@
 #pragma once
 
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -13,11 +14,16 @@
 
 namespace muster::alerting {
 
+struct DefaultText {
+  const char* key;
+  const char* name;  // the name of the default template
+};
+
 class RedefinedDefaults {
  public:
   void add_file(std::string_view text);
   // Makes the texts that `to` omits call the redefined templates.
-  void apply(Integration& to) const;
+  void apply(std::span<const DefaultText> defaults, Integration& to) const;
 
  private:
   std::set<std::string, std::less<>> names_;

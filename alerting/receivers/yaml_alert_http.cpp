@@ -1,8 +1,8 @@
-// Reads `http_config` in the alerting configuration: how to connect to a server.
+#include "alerting/receivers/yaml_alert_http.h"
+
 #include <algorithm>
 #include <array>
 
-#include "alerting/config/yaml_alert_parts.h"
 #include "base/problem.h"
 #include "workloads/spec/workload_check.h"
 

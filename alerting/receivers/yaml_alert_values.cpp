@@ -7,6 +7,7 @@
 #include "alerting/receivers/urls.h"
 #include "alerting/receivers/wording.h"
 #include "base/problem.h"
+#include "base/quantity.h"
 
 namespace muster::alerting {
 namespace {
@@ -38,6 +39,40 @@ void require_value(const YamlNode& from, std::string_view key, std::string_view 
   (node.is_blank() ? node.as_absent() : node).require(how);
 }
 
+bool read_between(const YamlNode& from, Duration& out, Duration least, Duration most) {
+  Duration value{0};
+  // Alertmanager accepts 0 without a unit.
+  if (from.json() != "0" && !from.read_duration(value)) return false;
+  if (value < least || value > most) {
+    from.wrong(duration_text(value) + " is not between " + duration_text(least) + " and " +
+               duration_text(most));
+    return false;
+  }
+  out = value;
+  return true;
+}
+
+void read_details(const YamlNode& from, AlertValues& values, Integration& out) {
+  const auto entries = from.entries(kListItemsMax);
+  if (entries.size() > kAlertHeadersMax) values.note_new_feature(from, "so many details");
+  for (const auto& [name, node] : entries) values.text(node, out.details[name]);
+}
+
+void read_list(const YamlNode& from, const char* key, std::initializer_list<const char*> keys,
+               AlertValues& values, Integration& out,
+               const std::function<void(const YamlNode&, Texts&)>& more) {
+  for (const YamlNode& item : from.key(key).items(kListItemsMax, "a list")) {
+    Texts& texts = out.lists[key].emplace_back();
+    values.texts(item, keys, texts);
+    if (more) more(item, texts);
+  }
+}
+
+void read_key(const YamlNode& from, const std::string& key, AlertValues& values, Secret& out) {
+  if (values.secret(from, key, out)) values.secret_template(from.key(key), out);
+  require_secret(from, key, out.given());
+}
+
 void AlertValues::read_attachment(const YamlNode& templates, const YamlNode& attachment) {
   constexpr std::size_t kFilesMax = 256;
   if (templates.present()) note_new_feature(templates, "the key");
@@ -66,9 +101,9 @@ void AlertValues::read_attachment(const YamlNode& templates, const YamlNode& att
   templates_.parsed = parsed;
 }
 
-void AlertValues::add_template_files(Integration& to) const {
+void AlertValues::add_template_files(std::span<const DefaultText> defaults, Integration& to) const {
   to.templates = templates_;
-  redefined_.apply(to);
+  redefined_.apply(defaults, to);
 }
 
 void AlertValues::note_new_feature(const YamlNode& at, std::string_view what) {

@@ -1,11 +1,13 @@
 // Reads the kinds of values that receivers have: secrets, paths, URLs and templates.
 //
-// Internal to alerting/config/yaml_alerts.h. As in Alertmanager, an empty value counts as absent.
-// Document::novelty records a feature that a master older than 0.10 would refuse. An
-// error message never quotes a secret.
+// Driver (YAML, templates), for alerting/config/yaml_alerts.h. As in Alertmanager, an empty value
+// counts as absent. Document::first_new_feature records a feature that a master older than 0.10
+// would refuse. An error message never quotes a secret.
 #pragma once
 
+#include <functional>
 #include <initializer_list>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -15,6 +17,9 @@
 #include "base/io/yaml_reader.h"
 
 namespace muster::alerting {
+
+inline constexpr std::size_t kAlertHeadersMax = 16;
+inline constexpr std::size_t kListItemsMax = 64;  // details, fields, responders and the like
 
 class AlertValues {
  public:
@@ -28,7 +33,7 @@ class AlertValues {
   // added. Call it before reading any path or template.
   void read_attachment(const YamlNode& templates, const YamlNode& attachment);
   // Call it after reading the integration's own templates.
-  void add_template_files(Integration& to) const;
+  void add_template_files(std::span<const DefaultText> defaults, Integration& to) const;
 
   void note_new_feature(const YamlNode& at, std::string_view what);
   // Records the use of a new feature if `from` has one of `keys`, or its KEY_file variant.
@@ -70,5 +75,16 @@ class AlertValues {
 void require_secret(const YamlNode& from, const std::string& key, bool has);
 // Reports an error with the hint `how` if the key is absent or empty.
 void require_value(const YamlNode& from, std::string_view key, std::string_view how);
+
+// Reads a duration, and reports an error if it is outside the limits.
+bool read_between(const YamlNode& from, Duration& out, Duration least, Duration most);
+// Reads a mapping of templates into Integration::details.
+void read_details(const YamlNode& from, AlertValues& values, Integration& out);
+// Reads a list of mappings whose values are templates. `more` reads the other keys of an item.
+void read_list(const YamlNode& from, const char* key, std::initializer_list<const char*> keys,
+               AlertValues& values, Integration& out,
+               const std::function<void(const YamlNode&, Texts&)>& more = {});
+// Reads a required secret, which may be a Go template.
+void read_key(const YamlNode& from, const std::string& key, AlertValues& values, Secret& out);
 
 }  // namespace muster::alerting

@@ -94,7 +94,7 @@ TEST_F(Escalating, ChangingTheDelayOfAStepDoesNotPageAgain) {
 }
 
 TEST_F(Escalating, APagerIncidentIsResolvedByTheLastPathWithAFiringAlert) {
-  document.receivers[0].integrations[0].channel = Channel::PagerDuty;
+  document.receivers[0].integrations[0].is_pager = true;
   document.route.groups_by_default = false;
   document.route.escalate = {{minutes(15), 0}};
   begin_anew();

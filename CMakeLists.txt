@@ -44,6 +44,7 @@ find_library(CIVETWEB_LIBRARY civetweb REQUIRED)
 find_library(ARCHIVE_ARCHIVE libarchive.a REQUIRED)
 pkg_check_modules(COMPRESSION REQUIRED IMPORTED_TARGET zlib liblzma libzstd nettle)
 find_library(BZ2_LIBRARY bz2 REQUIRED)
+find_library(UTF8PROC_ARCHIVE libutf8proc.a REQUIRED)  # nodes need no package of it, and its soname changes
 find_path(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
 find_path(DTL_HEADER dtl/dtl.hpp REQUIRED)
 # Archives: for one function, every agent would else map a dozen shared libraries.
@@ -210,7 +211,7 @@ muster_folder(workloads PURE_LINK base_core DRIVER_LINK base ${ARCHIVE_ARCHIVE} 
 muster_folder(failover PURE_LINK workloads_core ${MUSTER_RAFT} DRIVER_LINK base OpenSSL::Crypto)
 muster_folder(discovery PURE_LINK failover_core DRIVER_LINK base workloads PkgConfig::LDNS OpenSSL::SSL Threads::Threads)
 muster_folder(configuration PURE_LINK discovery_core DRIVER_LINK base workloads)
-muster_folder(alerting PURE_LINK base_core identity_core
+muster_folder(alerting PURE_LINK ${UTF8PROC_ARCHIVE} base_core identity_core
               DRIVER_LINK base collector_core workloads_core OpenSSL::Crypto)
 muster_folder(agent PURE_LINK collector_core health_core identity_core failover_core discovery_core
               configuration_core alerting_core

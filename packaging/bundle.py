@@ -25,7 +25,7 @@ STABLE = {"libbz2-1.0", "libc6", "libcrypt1", "libcurl4", "libgcc-s1", "libldns3
           "libsqlite3-0", "libssl3", "libstdc++6", "libsystemd0", "libzstd1", "zlib1g"}
 # These libraries are compiled into the binary.
 LINKED_IN = ["libabsl-dev", "libarchive-dev", "libasio-dev", "libcli11-dev", "libdtl-dev", "libexpected-dev",
-             "libkainjow-mustache-dev", "libraft-dev", "nlohmann-json3-dev"]
+             "libkainjow-mustache-dev", "libraft-dev", "libutf8proc-dev", "nlohmann-json3-dev"]
 HEAD = """muster includes these libraries. Their security fixes reach you only with a new package of muster.
 Each is Debian's build of the source package named here (https://sources.debian.org/). Its copyright
 and licence are in the file of the same name in this directory; common/ has the licences that those cite.

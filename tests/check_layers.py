@@ -19,6 +19,8 @@ TOP = list(dict.fromkeys(room.split("/")[0] for room in ROOMS))
 DEAR = r"nlohmann/(?!json_fwd)|spdlog/|CLI/"  # compile too slowly to be in a header
 EXEMPT = {"agent/main.cpp", "base/published.h"}  # the composition, and the one lock
 CORES_WITH_LIBRARY = {"raft"}  # the library does no IO: its wrappers stay pure, in failover/ only
+# Libraries without IO or state, and the one pure file that may include each.
+PURE_LIBRARIES = {"tl/expected.hpp": "base/error.h", "utf8proc.h": "alerting/gotemplate/unicode.cpp"}
 PURE_BANS = [
     (r"::now\s*\(|\bclock_gettime\s*\(|\bstd::time\s*\(|\bgettimeofday\s*\(", "reads no clock"),
     (r"\bstd::(jthread|thread|async|future|promise|(recursive_|shared_|timed_)*mutex|"
@@ -87,8 +89,7 @@ def check_include(file, target, quoted):
         yield f"a pure file may not include <{target}>"
     elif re.fullmatch(PURE_STD_BANS, target):
         yield f"a pure file may not include <{target}>: take what it gives as an argument"
-    elif not re.fullmatch(r"[a-z0-9_]+", target) and not (
-            target == "tl/expected.hpp" and name == "base/error.h"):
+    elif not re.fullmatch(r"[a-z0-9_]+", target) and PURE_LIBRARIES.get(target) != name:
         yield f"a pure file includes the standard library and the project only, not {target}"
 
 
@@ -196,6 +197,8 @@ CASES = [
     ("agent/runtime/asio_runtime.cpp", "#include <spdlog/spdlog.h>", None),
     ("agent/spdlog_log.cpp", "#include <spdlog/spdlog.h>", None),
     ("base/error.h", "#include <tl/expected.hpp>", None),
+    ("alerting/gotemplate/unicode.cpp", "#include <utf8proc.h>", None),
+    ("alerting/rules.cpp", "#include <utf8proc.h>", "the standard library and the project only"),
     ("base/ids.h", "#include <tl/expected.hpp>", "the standard library and the project only"),
     ("health/membership/swim.cpp", "auto t = std::chrono::steady_clock::now();", "reads no clock"),
     ("health/membership/swim.cpp", "// never calls steady_clock::now()\nint x;", None),

@@ -1,7 +1,7 @@
 // Case conversion and character classes for Unicode, independent of the machine's locale.
 //
-// Pure functions. Case follows Unicode's simple mappings. Classes are decided by block, so an
-// unassigned code point counts as a printable letter.
+// Pure functions, with the tables of libutf8proc. Case follows Unicode's simple mappings. As in Go,
+// an unassigned code point is neither printable nor a letter.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 namespace muster::alerting::gotemplate {
 
 [[nodiscard]] bool is_printable(char32_t point);
-[[nodiscard]] bool is_word_rune(char32_t point);  // a letter, a digit or _
+[[nodiscard]] bool is_word_rune(char32_t point);  // a letter, a combining mark, a digit or _
 
 // Bytes that are not UTF-8 become U+FFFD.
 [[nodiscard]] std::string to_upper(std::string_view text);

@@ -3,24 +3,22 @@
 #include <exception>
 #include <utility>
 
-#include <asio/post.hpp>
-
 namespace muster::agent {
 
 void AsioApiWorker::run(std::function<ApiResponse()> work, Done done) {
   ++open_;
-  asio::post(thread_, [this, work = std::move(work), done = std::move(done)]() mutable {
-    ApiResponse response;
-    try {
-      response = work();
-    } catch (const std::exception& error) {  // out of memory: a request must not crash the agent
-      response = problem(500, "internal error", error.what());
-    }
-    asio::post(io_, [this, response = std::move(response), done = std::move(done)]() mutable {
-      --open_;
-      done(std::move(response));
-    });
-  });
+  worker_.run(
+      [work = std::move(work)] {
+        try {
+          return work();
+        } catch (const std::exception& error) {  // out of memory must not crash the agent
+          return problem(500, "internal error", error.what());
+        }
+      },
+      [this, done = std::move(done)](ApiResponse response) {
+        --open_;
+        done(std::move(response));
+      });
 }
 
 }  // namespace muster::agent

@@ -1,15 +1,15 @@
 // Computes API responses that would block the control thread for too long.
 //
-// A driver (Asio). Used on the control thread, and has one worker thread.
+// A driver (Asio). Used on the control thread. Adds a limit on requests to an AsioWorker.
 #pragma once
 
 #include <functional>
 #include <optional>
 
 #include <asio/io_context.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/api/response.h"
+#include "base/io/asio_worker.h"
 
 namespace muster::agent {
 
@@ -18,7 +18,7 @@ class AsioApiWorker {
   using Done = std::function<void(ApiResponse)>;
 
   // `io` outlives this object. `open_max` limits the requests that are running or queued.
-  AsioApiWorker(asio::io_context& io, int open_max) : io_(io), open_max_(open_max) {}
+  AsioApiWorker(asio::io_context& io, int open_max) : open_max_(open_max), worker_(io) {}
 
   [[nodiscard]] bool full() const { return open_ >= open_max_; }
   // Runs `work` on the worker thread, after all earlier work. An exception becomes a 500 response.
@@ -26,10 +26,9 @@ class AsioApiWorker {
   void run(std::function<ApiResponse()> work, Done done);
 
  private:
-  asio::io_context& io_;
   int open_max_;
   int open_ = 0;
-  asio::thread_pool thread_{1};
+  AsioWorker worker_;
 };
 
 }  // namespace muster::agent

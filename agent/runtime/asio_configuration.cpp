@@ -13,7 +13,7 @@
 
 namespace muster::agent {
 
-AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& disk,
+AsioConfiguration::AsioConfiguration(asio::io_context& io, AsioWorker& disk,
                                      const Prepared& prepared, Happened happened, Validate validate)
     : io_(io),
       disk_(disk),
@@ -28,7 +28,7 @@ AsioConfiguration::AsioConfiguration(asio::io_context& io, asio::thread_pool& di
 
 void AsioConfiguration::act(WriteFiles& effect) {
   instances_.insert(effect.instance);
-  asio::post(thread_, [this, order = std::move(effect)] {
+  thread_.run([this, order = std::move(effect)] {
     const auto files = files_.compose(order, node_);
     if (order.spec.validate_files.empty() ||
         files_.directory().is_up_to_date(order.instance, files))
@@ -43,7 +43,7 @@ void AsioConfiguration::act(WriteFiles& effect) {
 void AsioConfiguration::validate_and_write(const WriteFiles& order, const Files& files) {
   validate_(order, node_, [this, order, files](const Status& verdict) {
     if (!instances_.contains(order.instance)) return;  // the instance was removed meanwhile
-    asio::post(thread_, [this, order, files, verdict] { write(order, files, !verdict, verdict); });
+    thread_.run([this, order, files, verdict] { write(order, files, !verdict, verdict); });
   });
 }
 
@@ -58,7 +58,7 @@ void AsioConfiguration::write(const WriteFiles& order, const Files& files, bool 
 }
 
 void AsioConfiguration::act(StoreConfigItems& effect) {
-  asio::post(thread_, [this, update = std::move(effect.update)] {
+  thread_.run([this, update = std::move(effect.update)] {
     const Status stored = files_.directory().keep(update);
     if (!std::exchange(store_failed_, !stored) && !stored) {
       say(Level::Warning,
@@ -87,7 +87,7 @@ void AsioConfiguration::act(SignalMainProcess& effect) {
 
 void AsioConfiguration::act(configuration::SaveProbation& effect) {
   on_probation_ = effect.report.verdict == Verdict::Trying;
-  asio::post(disk_, [this, stored = std::move(effect)] {
+  disk_.run([this, stored = std::move(effect)] {
     if (const Status saved = configuration::save_probation(data_dir_, stored); !saved)
       say(Level::Warning, saved.error().text);
   });
@@ -95,7 +95,7 @@ void AsioConfiguration::act(configuration::SaveProbation& effect) {
 
 void AsioConfiguration::forget(InstanceId instance) {
   if (instances_.erase(instance) == 0) return;
-  asio::post(thread_, [this, instance] {
+  thread_.run([this, instance] {
     if (const Status gone = files_.directory().remove(instance); !gone)
       say(Level::Warning, gone.error().text);
   });

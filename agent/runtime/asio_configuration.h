@@ -12,12 +12,12 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/workloads/posix_instance_files.h"
+#include "base/io/asio_worker.h"
 
 namespace muster::agent {
 
@@ -29,7 +29,7 @@ class AsioConfiguration {
                          std::function<void(const Status&)>)>;
 
   // `disk` is AsioStorage's disk thread. Pre: `disk` and `io` outlive this object.
-  AsioConfiguration(asio::io_context& io, asio::thread_pool& disk, const Prepared& prepared,
+  AsioConfiguration(asio::io_context& io, AsioWorker& disk, const Prepared& prepared,
                     Happened happened, Validate validate);
 
   void act(WriteFiles& effect);
@@ -48,7 +48,7 @@ class AsioConfiguration {
              const Status& verdict);  // runs on thread_
 
   asio::io_context& io_;
-  asio::thread_pool& disk_;
+  AsioWorker& disk_;
   Happened happened_;
   const std::string data_dir_;
   const std::string files_dir_;
@@ -60,7 +60,7 @@ class AsioConfiguration {
   PosixInstanceFiles files_;
   bool warned_not_tmpfs_ = false;
   bool store_failed_ = false;
-  asio::thread_pool thread_{1};  // destroyed before the members that it uses
+  AsioWorker thread_{io_};  // destroyed before the members that it uses
 };
 
 }  // namespace muster::agent

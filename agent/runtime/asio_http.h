@@ -16,7 +16,6 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/api/audit_limits.h"
 #include "agent/api/http_ports.h"
@@ -40,6 +39,7 @@
 #include "agent/runtime/host/asio_kept_pings.h"
 #include "agent/runtime/host/posix_audit.h"
 #include "agent/runtime/workloads/asio_exec.h"
+#include "base/io/asio_worker.h"
 #include "base/published.h"
 #include "collector/exposition/prometheus_exposition.h"
 
@@ -51,7 +51,7 @@ class AsioHttp {
   struct Behind {
     const Config& config;
     asio::io_context& io;
-    asio::thread_pool& disk;  // for reading output files
+    AsioWorker& disk;  // for reading output files
     collector::Instruments& instruments;
     const Published<View>& views;
     AsioIdentity& identity;

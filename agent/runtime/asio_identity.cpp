@@ -14,7 +14,7 @@
 
 namespace muster::agent {
 
-AsioIdentity::AsioIdentity(const Config& config, asio::io_context& io, asio::thread_pool& disk,
+AsioIdentity::AsioIdentity(const Config& config, asio::io_context& io, AsioWorker& disk,
                            std::unique_ptr<OwnIdentity> own,
                            std::shared_ptr<health::OpensslSealer> sealer, Happened happened)
     : config_(config),
@@ -38,7 +38,7 @@ Result<std::string> AsioIdentity::reload() {
 
 void AsioIdentity::look_after(std::shared_ptr<const ClusterState> state) {
   if (own_ == nullptr || !is_out_of_date(own_->certificate(), wall_now())) return;
-  asio::post(disk_, [this, state = std::move(state)] {
+  disk_.run([this, state = std::move(state)] {
     const WallTime now = wall_now();
     const auto renewed = state ? renew_as_master(config_, *state, *own_, now) : std::nullopt;
     if (renewed && *renewed)
@@ -64,7 +64,7 @@ void AsioIdentity::act(InstallFacts& effect) {
                });
     return;
   }
-  asio::post(disk_, [this, facts = std::move(effect.facts)] {
+  disk_.run([this, facts = std::move(effect.facts)] {
     FactsStored event{facts.revision, facts.keys_revision, {}, {}, false};
     const auto installed = own_->install(facts, wall_now());
     bool keys_changed = false;
@@ -88,22 +88,26 @@ void AsioIdentity::act(InstallFacts& effect) {
 }
 
 void AsioIdentity::act(MakeCertificateRequest&) {
-  asio::post(disk_, [this] {
-    auto made = own_ != nullptr
-                    ? own_->make_request()
-                    : Result<std::string>(fail(Code::Unavailable, "this node has no identity"));
-    asio::post(io_, [this, event = CertificateRequestMade{std::move(made)}] { happened_(event); });
-  });
+  disk_.run(
+      [this] {
+        auto made = own_ != nullptr
+                        ? own_->make_request()
+                        : Result<std::string>(fail(Code::Unavailable, "this node has no identity"));
+        return CertificateRequestMade{std::move(made)};
+      },
+      happened_);
 }
 
 void AsioIdentity::act(StoreCertificate& effect) {
-  asio::post(disk_, [this, certificate = std::move(effect.certificate)] {
-    auto stored =
-        own_ != nullptr
-            ? own_->store(certificate, wall_now())
-            : Result<OwnCertificate>(fail(Code::Unavailable, "this node has no identity"));
-    asio::post(io_, [this, event = CertificateStored{std::move(stored)}] { happened_(event); });
-  });
+  disk_.run(
+      [this, certificate = std::move(effect.certificate)] {
+        auto stored =
+            own_ != nullptr
+                ? own_->store(certificate, wall_now())
+                : Result<OwnCertificate>(fail(Code::Unavailable, "this node has no identity"));
+        return CertificateStored{std::move(stored)};
+      },
+      happened_);
 }
 
 }  // namespace muster::agent

@@ -7,12 +7,12 @@
 #include <memory>
 
 #include <asio/io_context.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/config/config.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/posix_own_identity.h"
+#include "base/io/asio_worker.h"
 #include "base/model/cluster_state.h"
 #include "base/published.h"
 #include "health/membership/openssl_sealer.h"
@@ -25,7 +25,7 @@ class AsioIdentity {
   // `own` is null in a plain cluster, and `sealer` is null if gossip is not encrypted. Pre:
   // `config`, `io` and `disk` outlive this object, and its work on `disk` finishes before it is
   // destroyed.
-  AsioIdentity(const Config& config, asio::io_context& io, asio::thread_pool& disk,
+  AsioIdentity(const Config& config, asio::io_context& io, AsioWorker& disk,
                std::unique_ptr<OwnIdentity> own, std::shared_ptr<health::OpensslSealer> sealer,
                Happened happened);
 
@@ -49,7 +49,7 @@ class AsioIdentity {
  private:
   const Config& config_;
   asio::io_context& io_;
-  asio::thread_pool& disk_;
+  AsioWorker& disk_;
   Happened happened_;
   std::unique_ptr<OwnIdentity> own_;  // used on the disk thread
   std::shared_ptr<health::OpensslSealer> sealer_;

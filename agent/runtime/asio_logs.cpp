@@ -28,7 +28,7 @@ void AsioLogs::start() {
   timer_.async_wait([weak = weak_from_this()](const asio::error_code& error) {
     const auto self = weak.lock();
     if (error || !self) return;
-    asio::post(self->disk_, [self] { self->record_positions(); });
+    self->disk_.run([self] { self->record_positions(); });
     self->start();
   });
 }
@@ -74,19 +74,20 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
 
 void AsioLogs::read_last_lines(InstanceId instance, std::function<void(std::string)> done) {
   try {
-    if (!reader_) reader_.emplace(1);
+    if (!reader_) reader_.emplace(io_);
   } catch (const std::system_error&) {  // out of pids, which the node's condition reports
-    return asio::post(timer_.get_executor(), [done = std::move(done)] { done(""); });
+    return asio::post(io_, [done = std::move(done)] { done(""); });
   }
-  asio::post(*reader_, [this, instance, control = timer_.get_executor(), done = std::move(done)] {
+  const auto read_lines = [this, instance] {
     // Unreadable output is omitted without an error: `muster logs` shows the reason.
     std::string text = read(instance, {kLastLines, {}, {}}).value_or(LogText{}).text;
     if (text.size() > kLastBytesMax) {
       const std::size_t line_end = text.find('\n', text.size() - kLastBytesMax);
       text.erase(0, line_end == std::string::npos ? line_end : line_end + 1);
     }
-    asio::post(control, [done, text = std::move(text)]() mutable { done(std::move(text)); });
-  });
+    return text;
+  };
+  reader_->run(read_lines, std::move(done));
 }
 
 std::vector<StoredLog> AsioLogs::kept() const {

@@ -11,12 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/api/logs.h"
 #include "agent/api/view.h"
 #include "base/error.h"
+#include "base/io/asio_worker.h"
 #include "workloads/logs/posix_log_reader.h"
 
 namespace muster::agent {
@@ -25,8 +26,12 @@ class AsioLogs : public std::enable_shared_from_this<AsioLogs> {
  public:
   using ViewOf = std::function<std::shared_ptr<const View>()>;
   // `directory` holds the output of instance N as N.log.
-  AsioLogs(asio::io_context& io, asio::thread_pool& disk, std::string directory, ViewOf view)
-      : timer_(io), disk_(disk), directory_(std::move(directory)), view_(std::move(view)) {}
+  AsioLogs(asio::io_context& io, AsioWorker& disk, std::string directory, ViewOf view)
+      : io_(io),
+        timer_(io),
+        disk_(disk),
+        directory_(std::move(directory)),
+        view_(std::move(view)) {}
 
   void start();  // call once; runs until this object is destroyed
   // Fails with NotFound if the instance does not run here and has left no output.
@@ -39,12 +44,13 @@ class AsioLogs : public std::enable_shared_from_this<AsioLogs> {
   [[nodiscard]] std::string path_of(InstanceId instance) const;
   void record_positions();
 
+  asio::io_context& io_;
   asio::steady_timer timer_;
-  asio::thread_pool& disk_;
+  AsioWorker& disk_;
   std::string directory_;
   ViewOf view_;
   workloads::LogMarks marks_;
-  std::optional<asio::thread_pool> reader_;  // created on first use; last, so that it stops first
+  std::optional<AsioWorker> reader_;  // created on first use; last, so that it stops first
 };
 
 }  // namespace muster::agent

@@ -7,8 +7,6 @@
 #include <sstream>
 #include <utility>
 
-#include <asio/post.hpp>
-
 #include "agent/config/re2_filters.h"
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/asio_wiring.h"
@@ -46,8 +44,7 @@ void Runtime::reload() {
     return;
   }
   reload_ = Reload{{control_now(), {}, {}, false}, false};
-  asio::post(storage_.disk(),
-             [this] { asio::post(io_, [this, read = source_.read()] { take(read); }); });
+  storage_.disk().run(source_.read, [this](const Result<Config>& read) { take(read); });
 }
 
 void Runtime::take(const Result<Config>& read) {
@@ -88,7 +85,7 @@ void Runtime::act(configuration::UseAgentsConfig& effect) {
     noticed_ = true;
     happened(AgentsConfigUsed{agents, taken.map([](const ReloadedConfig& /*renewed*/) {})});
   };
-  asio::post(storage_.disk(), [this, use] { asio::post(io_, use); });
+  storage_.disk().run([] {}, use);
 }
 
 Result<ReloadedConfig> Runtime::apply(const Config& own, const AgentsConfig& agents) {
@@ -116,8 +113,7 @@ Result<ReloadedConfig> Runtime::apply(const Config& own, const AgentsConfig& age
   });
   if (measures) {
     // The old collectors may have threads that take a moment to stop.
-    asio::post(storage_.disk(),
-               [before = metrics_.exchange(config.metrics, std::move(*collectors))] {});
+    storage_.disk().run([before = metrics_.exchange(config.metrics, std::move(*collectors))] {});
   }
   return renewed;
 }
@@ -160,7 +156,7 @@ void Runtime::finish_reload() {
 }
 
 void Runtime::store_reload_results() {
-  asio::post(storage_.disk(), [data_dir = config_.data_dir, results = reload_results_] {
+  storage_.disk().run([data_dir = config_.data_dir, results = reload_results_] {
     save_results(data_dir, results);
   });
 }

@@ -5,8 +5,6 @@
 #include <system_error>
 #include <utility>
 
-#include <asio/post.hpp>
-
 #include "agent/net/posix_clock.h"
 #include "base/wire/protobuf_codec.h"
 #include "failover/consensus/found_anew.h"
@@ -62,7 +60,7 @@ Result<std::string> keep_snapshot(const SnapshotsConfig& options, const ClusterS
   return path;
 }
 
-AsioSnapshots::AsioSnapshots(const Config& config, asio::thread_pool& pool, Done done)
+AsioSnapshots::AsioSnapshots(const Config& config, AsioWorker& pool, Done done)
     : options_(config.snapshots),
       cluster_(config.cluster),
       pool_(pool),
@@ -94,7 +92,7 @@ void AsioSnapshots::look(const View& view, Instant now) {
   kept_ = state->index;
   writing_ = true;
   auto info = failover::info_of(*state, cluster_, view.master->term, view.self.name, wall_now());
-  asio::post(pool_, [this, options = options_, state, info = std::move(info)] {
+  pool_.run([this, options = options_, state, info = std::move(info)] {
     const Result<std::string> path = keep_snapshot(options, *state, info);
     failed_ = !path;
     done_(path);

@@ -10,11 +10,10 @@
 #include <memory>
 #include <string>
 
-#include <asio/thread_pool.hpp>
-
 #include "agent/api/view.h"
 #include "agent/config/config.h"
 #include "base/error.h"
+#include "base/io/asio_worker.h"
 #include "base/time.h"
 #include "failover/consensus/snapshot_file.h"
 
@@ -26,7 +25,7 @@ class AsioSnapshots {
   using Done = std::function<void(const Result<std::string>&)>;
 
   // Looks into the directory: the first one is due an interval after the newest that is there.
-  AsioSnapshots(const Config& config, asio::thread_pool& pool, Done done);
+  AsioSnapshots(const Config& config, AsioWorker& pool, Done done);
 
   // Another time from one to the next, and another number of them, from now on.
   void set(Duration interval, std::uint32_t keep);
@@ -38,7 +37,7 @@ class AsioSnapshots {
  private:
   SnapshotsConfig options_;
   std::string cluster_;
-  asio::thread_pool& pool_;
+  AsioWorker& pool_;
   Done done_;
   Instant due_;
   raft::Index kept_ = 0;  // the state's index in the newest one

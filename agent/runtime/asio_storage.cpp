@@ -76,9 +76,9 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
     return;
   }
   test_started_at_ = now;
-  if (may_trim_) asio::post(disk_, [this] { regular_trim_.run_if_due(); });
+  if (may_trim_) disk_.run([this] { regular_trim_.run_if_due(); });
   // Only the files of processes that write to them directly can exceed the limit.
-  asio::post(disk_, [view, logs = logs_] {
+  disk_.run([view, logs = logs_] {
     for (const auto& [id, instance] : view->instances) {
       if (instance.log_path.empty()) continue;
       const Status rotated = workloads::rotate_if_larger(instance.log_path, logs.max_bytes,
@@ -88,14 +88,16 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
           {instance.workload, id, {}});
     }
   });
-  asio::post(disk_, [this, had_trouble = !trouble_.empty()] {
-    const Status published = publish_ca_certificates(config_);
-    if (!published) say(Level::Warning, published.error().text);
-    asio::post(io_, [this, trouble = workloads::directory_trouble(config_.data_dir, had_trouble)] {
-      test_started_at_ = kNever;
-      on_checked(trouble);
-    });
-  });
+  disk_.run(
+      [this, had_trouble = !trouble_.empty()] {
+        const Status published = publish_ca_certificates(config_);
+        if (!published) say(Level::Warning, published.error().text);
+        return workloads::directory_trouble(config_.data_dir, had_trouble);
+      },
+      [this](const std::string& trouble) {
+        test_started_at_ = kNever;
+        on_checked(trouble);
+      });
 }
 
 void AsioStorage::on_checked(const std::string& trouble) {
@@ -122,16 +124,16 @@ void AsioStorage::act(failover::PutSnapshot& effect) {
 }
 
 void AsioStorage::act(EncodeSnapshot& effect) {
-  asio::post(encoder_, [this, index = effect.index, state = std::move(effect.state)]() mutable {
-    Result<std::string> bytes = failover::encode_loadable_state(protobuf_codec(), *state);
-    if (!bytes) say(Level::Error, "the consensus log is not compacted: " + bytes.error().text);
-    raft::Blob data = bytes ? std::make_shared<const std::string>(std::move(*bytes)) : nullptr;
-    state.reset();  // if this is the last reference, free the state off the control thread
-    asio::post(io_, [this, index, data = std::move(data)] {
-      happened_(SnapshotEncoded{index, data});
-    });
-    after_encoding();
-  });
+  encoder_.run(
+      [index = effect.index, state = std::move(effect.state)]() mutable {
+        Result<std::string> bytes = failover::encode_loadable_state(protobuf_codec(), *state);
+        if (!bytes) say(Level::Error, "the consensus log is not compacted: " + bytes.error().text);
+        raft::Blob data = bytes ? std::make_shared<const std::string>(std::move(*bytes)) : nullptr;
+        state.reset();  // if this is the last reference, free the state off the control thread
+        return SnapshotEncoded{index, std::move(data)};
+      },
+      happened_);
+  encoder_.run([this] { after_encoding(); });
 }
 
 // Each snapshot is verified by decoding it, which needs as much memory as the state itself.
@@ -148,18 +150,18 @@ void AsioStorage::act(RetireMaster& effect) {
 }
 
 void AsioStorage::act(SaveInstance& effect) {
-  asio::post(disk_, [this, stored = std::move(effect.stored)] {
-    if (const rpc::Assignment& assignment = stored.assignment; assignment.files_seen != 0)
-      configuration::PosixFiles::note_seen(files_dir_, assignment.instance, assignment.files_seen);
-    const Status saved = instances_->save(stored);
-    asio::post(io_, [this, id = stored.assignment.instance, saved] {
-      happened_(InstanceSaved{id, saved});
-    });
-  });
+  disk_.run(
+      [this, stored = std::move(effect.stored)] {
+        if (const rpc::Assignment& assignment = stored.assignment; assignment.files_seen != 0)
+          configuration::PosixFiles::note_seen(files_dir_, assignment.instance,
+                                               assignment.files_seen);
+        return InstanceSaved{stored.assignment.instance, instances_->save(stored)};
+      },
+      happened_);
 }
 
 void AsioStorage::act(ForgetStored& effect) {
-  asio::post(disk_, [this, id = effect.instance] {
+  disk_.run([this, id = effect.instance] {
     const Status forgotten = instances_->forget(id);
     if (forgotten) return;
     say(Level::Warning,
@@ -169,14 +171,14 @@ void AsioStorage::act(ForgetStored& effect) {
 }
 
 void AsioStorage::act(SaveClusterId& effect) {
-  asio::post(disk_, [this, id = effect.id] {
+  disk_.run([this, id = effect.id] {
     const Status saved = instances_->save_cluster(id);
     if (!saved) say(Level::Warning, "the cluster's id is not saved: " + saved.error().text);
   });
 }
 
 void AsioStorage::act(SaveMasters& effect) {
-  asio::post(disk_, [path = config_.data_dir + "/masters", masters = std::move(effect.masters)] {
+  disk_.run([path = config_.data_dir + "/masters", masters = std::move(effect.masters)] {
     const Status saved = save_masters(path, masters);
     if (!saved) say(Level::Warning, "cannot store the list of masters: " + saved.error().text);
   });

@@ -1,6 +1,6 @@
 // Stores the state that this agent needs after a restart.
 //
-// A driver (Asio's thread pools around SQLite and files). Called on the control thread, which also
+// A driver (workers around SQLite and files). Called on the control thread, which also
 // receives its Events. Blocking work runs on separate threads.
 #pragma once
 
@@ -8,7 +8,6 @@
 #include <memory>
 
 #include <asio/io_context.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/api/view.h"
 #include "agent/config/config.h"
@@ -16,6 +15,7 @@
 #include "agent/core/events.h"
 #include "agent/runtime/asio_snapshots.h"
 #include "agent/runtime/host/posix_heap_trim.h"
+#include "base/io/asio_worker.h"
 #include "failover/consensus/sqlite_log.h"
 #include "workloads/sqlite_instances.h"
 
@@ -37,7 +37,7 @@ class AsioStorage {
   void look_after(const std::shared_ptr<const View>& view);
 
   // The thread for small files. It runs its tasks in order.
-  [[nodiscard]] asio::thread_pool& disk() { return disk_; }
+  [[nodiscard]] AsioWorker& disk() { return disk_; }
 
   void act(failover::SaveVote& effect);
   void act(failover::AppendLog& effect);
@@ -64,8 +64,8 @@ class AsioStorage {
   std::atomic<bool> may_trim_ = false;
   PosixHeapTrim regular_trim_;  // on disk_
   PosixHeapTrim encoder_trim_;  // on encoder_
-  asio::thread_pool disk_{1};
-  asio::thread_pool encoder_{1};
+  AsioWorker disk_{io_};
+  AsioWorker encoder_{io_};
   AsioSnapshots snapshots_;  // declared after encoder_, on which it runs
   std::unique_ptr<workloads::SqliteInstances> instances_;
   std::unique_ptr<failover::SqliteLog> log_;  // null unless this node is currently a master

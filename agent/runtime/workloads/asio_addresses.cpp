@@ -17,6 +17,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/posix_urgency.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "base/io/asio_worker.h"
 #include "workloads/addresses/posix_addresses.h"
 #include "workloads/addresses/posix_connections.h"
 #include "workloads/addresses/posix_duplicate_detection.h"
@@ -93,7 +94,7 @@ class AsioAddresses::Impl {
   asio::thread_pool thread_{1};
   std::map<std::pair<InstanceId, FloatingAddress>, Held> claims_;
   workloads::NeighbourSender announcer_;
-  asio::thread_pool closing_{1};  // closes probe sockets and connections, which blocks
+  AsioWorker closing_{io_};  // closes probe sockets and connections, which blocks
 };
 
 void AsioAddresses::Impl::hold(const HoldAddress& order) {
@@ -130,7 +131,7 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
 }
 
 void AsioAddresses::Impl::end_connections(const EndConnections& order) {
-  asio::post(closing_, [order, requested_at = control_now()] {
+  closing_.run([order, requested_at = control_now()] {
     // The new holder first probed for the address, so the old holder was already silent that long.
     const Duration probing = workloads::DuplicateDetection::kProbes * kProbeEvery - Ms{10};
     const auto is_dead = [&](const workloads::TcpConnection& one) {
@@ -282,7 +283,7 @@ Result<Duration> AsioAddresses::Impl::renew(const Held& claim, const Present& pr
 
 void AsioAddresses::Impl::end_detection(Claim& claim) {
   if (!claim.detection) return;
-  asio::post(closing_, [detection = std::exchange(claim.detection, std::nullopt)]() mutable {
+  closing_.run([detection = std::exchange(claim.detection, std::nullopt)]() mutable {
     detection.reset();
   });
 }

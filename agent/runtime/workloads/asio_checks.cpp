@@ -116,13 +116,13 @@ void AsioChecks::act(health::SaveChecks& effect) {
 void AsioChecks::save_next() {
   is_saving_ = unsaved_.has_value();
   if (!is_saving_) return run_waiting_actions();
-  asio::post(saver_, [this, checks = *std::exchange(unsaved_, std::nullopt)] {
-    asio::post(io_, [this, saved = health::save_checks(files_, checks)] {
-      if (!std::exchange(save_failed_, !saved) && !saved)
-        say(Level::Warning, "checks are not stored for a restart: " + saved.error().text);
-      save_next();
-    });
-  });
+  saver_.run([this, checks = *std::exchange(
+                        unsaved_, std::nullopt)] { return health::save_checks(files_, checks); },
+             [this](const Status& saved) {
+               if (!std::exchange(save_failed_, !saved) && !saved)
+                 say(Level::Warning, "checks are not stored for a restart: " + saved.error().text);
+               save_next();
+             });
 }
 
 void AsioChecks::act(health::RunAction& effect) {

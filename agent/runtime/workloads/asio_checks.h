@@ -10,10 +10,10 @@
 
 #include <asio/io_context.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/core/events.h"
 #include "agent/runtime/workloads/posix_exec_prober.h"
+#include "base/io/asio_worker.h"
 #include "health/checks/posix_stored_checks.h"
 #include "health/probes/asio_prober.h"
 
@@ -54,7 +54,7 @@ class AsioChecks {
   // An action may kill this agent or reboot the machine, so the attempt is stored before it runs.
   std::vector<health::RunAction> waiting_actions_;
   asio::steady_timer save_timeout_;
-  asio::thread_pool saver_{1};
+  AsioWorker saver_{io_};
 };
 
 // Runs each probe once on this machine, without an agent, and waits for all. No action is run.

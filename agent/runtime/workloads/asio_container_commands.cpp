@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include <asio/post.hpp>
-
 #include "agent/runtime/workloads/posix_exec_prober.h"
 #include "workloads/process/posix_command.h"
 #include "workloads/process/posix_control_groups.h"
@@ -114,7 +112,7 @@ std::string AsioContainerCommands::new_mark(const std::string& container) {
 }
 
 void AsioContainerCommands::sweep(const std::string& group, const std::string& mark) {
-  asio::post(sweeping_, [group, mark] {
+  sweeping_.run([group, mark] {
     for (int round = 0; round < kSweepsMax; ++round) {
       const auto left = marked_in(group, mark);
       if (left.empty()) return;

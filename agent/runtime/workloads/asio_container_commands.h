@@ -10,10 +10,11 @@
 #include <optional>
 #include <string>
 
-#include <asio/thread_pool.hpp>
+#include <asio/io_context.hpp>
 
 #include "agent/core/instance/instance.h"
 #include "agent/runtime/workloads/asio_podman.h"
+#include "base/io/asio_worker.h"
 #include "base/permitted.h"
 #include "health/probes/probe.h"
 #include "workloads/podman/podman_api.h"
@@ -27,8 +28,8 @@ class AsioContainerCommands {
  public:
   using Done = std::function<void(health::CheckResult, std::string text)>;
 
-  explicit AsioContainerCommands(AsioPodman& podman, std::size_t at_once = 64)
-      : podman_(podman), at_once_(at_once) {}
+  AsioContainerCommands(asio::io_context& io, AsioPodman& podman, std::size_t at_once = 64)
+      : podman_(podman), at_once_(at_once), sweeping_(io) {}
 
   // Runs order.probe.command with the container's user and environment. The exit status decides
   // whether it passed. It also fails after order.timeout, and its process group is then killed.
@@ -62,7 +63,7 @@ class AsioContainerCommands {
   AsioPodman& podman_;
   const std::size_t at_once_;
   std::map<std::uint64_t, Command> commands_;  // without an entry, the result is not wanted
-  asio::thread_pool sweeping_{1};              // reading /proc may block
+  AsioWorker sweeping_;                        // reading /proc may block
 };
 
 }  // namespace muster::agent

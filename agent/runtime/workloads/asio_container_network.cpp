@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <asio/io_context.hpp>
-#include <asio/post.hpp>
 
 #include "agent/net/asio_reach.h"
 #include "agent/net/posix_clock.h"
@@ -81,23 +80,25 @@ void AsioContainerNetwork::prepare(bool uses,
   serve_names(uses, [this, uses, then = std::move(then)](bool serves) {
     if (!serves) return then({has_cgroup_v2});
     const workloads::ContainerHost with_agent{has_cgroup_v2, {network_->gateway.text()}};
-    asio::post(thread_, [this, then, uses, with_agent, subnet = network_->subnet] {
-      if (const Instant now = control_now(); now >= input_due_) {
-        input_due_ = now + kFirewallEvery;
-        filters_input_ =
-            workloads::filters_input(workloads::tool_output_of({"iptables", "-S"}),
-                                     workloads::tool_output_of({"nft", "list", "ruleset"}));
-      }
-      asio::post(io_, [=, this, filters = filters_input_] {
-        if (filters && uses && !std::exchange(has_warned_, true)) {
-          say(Level::Warning,
-              "the firewall drops incoming packets by default: containers with `uses` "
-              "resolve no names unless it allows port 53 from " +
-                  subnet.text());
-        }
-        then(filters && !uses ? workloads::ContainerHost{has_cgroup_v2} : with_agent);
-      });
-    });
+    thread_.run(
+        [this] {
+          if (const Instant now = control_now(); now >= input_due_) {
+            input_due_ = now + kFirewallEvery;
+            filters_input_ =
+                workloads::filters_input(workloads::tool_output_of({"iptables", "-S"}),
+                                         workloads::tool_output_of({"nft", "list", "ruleset"}));
+          }
+          return filters_input_;
+        },
+        [this, then, uses, with_agent, subnet = network_->subnet](bool filters) {
+          if (filters && uses && !std::exchange(has_warned_, true)) {
+            say(Level::Warning,
+                "the firewall drops incoming packets by default: containers with `uses` "
+                "resolve no names unless it allows port 53 from " +
+                    subnet.text());
+          }
+          then(filters && !uses ? workloads::ContainerHost{has_cgroup_v2} : with_agent);
+        });
   });
 }
 
@@ -108,27 +109,29 @@ void AsioContainerNetwork::inspect(std::map<InstanceId, Address> ports, Instant 
   with_network([this, now, ports = std::move(ports), then = std::move(then)] {
     is_inspecting_ = network_.has_value();
     if (!network_) return;
-    asio::post(thread_, [=, this, network = *network_] {
-      auto before = std::exchange(queues_, read_accept_queues());
-      const bool has_grown = std::ranges::any_of(ports, [&](const auto& one) {
-        return queues_[one.second.port] > before[one.second.port];
-      });
-      Findings found;
-      // a reload removes the rules of all containers
-      for (const auto& [instance, address] : ports) {
-        if (has_grown && reaches_conmon(address)) found.unreachable.insert(instance);
-      }
-      if (has_grown) queues_ = read_accept_queues();
-      if (now >= firewall_due_) {
-        firewall_due_ = now + kFirewallEvery;
-        forwarding_ = forwarding_fault(network);
-      }
-      found.forwarding = forwarding_;
-      asio::post(io_, [this, then, found] {
-        is_inspecting_ = false;
-        then(found);
-      });
-    });
+    thread_.run(
+        [this, now, ports, network = *network_] {
+          auto before = std::exchange(queues_, read_accept_queues());
+          const bool has_grown = std::ranges::any_of(ports, [&](const auto& one) {
+            return queues_[one.second.port] > before[one.second.port];
+          });
+          Findings found;
+          // a reload removes the rules of all containers
+          for (const auto& [instance, address] : ports) {
+            if (has_grown && reaches_conmon(address)) found.unreachable.insert(instance);
+          }
+          if (has_grown) queues_ = read_accept_queues();
+          if (now >= firewall_due_) {
+            firewall_due_ = now + kFirewallEvery;
+            forwarding_ = forwarding_fault(network);
+          }
+          found.forwarding = forwarding_;
+          return found;
+        },
+        [this, then](const Findings& found) {
+          is_inspecting_ = false;
+          then(found);
+        });
   });
 }
 

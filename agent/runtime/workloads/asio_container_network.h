@@ -16,11 +16,10 @@
 #include <string>
 #include <vector>
 
-#include <asio/thread_pool.hpp>
-
 #include "agent/runtime/workloads/asio_podman.h"
 #include "base/error.h"
 #include "base/ids.h"
+#include "base/io/asio_worker.h"
 #include "workloads/podman/podman_api.h"
 
 namespace muster::agent {
@@ -33,7 +32,7 @@ using ServeNames =
 class AsioContainerNetwork {
  public:
   AsioContainerNetwork(asio::io_context& io, AsioPodman& podman, ServeNames serve_names)
-      : io_(io), podman_(podman), serve_names_(std::move(serve_names)) {}
+      : podman_(podman), serve_names_(std::move(serve_names)), thread_(io) {}
 
   // Provides what a new container needs to know about this node. The agent is the container's only
   // name server. A container without `uses` keeps podman's default if a firewall may drop its
@@ -56,7 +55,6 @@ class AsioContainerNetwork {
  private:
   void with_network(std::function<void()> then);
 
-  asio::io_context& io_;
   AsioPodman& podman_;
   const ServeNames serve_names_;
   std::optional<workloads::ContainerNetwork> network_;
@@ -69,7 +67,7 @@ class AsioContainerNetwork {
   std::string forwarding_;
   Instant input_due_{};
   bool filters_input_ = false;
-  asio::thread_pool thread_{1};  // destroyed before the members that it uses
+  AsioWorker thread_;  // destroyed before the members that it uses
 };
 
 }  // namespace muster::agent

@@ -13,12 +13,12 @@
 #include <asio/posix/stream_descriptor.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/workloads/posix_fencing.h"
 #include "agent/runtime/workloads/posix_recovery.h"
+#include "base/io/asio_worker.h"
 #include "workloads/fencing/posix_freezer.h"
 #include "workloads/fencing/posix_lease_keeper.h"
 #include "workloads/process/posix_proc.h"
@@ -328,14 +328,11 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     }
     by_unit_ = false;
     is_starting_ = true;
-    asio::post(starting_, [self = shared_from_this()]() mutable {
-      auto begun = std::make_shared<Result<workloads::StartedKeeper>>(
-          workloads::start_lease_keeper(self->fencing_->table, self->context_.data_dir));
-      asio::io_context& io = self->io_;
-      asio::post(io, [self = std::move(self), begun] {
-        if (!self->stopped_) self->on_started(*begun);
-      });
-    });
+    starting_.run(
+        [this] { return workloads::start_lease_keeper(fencing_->table, context_.data_dir); },
+        [self = shared_from_this()](Result<workloads::StartedKeeper> begun) {
+          if (!self->stopped_) self->on_started(begun);
+        });
   }
 
   void on_started(Result<workloads::StartedKeeper>& begun) {
@@ -466,7 +463,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
   int silent_polls_ = 0;
   std::vector<std::function<void()>> waiting_;
   std::vector<pid_t> children_;
-  asio::thread_pool starting_{1};
+  AsioWorker starting_{io_};
 };
 
 AsioFencers::AsioFencers(asio::io_context& io, const WorkloadContext& context, Happened happened)

@@ -103,12 +103,12 @@ void AsioFileValidator::validate(WriteFiles order, std::map<std::string, std::st
                                  Done done) {
   const InstanceId number = ++last_;
   redirect(order, directory_ + "/" + std::to_string(number));
-  asio::post(thread_, [this, number, order = std::move(order), node = std::move(node),
-                       done = std::move(done)] {
-    const Status written = files_.write(number, order, files_.compose(order, node)).status;
-    if (!written) return finish(number, fail(Code::Internal, written.error().text), done);
-    asio::post(io_, [this, number, order, done] { run(number, order, done); });
-  });
+  thread_.run(
+      [this, number, order = std::move(order), node = std::move(node), done = std::move(done)] {
+        const Status written = files_.write(number, order, files_.compose(order, node)).status;
+        if (!written) return finish(number, fail(Code::Internal, written.error().text), done);
+        asio::post(io_, [this, number, order, done] { run(number, order, done); });
+      });
 }
 
 void AsioFileValidator::run(InstanceId number, const WriteFiles& order, const Done& done) {
@@ -129,11 +129,12 @@ void AsioFileValidator::run(InstanceId number, const WriteFiles& order, const Do
 }
 
 void AsioFileValidator::finish(InstanceId number, const Status& verdict, const Done& done) {
-  asio::post(thread_, [this, number, verdict, done] {
-    if (const Status gone = files_.directory().remove(number); !gone)
-      say(Level::Warning, gone.error().text);
-    asio::post(io_, [verdict, done] { done(verdict); });
-  });
+  thread_.run(
+      [this, number] {
+        if (const Status gone = files_.directory().remove(number); !gone)
+          say(Level::Warning, gone.error().text);
+      },
+      [verdict, done] { done(verdict); });
 }
 
 }  // namespace muster::agent

@@ -11,11 +11,11 @@
 #include <string>
 
 #include <asio/io_context.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/core/instance_effects.h"
 #include "agent/runtime/workloads/posix_exec_prober.h"
 #include "agent/runtime/workloads/posix_instance_files.h"
+#include "base/io/asio_worker.h"
 
 namespace muster::agent {
 
@@ -40,9 +40,9 @@ class AsioFileValidator {
   const std::string podman_;
   const std::shared_ptr<const Gate> gate_;
   InstanceId last_ = 0;
-  PosixInstanceFiles files_;     // used on thread_
-  asio::thread_pool thread_{1};  // destroyed before the members that it uses
-  PosixExecProber commands_;     // destroyed first: its threads post to thread_
+  PosixInstanceFiles files_;  // used on thread_
+  AsioWorker thread_{io_};    // destroyed before the members that it uses
+  PosixExecProber commands_;  // destroyed first: its threads post to thread_
 };
 
 }  // namespace muster::agent

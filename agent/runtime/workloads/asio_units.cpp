@@ -10,12 +10,12 @@
 #include <asio/posix/stream_descriptor.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/workloads/posix_unit_variables.h"
 #include "agent/runtime/workloads/sdbus_orders.h"
 #include "agent/runtime/workloads/unit_instances.h"
+#include "base/io/asio_worker.h"
 #include "base/io/sdbus_systemd.h"
 #include "workloads/process/posix_processes.h"
 #include "workloads/spec/unit_name.h"
@@ -141,9 +141,7 @@ class AsioUnits::Impl {
       if (turn == kMessagesInTurn) return pump_soon();
       busy = exchange_messages();
       for (const std::string& unit : instances_.take_ended_commands()) {
-        asio::post(disk_, [file = variables_file(context_, unit)] {
-          warn_unless(remove_variables(file));
-        });
+        disk_.run([file = variables_file(context_, unit)] { warn_unless(remove_variables(file)); });
       }
       for (Event& event : instances_.take_events()) {
         busy = true;
@@ -169,19 +167,20 @@ class AsioUnits::Impl {
   }
 
   void start_with_variables(const StartCommand& command) {
-    asio::post(disk_, [this, command, connection = connection_] {
-      const Status written =
-          write_variables(variables_file(context_, command.unit, command.order), command.order);
-      asio::post(io_, [this, command, connection, written] {
-        if (connection != connection_) return;  // the next connection repeats the order
-        if (written) {
-          carry_out(*systemd_, instances_, context_, command);
-        } else {
-          instances_.on_queued(command.unit, tl::unexpected<Error>(written.error()));
-        }
-        pump();
-      });
-    });
+    disk_.run(
+        [this, command] {
+          return write_variables(variables_file(context_, command.unit, command.order),
+                                 command.order);
+        },
+        [this, command, connection = connection_](const Status& written) {
+          if (connection != connection_) return;  // the next connection repeats the order
+          if (written) {
+            carry_out(*systemd_, instances_, context_, command);
+          } else {
+            instances_.on_queued(command.unit, tl::unexpected<Error>(written.error()));
+          }
+          pump();
+        });
   }
 
   void wait() {
@@ -221,7 +220,7 @@ class AsioUnits::Impl {
   bool reads_ = false;  // this and the next: a wait on the socket is pending
   bool writes_ = false;
   std::uint64_t connection_ = 0;  // the number of closed connections
-  asio::thread_pool disk_{1};
+  AsioWorker disk_{io_};
 };
 
 AsioUnits::AsioUnits(asio::io_context& io, WorkloadContext context, AsioProcesses& outputs,

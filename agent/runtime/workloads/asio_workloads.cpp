@@ -44,7 +44,7 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const WorkloadContext& contex
       fitness_(io, containers_.images(), context.data_dir, happened_),
       validator_(io, context),
       files_dir_(context.files_dir),
-      container_hooks_(containers_.podman(), kHooksMax),
+      container_hooks_(io, containers_.podman(), kHooksMax),
       volumes_(context.volumes),
       podman_(context.podman) {
   containers_.images().on_outcome([this](const std::string& image, bool is_here) {

@@ -122,7 +122,7 @@ class AsioWorkloads {
   AsioFitness fitness_;
   AsioFileValidator validator_;
   const std::string files_dir_;
-  AsioContainerCommands container_probes_{containers_.podman()};
+  AsioContainerCommands container_probes_{io_, containers_.podman()};
   AsioContainerCommands container_hooks_;  // separate, like hooks_
   const std::map<std::string, std::string> volumes_;
   const std::string podman_;  // podman's socket; empty if podman is not used

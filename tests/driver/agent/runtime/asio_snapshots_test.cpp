@@ -1,10 +1,11 @@
 #include "agent/runtime/asio_snapshots.h"
 
+#include <future>
 #include <mutex>
+#include <utility>
 #include <vector>
 
-#include <asio/post.hpp>
-#include <asio/use_future.hpp>
+#include <asio/io_context.hpp>
 #include <gtest/gtest.h>
 
 #include "agent/net/posix_clock.h"
@@ -45,7 +46,8 @@ class AsioSnapshotsTest : public testing::Test {
   // What came of looking once.
   std::vector<Result<std::string>> look(const View& view) {
     done_.clear();
-    asio::thread_pool pool(1);
+    asio::io_context io;
+    AsioWorker pool(io);
     AsioSnapshots snapshots(config_, pool, [this](const Result<std::string>& path) {
       const std::lock_guard lock(mutex_);
       done_.push_back(path);
@@ -76,7 +78,8 @@ TEST_F(AsioSnapshotsTest, TakesNoneOnAnAgentOrWhenSwitchedOffOrOfNothing) {
 
 TEST_F(AsioSnapshotsTest, TakesThemByANewIntervalAndKeepsANewNumber) {
   config_.snapshots.interval = Duration::zero();
-  asio::thread_pool pool(1);
+  asio::io_context io;
+  AsioWorker pool(io);
   const auto note = [this](const Result<std::string>& path) {
     const std::lock_guard lock(mutex_);
     done_.push_back(path);
@@ -86,7 +89,10 @@ TEST_F(AsioSnapshotsTest, TakesThemByANewIntervalAndKeepsANewNumber) {
   const auto taken = [&](raft::Index index, Instant at) {
     const std::size_t before = done_.size();
     snapshots.look(view_at(index), at);
-    asio::post(pool, asio::use_future([] {})).wait();  // behind what look() asked for
+    std::packaged_task<void()> last([] {});  // behind what look() asked for
+    const std::future<void> finished = last.get_future();
+    pool.run([task = std::move(last)]() mutable { task(); });
+    finished.wait();
     return done_.size() > before;
   };
   EXPECT_FALSE(taken(7, now));

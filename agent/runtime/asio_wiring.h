@@ -65,7 +65,7 @@ class Runtime {
   void chores();
   void start_self_check();
 
-  // asio_reload.cpp
+  // asio_reloader.cpp
   struct Reload {  // one that is under way
     ReloadResult word;
     bool again = false;  // somebody has asked since it began

@@ -283,9 +283,8 @@ Result<Duration> AsioAddresses::Impl::renew(const Held& claim, const Present& pr
 
 void AsioAddresses::Impl::end_detection(Claim& claim) {
   if (!claim.detection) return;
-  closing_.run([detection = std::exchange(claim.detection, std::nullopt)]() mutable {
-    detection.reset();
-  });
+  closing_.run(
+      [detection = std::exchange(claim.detection, std::nullopt)]() mutable { detection.reset(); });
 }
 
 void AsioAddresses::Impl::report(const Held& claim, State state, const std::string& why) {

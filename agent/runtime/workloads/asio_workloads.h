@@ -20,7 +20,7 @@
 #include "agent/runtime/workloads/asio_containers.h"
 #include "agent/runtime/workloads/asio_fencers.h"
 #include "agent/runtime/workloads/asio_file_validator.h"
-#include "agent/runtime/workloads/asio_fitness.h"
+#include "agent/runtime/workloads/asio_preflights.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/asio_stand_ins.h"
 #include "agent/runtime/workloads/asio_units.h"

@@ -1,4 +1,4 @@
-#include "agent/runtime/workloads/asio_fitness.h"
+#include "agent/runtime/workloads/asio_preflights.h"
 
 #include <utility>
 

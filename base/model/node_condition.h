@@ -14,6 +14,7 @@
 
 #include "base/enum_table.h"
 #include "base/ids.h"
+#include "base/state_version.h"
 #include "base/time.h"
 
 namespace muster {
@@ -42,32 +43,32 @@ struct ConditionTraits {
 inline constexpr std::array kConditionTraits{
     ConditionTraits{.kind = ConditionKind::StateDirectory,
                     .name = "state-directory",
-                    .since = kConditionsSince,
+                    .since = kRelease0_10,
                     .affects_every_workload = true,
                     .may_fail_starts = true,
                     .blocks_promotion = true},  // a promotion must be stored on disk first
     ConditionTraits{.kind = ConditionKind::Interface,
                     .name = "interface",
-                    .since = kConditionsSince,
+                    .since = kRelease0_10,
                     .affects_every_workload = false,  // see link_condition()
                     .may_fail_starts = false,
                     .blocks_promotion = false},
     ConditionTraits{.kind = ConditionKind::Clock,
                     .name = "clock",
-                    .since = kConditionsSince,
+                    .since = kRelease0_10,
                     .affects_every_workload = true,
                     .may_fail_starts = false,
                     .blocks_promotion = false},
     ConditionTraits{.kind = ConditionKind::Starts,
                     .name = "starts",
-                    .since = kConditionsSince,
+                    .since = kRelease0_10,
                     .affects_every_workload = true,
                     .may_fail_starts = true,
                     .blocks_promotion = false},
 };
 static_assert(has_row_for_each_kind(kConditionTraits));
 static_assert(std::all_of(kConditionTraits.begin(), kConditionTraits.end(),
-                          [](const ConditionTraits& row) { return row.since == kConditionsSince; }),
+                          [](const ConditionTraits& row) { return row.since == kRelease0_10; }),
               "older masters refuse a newer condition: leave it out of heartbeats and of "
               "SetConditions until they can read it");
 

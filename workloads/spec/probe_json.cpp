@@ -3,14 +3,14 @@
 #include <nlohmann/json.hpp>
 
 #include "base/quantity.h"
-#include "workloads/spec/probe_keys.h"
+#include "workloads/spec/probes/common.h"
 
 namespace muster::workloads {
 namespace {
 
 using nlohmann::json;
 
-// Writes the keys that workloads/spec/probe_keys.h lists into one JSON object.
+// Writes the keys that workloads/spec/probes/common.h lists into one JSON object.
 struct ProbeWriter {
   json& out;
   bool with_url = false;

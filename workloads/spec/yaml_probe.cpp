@@ -10,7 +10,7 @@
 #include "base/io/re2_pattern.h"
 #include "base/query/assertion.h"
 #include "base/text.h"
-#include "workloads/spec/probe_keys.h"
+#include "workloads/spec/probes/common.h"
 #include "workloads/spec/probe_validation.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
@@ -53,7 +53,7 @@ constexpr std::array kForeignHeartbeat{
     ForeignKey{"tz", "write timeZone"},
 };
 
-// Reads the keys that workloads/spec/probe_keys.h lists from one YAML mapping.
+// Reads the keys that workloads/spec/probes/common.h lists from one YAML mapping.
 class ProbeReader {
  public:
   explicit ProbeReader(YamlNode from) : from_(std::move(from)) {}

@@ -28,11 +28,10 @@ std::uint32_t version_of(const CommandBody& body) {
   const bool regex = put != nullptr && std::any_of(put->silence.matchers.begin(),
                                                    put->silence.matchers.end(), is_regex);
   const auto* ping = get_if<PingCheck>(&body);
-  const auto* check = get_if<PutCheck>(&body);
   if ((put != nullptr && (put->silence.is_downtime || !put->silence.during.empty())) ||
-      (ping != nullptr && (ping->event != JobEvent::Succeeded || !ping->message.empty())) ||
-      (check != nullptr && needs_monitoring_version(check->spec)))
+      (ping != nullptr && (ping->event != JobEvent::Succeeded || !ping->message.empty())))
     return kRelease0_11;
+  if (const auto* check = get_if<PutCheck>(&body)) return read_since(check->spec);
   const auto* token = get_if<PutToken>(&body);
   const auto* stop = get_if<StopWorkload>(&body);
   if ((token != nullptr && token->token.kind == TokenKind::Ping) || (stop != nullptr && stop->keep))

@@ -5,6 +5,7 @@
 #include <cmath>
 
 #include "base/model/node_action.h"
+#include "base/state_version.h"
 
 namespace muster {
 namespace {
@@ -47,9 +48,10 @@ std::optional<WallTime> deregistration_deadline(const CheckRecord& record) {
          std::chrono::ceil<Millis>(std::max(registered->deregister_after, kDeregisterAfterMin));
 }
 
-bool needs_monitoring_version(const CheckSpec& spec) {
-  return needs_monitoring_version(spec.probe) || spec.retry != Duration{0} || spec.failed_runs ||
-         !spec.depends_on.empty() || !spec.public_name.empty();
+std::uint32_t read_since(const CheckSpec& spec) {
+  const bool needs_0_11 = spec.retry != Duration{0} || spec.failed_runs ||
+                          !spec.depends_on.empty() || !spec.public_name.empty();
+  return std::max(needs_0_11 ? kRelease0_11 : kRelease0_10, read_since(spec.probe));
 }
 
 bool is_per_node(const CheckSpec& spec) {

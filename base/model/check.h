@@ -84,7 +84,8 @@ struct CheckSpec {
   return spec.probe.kind == ProbeKind::Heartbeat && !spec.registered;
 }
 [[nodiscard]] CheckSpec registered_check(CheckRegistration registration, ProbeSpec probe);
-[[nodiscard]] bool needs_monitoring_version(const CheckSpec& spec);
+// The first state version that reads all of the check.
+[[nodiscard]] std::uint32_t read_since(const CheckSpec& spec);
 // True if the check has a separate state on each node. Otherwise the nodes vote on one state.
 [[nodiscard]] bool is_per_node(const CheckSpec& spec);
 // The number of nodes that should run the check, or nullopt for all nodes that meet its

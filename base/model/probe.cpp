@@ -1,17 +1,63 @@
 #include "base/model/probe.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 
+#include "base/enum_table.h"
 #include "base/hosts.h"
 #include "base/ids.h"
+#include "base/state_version.h"
 
 namespace muster {
 namespace {
 
-constexpr std::array<std::string_view, 11> kKindNames{
-    // In the order of ProbeKind.
-    "http", "tcp", "exec", "grpc", "tls", "icmp", "dns", "unit", "process", "file", "heartbeat"};
+std::string address_target(const ProbeSpec& probe) {
+  return Address{normalized_host(probe.host), probe.port}.text();
+}
+std::string socket_target(const ProbeSpec& probe) {
+  return needs_port(probe) ? address_target(probe) : options_of(probe).file;
+}
+std::string program_target(const ProbeSpec& probe) {
+  return probe.command.empty() ? "" : probe.command.front();
+}
+std::string host_target(const ProbeSpec& probe) { return probe.host; }
+std::string query_target(const ProbeSpec& probe) {
+  return options_of(probe).name + (probe.host.empty() ? "" : "@" + probe.host);
+}
+std::string unit_target(const ProbeSpec& probe) { return options_of(probe).name; }
+std::string process_target(const ProbeSpec& probe) {
+  const ProbeOptions& options = options_of(probe);
+  return options.file.empty() ? options.pattern : options.file;
+}
+std::string file_target(const ProbeSpec& probe) { return options_of(probe).file; }
+std::string no_target(const ProbeSpec& /*probe*/) { return ""; }
+
+constexpr auto kProbeTraits = std::to_array<ProbeTraits>({
+    {ProbeKind::Http, "http", "httpGet", 1, ProbeSubject::Port, url_of},
+    {ProbeKind::Tcp, "tcp", "tcpSocket", 1, ProbeSubject::Port, socket_target},
+    {ProbeKind::Exec, "exec", "exec", 1, ProbeSubject::Node, program_target},
+    {ProbeKind::Grpc, "grpc", "grpc", kRelease0_9, ProbeSubject::Port, address_target},
+    {ProbeKind::Tls, "tls", "tls", kRelease0_10, ProbeSubject::Port, address_target},
+    {ProbeKind::Icmp, "icmp", "icmp", kRelease0_10, ProbeSubject::Host, host_target},
+    {ProbeKind::Dns, "dns", "dns", kRelease0_10, ProbeSubject::Host, query_target},
+    {ProbeKind::Unit, "unit", "unit", kRelease0_10, ProbeSubject::Node, unit_target},
+    {ProbeKind::Process, "process", "process", kRelease0_10, ProbeSubject::Node, process_target},
+    {ProbeKind::File, "file", "file", kRelease0_10, ProbeSubject::Node, file_target},
+    {ProbeKind::Heartbeat, "heartbeat", "heartbeat", kRelease0_10, ProbeSubject::Pings, no_target},
+});
+static_assert(has_row_for_each_kind(kProbeTraits));
+
+std::uint32_t probe_settings_since(const ProbeSpec& probe) {
+  const ProbeOptions& options = options_of(probe);
+  if (!options.json_assertions.empty() || !options.header_assertions.empty() ||
+      !options.client_certificate.empty() || !options.proxy.empty() ||
+      !options.proxy_secret.empty() || !options.ip_family.empty() || !options.schedule.empty()) {
+    return kRelease0_11;
+  }
+  if (probe.options || (probe.kind == ProbeKind::Grpc && !probe.host.empty())) return kRelease0_10;
+  return probe.termination_grace != Duration{0} || is_ipv6(probe.host) ? kRelease0_9 : 1;
+}
 
 // Returns 0 if the text is not an HTTP status code.
 int status_code(std::string_view text) {
@@ -23,11 +69,10 @@ int status_code(std::string_view text) {
 
 }  // namespace
 
-std::string_view to_text(ProbeKind kind) { return kKindNames.at(static_cast<std::size_t>(kind)); }
+std::span<const ProbeTraits> probe_kinds() { return kProbeTraits; }
 
-std::string_view key_of(ProbeKind kind) {
-  if (kind == ProbeKind::Http) return "httpGet";
-  return kind == ProbeKind::Tcp ? "tcpSocket" : to_text(kind);
+const ProbeTraits& traits_of(ProbeKind kind) {
+  return kProbeTraits.at(static_cast<std::size_t>(kind));
 }
 
 const ProbeOptions& options_of(const ProbeSpec& probe) {
@@ -46,11 +91,8 @@ std::set<std::string> secrets_of(const ProbeSpec& probe) {
   return names;
 }
 
-bool needs_monitoring_version(const ProbeSpec& probe) {
-  const ProbeOptions& options = options_of(probe);
-  return !options.json_assertions.empty() || !options.header_assertions.empty() ||
-         !options.client_certificate.empty() || !options.proxy.empty() ||
-         !options.proxy_secret.empty() || !options.ip_family.empty() || !options.schedule.empty();
+std::uint32_t read_since(const ProbeSpec& probe) {
+  return std::max(traits_of(probe.kind).since, probe_settings_since(probe));
 }
 
 bool reads_body(const ProbeOptions& options) {
@@ -65,8 +107,7 @@ Duration longest_start(const ProbeSpec& startup) {
 
 bool needs_port(const ProbeSpec& probe) {
   if (probe.kind == ProbeKind::Tcp) return options_of(probe).file.empty();
-  return probe.kind == ProbeKind::Http || probe.kind == ProbeKind::Grpc ||
-         probe.kind == ProbeKind::Tls;
+  return traits_of(probe.kind).subject == ProbeSubject::Port;
 }
 
 std::string url_of(const ProbeSpec& probe) {
@@ -75,16 +116,7 @@ std::string url_of(const ProbeSpec& probe) {
   return probe.scheme + "://" + authority + probe.path;
 }
 
-std::string target_of(const ProbeSpec& probe) {
-  const ProbeOptions& options = options_of(probe);
-  if (probe.kind == ProbeKind::Http) return url_of(probe);
-  if (needs_port(probe)) return Address{normalized_host(probe.host), probe.port}.text();
-  if (probe.kind == ProbeKind::Exec) return probe.command.empty() ? "" : probe.command.front();
-  if (probe.kind == ProbeKind::Icmp) return probe.host;
-  if (probe.kind == ProbeKind::Dns && !probe.host.empty()) return options.name + "@" + probe.host;
-  if (!options.name.empty()) return options.name;
-  return options.file.empty() ? options.pattern : options.file;
-}
+std::string target_of(const ProbeSpec& probe) { return traits_of(probe.kind).target(probe); }
 
 std::pair<int, int> status_range(std::string_view text) {
   if (text.size() == 3 && text.ends_with("xx")) {

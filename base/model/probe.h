@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,13 +19,34 @@
 namespace muster {
 
 enum class ProbeKind { Http, Tcp, Exec, Grpc, Tls, Icmp, Dns, Unit, Process, File, Heartbeat };
-[[nodiscard]] std::string_view to_text(ProbeKind kind);  // "http", "tcp", "exec", ...
-[[nodiscard]] std::string_view key_of(ProbeKind kind);   // "httpGet", "tcpSocket", "exec", ...
 
-// Whether the probe examines the node that it runs on.
-[[nodiscard]] constexpr bool is_local(ProbeKind kind) {
-  return kind == ProbeKind::Exec || kind == ProbeKind::Unit || kind == ProbeKind::Process ||
-         kind == ProbeKind::File;
+// What a kind of probe examines.
+enum class ProbeSubject {
+  Port,   // a port of a host; for Tcp, alternatively a Unix socket
+  Host,   // a host, for which no port must be given
+  Node,   // the node that it runs on
+  Pings,  // nothing: it waits for pings
+};
+
+struct ProbeSpec;
+
+// One row of the table of probe kinds. The kind's keys and their rules are in
+// workloads/spec/probes/, and health/probes/asio_prober.cpp selects the code that runs it.
+struct ProbeTraits {
+  ProbeKind kind;
+  std::string_view name;  // "http", "tcp", "exec", ...
+  std::string_view key;   // in YAML: "httpGet", "tcpSocket", "exec", ...
+  std::uint32_t since;    // the first state version that reads it
+  ProbeSubject subject;
+  std::string (*target)(const ProbeSpec&);  // see target_of()
+};
+[[nodiscard]] std::span<const ProbeTraits> probe_kinds();  // in the order of ProbeKind
+[[nodiscard]] const ProbeTraits& traits_of(ProbeKind kind);
+
+[[nodiscard]] inline std::string_view to_text(ProbeKind kind) { return traits_of(kind).name; }
+[[nodiscard]] inline std::string_view key_of(ProbeKind kind) { return traits_of(kind).key; }
+[[nodiscard]] inline bool is_local(ProbeKind kind) {
+  return traits_of(kind).subject == ProbeSubject::Node;
 }
 
 // A setting whose default differs between checks and the probes of workloads.
@@ -103,7 +125,8 @@ struct ProbeSpec {
 
 [[nodiscard]] const ProbeOptions& options_of(const ProbeSpec& probe);
 [[nodiscard]] std::set<std::string> secrets_of(const ProbeSpec& probe);
-[[nodiscard]] bool needs_monitoring_version(const ProbeSpec& probe);
+// The first state version that reads the probe's kind and all of its settings.
+[[nodiscard]] std::uint32_t read_since(const ProbeSpec& probe);
 // Whether the probe examines the body of an HTTP response.
 [[nodiscard]] bool reads_body(const ProbeOptions& options);
 // The longest time that a startup probe allows a program, over all of the probe's runs.

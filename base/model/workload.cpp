@@ -13,18 +13,16 @@
 namespace muster {
 namespace {
 
-bool needs_0_9(const BoxedOptional<ProbeSpec>& probe) {
-  return probe && (probe->kind == ProbeKind::Grpc || probe->termination_grace != Duration{0} ||
-                   is_ipv6(probe->host));
+std::uint32_t probes_since(const WorkloadSpec& spec) {
+  std::uint32_t since = 1;
+  for (const BoxedOptional<ProbeSpec>* probe : {&spec.startup, &spec.liveness, &spec.readiness}) {
+    if (*probe) since = std::max(since, read_since(**probe));
+  }
+  return since;
 }
 
 bool needs_checks_version(const WorkloadSpec& spec) {
-  const auto is_extended = [](const BoxedOptional<ProbeSpec>& probe) {
-    return probe && (probe->kind > ProbeKind::Grpc || probe->options ||
-                     (probe->kind == ProbeKind::Grpc && !probe->host.empty()));
-  };
-  return spec.driver == kNoDriver || is_extended(spec.startup) || is_extended(spec.liveness) ||
-         is_extended(spec.readiness) ||
+  return spec.driver == kNoDriver ||
          std::any_of(spec.external.begin(), spec.external.end(),
                      [](const Address& endpoint) { return !parse_ip(endpoint.host); });
 }
@@ -283,20 +281,18 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                image_pull_secret, named_ports, validate_files, stop_signal, kill_mode, template_env,
                public_name] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
+  const std::uint32_t probes = probes_since(spec);
   // An agent before 0.11 never restarts an instance immediately.
   if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
       routers_since(spec) == kRelease0_11 || !public_name.empty() || immediate == Switch::On ||
       !elsewhere || needs_traffic_version(spec)) {
-    return kRelease0_11;
-  }
-  for (const BoxedOptional<ProbeSpec>* probe : {&startup, &liveness, &readiness}) {
-    if (*probe && needs_monitoring_version(**probe)) return kRelease0_11;
+    return std::max(kRelease0_11, probes);
   }
   if ((service && !service->tags.empty()) || needs_sites_version(spec) || !artifacts.empty() ||
       !image_pull_secret.empty() || needs_checks_version(spec) || max_pause != Duration{0} ||
       never_pauses || !more_addresses.empty() || without_quorum != WithoutQuorum::Stay ||
       !on_acquire.empty() || !on_release.empty()) {
-    return kRelease0_10;
+    return std::max(kRelease0_10, probes);
   }
   if (update || scale || job || !tolerations.empty() || is_configured(spec) ||
       on_file_change != OnFileChange{} || service || auto_port || !external.empty() ||
@@ -304,12 +300,12 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
       on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||
       !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty() ||
       driver != "process" || attempts != 0 || interval != Duration{0} || moves != 0 || startup ||
-      needs_0_9(liveness) || needs_0_9(readiness) || limits != Limits{} || !post_start.empty() ||
-      !pre_stop.empty() || !unit.empty() || dynamic_user || delegate || !image.empty() ||
-      !ports.empty() || !volumes.empty() || prefetch) {
-    return kRelease0_9;
+      limits != Limits{} || !post_start.empty() || !pre_stop.empty() || !unit.empty() ||
+      dynamic_user || delegate || !image.empty() || !ports.empty() || !volumes.empty() ||
+      prefetch) {
+    return std::max(kRelease0_9, probes);
   }
-  return 1;
+  return probes;
 }
 
 }  // namespace muster

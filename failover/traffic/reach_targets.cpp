@@ -19,9 +19,7 @@ constexpr std::size_t kInstancesReadAtOnce = 5000;  // takes a few milliseconds
 bool is_network_probe(const ProbeSpec& probe) {
   const bool is_own_host =
       probe.host.empty() || is_loopback(probe.host) || is_wildcard_host(probe.host);
-  const bool connects = probe.kind == ProbeKind::Http || probe.kind == ProbeKind::Tcp ||
-                        probe.kind == ProbeKind::Grpc || probe.kind == ProbeKind::Tls;
-  return connects && is_own_host && needs_port(probe);
+  return is_own_host && needs_port(probe);
 }
 
 // Simplifies a probe for observers. Only the connection counts, and an observer has neither the

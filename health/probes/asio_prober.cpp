@@ -31,15 +31,19 @@ ProbeResult probe_blocking(const ProbeOrder& order, const Opener& open,
     case ProbeKind::Unit: return probe_unit(order, deadline);
     case ProbeKind::Process: return probe_process(order, open, deadline);
     case ProbeKind::File: return probe_file(order, open);
-    default: return not_run("this kind of probe is not run by a node");
+    case ProbeKind::Http:  // CurlProber runs these two
+    case ProbeKind::Grpc:
+    case ProbeKind::Exec:  // the agent's runtime starts the program
+    case ProbeKind::Heartbeat: break;
   }
+  return not_run("this kind of probe is not run by a node");
 }
 
+// The result of a blocking probe that has not returned by its deadline.
 ProbeResult overdue_result(const ProbeOrder& order) {
   const std::string text = "no answer within " + duration_text(order.probe.timeout);
-  if (order.probe.kind == ProbeKind::Unit || order.probe.kind == ProbeKind::Process)
-    return not_run(text);
   if (order.probe.kind == ProbeKind::File) return failed(text + " from its file system");
+  if (is_local(order.probe.kind)) return not_run(text);
   return lookup_failed(order, text + ", while its name was looked up");
 }
 

@@ -3,14 +3,14 @@
 #include <nlohmann/json.hpp>
 
 #include "base/quantity.h"
-#include "workloads/spec/probes/common.h"
+#include "workloads/spec/probes/kinds.h"
 
 namespace muster::workloads {
 namespace {
 
 using nlohmann::json;
 
-// Writes the keys that workloads/spec/probes/common.h lists into one JSON object.
+// Writes the keys that workloads/spec/probes/ lists into one JSON object.
 struct ProbeWriter {
   json& out;
   bool with_url = false;
@@ -72,7 +72,8 @@ struct ProbeWriter {
 json probe_object(const ProbeSpec& probe, bool with_url) {
   json out = json::object();
   ProbeWriter below{out[std::string(key_of(probe.kind))] = json::object(), with_url};
-  kind_keys(probe, options_of(probe), below);
+  with_probe_syntax(probe.kind,
+                    [&]<class Syntax>(Syntax) { Syntax::keys(probe, options_of(probe), below); });
   ProbeWriter beside{out};
   timing_keys(probe, beside);
   return out;

@@ -1,6 +1,5 @@
 #include "workloads/spec/probe_validation.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "base/hosts.h"
@@ -8,7 +7,7 @@
 #include "base/ip_address.h"
 #include "base/quantity.h"
 #include "base/query/assertion.h"
-#include "base/query/crontab.h"
+#include "workloads/spec/probes/kinds.h"
 #include "workloads/spec/workload_check.h"
 
 namespace muster::workloads {
@@ -19,83 +18,35 @@ using std::chrono::milliseconds;
 
 constexpr std::size_t kUrlPathBytesMax = 4096;
 constexpr std::size_t kFilePathBytesMax = 4096;
-constexpr std::size_t kSocketPathBytesMax = 107;  // sockaddr_un
-constexpr std::size_t kGrpcServiceBytesMax = 1024;
 constexpr std::size_t kPatternBytesMax = 1024;
 constexpr std::size_t kPayloadBytesMax = 8192;
-constexpr std::size_t kDnsNameBytesMax = 254;
-constexpr std::size_t kTimeZoneBytesMax = 64;
-constexpr std::uint32_t kPacketsMax = 20;
 constexpr int kThresholdMax = 1000;
 constexpr std::string_view kStarttlsProtocols = "smtp, imap, pop3, ftp, postgres";
-constexpr std::string_view kRecordTypes =
-    "A, AAAA, CAA, CNAME, DNSKEY, DS, MX, NAPTR, NS, PTR, SOA, SRV, SSHFP, TLSA, TXT";
-constexpr std::string_view kRcodes = "NOERROR, FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED";
-
-bool has_only(std::string_view text, std::string_view others) {
-  return std::ranges::all_of(text, [&](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           others.find(c) != others.npos;
-  });
-}
 
 bool is_url_path(const std::string& path) {
   return path.starts_with('/') && path.size() <= kUrlPathBytesMax && one_line_text(path) &&
          path.find(' ') == std::string::npos;
 }
 
+// Collects the problems of one probe. The files in workloads/spec/probes/ call the public rules.
 class ProbeRules {
  public:
   ProbeRules(const std::string& prefix, const ProbeSpec& probe, ProbeOwner owner)
       : prefix_(prefix), probe_(probe), options_(options_of(probe)), owner_(owner) {}
 
   std::vector<Problem> take() {
-    if (needs_port(probe_) || probe_.kind == ProbeKind::Icmp) target();
-    switch (probe_.kind) {
-      case ProbeKind::Http: http(); break;
-      case ProbeKind::Tcp: tcp(); break;
-      case ProbeKind::Exec: problems_ = command_problems(path_of("command"), probe_.command); break;
-      case ProbeKind::Grpc:
-        if (probe_.service.size() > kGrpcServiceBytesMax || !one_line_text(probe_.service))
-          add("service", in_quotes(probe_.service) + " is not the name of a service");
-        break;
-      case ProbeKind::Tls: break;
-      case ProbeKind::Icmp:
-        if (options_.packets > kPacketsMax)
-          add("count", "is more than " + std::to_string(kPacketsMax));
-        break;
-      case ProbeKind::Dns: dns(); break;
-      case ProbeKind::Unit:
-        if (options_.name.empty() || options_.name.size() > 255 ||
-            !has_only(options_.name, ":-_.\\@"))
-          add("name", in_quotes(options_.name) + " is not a unit: write one such as nginx.service");
-        break;
-      case ProbeKind::Process:
-        if (options_.file.empty() == options_.pattern.empty())
-          add("", "needs either pidfile or pattern");
-        if (!options_.file.empty()) absolute("pidfile", options_.file);
-        break;
-      case ProbeKind::File:
-        absolute("path", options_.file);
-        if (options_.max_bytes != 0 && options_.min_bytes > options_.max_bytes)
-          add("minSize", "is more than maxSize");
-        break;
-      case ProbeKind::Heartbeat:
-        if (owner_ != ProbeOwner::Check) add("", "is only for a check: write kind: Check");
-        schedule();
-        break;
-    }
-    certificate();
-    ip_family();
-    texts();
+    with_probe_syntax(probe_.kind, [&]<class Syntax>(Syntax) {
+      if (Syntax::kIsOnlyForChecks && owner_ != ProbeOwner::Check)
+        add("", "is only for a check: write kind: Check");
+      Syntax::validate(probe_, options_, *this);
+      certificate(Syntax::kHasTlsKey);
+      ip_family();
+      texts(Syntax::kPayloadKey, Syntax::kPatternKey);
+    });
     timing();
     return std::move(problems_);
   }
 
- private:
-  [[nodiscard]] std::string path_of(std::string_view key) const {
-    return prefix_ + std::string(key_of(probe_.kind)) + (key.empty() ? "" : ".") + std::string(key);
-  }
   void add(std::string_view key, std::string what) {
     problems_.push_back({path_of(key), std::move(what)});
   }
@@ -107,10 +58,10 @@ class ProbeRules {
   // `words`: the allowed values, separated by ", ".
   void one_of(const char* key, const std::string& word, std::string_view words) {
     const std::string all = ", " + std::string(words) + ", ";
-    if (has_only(word, "") && all.find(", " + word + ", ") != all.npos) return;
+    if (is_alphanumeric_or(word, "") && all.find(", " + word + ", ") != all.npos) return;
     add(key, in_quotes(word) + " is not known: write one of " + std::string(words));
   }
-  void secret(const std::string& key, const std::string& name) {
+  void secret(std::string_view key, const std::string& name) {
     if (!valid_name(name)) add(key, in_quotes(name) + " is not the name of a secret");
   }
   void host(const char* key, const std::string& name) {
@@ -121,46 +72,40 @@ class ProbeRules {
     }
   }
 
-  void target() {
+  // Validates the host and the port. `key` is the key that a check without a host should set.
+  void target(const char* key) {
     host("host", probe_.host);
     const bool is_check = owner_ == ProbeOwner::Check;
-    if (is_check && probe_.host.empty())
-      return add(probe_.kind == ProbeKind::Http ? "url" : "host",
-                 "is missing: write what is to be checked");
+    if (is_check && probe_.host.empty()) return add(key, "is missing: write what is to be checked");
     if (probe_.port != 0 || !needs_port(probe_) || owner_ == ProbeOwner::WorkloadWithPort) return;
     add("port", is_check ? "is missing"
                          : "is missing, and the workload has no port either: set one of them");
   }
 
-  void http() {
-    if (probe_.scheme != "http" && probe_.scheme != "https")
-      add("scheme", in_quotes(probe_.scheme) + " is not known: write http or https");
-    if (!is_url_path(probe_.path))
-      add("path", in_quotes(probe_.path) + " is not a path: begin it with /, without blanks");
-    if (options_.method.size() > 32 || !has_only(options_.method, "-_"))
-      add("method", in_quotes(options_.method) + " is not an HTTP method");
-    const bool has_body = !options_.payload.empty() || !options_.payload_secret.empty();
-    if (options_.method == "HEAD" && (reads_body(options_) || has_body))
-      add("method", "HEAD has no body to send or to match: write GET or POST");
-    for (const std::string& status : options_.status) {
-      if (status_range(status).first == 0)
-        add("status", in_quotes(status) + " is not an HTTP status: write 200, 2xx or 200-204");
-    }
-    assertions("json", options_.json_assertions, Asserted::Json);
-    assertions("responseHeaders", options_.header_assertions, Asserted::Header);
-    proxy();
-    if (probe_.headers.size() + options_.secret_headers.size() > kHeadersMax)
-      return add("httpHeaders", "more than " + std::to_string(kHeadersMax));
-    for (std::size_t i = 0; i < probe_.headers.size(); ++i) {
-      const auto& [name, value] = probe_.headers[i];
+  void url_path(const char* key, const std::string& path) {
+    if (!is_url_path(path))
+      add(key, in_quotes(path) + " is not a path: begin it with /, without blanks");
+  }
+
+  void command(const char* key, const std::vector<std::string>& arguments) {
+    for (Problem& one : command_problems(path_of(key), arguments))
+      problems_.push_back(std::move(one));
+  }
+
+  void headers(const char* key, const std::vector<std::pair<std::string, std::string>>& plain,
+               const std::vector<std::pair<std::string, std::string>>& secrets) {
+    if (plain.size() + secrets.size() > kHeadersMax)
+      return add(key, "more than " + std::to_string(kHeadersMax));
+    for (std::size_t i = 0; i < plain.size(); ++i) {
+      const auto& [name, value] = plain[i];
       if (valid_header(name, value)) continue;
-      add("httpHeaders[" + std::to_string(i) + "]",
+      add(std::string(key) + "[" + std::to_string(i) + "]",
           in_quotes(name) + " is not a header that HTTP can carry");
     }
-    for (const auto& [name, value] : options_.secret_headers) {
+    for (const auto& [name, value] : secrets) {
       if (!valid_header(name, ""))
-        add("httpHeaders", in_quotes(name) + " is not a header that HTTP can carry");
-      secret("httpHeaders", value);
+        add(key, in_quotes(name) + " is not a header that HTTP can carry");
+      secret(key, value);
     }
   }
 
@@ -172,22 +117,22 @@ class ProbeRules {
     }
   }
 
-  void proxy() {
-    if (!options_.proxy_secret.empty()) secret("proxy", options_.proxy_secret);
-    const std::string_view url = options_.proxy;
-    if (url.empty()) return;
+  void proxy_url(const char* key, std::string_view url) {
     if (url.find('@') != url.npos)
-      return add("proxy",
-                 "has a user or a password, which everybody could read: write {secret: NAME}");
+      return add(key, "has a user or a password, which everybody could read: write {secret: NAME}");
     const std::size_t separator = url.find("://");
-    if (separator == url.npos)
-      return add("proxy", "is not a URL, such as http://proxy.example:3128");
-    one_of("proxy", std::string(url.substr(0, separator)), "http, https, socks5, socks5h");
+    if (separator == url.npos) return add(key, "is not a URL, such as http://proxy.example:3128");
+    one_of(key, std::string(url.substr(0, separator)), "http, https, socks5, socks5h");
     const std::string_view rest = url.substr(separator + 3);
     const auto address =
         parse_address(rest.substr(0, rest.size() - (rest.ends_with('/') ? 1 : 0)), 1);
     if (!address || !valid_host(address->host))
-      add("proxy", in_quotes(rest) + " is not a host with a port");
+      add(key, in_quotes(rest) + " is not a host with a port");
+  }
+
+ private:
+  [[nodiscard]] std::string path_of(std::string_view key) const {
+    return prefix_ + std::string(key_of(probe_.kind)) + (key.empty() ? "" : ".") + std::string(key);
   }
 
   void ip_family() {
@@ -200,44 +145,7 @@ class ProbeRules {
       add("ipFamily", "has no effect on the target behind a proxy or a Unix socket");
   }
 
-  void schedule() {
-    if (options_.time_zone.size() > kTimeZoneBytesMax || !has_only(options_.time_zone, "/_+-"))
-      add("timeZone", in_quotes(options_.time_zone) + " is not a time zone, such as Europe/Berlin");
-    if (options_.schedule.empty()) {
-      if (!options_.time_zone.empty()) add("timeZone", "has no effect without schedule");
-    } else if (const auto line = parse_crontab(options_.schedule); !line) {
-      add("schedule", line.error().text);
-    }
-  }
-
-  void tcp() {
-    if (options_.tls && !options_.starttls.empty())
-      add("starttls", "contradicts tls: remove one of the two");
-    if (options_.file.empty()) return;
-    absolute("socket", options_.file, kSocketPathBytesMax);
-    if (!probe_.host.empty() || probe_.port != 0)
-      add("socket", "contradicts host and port: remove one of the two");
-    if ((options_.tls || !options_.starttls.empty()) && options_.server_name.empty())
-      add("serverName", "is missing: TLS on a Unix socket needs it");
-  }
-
-  void dns() {
-    const std::string& name = options_.name;
-    const bool is_address = parse_ip(name).has_value();
-    const bool is_name = !name.empty() && name.size() <= kDnsNameBytesMax &&
-                         has_only(name, "-_.*") && name.find("..") == name.npos &&
-                         (name == "." || name.front() != '.');
-    if (is_address && options_.record_type != "PTR") {
-      add("name", in_quotes(name) + " is an address: write the name to look up, or type: PTR");
-    } else if (!is_address && !is_name) {
-      add("name", in_quotes(name) + " is not a DNS name: write the name to look up");
-    }
-    host("server", probe_.host);
-    if (!options_.record_type.empty()) one_of("type", options_.record_type, kRecordTypes);
-    for (const std::string& rcode : options_.status) one_of("rcode", rcode, kRcodes);
-  }
-
-  void certificate() {
+  void certificate(bool has_tls_key) {
     if (!options_.starttls.empty()) one_of("starttls", options_.starttls, kStarttlsProtocols);
     if (!options_.ca_file.empty()) absolute("caFile", options_.ca_file);
     host("serverName", options_.server_name);
@@ -250,21 +158,19 @@ class ProbeRules {
                         options_.fail_days != 0 || !options_.client_certificate.empty();
     if (!options_.client_certificate.empty())
       secret("clientCertificate", options_.client_certificate);
-    const bool is_plain = (probe_.kind == ProbeKind::Tcp || probe_.kind == ProbeKind::Grpc) &&
-                          !options_.tls && options_.starttls.empty();
+    const bool is_plain = has_tls_key && !options_.tls && options_.starttls.empty();
     if (is_set && is_plain) add("", "has settings for a certificate, and no TLS: write tls: true");
   }
 
-  void texts() {
+  void texts(std::string_view payload_key, std::string_view pattern_key) {
     const auto bounded = [&](std::string_view key, const std::string& text, std::size_t most) {
       if (text.size() > most || !valid_utf8(text))
         add(key, "is not UTF-8 of at most " + std::to_string(most) + " bytes");
     };
-    const char* payload = probe_.kind == ProbeKind::Http ? "body" : "send";
-    bounded(payload, options_.payload, kPayloadBytesMax);
-    bounded(pattern_key(probe_.kind), options_.pattern, kPatternBytesMax);
+    bounded(payload_key, options_.payload, kPayloadBytesMax);
+    bounded(pattern_key, options_.pattern, kPatternBytesMax);
     bounded("bodyNotMatches", options_.forbidden_pattern, kPatternBytesMax);
-    if (!options_.payload_secret.empty()) secret(payload, options_.payload_secret);
+    if (!options_.payload_secret.empty()) secret(payload_key, options_.payload_secret);
   }
 
   void timing() {
@@ -336,12 +242,6 @@ Status parse_probe_url(std::string_view url, ProbeSpec& out) {
   out.port = address->port;
   out.path = std::move(path);
   return {};
-}
-
-std::string_view pattern_key(ProbeKind kind) {
-  return kind == ProbeKind::Http      ? "bodyMatches"
-         : kind == ProbeKind::Process ? "pattern"
-                                      : "expect";
 }
 
 }  // namespace muster::workloads

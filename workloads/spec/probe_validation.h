@@ -28,7 +28,4 @@ enum class ProbeOwner {
 // URL.
 [[nodiscard]] Status parse_probe_url(std::string_view url, ProbeSpec& out);
 
-// The key that holds ProbeOptions::pattern.
-[[nodiscard]] std::string_view pattern_key(ProbeKind kind);
-
 }  // namespace muster::workloads

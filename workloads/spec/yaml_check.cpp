@@ -5,6 +5,7 @@
 
 #include "base/quantity.h"
 #include "base/wire/spec_size.h"
+#include "workloads/spec/probes/kinds.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/yaml_probe.h"
@@ -68,8 +69,8 @@ void complete_probe(const YamlNode& document, ProbeSpec& probe) {
     if (has_schedule) probe.timeout = kDefaultScheduleTimeout;
   }
   if (probe.port != 0) return;
-  if (probe.kind == ProbeKind::Http) probe.port = probe.scheme == "https" ? 443 : 80;
-  if (probe.kind == ProbeKind::Tls && options_of(probe).starttls.empty()) probe.port = 443;
+  with_probe_syntax(probe.kind,
+                    [&]<class Syntax>(Syntax) { probe.port = Syntax::default_port(probe); });
 }
 
 }  // namespace
@@ -85,7 +86,7 @@ CheckSpec read_check(const YamlNode& document) {
   document.key("kind").read(kind);
   if (document.key("name").require("every check has one")) document.key("name").read(spec.name);
   spec.probe.period = kDefaultPeriod;
-  if (read_probe(document, ProbeKind::Heartbeat, spec.probe)) complete_probe(document, spec.probe);
+  if (read_probe(document, ProbeOwner::Check, spec.probe)) complete_probe(document, spec.probe);
   const YamlNode from = document.key("from");
   from.key("count").read_number<std::uint32_t>(spec.count, 1, 1'000'000);
   from.key("quorum").read_number<std::uint32_t>(spec.quorum, 1, 1'000'000);

@@ -10,8 +10,8 @@
 #include "base/io/re2_pattern.h"
 #include "base/query/assertion.h"
 #include "base/text.h"
-#include "workloads/spec/probes/common.h"
 #include "workloads/spec/probe_validation.h"
+#include "workloads/spec/probes/kinds.h"
 #include "workloads/spec/unit_name.h"
 #include "workloads/spec/workload_check.h"
 
@@ -53,7 +53,7 @@ constexpr std::array kForeignHeartbeat{
     ForeignKey{"tz", "write timeZone"},
 };
 
-// Reads the keys that workloads/spec/probes/common.h lists from one YAML mapping.
+// Reads the keys that workloads/spec/probes/ lists from one YAML mapping.
 class ProbeReader {
  public:
   explicit ProbeReader(YamlNode from) : from_(std::move(from)) {}
@@ -144,13 +144,14 @@ class ProbeReader {
   YamlNode from_;
 };
 
-void check_patterns(const YamlNode& from, ProbeKind kind, const ProbeOptions& options) {
+void check_patterns(const YamlNode& from, std::string_view pattern_key,
+                    const ProbeOptions& options) {
   const auto check = [&](std::string_view key, const std::string& pattern) {
     if (pattern.empty()) return;
     if (const auto compiled = compile(pattern); !compiled)
       from.key(key).wrong(compiled.error().text);
   };
-  check(pattern_key(kind), options.pattern);
+  check(pattern_key, options.pattern);
   check("bodyNotMatches", options.forbidden_pattern);
   const auto check_each = [&](const char* key, const std::vector<std::string>& texts,
                               Asserted what) {
@@ -168,6 +169,16 @@ void check_patterns(const YamlNode& from, ProbeKind kind, const ProbeOptions& op
   };
   check_each("json", options.json_assertions, Asserted::Json);
   check_each("responseHeaders", options.header_assertions, Asserted::Header);
+}
+
+std::vector<ProbeKind> kinds_allowed_for(ProbeOwner owner) {
+  std::vector<ProbeKind> kinds;
+  for (const ProbeTraits& row : probe_kinds()) {
+    with_probe_syntax(row.kind, [&]<class Syntax>(Syntax) {
+      if (!Syntax::kIsOnlyForChecks || owner == ProbeOwner::Check) kinds.push_back(row.kind);
+    });
+  }
+  return kinds;
 }
 
 }  // namespace
@@ -215,12 +226,15 @@ void read_port(const YamlNode& from, std::uint16_t& out) {
   from.read_number(out, kPortMin, kPortMax);
 }
 
-bool read_probe(const YamlNode& from, ProbeKind last, ProbeSpec& out) {
+bool read_probe(const YamlNode& from, ProbeOwner owner, ProbeSpec& out) {
   int kinds = 0;
   std::string all;
-  for (int i = 0; i <= static_cast<int>(last); ++i) {
-    const auto kind = static_cast<ProbeKind>(i);
-    all.append(i == 0 ? "" : kind == last ? " and " : ", ").append(key_of(kind));
+  const std::vector<ProbeKind> allowed = kinds_allowed_for(owner);
+  for (const ProbeKind kind : allowed) {
+    all.append(kind == allowed.front()  ? ""
+               : kind == allowed.back() ? " and "
+                                        : ", ")
+        .append(key_of(kind));
     const YamlNode at = from.key(key_of(kind));
     if (!at.present()) continue;
     ++kinds;
@@ -228,8 +242,10 @@ bool read_probe(const YamlNode& from, ProbeKind last, ProbeSpec& out) {
     kind == ProbeKind::Heartbeat ? at.foreign(kForeignHeartbeat) : at.foreign(kForeignOptions);
     ProbeOptions options;
     ProbeReader keys(at);
-    kind_keys(out, options, keys);
-    check_patterns(at, kind, options);
+    with_probe_syntax(kind, [&]<class Syntax>(Syntax) {
+      Syntax::keys(out, options, keys);
+      check_patterns(at, Syntax::kPatternKey, options);
+    });
     if (options != ProbeOptions{}) out.options = std::move(options);
   }
   if (kinds != 1) {

@@ -11,12 +11,13 @@
 
 #include "base/io/yaml_reader.h"
 #include "base/model/probe.h"
+#include "workloads/spec/probe_validation.h"
 
 namespace muster::workloads {
 
 // Reads the probe's kind and its timing keys from the mapping `from`. Absent keys leave `out`
-// unchanged. Kinds after `last` are not accepted. Returns false unless there is exactly one kind.
-bool read_probe(const YamlNode& from, ProbeKind last, ProbeSpec& out);
+// unchanged. Returns false unless there is exactly one kind that `owner` may use.
+bool read_probe(const YamlNode& from, ProbeOwner owner, ProbeSpec& out);
 
 void read_port(const YamlNode& from, std::uint16_t& out);
 void read_items(const YamlNode& from, std::string_view expected, std::vector<std::string>& out);

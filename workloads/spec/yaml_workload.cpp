@@ -383,7 +383,7 @@ class YamlKeys {
     if (!at.present()) return;
     at.foreign(kForeignProbe);
     ProbeSpec spec;
-    if (read_probe(at, ProbeKind::File, spec)) out = std::move(spec);
+    if (read_probe(at, ProbeOwner::Workload, spec)) out = std::move(spec);
   }
 
  private:

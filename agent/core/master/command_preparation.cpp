@@ -192,8 +192,9 @@ Status CommandPreparation::check_workload(const WorkloadSpec& spec) const {
 }
 
 Status CommandPreparation::check_can_run(const CheckSpec& spec) const {
-  if (!needs_monitoring_version(spec)) return {};
-  return check_all_nodes_know(context_.state, kRelease0_11, "some keys of check " + spec.name)
+  const std::uint32_t since = read_since(spec);
+  if (since <= kRelease0_10) return {};
+  return check_all_nodes_know(context_.state, since, "some keys of check " + spec.name)
       .and_then([&] { return check_zone("heartbeat.timeZone", options_of(spec.probe).time_zone); });
 }
 

@@ -7,6 +7,8 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
+#include "failover/state/commands_config.h"
+#include "failover/state/commands_silences.h"
 #include "failover/state/decisions.h"
 
 namespace muster::failover {
@@ -55,6 +57,69 @@ Decision decision_on(const AlertRecord& alert, bool fires, std::uint64_t sequenc
           subjects_of(alert)};
 }
 
+void add_alert_events(EventWriter& events, std::string_view kind,
+                      const std::vector<AlertRecord>& alerts, const std::string& receiver = {}) {
+  std::map<std::string_view, std::vector<const AlertRecord*>> by_name;
+  for (const AlertRecord& alert : alerts) by_name[name_of(alert)].push_back(&alert);
+  for (const auto& [name, same] : by_name) {
+    const bool many = same.size() > kAlertEventsMax;
+    for (const AlertRecord* alert : same) {
+      events.add(kind, subject_of(*alert),
+                 {{"receiver", receiver},
+                  {"more", many ? std::to_string(same.size() - 1) : ""},
+                  {"summary", one_line_of(words_of(*alert, kind == "alert-firing"))}},
+                 grounds_of(*alert));
+      if (many) break;
+    }
+  }
+}
+
+// Adds the alert to `changed` if it begins. Returns false if there is no room for it.
+bool raise_alert(ClusterState& state, const AlertRecord& alert, AlertSource source,
+                 std::vector<AlertRecord>& changed) {
+  std::string id = fingerprint(alert.labels);
+  const auto& alerts = state.alerts;
+  const auto found = alerts.find(id);
+  const bool outside = source == AlertSource::Outside;
+  // Whatever others post, there is room for what muster finds itself.
+  const std::size_t room = outside ? kAlertsKeptMax : 2 * kAlertsKeptMax;
+  if (found == alerts.end() && alerts.size() >= room && source != AlertSource::Cluster)
+    return false;
+  AlertRecord next = found == alerts.end() ? AlertRecord{alert.labels, {}} : found->second;
+  const bool begins = found == alerts.end() || next.over;
+  if (outside && !begins && next.source != source) return true;
+  // Not before its last end: its notification would look like a repeat of the one before.
+  if (begins) next.starts_at = std::max(alert.starts_at, next.ends_at);
+  next.source = source;
+  next.over = false;
+  next.ends_at = outside ? alert.ends_at : WallTime{};
+  if (next.annotations != alert.annotations) next.annotations = alert.annotations;
+  next.generator_url = alert.generator_url;
+  if (begins) changed.push_back(next);
+  if (begins || next != found->second) state.alerts.put(std::move(id), std::move(next));
+  return true;
+}
+
+// Adds the alert to `changed` if it ends.
+void end_alert(ClusterState& state, const std::string& id, AlertSource source, WallTime at,
+               std::vector<AlertRecord>& changed) {
+  const auto& alerts = state.alerts;
+  const auto found = alerts.find(id);
+  if (found == alerts.end() || found->second.over) return;
+  const AlertSource whose = found->second.source;
+  if (whose != source && (whose != AlertSource::Unspecified || source != AlertSource::Cluster))
+    return;
+  changed.push_back(found->second);
+  if (found->second.notifications.empty() && whose != AlertSource::Unspecified) {
+    state.alerts.erase(id);
+    return;
+  }
+  AlertRecord& alert = *state.alerts.edit(id);
+  alert.over = true;
+  alert.ends_at = std::max(at, alert.starts_at);
+  alert.acknowledged.reset();
+}
+
 }  // namespace
 
 Applying::Said Applying::operator()(const AlertFiring& c) {
@@ -79,72 +144,11 @@ Applying::Said Applying::operator()(const PutAlertingConfig& c) {
   if (c.text == document.text) return unchanged("the document for alerts is unchanged");
   document = {c.text, document.revision + 1, at_, by_.name};
   if (const auto set = state_.sets.find(kAlertsSet); c.text.empty() && set != state_.sets.end()) {
-    for (const SetVersion& version : set->second.versions) release(version);
+    for (const SetVersion& version : set->second.versions) release_contents(state_, version);
     state_.sets.erase(kAlertsSet);
   }
   return events_.announce(c.text.empty() ? "alerts-applied.withdrawn" : "alerts-applied", {},
                           {{"revision", std::to_string(document.revision)}});
-}
-
-void Applying::alert_events(std::string_view kind, const std::vector<AlertRecord>& alerts,
-                            const std::string& receiver) {
-  std::map<std::string_view, std::vector<const AlertRecord*>> by_name;
-  for (const AlertRecord& alert : alerts) by_name[name_of(alert)].push_back(&alert);
-  for (const auto& [name, same] : by_name) {
-    const bool many = same.size() > kAlertEventsMax;
-    for (const AlertRecord* alert : same) {
-      events_.add(kind, subject_of(*alert),
-                  {{"receiver", receiver},
-                   {"more", many ? std::to_string(same.size() - 1) : ""},
-                   {"summary", one_line_of(words_of(*alert, kind == "alert-firing"))}},
-                  grounds_of(*alert));
-      if (many) break;
-    }
-  }
-}
-
-bool Applying::raise(const AlertRecord& alert, AlertSource source,
-                     std::vector<AlertRecord>& changed) {
-  std::string id = fingerprint(alert.labels);
-  const auto& alerts = std::as_const(state_).alerts;
-  const auto found = alerts.find(id);
-  const bool outside = source == AlertSource::Outside;
-  // Whatever others post, there is room for what muster finds itself.
-  const std::size_t room = outside ? kAlertsKeptMax : 2 * kAlertsKeptMax;
-  if (found == alerts.end() && alerts.size() >= room && source != AlertSource::Cluster)
-    return false;
-  AlertRecord next = found == alerts.end() ? AlertRecord{alert.labels, {}} : found->second;
-  const bool begins = found == alerts.end() || next.over;
-  if (outside && !begins && next.source != source) return true;
-  // Not before its last end: its notification would look like a repeat of the one before.
-  if (begins) next.starts_at = std::max(alert.starts_at, next.ends_at);
-  next.source = source;
-  next.over = false;
-  next.ends_at = outside ? alert.ends_at : WallTime{};
-  if (next.annotations != alert.annotations) next.annotations = alert.annotations;
-  next.generator_url = alert.generator_url;
-  if (begins) changed.push_back(next);
-  if (begins || next != found->second) state_.alerts.put(std::move(id), std::move(next));
-  return true;
-}
-
-void Applying::end(const std::string& id, AlertSource source, WallTime at,
-                   std::vector<AlertRecord>& changed) {
-  const auto& alerts = std::as_const(state_).alerts;
-  const auto found = alerts.find(id);
-  if (found == alerts.end() || found->second.over) return;
-  const AlertSource whose = found->second.source;
-  if (whose != source && (whose != AlertSource::Unspecified || source != AlertSource::Cluster))
-    return;
-  changed.push_back(found->second);
-  if (found->second.notifications.empty() && whose != AlertSource::Unspecified) {
-    state_.alerts.erase(id);
-    return;
-  }
-  AlertRecord& alert = *state_.alerts.edit(id);
-  alert.over = true;
-  alert.ends_at = std::max(at, alert.starts_at);
-  alert.acknowledged.reset();
 }
 
 Applying::Said Applying::operator()(const ChangeAlerts& c) {
@@ -155,16 +159,17 @@ Applying::Said Applying::operator()(const ChangeAlerts& c) {
     if (found == alerts.end()) continue;
     const bool expires = c.source == AlertSource::Outside;
     if (expires && found->second.ends_at > at_) continue;
-    end(id, c.source, expires ? found->second.ends_at : at_, changed);
+    end_alert(state_, id, c.source, expires ? found->second.ends_at : at_, changed);
   }
-  alert_events("alert-resolved", std::exchange(changed, {}));
+  add_alert_events(events_, "alert-resolved", std::exchange(changed, {}));
   for (const std::string& id : c.forgotten) {
     const auto found = alerts.find(id);
     if (found != alerts.end() && found->second.over) state_.alerts.erase(id);
   }
   std::size_t refused = 0;
-  for (const AlertRecord& alert : c.firing) refused += raise(alert, c.source, changed) ? 0 : 1;
-  alert_events("alert-firing", changed);
+  for (const AlertRecord& alert : c.firing)
+    refused += raise_alert(state_, alert, c.source, changed) ? 0 : 1;
+  add_alert_events(events_, "alert-firing", changed);
   if (refused > 0) {
     events_.add("alerts-dropped", {}, {{"count", std::to_string(refused)}});
   }
@@ -181,13 +186,13 @@ Applying::Said Applying::operator()(const PostAlerts& c) {
   std::size_t refused = 0;
   for (const AlertRecord& alert : c.alerts) {
     if (alert.ends_at <= at_) {
-      end(fingerprint(alert.labels), AlertSource::Outside, alert.ends_at, ended);
-    } else if (!raise(alert, AlertSource::Outside, begun)) {
+      end_alert(state_, fingerprint(alert.labels), AlertSource::Outside, alert.ends_at, ended);
+    } else if (!raise_alert(state_, alert, AlertSource::Outside, begun)) {
       ++refused;
     }
   }
-  alert_events("alert-resolved", ended);
-  alert_events("alert-firing", begun);
+  add_alert_events(events_, "alert-resolved", ended);
+  add_alert_events(events_, "alert-firing", begun);
   // The others are taken all the same: else what fires could not be renewed, or ended.
   if (refused == 0) return std::string(kAllAlertsTaken);
   return std::to_string(refused) + " new alerts are not taken: a cluster keeps " +
@@ -223,7 +228,7 @@ Applying::Said Applying::operator()(const RecordNotification& c) {
     told->accepted_at = c.what == NotificationStep::Accepted ? c.at : WallTime{};
     told->problem = c.why;
   }
-  alert_events("alert-escalated", escalated, c.receiver);
+  add_alert_events(events_, "alert-escalated", escalated, c.receiver);
   return "noted";
 }
 
@@ -253,7 +258,7 @@ Applying::Said Applying::operator()(const RecordOutages& c) {
     if (!state.workloads.contains(found.workload)) continue;  // deleted meanwhile
     if (!state.outages.contains(found.workload)) {
       state_.outages.put(found.workload, {});
-      plan_downtime("workload", found.workload);
+      plan_downtime(state_, "workload", found.workload, at_);
     }
     OutageLog& log = state_.outages[found.workload];
     WallTime& known_since = log.older.known_since;

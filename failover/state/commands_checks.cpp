@@ -1,9 +1,12 @@
 // Applies the commands for checks.
+#include "failover/state/commands_checks.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "failover/state/applying.h"
 #include "failover/state/check_relations.h"
+#include "failover/state/commands_silences.h"
 #include "failover/state/limits.h"
 
 namespace muster::failover {
@@ -22,6 +25,47 @@ const CheckVote* vote_of(const std::vector<CheckVote>& votes, const NodeName& no
 }
 
 std::string event_kind(CheckState state) { return "check-" + std::string(to_text(state)); }
+
+void change_check(Applying& applying, CheckRecord& record, const CheckChange& change) {
+  const EventSubject subject{"check", change.name};
+  // A new check that passes gets no event, because thousands may be applied at once.
+  const CheckState before = record.has_result() ? record.state : CheckState::Passing;
+  const bool per_node = is_per_node(record.spec);
+  if (change.state != before) {
+    std::vector<std::string> grounds;
+    for (const CheckVote& vote : change.votes) {
+      if (grounds.size() == kCheckersMax) break;
+      grounds.push_back(vote.node + ": " + std::string(to_text(vote.state)) + ": " + vote.message);
+    }
+    applying.events().add(event_kind(change.state), subject, {{"reason", change.reason}},
+                          std::move(grounds));
+  }
+  std::size_t events = 0;
+  const auto add = [&](const std::string& key, const NodeName& node, const std::string& reason) {
+    if (per_node && ++events <= kNodeEventsMax)
+      applying.events().add(key, subject, {{"node", node}, {"reason", reason}});
+  };
+  const bool only_nodes = change.state == before;
+  for (const CheckVote& vote : change.votes) {
+    const CheckVote* old = vote_of(record.votes, vote.node);
+    if (only_nodes && !vote.absent && (old == nullptr || old->state != vote.state))
+      add(event_kind(vote.state) + ".node", vote.node, vote.message);
+    if (!vote.action.empty() && (old == nullptr || old->action != vote.action))
+      add("check-action", vote.node, vote.action);
+  }
+  for (const CheckVote& old : record.votes) {
+    if (only_nodes && !old.absent && vote_of(change.votes, old.node) == nullptr)
+      add("check-passing.node", old.node, "");
+  }
+  if (before == CheckState::Failing && change.state != before &&
+      applying.state().version >= kRelease0_11) {
+    record.outages.push_back({record.since, applying.at()});
+    if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
+  }
+  change_state(record, change.state, applying.at());
+  record.reason = change.reason;
+  record.votes = change.votes;
+}
 
 }  // namespace
 
@@ -42,7 +86,7 @@ Applying::Said Applying::put_check(const CheckSpec& spec) {
   const bool is_new = known == state_.checks.end();
   if (!is_new && known->second.spec == spec)
     return unchanged("check " + spec.name + " is unchanged");
-  if (spec.registered) return register_check(spec);
+  if (spec.registered) return register_check(*this, spec);
   if (is_new && state_.checks.size() >= kClusterChecksMax) {
     return fail(Code::Exhausted, "there are " + std::to_string(kClusterChecksMax) +
                                      " checks, which is the limit: delete one first");
@@ -52,36 +96,37 @@ Applying::Said Applying::put_check(const CheckSpec& spec) {
     return fail(Code::Conflict, "check " + spec.name + " uses the secret " + secret +
                                     ", which does not exist: create it with `muster secret put`");
   }
-  store_check(spec);
+  store_check(*this, spec);
   if (spec.workload.empty())
     events_.add(is_new ? "check-applied" : "check-applied.changed", {"check", spec.name});
   return "check " + spec.name + (is_new ? " is created" : " is updated");
 }
 
-void Applying::store_check(const CheckSpec& spec) {
-  const bool is_new = !state_.checks.contains(spec.name);
-  CheckRecord& record = state_.checks[spec.name];
-  state_.registered_bytes += listed_bytes(spec) - listed_bytes(record.spec);
+void store_check(Applying& applying, const CheckSpec& spec) {
+  ClusterState& state = applying.state();
+  const bool is_new = !state.checks.contains(spec.name);
+  CheckRecord& record = state.checks[spec.name];
+  state.registered_bytes += listed_bytes(spec) - listed_bytes(record.spec);
   // A check that becomes a heartbeat check is reset, because no node would correct its old state.
   const bool becomes_heartbeat = is_pinged(spec) && !is_pinged(record.spec);
   const bool is_rescheduled =
       options_of(spec.probe).schedule != options_of(record.spec.probe).schedule ||
       options_of(spec.probe).time_zone != options_of(record.spec.probe).time_zone;
   if (becomes_heartbeat) record = {};
-  if (is_new || becomes_heartbeat) record.since = at_;
+  if (is_new || becomes_heartbeat) record.since = applying.at();
   if (!is_pinged(spec)) record.pinged_at = record.started_at = {};
   record.job_failed = record.job_failed && is_pinged(spec);
   // Other changes keep the time, or each would postpone the failure of a heartbeat check that was
   // never pinged.
-  if (becomes_heartbeat || is_rescheduled || !is_pinged(spec)) record.applied_at = at_;
+  if (becomes_heartbeat || is_rescheduled || !is_pinged(spec)) record.applied_at = applying.at();
   record.spec = spec;
-  record.version = index_;
-  if (is_new || becomes_heartbeat) plan_downtime("check", spec.name);
+  record.version = applying.index();
+  if (is_new || becomes_heartbeat) plan_downtime(state, "check", spec.name, applying.at());
 }
 
-void Applying::erase_check(const std::string& name) {
-  state_.registered_bytes -= listed_bytes(state_.checks.at(name).spec);
-  state_.checks.erase(name);
+void erase_check(ClusterState& state, const std::string& name) {
+  state.registered_bytes -= listed_bytes(state.checks.at(name).spec);
+  state.checks.erase(name);
 }
 
 Applying::Said Applying::operator()(const DeleteCheck& c) {
@@ -99,7 +144,7 @@ Applying::Said Applying::delete_check(const std::string& name) {
   const auto record = state_.checks.find(name);
   if (record == state_.checks.end()) return no_check(name);
   if (record->second.spec.workload.empty()) events_.add("check-deleted", {"check", name});
-  erase_check(name);
+  erase_check(state_, name);
   return "check " + name + " is deleted";
 }
 
@@ -123,8 +168,9 @@ Applying::Said Applying::operator()(const PingCheck& c) {
   record.job_failed = c.event == JobEvent::Failed;
   const std::string reason = (record.job_failed ? "the job has failed" : "pinged in time") +
                              (c.message.empty() ? "" : ": " + c.message);
-  change_check(record, {c.name, index_,
-                        record.job_failed ? CheckState::Failing : CheckState::Passing, reason});
+  change_check(
+      *this, record,
+      {c.name, index_, record.job_failed ? CheckState::Failing : CheckState::Passing, reason});
   return "check " + c.name + (record.job_failed ? " is failing" : " is pinged");
 }
 
@@ -132,48 +178,9 @@ Applying::Said Applying::operator()(const ChangeChecks& c) {
   for (const CheckChange& change : c.changes) {
     const auto known = state_.checks.find(change.name);
     if (known != state_.checks.end() && known->second.version == change.version)
-      change_check(state_.checks[change.name], change);
+      change_check(*this, state_.checks[change.name], change);
   }
   return "noted";
-}
-
-void Applying::change_check(CheckRecord& record, const CheckChange& change) {
-  const EventSubject subject{"check", change.name};
-  // A new check that passes gets no event, because thousands may be applied at once.
-  const CheckState before = record.has_result() ? record.state : CheckState::Passing;
-  const bool per_node = is_per_node(record.spec);
-  if (change.state != before) {
-    std::vector<std::string> grounds;
-    for (const CheckVote& vote : change.votes) {
-      if (grounds.size() == kCheckersMax) break;
-      grounds.push_back(vote.node + ": " + std::string(to_text(vote.state)) + ": " + vote.message);
-    }
-    events_.add(event_kind(change.state), subject, {{"reason", change.reason}}, std::move(grounds));
-  }
-  std::size_t events = 0;
-  const auto add = [&](const std::string& key, const NodeName& node, const std::string& reason) {
-    if (per_node && ++events <= kNodeEventsMax)
-      events_.add(key, subject, {{"node", node}, {"reason", reason}});
-  };
-  const bool only_nodes = change.state == before;
-  for (const CheckVote& vote : change.votes) {
-    const CheckVote* old = vote_of(record.votes, vote.node);
-    if (only_nodes && !vote.absent && (old == nullptr || old->state != vote.state))
-      add(event_kind(vote.state) + ".node", vote.node, vote.message);
-    if (!vote.action.empty() && (old == nullptr || old->action != vote.action))
-      add("check-action", vote.node, vote.action);
-  }
-  for (const CheckVote& old : record.votes) {
-    if (only_nodes && !old.absent && vote_of(change.votes, old.node) == nullptr)
-      add("check-passing.node", old.node, "");
-  }
-  if (before == CheckState::Failing && change.state != before && state_.version >= kRelease0_11) {
-    record.outages.push_back({record.since, at_});
-    if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
-  }
-  change_state(record, change.state, at_);
-  record.reason = change.reason;
-  record.votes = change.votes;
 }
 
 }  // namespace muster::failover

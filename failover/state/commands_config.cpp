@@ -1,10 +1,13 @@
 // Applies the commands for config sets, and updates the workloads that use those sets.
+#include "failover/state/commands_config.h"
+
 #include <algorithm>
 #include <utility>
 
 #include "failover/state/applying.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
+#include "failover/state/revising.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
@@ -83,22 +86,22 @@ bool has_only_blank_files(const ClusterState& state, const SetVersion* version) 
          });
 }
 
-}  // namespace
-
-Result<SetVersion> Applying::version_of(const PutConfig& c) const {
-  const SetVersion* newest = newest_version(state_, c.name);
+Result<SetVersion> requested_version(const Applying& applying, const PutConfig& c) {
+  const ClusterState& state = applying.state();
+  const SetVersion* newest = newest_version(state, c.name);
   const std::uint64_t current = newest != nullptr ? newest->version : 0;
   if (c.expected && *c.expected != current) {
     return tl::unexpected(Error{Code::Conflict,
                                 "set " + c.name + " is at version " + std::to_string(current) +
                                     ", not " + std::to_string(*c.expected) +
                                     ": nothing was changed",
-                                events_.is_typed()});
+                                applying.events().is_typed()});
   }
   if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
     return tl::unexpected(ok.error());
   }
-  SetVersion next{current + 1, at_, by_.name, c.comment, {}, c.shown, c.secrets};
+  SetVersion next{current + 1, applying.at(), applying.by().name, c.comment,
+                  {},          c.shown,       c.secrets};
   if (!c.like) {
     if (Status ok = check_files(c.files); !ok) return tl::unexpected(ok.error());
     for (const PutFile& file : c.files) {
@@ -111,11 +114,11 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
   if (newest == nullptr) return no_set(c.name);
   // For the set `agents`, the previous version may never have been good, so the last good version
   // is preferred.
-  const std::uint64_t good = c.name == kAgentsSet ? state_.rollout.before : 0;
+  const std::uint64_t good = c.name == kAgentsSet ? state.rollout.before : 0;
   const std::uint64_t wanted = *c.like != 0                   ? *c.like
                                : good != 0 && good != current ? good
                                                               : current - 1;
-  const SetVersion* old = version_in(std::as_const(state_).sets.at(c.name), wanted);
+  const SetVersion* old = version_in(state.sets.at(c.name), wanted);
   if (old == nullptr) {
     return fail(Code::NotFound, "set " + c.name + " has no version " +
                                     (wanted == 0 ? "before its first" : std::to_string(wanted)) +
@@ -129,8 +132,7 @@ Result<SetVersion> Applying::version_of(const PutConfig& c) const {
   return next;
 }
 
-Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
-  const ClusterState& state = state_;
+Status check_set_users(const ClusterState& state, const PutConfig& c, const SetVersion& next) {
   for (const std::string& secret : next.secrets) {
     const auto known = state.secrets.find(secret);
     if (known == state.secrets.end()) {
@@ -171,37 +173,58 @@ Status Applying::check_users(const PutConfig& c, const SetVersion& next) const {
   return {};
 }
 
-Status Applying::check_room(std::uint64_t more_bytes, bool exceeds_count_limit) const {
+void store_version(ClusterState& state, const PutConfig& c, SetVersion next) {
+  for (const PutFile& file : c.files) {
+    if (c.like || state.contents.contains(file.sha256)) continue;
+    state.contents.put(file.sha256, {std::make_shared<const std::string>(file.bytes), file.names});
+    state.config_bytes += file.bytes.size();
+  }
+  for (const auto& [name, sha256] : next.files) ++state.contents[sha256].uses;
+  state.sets[c.name].versions.push_back(std::move(next));
+}
+
+// Returns the text to append to the response.
+std::string start_agents_rollout(Applying& applying, std::uint64_t version,
+                                 const NodeName& canary) {
+  ClusterState& state = applying.state();
+  const ConfigSet& set = state.sets.at(kAgentsSet);
+  const SetVersion* good = version_in(set, state.rollout.good());
+  const bool known = good != nullptr && good->files == version_in(set, version)->files;
+  state.rollout = {.attempt = applying.index(),
+                   .stage = known ? Stage::Done : Stage::Canary,
+                   .version = version,
+                   .before = known ? version : state.rollout.good(),
+                   .canary = canary,
+                   .began = applying.at(),
+                   .step_at = applying.at()};
+  return known ? "; it is as the last good one, and goes to all nodes at once"
+               : "; it goes to one node first: `muster config list` says how far it is";
+}
+
+}  // namespace
+
+Status check_config_room(const ClusterState& state, std::uint64_t more_bytes,
+                         bool exceeds_count_limit) {
   if (exceeds_count_limit) {
     return fail(Code::Exhausted, "there are " + std::to_string(kSetsMax) +
                                      " already, more are not allowed: delete one first");
   }
-  if (state_.config_bytes + more_bytes <= kConfigBytesMax) return {};
+  if (state.config_bytes + more_bytes <= kConfigBytesMax) return {};
   return fail(Code::Exhausted,
               "the versions of all sets and secrets may have 64 MiB together: delete some first");
 }
 
-void Applying::keep(const PutConfig& c, SetVersion next) {
-  for (const PutFile& file : c.files) {
-    if (c.like || state_.contents.contains(file.sha256)) continue;
-    state_.contents.put(file.sha256, {std::make_shared<const std::string>(file.bytes), file.names});
-    state_.config_bytes += file.bytes.size();
-  }
-  for (const auto& [name, sha256] : next.files) ++state_.contents[sha256].uses;
-  state_.sets[c.name].versions.push_back(std::move(next));
-}
-
-void Applying::release(const SetVersion& version) {
+void release_contents(ClusterState& state, const SetVersion& version) {
   for (const auto& [name, sha256] : version.files) {
-    Content& content = state_.contents[sha256];
+    Content& content = state.contents[sha256];
     if (--content.uses > 0) continue;
-    state_.config_bytes -= content.bytes->size();
-    state_.contents.erase(sha256);
+    state.config_bytes -= content.bytes->size();
+    state.contents.erase(sha256);
   }
 }
 
-std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, bool secret) const {
-  const ClusterState& state = state_;
+std::map<std::uint64_t, std::string> versions_in_use(const ClusterState& state,
+                                                     const std::string& name, bool secret) {
   std::map<std::uint64_t, std::string> used;
   const auto note = [&](const Pins& pins, const auto& describe_user) {
     for (const Pin& pin : pins) {
@@ -224,7 +247,8 @@ std::map<std::uint64_t, std::string> Applying::in_use(const std::string& name, b
   return used;
 }
 
-std::string Applying::repin(const std::vector<std::string>& changed, bool secret) {
+std::string repin(Applying& applying, const std::vector<std::string>& changed, bool secret) {
+  ClusterState& state = applying.state();
   std::string listed;
   for (const std::string& name : changed) listed += (listed.empty() ? "" : ", ") + name;
   const auto pins_for = [&](const WorkloadRecord& record) {
@@ -232,25 +256,29 @@ std::string Applying::repin(const std::vector<std::string>& changed, bool secret
     Pins kept = record.pins;
     for (const std::string& name : changed)
       std::erase_if(kept, [&](const Pin& pin) { return is_of(pin, name, secret); });
-    if (secret && kept.size() != record.pins.size() && version_ >= kRelease0_10)
-      std::erase_if(kept,
-                    [&](const Pin& pin) { return awaits_paired_secret(state_, record, pin, at_); });
-    return pins_of(state_, record.spec, kept);
+    if (secret && kept.size() != record.pins.size() && applying.version() >= kRelease0_10)
+      std::erase_if(kept, [&](const Pin& pin) {
+        return awaits_paired_secret(state, record, pin, applying.at());
+      });
+    return pins_of(state, record.spec, kept);
   };
   std::vector<std::string> names;
-  for (const auto& [user, record] : std::as_const(state_).workloads) {
+  for (const auto& [user, record] : state.workloads) {
     if (record.pins.empty()) continue;
     const Pins pins = pins_for(record);
-    if (record.pins != pins && failure_of(record, record.spec, pins).empty()) names.push_back(user);
+    if (record.pins != pins && failure_of(state, record, record.spec, pins).empty())
+      names.push_back(user);
   }
   constexpr std::size_t kNamed = 10;
   std::string text;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    WorkloadRecord& record = state_.workloads[names[i]];
+    WorkloadRecord& record = state.workloads[names[i]];
     const std::string revision = std::to_string(record.revision + 1);
-    events_.add("workload-applied.files", {"workload", names[i]}, {{"revision", revision}});
-    revise(record, {Cause::Files, record.spec, pins_for(record),
-                    (secret ? "new secret " : "new version of set ") + listed});
+    applying.events().add("workload-applied.files", {"workload", names[i]},
+                          {{"revision", revision}});
+    revise(applying, record,
+           {RevisionCause::Files, record.spec, pins_for(record),
+            (secret ? "new secret " : "new version of set ") + listed});
     if (i < kNamed) text += "; workload " + names[i] + " is at revision " + revision;
   }
   if (names.size() > kNamed)
@@ -259,21 +287,23 @@ std::string Applying::repin(const std::vector<std::string>& changed, bool secret
 }
 
 Applying::Said Applying::operator()(const PutConfig& c) {
-  Result<SetVersion> next = version_of(c);
+  Result<SetVersion> next = requested_version(*this, c);
   if (!next) return tl::unexpected(next.error());
-  if (Status ok = check_users(c, *next); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_set_users(state_, c, *next); !ok) return tl::unexpected(ok.error());
   const SetVersion* newest = newest_version(state_, c.name);
   if (newest != nullptr && newest->files == next->files && newest->modes == next->modes) {
     if (c.name == kAlertsSet) return unchanged("the document for alerts is unchanged");
     const bool again = c.name == kAgentsSet && state_.rollout.stage == Stage::Reverted;
     const std::string text =
         "set " + c.name + " is unchanged, at version " + std::to_string(newest->version);
-    return again ? text + roll_out(newest->version, c.canary) : unchanged(text);
+    return again ? text + start_agents_rollout(*this, newest->version, c.canary) : unchanged(text);
   }
   std::uint64_t bytes = 0;
   for (const PutFile& file : c.files)
     bytes += state_.contents.contains(file.sha256) ? 0 : file.bytes.size();
-  if (Status ok = check_room(bytes, newest == nullptr && state_.sets.size() >= kSetsMax); !ok) {
+  if (Status ok =
+          check_config_room(state_, bytes, newest == nullptr && state_.sets.size() >= kSetsMax);
+      !ok) {
     return tl::unexpected(ok.error());
   }
   if (Status ok = enforces_limits() ? check_file_list_limit(state_, *next) : Status(); !ok) {
@@ -284,13 +314,15 @@ Applying::Said Applying::operator()(const PutConfig& c) {
   std::string text =
       events_.announce("config-put", {"config", c.name},
                        {{"version", std::to_string(version)}, {"comment", next->comment}});
-  keep(c, std::move(*next));
-  text += c.name == kAgentsSet ? roll_out(version, c.canary) : repin({c.name}, false);
-  const auto used = in_use(c.name, false);
-  prune(state_.sets[c.name].versions, used, [&](const SetVersion& old) { release(old); });
+  store_version(state_, c, std::move(*next));
+  text += c.name == kAgentsSet ? start_agents_rollout(*this, version, c.canary)
+                               : repin(*this, {c.name}, false);
+  const auto used = versions_in_use(state_, c.name, false);
+  prune_versions(state_.sets[c.name].versions, used,
+                 [&](const SetVersion& old) { release_contents(state_, old); });
   while (const SetVersion* old =
              enforces_limits() ? surplus_version(state_, c.name, used) : nullptr) {
-    release(*old);
+    release_contents(state_, *old);
     std::erase_if(state_.sets[c.name].versions,
                   [number = old->version](const SetVersion& one) { return one.version == number; });
   }
@@ -313,11 +345,11 @@ Applying::Said Applying::operator()(const DeleteConfig& c) {
                  ? "the agents: its empty version is on its way; wait, or `muster config promote`"
                  : "the agents: put an empty file first, which goes out in steps";
     }
-  } else if (const auto used = in_use(c.name, false); !used.empty()) {
+  } else if (const auto used = versions_in_use(state_, c.name, false); !used.empty()) {
     user = used.begin()->second;
   }
   if (!user.empty()) return fail(Code::Conflict, "set " + c.name + " is used by " + user);
-  for (const SetVersion& version : set->second.versions) release(version);
+  for (const SetVersion& version : set->second.versions) release_contents(state_, version);
   state_.sets.erase(c.name);
   if (c.name == kAgentsSet) state_.rollout = {};
   return events_.announce("config-deleted", {"config", c.name});
@@ -340,14 +372,13 @@ Applying::Said Applying::operator()(const GrantTurn& c) {
                           {{"revision", std::to_string(placement->revision)}});
 }
 
-// Adds one event for all instances of a workload that report the same thing at once, because there
-// may be thousands.
-void Applying::add_file_events(const std::vector<InstanceStatus>& statuses) {
+void add_file_events(Applying& applying, const std::vector<InstanceStatus>& statuses) {
+  const ClusterState& state = applying.state();
   std::map<std::tuple<std::string, bool, std::string>, std::vector<const Placement*>> alike;
   for (const InstanceStatus& status : statuses) {
     if (status.files == FilesStatus{}) continue;
-    const auto found = state_.placements.find(status.instance);
-    if (found == state_.placements.end()) continue;
+    const auto found = state.placements.find(status.instance);
+    if (found == state.placements.end()) continue;
     const Placement& placement = found->second;
     const FilesStatus& now = status.files;
     if (!now.changed.empty() && now.changed_at != placement.status.files.changed_at) {
@@ -362,10 +393,10 @@ void Applying::add_file_events(const std::vector<InstanceStatus>& statuses) {
     const std::string kind = kept ? "files-kept" : "files-changed";
     const EventFields::value_type detail(kept ? "reason" : "files", text);
     if (placements.size() == 1) {
-      events_.add(kind, *placements.front(), {detail});
+      applying.events().add(kind, *placements.front(), {detail});
     } else {
-      events_.add(kind + ".several", {"workload", workload},
-                  {detail, {"count", std::to_string(placements.size())}});
+      applying.events().add(kind + ".several", {"workload", workload},
+                            {detail, {"count", std::to_string(placements.size())}});
     }
   }
 }

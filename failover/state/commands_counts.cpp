@@ -1,5 +1,7 @@
 // Applies the commands that set a workload's instance count apart from its spec: manual scaling and
 // autoscaling.
+#include "failover/state/commands_counts.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -15,11 +17,11 @@ std::uint32_t clamp_to_scale(const ScaleSpec& scale, std::uint32_t replicas) {
 
 }  // namespace
 
-// A workload that gets an autoscaler keeps its current number of instances.
-void Applying::recount(WorkloadRecord& record, const Change& change) {
+void recount(WorkloadRecord& record, const RevisionChange& change) {
   const WorkloadSpec& spec = change.spec;
   if (!spec.scale) {
-    const bool written = change.cause == Cause::Applied || change.cause == Cause::Retried;
+    const bool written =
+        change.cause == RevisionCause::Applied || change.cause == RevisionCause::Retried;
     if (written || record.spec.scale || !why_not_scalable(spec).empty()) record.count.reset();
     return;
   }
@@ -29,16 +31,16 @@ void Applying::recount(WorkloadRecord& record, const Change& change) {
       ReplicaCount{clamp_to_scale(*spec.scale, counted ? record.replicas() : spec.replicas)};
 }
 
-std::string Applying::set_count(WorkloadRecord& record, ReplicaCount count,
-                                const std::string& why) {
+std::string set_count(Applying& applying, WorkloadRecord& record, ReplicaCount count,
+                      const std::string& why) {
   const std::uint32_t before = record.replicas();
-  if (before == 0 && record.roll.open()) record.roll.progress_at = at_;
+  if (before == 0 && record.roll.open()) record.roll.progress_at = applying.at();
   const std::string count_text = std::to_string(count.replicas);
   const std::string previous = before == count.replicas ? "" : std::to_string(before);
   const EventWriter::Fields fields{{"count", count_text}, {"previous", previous}, {"reason", why}};
   const EventSubject subject{"workload", record.spec.name};
-  if (std::exchange(record.count, count) != count) events_.add("scaled", subject, fields);
-  return unchanged(EventWriter::answer("scaled", subject, fields));
+  if (std::exchange(record.count, count) != count) applying.events().add("scaled", subject, fields);
+  return applying.unchanged(EventWriter::answer("scaled", subject, fields));
 }
 
 Applying::Said Applying::operator()(const ScaleWorkload& c) {
@@ -50,7 +52,7 @@ Applying::Said Applying::operator()(const ScaleWorkload& c) {
   }
   if (!c.replicas) {
     if (!spec.scale) return fail(Code::Conflict, c.workload + " has no `scale:` in its file");
-    return set_count(*record, {clamp_to_scale(*spec.scale, record->replicas())},
+    return set_count(*this, *record, {clamp_to_scale(*spec.scale, record->replicas())},
                      "its autoscaler counts");
   }
   if (*c.replicas > kWorkloadInstancesMax) {
@@ -61,7 +63,7 @@ Applying::Said Applying::operator()(const ScaleWorkload& c) {
     const Status ok = check_workload_limits(state_, spec, *c.replicas);
     if (!ok) return tl::unexpected(ok.error());
   }
-  return set_count(*record, {*c.replicas, true},
+  return set_count(*this, *record, {*c.replicas, true},
                    spec.scale ? "so it stays until `muster scale " + c.workload + " auto`"
                               : "so it stays until it is applied again");
 }
@@ -74,7 +76,7 @@ Applying::Said Applying::operator()(const Autoscale& c) {
       clamp_to_scale(*known.spec.scale, c.to) != c.to) {
     return fail(Code::Conflict, "workload " + c.workload + " changed since it was counted");
   }
-  if (c.from != c.to) return set_count(state_.workloads[c.workload], {c.to}, c.why);
+  if (c.from != c.to) return set_count(*this, state_.workloads[c.workload], {c.to}, c.why);
   return events_.announce("scale-held", {"workload", c.workload}, {{"reason", c.why}});
 }
 

@@ -1,14 +1,14 @@
 // Applies the commands for active members, node maintenance and the mass-failure brake.
+#include "failover/state/commands_failover.h"
+
 #include <algorithm>
 #include <utility>
 
-#include "base/model/floating_ip.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/revisions.h"
-#include "failover/state/workload_index.h"
 
 namespace muster::failover {
 namespace {
@@ -16,55 +16,45 @@ namespace {
 constexpr Duration kDrainMax = std::chrono::hours(24 * 30);
 constexpr std::size_t kBrakeCommentBytesMax = 1024;
 
-// Detects a cycle in `after`. Returns a workload that `spec` waits for, directly or indirectly, and
-// that waits for `spec`. Empty if there is none.
-std::string workload_in_cycle(const ClusterState& state, const WorkloadSpec& spec) {
-  std::set<std::string> seen(spec.after.begin(), spec.after.end());
-  for (std::vector<std::string> open = spec.after; !open.empty();) {
-    const auto found = state.workloads.find(open.back());
-    open.pop_back();
-    if (found == state.workloads.end()) continue;
-    for (const std::string& next : found->second.spec.after) {
-      if (next == spec.name) return found->first;
-      if (seen.insert(next).second) open.push_back(next);
+Result<std::string> activate_member(Applying& applying, InstanceId instance,
+                                    const std::string& reason, std::vector<std::string> grounds) {
+  ClusterState& state = applying.state();
+  Placement& chosen = state.placements[instance];
+  std::string replaces;
+  NodeName lost_node;
+  for (const Placement* other : placements_of(state, chosen.workload)) {
+    if (!other->active) continue;
+    replaces = std::to_string(other->instance);
+    if (other->lost || !state.nodes.contains(other->node)) lost_node = other->node;
+  }
+  edit_placements(
+      state, placements_of(state, chosen.workload),
+      [](const Placement& other) { return other.active; },
+      [](Placement& other) { other.active = false; });
+  chosen.active = true;
+  chosen.token = state.next_token++;
+  if (chosen.promisers) {  // It has stayed active, and the evidence applied to its previous token.
+    for (Promiser& one : chosen.promisers->members) {
+      if (one.state == Promiser::State::Withheld) one.state = Promiser::State::Leaving;
     }
   }
-  return {};
+  return applying.events().announce(
+      "activated", chosen, {{"reason", reason}, {"replaces", replaces}, {"lost_node", lost_node}},
+      std::move(grounds));
 }
 
 }  // namespace
 
-Status Applying::check_workload_conflicts(const WorkloadSpec& spec) const {
-  const ClusterState& state = state_;
-  if (const std::string other = workload_in_cycle(state, spec); !other.empty()) {
-    return fail(Code::Conflict, "after: " + other + " starts after " + spec.name +
-                                    ", so neither could ever start: nothing was changed");
-  }
-  for (const IpAddress& ip : floating_ips(spec)) {
-    const auto taken_by = [&](const std::string& owner) {
-      return fail(Code::Conflict, "floatingAddress: " + ip.text() + " is the address of " + owner);
-    };
-    for (const std::string& name : workloads_with_same_claims(state, spec)) {
-      if (!floating_ips(state.workloads.at(name).spec).contains(ip)) continue;
-      return taken_by("workload " + name + ": stop that one, or take another");
-    }
-    for (const auto& [name, node] : state.nodes) {
-      if (parse_ip(node.info.rpc.host) != ip) continue;
-      return taken_by("node " + name + ": take one that no machine has");
-    }
-  }
-  return {};
-}
-
-void Applying::add_setback(Setbacks& setbacks, Setback setback) const {
-  setback.at = at_;
-  setbacks.push_back(events_.is_typed() ? std::move(setback) : Setback{at_, setback.what});
+void add_setback(const Applying& applying, Setbacks& setbacks, Setback setback) {
+  setback.at = applying.at();
+  setbacks.push_back(applying.events().is_typed() ? std::move(setback)
+                                                  : Setback{applying.at(), setback.what});
   if (setbacks.size() > kSetbacksMax) setbacks.erase(0);
 }
 
 // All instances that move because of the same node failure count as one move.
-void Applying::count_move(const Placement& placement) {
-  const ClusterState& state = state_;
+void count_move(Applying& applying, const Placement& placement) {
+  ClusterState& state = applying.state();
   const auto before = state.placements.find(placement.replaces);
   if (before == state.placements.end()) return;
   const auto node = state.nodes.find(before->second.node);
@@ -72,7 +62,7 @@ void Applying::count_move(const Placement& placement) {
   const bool failed = node->second.state == NodeState::Failed;
   // For a group, the change of the active member is counted instead.
   if ((!failed && !node->second.cut_off) || before->second.active) return;
-  Setbacks& setbacks = state_.workloads[placement.workload].setbacks;
+  Setbacks& setbacks = state.workloads[placement.workload].setbacks;
   const bool counted =
       failed && std::any_of(setbacks.begin(), setbacks.end(), [&](const auto& one) {
         const bool same = (!one.failover && one.moved_off == node->first) ||
@@ -80,46 +70,20 @@ void Applying::count_move(const Placement& placement) {
         return same && one.at >= node->second.since;
       });
   if (!counted)
-    add_setback(setbacks, {.what = "moved off " + node->first, .moved_off = node->first});
+    add_setback(applying, setbacks, {.what = "moved off " + node->first, .moved_off = node->first});
 }
 
 // Ensures that the only instance that may take the lease is the one with the highest fencing token.
-void Applying::stop_others(const Placement& placement) {
+void stop_other_instances(Applying& applying, const Placement& placement) {
   std::vector<InstanceId> others;
-  for (const Placement* other : placements_of(state_, placement.workload)) {
+  for (const Placement* other : placements_of(applying.state(), placement.workload)) {
     if (other->wanted == Wanted::Run) others.push_back(other->instance);
   }
   for (const InstanceId id : others) {
-    const Said stopped = (*this)(StopInstance{
+    const Result<std::string> stopped = applying(StopInstance{
         id, "it is exclusive, and instance " + std::to_string(placement.instance) + " follows it"});
     CHECK(stopped.has_value());
   }
-}
-
-Applying::Said Applying::activate(InstanceId instance, const std::string& reason,
-                                  std::vector<std::string> grounds) {
-  Placement& chosen = state_.placements[instance];
-  std::string replaces;
-  NodeName lost_node;
-  for (const Placement* other : placements_of(state_, chosen.workload)) {
-    if (!other->active) continue;
-    replaces = std::to_string(other->instance);
-    if (other->lost || !state_.nodes.contains(other->node)) lost_node = other->node;
-  }
-  edit_placements(
-      state_, placements_of(state_, chosen.workload),
-      [](const Placement& other) { return other.active; },
-      [](Placement& other) { other.active = false; });
-  chosen.active = true;
-  chosen.token = state_.next_token++;
-  if (chosen.promisers) {  // It has stayed active, and the evidence applied to its previous token.
-    for (Promiser& one : chosen.promisers->members) {
-      if (one.state == Promiser::State::Withheld) one.state = Promiser::State::Leaving;
-    }
-  }
-  return events_.announce("activated", chosen,
-                          {{"reason", reason}, {"replaces", replaces}, {"lost_node", lost_node}},
-                          std::move(grounds));
 }
 
 Applying::Said Applying::operator()(const Activate& c) {
@@ -138,9 +102,9 @@ Applying::Said Applying::operator()(const Activate& c) {
     for (const Placement* other : placements_of(state, placement.workload)) {
       if (other->active) setback.moved_off = other->node;
     }
-    add_setback(state_.workloads[placement.workload].setbacks, std::move(setback));
+    add_setback(*this, state_.workloads[placement.workload].setbacks, std::move(setback));
   }
-  return activate(c.instance, c.reason, c.grounds);
+  return activate_member(*this, c.instance, c.reason, c.grounds);
 }
 
 Applying::Said Applying::operator()(const SwitchOver& c) {
@@ -174,7 +138,7 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
     if (placement.status.phase != Phase::Ready || placement.status.standing != Standing::Standby) {
       return refuse(about(placement) + " is no ready standby");
     }
-    return activate(InstanceId{id}, "asked for", {});
+    return activate_member(*this, InstanceId{id}, "asked for", {});
   }
   return refuse(c.workload + " has no copy on " + c.node);
 }
@@ -191,8 +155,7 @@ Applying::Said Applying::operator()(const SetPromisers& c) {
 // A promoted instance got its lease only after the failsafe mode of all earlier holders had ended,
 // and that end is permanent. But replicas that only share a floating IP may get the lease without
 // that proof.
-void Applying::on_promoted(InstanceId instance, std::uint64_t token) {
-  const ClusterState& state = state_;
+void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_t token) {
   const Placement successor = state.placements.at(instance);
   const auto record = state.workloads.find(successor.workload);
   const bool is_new = state.version >= kRelease0_11;
@@ -207,7 +170,7 @@ void Applying::on_promoted(InstanceId instance, std::uint64_t token) {
            });
   };
   edit_placements(
-      state_, placements_of(state_, successor.workload),
+      state, placements_of(state, successor.workload),
       [&](const Placement& one) {
         return one.status.newest_peer != 0 && one.token < token &&
                (!may_lack_proof || is_fenced(one));

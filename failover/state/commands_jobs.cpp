@@ -1,11 +1,15 @@
 // Applies the commands for jobs. A run's record counts everything that the run has done, because
 // the instances of its attempts are forgotten when they exit.
+#include "failover/state/commands_jobs.h"
+
 #include <algorithm>
 #include <map>
 #include <utility>
 
 #include "base/quantity.h"
 #include "failover/state/applying.h"
+#include "failover/state/commands_failover.h"
+#include "failover/state/revising.h"
 
 namespace muster::failover {
 namespace {
@@ -47,58 +51,106 @@ tl::unexpected<Error> no_job(const std::string& name) {
               "no job is named \"" + name + "\": `muster job list` lists those there are");
 }
 
-}  // namespace
-
-// Updates the job record after a new revision. New files alone do not start another run.
-void Applying::update_job_record(const WorkloadSpec& before, const WorkloadRecord& record,
-                                 Cause cause) {
-  const WorkloadSpec& spec = record.spec;
-  if (!spec.job) {
-    if (before.job) state_.jobs.erase(spec.name);
-    return;
-  }
-  const bool schedule_changed = !before.job || before.job->schedule != spec.job->schedule ||
-                                before.job->time_zone != spec.job->time_zone;
-  if (schedule_changed) {
-    JobRecord& job = state_.jobs[spec.name];
-    job.last = std::max(job.last, at_);
-    job.next = {};
-  }
-  const bool changed = schedule_changed || (cause != Cause::Files && !runs_alike(before, spec));
-  if (changed) cancel_retry_delays(state_.jobs[spec.name], at_);
-  if (spec.job->schedule.empty() && changed) begin_run(spec, at_, true);
+void end_run(Applying& applying, const std::string& name, JobRun& run, RunState state) {
+  run.state = state;
+  run.ended = applying.at();
+  run.tasks.clear();
+  applying.events().add(
+      state == RunState::Replaced ? "run-ended.replaced" : "run-ended", {"workload", name},
+      {{"run", std::to_string(run.number)}, {"state", to_text(state)}, {"reason", run.why}});
 }
 
-std::string Applying::begin_run(const WorkloadSpec& spec, WallTime scheduled, bool replaces) {
-  JobRecord& job = state_.jobs[spec.name];
+std::string begin_run(Applying& applying, const WorkloadSpec& spec, WallTime scheduled,
+                      bool replaces) {
+  ClusterState& state = applying.state();
+  JobRecord& job = state.jobs[spec.name];
   for (JobRun& other : job.runs) {
     if (!replaces || other.state != RunState::Running) continue;
     other.why = "run " + std::to_string(job.next_run) + " has taken its place";
-    end_run(spec.name, other, RunState::Replaced);
+    end_run(applying, spec.name, other, RunState::Replaced);
   }
-  JobRun run{.number = job.next_run++, .scheduled = scheduled, .began = at_, .by = by_.name};
+  JobRun run{.number = job.next_run++,
+             .scheduled = scheduled,
+             .began = applying.at(),
+             .by = applying.by().name};
   if (spec.on_every_node) {
-    for (const auto& [name, node] : std::as_const(state_).nodes) {
+    for (const auto& [name, node] : state.nodes) {
       if (node.state == NodeState::Alive) run.tasks.push_back({name});
     }
   } else {
     run.tasks.emplace_back();
   }
-  events_.add("run-began", {"workload", spec.name},
-              {{"run", std::to_string(run.number)}, {"scheduled", utc_text(scheduled)}});
+  applying.events().add("run-began", {"workload", spec.name},
+                        {{"run", std::to_string(run.number)}, {"scheduled", utc_text(scheduled)}});
   std::string text = "run " + std::to_string(run.number) + " of " + spec.name + " has begun";
   job.runs.push_back(std::move(run));
   prune_runs(job);
   return text;
 }
 
-void Applying::end_run(const std::string& name, JobRun& run, RunState state) {
-  run.state = state;
-  run.ended = at_;
-  run.tasks.clear();
-  events_.add(
-      state == RunState::Replaced ? "run-ended.replaced" : "run-ended", {"workload", name},
-      {{"run", std::to_string(run.number)}, {"state", to_text(state)}, {"reason", run.why}});
+void end_task(Applying& applying, const WorkloadSpec& spec, JobRun& run, const TaskResult& result) {
+  ClusterState& state = applying.state();
+  const auto task =
+      std::lower_bound(run.tasks.begin(), run.tasks.end(), result.node,
+                       [](const RunTask& one, const NodeName& node) { return one.node < node; });
+  if (task == run.tasks.end() || task->node != result.node) return;
+  if (result.instance != 0) {
+    Placement* placement = state.placements.edit(result.instance);
+    if (placement == nullptr || placement->run != run.number || placement->wanted == Wanted::Stop)
+      return;
+    placement->wanted = Wanted::Stop;
+    ++run.attempts;
+    run.instance = result.instance;
+    task->failed_on.push_back(placement->node);
+    if (task->failed_on.size() > kFailedOnMax) task->failed_on.erase(task->failed_on.begin());
+  }
+  const bool last = result.end == TaskEnd::Abandoned ||
+                    (result.end == TaskEnd::Failed && task->failures >= spec.job->retries);
+  if (task->node.empty()) {
+    run.why = result.why;
+  } else if ((last || result.end == TaskEnd::Skipped) && !result.why.empty() &&
+             run.why.size() < kRunReasonBytesMax) {
+    run.why += (run.why.empty() ? "" : "; ") + result.why.substr(0, kRunReasonBytesMax);
+    if (run.why.size() >= kRunReasonBytesMax) run.why += "; perhaps more";
+  }
+  if (result.end == TaskEnd::Moved) return;
+  if (result.end == TaskEnd::Lost && applying.keeps_conditions()) ++task->losses;
+  if (result.end == TaskEnd::Lost)
+    return add_setback(applying, state.workloads[spec.name].setbacks,
+                       {.what = "repeated: " + result.why});
+  if (result.end == TaskEnd::Failed && !last) {
+    task->not_before =
+        applying.at() + std::min<std::chrono::seconds>(
+                            kRetryFirst * (1 << std::min(task->failures, 6U)), kRetryMax);
+    ++task->failures;
+    return;
+  }
+  if (result.end == TaskEnd::Succeeded) ++run.succeeded;
+  if (last) ++run.failed;
+  run.tasks.erase(task);
+}
+
+}  // namespace
+
+void update_job_record(Applying& applying, const WorkloadSpec& before, const WorkloadRecord& record,
+                       RevisionCause cause) {
+  ClusterState& state = applying.state();
+  const WorkloadSpec& spec = record.spec;
+  if (!spec.job) {
+    if (before.job) state.jobs.erase(spec.name);
+    return;
+  }
+  const bool schedule_changed = !before.job || before.job->schedule != spec.job->schedule ||
+                                before.job->time_zone != spec.job->time_zone;
+  if (schedule_changed) {
+    JobRecord& job = state.jobs[spec.name];
+    job.last = std::max(job.last, applying.at());
+    job.next = {};
+  }
+  const bool changed =
+      schedule_changed || (cause != RevisionCause::Files && !runs_alike(state, before, spec));
+  if (changed) cancel_retry_delays(state.jobs[spec.name], applying.at());
+  if (spec.job->schedule.empty() && changed) begin_run(applying, spec, applying.at(), true);
 }
 
 Applying::Said Applying::operator()(const KeepSchedule& c) {
@@ -131,46 +183,7 @@ Applying::Said Applying::operator()(const KeepSchedule& c) {
                  {"reason", c.why}});
   }
   if (!c.begins) return "noted";
-  return begin_run(record.spec, c.until, record.spec.job->overlap == Overlap::Replace);
-}
-
-void Applying::end_task(const WorkloadSpec& spec, JobRun& run, const TaskResult& result) {
-  const auto task =
-      std::lower_bound(run.tasks.begin(), run.tasks.end(), result.node,
-                       [](const RunTask& one, const NodeName& node) { return one.node < node; });
-  if (task == run.tasks.end() || task->node != result.node) return;
-  if (result.instance != 0) {
-    Placement* placement = state_.placements.edit(result.instance);
-    if (placement == nullptr || placement->run != run.number || placement->wanted == Wanted::Stop)
-      return;
-    placement->wanted = Wanted::Stop;
-    ++run.attempts;
-    run.instance = result.instance;
-    task->failed_on.push_back(placement->node);
-    if (task->failed_on.size() > kFailedOnMax) task->failed_on.erase(task->failed_on.begin());
-  }
-  const bool last = result.end == TaskEnd::Abandoned ||
-                    (result.end == TaskEnd::Failed && task->failures >= spec.job->retries);
-  if (task->node.empty()) {
-    run.why = result.why;
-  } else if ((last || result.end == TaskEnd::Skipped) && !result.why.empty() &&
-             run.why.size() < kRunReasonBytesMax) {
-    run.why += (run.why.empty() ? "" : "; ") + result.why.substr(0, kRunReasonBytesMax);
-    if (run.why.size() >= kRunReasonBytesMax) run.why += "; perhaps more";
-  }
-  if (result.end == TaskEnd::Moved) return;
-  if (result.end == TaskEnd::Lost && keeps_conditions()) ++task->losses;
-  if (result.end == TaskEnd::Lost)
-    return add_setback(state_.workloads[spec.name].setbacks, {.what = "repeated: " + result.why});
-  if (result.end == TaskEnd::Failed && !last) {
-    task->not_before = at_ + std::min<std::chrono::seconds>(
-                                 kRetryFirst * (1 << std::min(task->failures, 6U)), kRetryMax);
-    ++task->failures;
-    return;
-  }
-  if (result.end == TaskEnd::Succeeded) ++run.succeeded;
-  if (last) ++run.failed;
-  run.tasks.erase(task);
+  return begin_run(*this, record.spec, c.until, record.spec.job->overlap == Overlap::Replace);
 }
 
 Applying::Said Applying::operator()(const AdvanceRun& c) {
@@ -181,7 +194,7 @@ Applying::Said Applying::operator()(const AdvanceRun& c) {
   });
   if (run == job->runs.end()) return fail(Code::Conflict, "that run of " + c.workload + " is over");
   const WorkloadSpec spec = std::as_const(state_).workloads.at(c.workload).spec;
-  for (const TaskResult& result : c.results) end_task(spec, *run, result);
+  for (const TaskResult& result : c.results) end_task(*this, spec, *run, result);
   if (!run->tasks.empty() && c.failure.empty()) return "noted";
   const bool succeeded = run->tasks.empty() && run->failed == 0 && run->succeeded != 0;
   if (!run->tasks.empty()) {
@@ -191,7 +204,7 @@ Applying::Said Applying::operator()(const AdvanceRun& c) {
   }
   if (c.missed) run->missed = 1;
   if (succeeded) job->last_success = at_;
-  end_run(c.workload, *run,
+  end_run(*this, c.workload, *run,
           succeeded  ? RunState::Succeeded
           : c.missed ? RunState::Missed
                      : RunState::Failed);
@@ -209,7 +222,7 @@ Applying::Said Applying::operator()(const SteerJob& c) {
         return "the run of " + c.workload + " that waits for a retry is tried now";
       return tl::unexpected(ok.error());
     }
-    return begin_run(spec, at_, spec.job->overlap == Overlap::Replace);
+    return begin_run(*this, spec, at_, spec.job->overlap == Overlap::Replace);
   }
   const bool suspends = c.order == JobOrder::Suspend;
   if (suspends && spec.job->schedule.empty())

@@ -1,3 +1,5 @@
+#include "failover/state/commands_keys.h"
+
 #include <utility>
 
 #include "base/problem.h"
@@ -30,48 +32,64 @@ Status check_lease(const GrantLease& c) {
                                          std::to_string(c.ttl_ms));
 }
 
+// Returns the lease if `holder` has it under this token.
+Result<LeaseRecord> held_lease(const Applying& applying, const std::string& name,
+                               const std::string& holder, std::uint64_t token) {
+  const ClusterState& state = applying.state();
+  const auto found = state.leases.find(name);
+  if (found == state.leases.end()) {
+    return fail(Code::NotFound, "nobody holds the lease " + applying.quoted(name) +
+                                    ": it expired or was released, ask for it again");
+  }
+  if (found->second.holder == holder && found->second.token == token) return found->second;
+  return fail(Code::Conflict, "the lease " + applying.quoted(name) + " is held by " +
+                                  applying.quoted(found->second.holder) +
+                                  " under another token: stop what it is for");
+}
+
 }  // namespace
 
-void Applying::key_changed(std::string key, bool prefix) {
-  state_.kv_changes.push_back({.index = index_, .key = std::move(key), .prefix = prefix});
-  while (state_.kv_changes.size() > kKeyChangesMax) {
-    state_.kv_changes_from = state_.kv_changes.front().index;
-    state_.kv_changes.pop_front();
+void note_key_change(ClusterState& state, std::uint64_t index, std::string key, bool prefix) {
+  state.kv_changes.push_back({.index = index, .key = std::move(key), .prefix = prefix});
+  while (state.kv_changes.size() > kKeyChangesMax) {
+    state.kv_changes_from = state.kv_changes.front().index;
+    state.kv_changes.pop_front();
   }
 }
 
-void Applying::drop_key(const std::string& key) {
-  const KeyRecord& record = state_.kv.at(key);
-  if (!record.session.empty()) state_.held_keys.entries.erase(HeldKeys::entry(record.session, key));
-  state_.kv_bytes -= size_of(key, record);
-  state_.kv.erase(key);
+void drop_key(ClusterState& state, const std::string& key) {
+  const KeyRecord& record = state.kv.at(key);
+  if (!record.session.empty()) state.held_keys.entries.erase(HeldKeys::entry(record.session, key));
+  state.kv_bytes -= size_of(key, record);
+  state.kv.erase(key);
 }
 
-Applying::Said Applying::write_key(const std::string& key, KeyRecord record) {
-  const auto found = state_.kv.find(key);
-  const bool fresh = found == state_.kv.end();
-  if (fresh && state_.kv.size() >= kKeysMax) {
+Result<std::string> write_key(ClusterState& state, std::uint64_t index, const std::string& key,
+                              KeyRecord record) {
+  const auto found = state.kv.find(key);
+  const bool fresh = found == state.kv.end();
+  if (fresh && state.kv.size() >= kKeysMax) {
     return fail(Code::Exhausted, "there are " + std::to_string(kKeysMax) +
                                      " keys, more are not allowed: delete some first");
   }
   const std::uint64_t before = fresh ? 0 : size_of(key, found->second);
-  const std::uint64_t bytes = state_.kv_bytes - before + size_of(key, record);
+  const std::uint64_t bytes = state.kv_bytes - before + size_of(key, record);
   if (bytes > kKeyValueBytesMax) {
     return fail(Code::Exhausted, "keys and values would take " + std::to_string(bytes) +
                                      " bytes, at most " + std::to_string(kKeyValueBytesMax) +
                                      " are allowed: delete some first");
   }
   if (!fresh && !found->second.session.empty())
-    state_.held_keys.entries.erase(HeldKeys::entry(found->second.session, key));
+    state.held_keys.entries.erase(HeldKeys::entry(found->second.session, key));
   if (!record.session.empty())
-    state_.held_keys.entries.put(HeldKeys::entry(record.session, key), true);
-  record.created = fresh ? index_ : found->second.created;
-  record.modified = index_;
+    state.held_keys.entries.put(HeldKeys::entry(record.session, key), true);
+  record.created = fresh ? index : found->second.created;
+  record.modified = index;
   record.version = fresh ? 1 : found->second.version + 1;
-  state_.kv_bytes = bytes;
-  state_.kv.put(key, std::move(record));
-  key_changed(key, false);
-  return "put at index " + std::to_string(index_);
+  state.kv_bytes = bytes;
+  state.kv.put(key, std::move(record));
+  note_key_change(state, index, key, false);
+  return "put at index " + std::to_string(index);
 }
 
 Status check_key_and_value(const std::string& key, const Blob& value) {
@@ -92,7 +110,7 @@ Applying::Said Applying::operator()(const PutKey& c) {
   // The key gets a new index in any case, so that a compare-and-set has one winner.
   already_done_ = record.value != nullptr && *record.value == *c.value && found != state_.kv.end();
   record.value = c.value;
-  return write_key(c.key, std::move(record));
+  return write_key(state_, index_, c.key, std::move(record));
 }
 
 Applying::Said Applying::operator()(const DeleteKey& c) {
@@ -104,8 +122,8 @@ Applying::Said Applying::operator()(const DeleteKey& c) {
   if (modified == 0) {
     return fail(Code::NotFound, "there is no key " + quoted(c.key));
   }
-  drop_key(c.key);
-  key_changed(c.key, false);
+  drop_key(state_, c.key);
+  note_key_change(state_, index_, c.key, false);
   return "deleted at index " + std::to_string(index_);
 }
 
@@ -127,8 +145,8 @@ Applying::Said Applying::operator()(const DeletePrefix& c) {
   if (keys.empty()) {
     return fail(Code::NotFound, "no key begins with " + quoted(c.prefix));
   }
-  for (const std::string& key : keys) drop_key(key);
-  key_changed(c.prefix, true);
+  for (const std::string& key : keys) drop_key(state_, key);
+  note_key_change(state_, index_, c.prefix, true);
   return std::to_string(keys.size()) + " keys deleted at index " + std::to_string(index_);
 }
 
@@ -154,21 +172,8 @@ Applying::Said Applying::operator()(const GrantLease& c) {
   return "granted with token " + std::to_string(token_);
 }
 
-Result<LeaseRecord> Applying::held(const std::string& name, const std::string& holder,
-                                   std::uint64_t token) const {
-  const auto found = state_.leases.find(name);
-  if (found == state_.leases.end()) {
-    return fail(Code::NotFound, "nobody holds the lease " + quoted(name) +
-                                    ": it expired or was released, ask for it again");
-  }
-  if (found->second.holder == holder && found->second.token == token) return found->second;
-  return fail(Code::Conflict, "the lease " + quoted(name) + " is held by " +
-                                  quoted(found->second.holder) +
-                                  " under another token: stop what it is for");
-}
-
 Applying::Said Applying::operator()(const RenewLease& c) {
-  Result<LeaseRecord> lease = held(c.name, c.holder, c.token);
+  Result<LeaseRecord> lease = held_lease(*this, c.name, c.holder, c.token);
   if (!lease) return tl::unexpected(lease.error());
   lease->renewed = index_;
   token_ = lease->token;
@@ -177,7 +182,7 @@ Applying::Said Applying::operator()(const RenewLease& c) {
 }
 
 Applying::Said Applying::operator()(const ReleaseLease& c) {
-  const Result<LeaseRecord> lease = held(c.name, c.holder, c.token);
+  const Result<LeaseRecord> lease = held_lease(*this, c.name, c.holder, c.token);
   if (!lease) return tl::unexpected(lease.error());
   state_.leases.erase(c.name);
   return "released";

@@ -6,6 +6,7 @@
 
 #include "failover/state/applying.h"
 #include "failover/state/check_relations.h"
+#include "failover/state/workload_conflicts.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {
@@ -37,6 +38,16 @@ Pruned pruned_by(const ClusterState& state, const ApplyManifest& manifest) {
   return pruned;
 }
 
+// Of two documents that conflict, the later one is reported.
+Status check_workloads(const ClusterState& state, const ApplyManifest& manifest,
+                       std::uint32_t version) {
+  for (std::size_t i = manifest.workloads.size(); i-- > 0;) {
+    if (Status ok = check_workload_conflicts(state, manifest.workloads[i].spec, version); !ok)
+      return tl::unexpected(manifest.located(i, ok.error()));
+  }
+  return {};
+}
+
 Status check_relations(const ClusterState& state, const ApplyManifest& manifest, bool has_pruned) {
   std::set<std::string_view> validated;
   std::size_t document = manifest.size() - manifest.checks.size();
@@ -56,21 +67,15 @@ Status check_relations(const ClusterState& state, const ApplyManifest& manifest,
 
 }  // namespace
 
-Applying::Said Applying::operator()(const ApplyManifest& c) {
-  const ClusterState before = state_;
-  Said said = apply_documents(c);
-  if (!said) state_ = before;
-  return said;
-}
-
 // Conflicts between workloads are evaluated in the final state, so that two workloads can swap
 // routes.
-Applying::Said Applying::apply_documents(const ApplyManifest& c) {
+Applying::Said Applying::operator()(const ApplyManifest& c) {
   const Pruned pruned = pruned_by(state_, c);
   if (pruned.workloads.size() + pruned.checks.size() > kPrunedAtOnceMax) {
     return fail(Code::Exhausted, "more than " + std::to_string(kPrunedAtOnceMax) +
                                      " workloads and checks would be pruned: nothing was changed");
   }
+  const ClusterState before = state_;
   std::string lines;
   std::size_t document = 0;
   bool all_unchanged = true;
@@ -96,14 +101,12 @@ Applying::Said Applying::apply_documents(const ApplyManifest& c) {
   if (done)
     done = apply_each(pruned.checks,
                       [this](const DeleteCheck& one) { return delete_check(one.name); });
-  if (!done) return tl::unexpected(done.error());
-  // Of two documents that conflict, the later one is reported.
-  for (std::size_t i = c.workloads.size(); i-- > 0;) {
-    if (Status ok = check_neighbors(c.workloads[i].spec); !ok)
-      return tl::unexpected(c.located(i, ok.error()));
+  if (done) done = check_workloads(state_, c, version_);
+  if (done) done = check_relations(state_, c, !pruned.checks.empty());
+  if (!done) {
+    state_ = before;
+    return tl::unexpected(done.error());
   }
-  if (Status ok = check_relations(state_, c, !pruned.checks.empty()); !ok)
-    return tl::unexpected(ok.error());
   already_done_ = all_unchanged;
   return lines;
 }

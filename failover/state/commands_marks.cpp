@@ -57,6 +57,21 @@ std::string changes_text(const MarkNode& c) {
   return text;
 }
 
+void end_rebalance_move(ClusterState& state) {
+  if (Placement* placement = state.placements.edit(state.rebalancing->moving))
+    placement->moves_to.clear();
+}
+
+std::string end_rebalance(Applying& applying, std::string_view key, const std::string& why,
+                          bool balanced) {
+  ClusterState& state = applying.state();
+  end_rebalance_move(state);
+  const std::uint32_t moves = std::exchange(state.rebalancing, std::nullopt)->moves;
+  return applying.events().announce(
+      key, {},
+      {{"moves", std::to_string(moves)}, {"reason", why}, {"balanced", balanced ? "true" : ""}});
+}
+
 }  // namespace
 
 void relabel(NodeRecord& node, std::map<std::string, std::string> own) {
@@ -113,19 +128,6 @@ Applying::Said Applying::operator()(const RetireNode& c) {
                           {"node", c.node}, {{"successor", c.successor}});
 }
 
-void Applying::end_move() {
-  if (Placement* placement = state_.placements.edit(state_.rebalancing->moving))
-    placement->moves_to.clear();
-}
-
-std::string Applying::end_rebalance(std::string_view key, const std::string& why, bool balanced) {
-  end_move();
-  const std::uint32_t moves = std::exchange(state_.rebalancing, std::nullopt)->moves;
-  return events_.announce(
-      key, {},
-      {{"moves", std::to_string(moves)}, {"reason", why}, {"balanced", balanced ? "true" : ""}});
-}
-
 Applying::Said Applying::operator()(const Rebalance& c) {
   if (c.stop != state_.rebalancing.has_value())
     return unchanged(c.stop ? "no rebalance is under way" : "a rebalance is under way");
@@ -137,7 +139,7 @@ Applying::Said Applying::operator()(const Rebalance& c) {
           [id = moving->first](const Placement& one) { return one.replaces == id; },
           [](Placement& replacement) { replacement.wanted = Wanted::Stop; });
     }
-    return end_rebalance("rebalance-ended.stopped", "", false) + actor_text(by_);
+    return end_rebalance(*this, "rebalance-ended.stopped", "", false) + actor_text(by_);
   }
   state_.rebalancing.emplace();
   return events_.announce("rebalance-began", {});
@@ -146,8 +148,8 @@ Applying::Said Applying::operator()(const Rebalance& c) {
 Applying::Said Applying::operator()(const StepRebalance& c) {
   if (!state_.rebalancing) return fail(Code::Conflict, "no rebalance is under way");
   if (c.instance != 0 && !state_.placements.contains(c.instance)) return gone(c.instance);
-  if (c.instance == 0) return end_rebalance("rebalance-ended", c.why, c.balanced);
-  end_move();
+  if (c.instance == 0) return end_rebalance(*this, "rebalance-ended", c.why, c.balanced);
+  end_rebalance_move(state_);
   state_.rebalancing = {state_.rebalancing->moves + 1, c.instance, at_};
   Placement& placement = state_.placements[c.instance];
   placement.moves_to = c.to;

@@ -3,9 +3,36 @@
 #include "base/problem.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
+#include "failover/state/commands_checks.h"
+#include "failover/state/commands_failover.h"
 #include "failover/state/limits.h"
 
 namespace muster::failover {
+namespace {
+
+Result<std::string> mark_down(Applying& applying, const NodeName& name, NodeState to,
+                              const char* kind, const std::string& reason) {
+  ClusterState& state = applying.state();
+  const auto found = state.nodes.find(name);
+  if (found == state.nodes.end()) {
+    return fail(Code::NotFound, "no node is named \"" + name + "\"");
+  }
+  if (found->second.state == to) return name + " was " + std::string(to_text(to)) + " already";
+  NodeRecord& record = state.nodes[name];
+  record.state = to;
+  record.conditions.clear();
+  record.cut_off = false;
+  record.shutdown_notice.reset();
+  record.since = applying.at();
+  if (to == NodeState::Failed && interim::counts_setbacks(applying.version()))
+    add_setback(applying, record.setbacks, {.what = "it failed"});
+  // Its copies may still run there: they stay on record as lost until the node says otherwise.
+  edit_placements(state, placements_on(state, name),
+                  [](Placement& placement) { placement.lost = true; });
+  return applying.events().announce(kind, {"node", name}, {{"reason", reason}});
+}
+
+}  // namespace
 
 tl::unexpected<Error> no_node(const NodeName& name) {
   return fail(Code::NotFound,
@@ -49,11 +76,11 @@ Applying::Said Applying::operator()(const NodeSuspected& c) {
 }
 
 Applying::Said Applying::operator()(const NodeFailed& c) {
-  return down(c.node, NodeState::Failed, "node-failed", c.evidence);
+  return mark_down(*this, c.node, NodeState::Failed, "node-failed", c.evidence);
 }
 
 Applying::Said Applying::operator()(const NodeLeft& c) {
-  return down(c.node, NodeState::Left, "node-left", "");
+  return mark_down(*this, c.node, NodeState::Left, "node-left", "");
 }
 
 Applying::Said Applying::operator()(const NodeCutOff& c) {
@@ -108,30 +135,9 @@ Applying::Said Applying::operator()(const ForgetNode& c) {
                 c.node + " is a master: `muster masters remove " + c.node + "` first");
   }
   events_.add("node-forgotten", {"node", c.node}, {{"state", to_text(found->second.state)}});
-  erase_registrations_of(c.node);
+  erase_registrations_of(state_, c.node);
   state_.nodes.erase(c.node);
   return c.node + " is forgotten";
-}
-
-Applying::Said Applying::down(const NodeName& name, NodeState to, const char* kind,
-                              const std::string& reason) {
-  const auto found = state_.nodes.find(name);
-  if (found == state_.nodes.end()) {
-    return fail(Code::NotFound, "no node is named \"" + name + "\"");
-  }
-  if (found->second.state == to) return name + " was " + std::string(to_text(to)) + " already";
-  NodeRecord& record = state_.nodes[name];
-  record.state = to;
-  record.conditions.clear();
-  record.cut_off = false;
-  record.shutdown_notice.reset();
-  record.since = at_;
-  if (to == NodeState::Failed && interim::counts_setbacks(version_))
-    add_setback(record.setbacks, {.what = "it failed"});
-  // Its copies may still run there: they stay on record as lost until the node says otherwise.
-  edit_placements(state_, placements_on(state_, name),
-                  [](Placement& placement) { placement.lost = true; });
-  return events_.announce(kind, {"node", name}, {{"reason", reason}});
 }
 
 Applying::Said Applying::operator()(const ClusterFormed& c) {

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "failover/state/applying.h"
+#include "failover/state/commands_checks.h"
 #include "failover/state/limits.h"
 
 namespace muster::failover {
@@ -70,6 +71,14 @@ Status check_room_for_checks(const ClusterState& state, const NodeName& node,
                         : Status();
 }
 
+// Also erases the checks of the service.
+void erase_registration(ClusterState& state, const NodeName& node, const std::string& id) {
+  for (const std::string& name : checks_of_owner(state, node, id, true)) erase_check(state, name);
+  const std::string key = registration_key(node, id);
+  state.registered_bytes -= listed_bytes(state.registrations.at(key));
+  state.registrations.erase(key);
+}
+
 }  // namespace
 
 Applying::Said Applying::operator()(const RegisterService& c) {
@@ -103,11 +112,11 @@ Applying::Said Applying::operator()(const RegisterService& c) {
     return tl::unexpected(ok.error());
 
   bool changed = is_new || known->second != service || !erased.empty();
-  for (const std::string& name : erased) erase_check(name);
+  for (const std::string& name : erased) erase_check(state_, name);
   for (const CheckSpec& spec : c.checks) {
     const auto check = state.checks.find(spec.name);
     if (check == state.checks.end() || check->second.spec != spec) {
-      store_check(spec);
+      store_check(*this, spec);
       changed = true;
     } else if (deregistration_deadline(check->second)) {
       // A program that was restarted gets the full time to become healthy.
@@ -139,12 +148,12 @@ Applying::Said Applying::operator()(const DeregisterService& c) {
   }
   events_.add("service-deregistered", {"service", listed_name(known->second.name)},
               {{"node", c.node}, {"id", c.id}, {"reason", reason}});
-  erase_registration(c.node, c.id);
+  erase_registration(state_, c.node, c.id);
   return "service " + in_quotes(c.id) + " at " + c.node + " is deregistered";
 }
 
-Applying::Said Applying::register_check(const CheckSpec& spec) {
-  const ClusterState& state = state_;
+Result<std::string> register_check(Applying& applying, const CheckSpec& spec) {
+  const ClusterState& state = applying.state();
   const CheckRegistration& check = *spec.registered;
   if (!state.nodes.contains(check.node)) return no_node(check.node);
   if (spec.name != registered_check_name(check.node, check.id))
@@ -155,24 +164,17 @@ Applying::Said Applying::register_check(const CheckSpec& spec) {
   if (Status ok = check_room_for_checks(state, check.node, check.service_id, {spec}, {}, 0); !ok)
     return tl::unexpected(ok.error());
   const bool is_new = !state.checks.contains(spec.name);
-  store_check(spec);
-  events_.add(is_new ? "check-applied" : "check-applied.changed", {"check", spec.name});
+  store_check(applying, spec);
+  applying.events().add(is_new ? "check-applied" : "check-applied.changed", {"check", spec.name});
   return "check " + spec.name + (is_new ? " is created" : " is updated");
 }
 
-void Applying::erase_registration(const NodeName& node, const std::string& id) {
-  for (const std::string& name : checks_of_owner(state_, node, id, true)) erase_check(name);
-  const std::string key = registration_key(node, id);
-  state_.registered_bytes -= listed_bytes(state_.registrations.at(key));
-  state_.registrations.erase(key);
-}
-
-void Applying::erase_registrations_of(const NodeName& node) {
+void erase_registrations_of(ClusterState& state, const NodeName& node) {
   std::vector<std::string> checks;
-  each_registered_check(state_.checks, node,
+  each_registered_check(state.checks, node,
                         [&](const CheckRecord& record) { checks.push_back(record.spec.name); });
-  for (const std::string& name : checks) erase_check(name);
-  for (const std::string& id : service_ids_at(state_, node)) erase_registration(node, id);
+  for (const std::string& name : checks) erase_check(state, name);
+  for (const std::string& id : service_ids_at(state, node)) erase_registration(state, node, id);
 }
 
 }  // namespace muster::failover

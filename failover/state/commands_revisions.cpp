@@ -4,8 +4,10 @@
 #include "base/model/instance_index.h"
 #include "failover/state/applying.h"
 #include "failover/state/pins.h"
+#include "failover/state/revising.h"
 #include "failover/state/revisions.h"
 #include "failover/state/service_ips.h"
+#include "failover/state/workload_conflicts.h"
 
 namespace muster::failover {
 namespace {
@@ -31,73 +33,43 @@ std::string secrets_text(const Pins& present, const Pins& earlier, const Pins& c
   return text;
 }
 
-}  // namespace
-
-Result<WorkloadRecord*> Applying::under_way(const std::string& name, std::uint64_t revision) {
-  const auto found = std::as_const(state_).workloads.find(name);
-  if (found == state_.workloads.end()) return no_workload(name);
+Result<WorkloadRecord*> rollout_under_way(ClusterState& state, const std::string& name,
+                                          std::uint64_t revision) {
+  const auto found = state.workloads.find(name);
+  if (found == state.workloads.end()) return no_workload(name);
   if (!found->second.roll.open() || (revision != 0 && found->second.revision != revision)) {
     return fail(Code::Conflict, "no roll-out of " + name + " is under way: nothing was changed");
   }
-  return state_.workloads.edit(name);
+  return state.workloads.edit(name);
 }
 
-Applying::Said Applying::operator()(const NoteHealthy& c) {
-  const auto record = under_way(c.workload, c.revision);
-  const auto found = std::as_const(state_).placements.find(c.instance);
-  if (found == state_.placements.end()) return gone(c.instance);
-  // A new spec may have been applied in the meantime. The instance is marked healthy anyway,
-  // because the old instance that is stopped with this command relies on that.
-  if (!record && found->second.revision != c.revision) return tl::unexpected(record.error());
-  Placement* placement = state_.placements.edit(c.instance);
-  if (std::exchange(placement->rollout_health, RolloutHealth::Healthy) == RolloutHealth::None &&
-      record)
-    (*record)->roll.progress_at = at_;
-  return about(*placement) + " is healthy";
-}
-
-std::string Applying::promote(WorkloadRecord& record) {
-  if (record.roll.pause != Pause::No) resume(record);
+std::string promote_rollout(Applying& applying, WorkloadRecord& record) {
+  if (record.roll.pause != Pause::No) resume_rollout(applying, record);
   record.roll.stage = Stage::All;
   record.roll.awaits_promotion = false;
-  record.roll.progress_at = at_;
-  return events_.announce("rollout-promoted", {"workload", record.spec.name},
-                          {{"revision", std::to_string(record.revision)}});
+  record.roll.progress_at = applying.at();
+  return applying.events().announce("rollout-promoted", {"workload", record.spec.name},
+                                    {{"revision", std::to_string(record.revision)}});
 }
 
-std::string Applying::pause(WorkloadRecord& record, Pause kind, const std::string& why) {
+std::string pause_rollout(Applying& applying, WorkloadRecord& record, Pause kind,
+                          const std::string& why) {
   record.roll.pause = kind;
-  record.roll.progress_at = at_;
+  record.roll.progress_at = applying.at();
   if (kind != Pause::Asked) record.roll.why = why;
   const char* key = kind == Pause::Asked    ? "rollout-paused"
                     : kind == Pause::Failed ? "rollout-paused.failed"
                                             : "rollout-paused.no-data";
   const EventSubject subject{"workload", record.spec.name};
   const std::string revision = std::to_string(record.revision);
-  events_.add(key, subject,
-              {{"revision", revision}, {kind == Pause::Asked ? "comment" : "reason", why}});
+  applying.events().add(
+      key, subject, {{"revision", revision}, {kind == Pause::Asked ? "comment" : "reason", why}});
   return EventWriter::answer(key, subject, {{"revision", revision}});
 }
 
-// Instances that have failed get all their attempts again.
-std::string Applying::resume(WorkloadRecord& record) {
-  WorkloadRollout& roll = record.roll;
-  if (std::exchange(roll.pause, Pause::No) != Pause::Asked) roll.why.clear();
-  roll.progress_at = at_;
-  roll.refused_on.clear();
-  edit_placements(state_, placements_of(state_, record.spec.name), [&](Placement& placement) {
-    placement.restarts_before = placement.setbacks();
-    placement.failed_promotions = 0;
-    const bool over = placement.status.failed || placement.status.phase == Phase::Refused;
-    if (over && is_new(record, placement)) placement.wanted = Wanted::Stop;
-  });
-  return events_.announce("rollout-resumed", {"workload", record.spec.name},
-                          {{"revision", std::to_string(record.revision)}});
-}
-
-Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const std::string& why,
-                                const std::string& comment) {
-  const ClusterState& state = state_;
+Result<std::string> revert_workload(Applying& applying, const std::string& name, std::uint64_t to,
+                                    const std::string& why, const std::string& comment) {
+  ClusterState& state = applying.state();
   const WorkloadRecord& known = state.workloads.at(name);
   const auto kept = state.revisions.find(name);
   std::optional<Revision> back;
@@ -117,9 +89,10 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   if (const std::string gone = first_deleted_version(state, pins); !gone.empty()) {
     return fail(Code::Conflict, which + " has " + gone + ", which is not kept any more");
   }
-  if (Status ok = check_neighbors(back->spec); !ok) return tl::unexpected(ok.error());
-  const Change change{
-      Cause::Revert,
+  if (Status ok = check_workload_conflicts(state, back->spec, applying.version()); !ok)
+    return tl::unexpected(ok.error());
+  const RevisionChange change{
+      RevisionCause::Revert,
       back->spec,
       pins_of(state, back->spec, pins),
       "as " + which +
@@ -128,18 +101,18 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
                : ": " + comment.substr(0, utf8_length(comment.substr(0, kCommentBytesMax - 64)))),
       back->number,
       why};
-  if (Status ok = check_limits(change); !ok) return tl::unexpected(ok.error());
+  if (Status ok = check_revision_limits(applying, change); !ok) return tl::unexpected(ok.error());
   const std::string next = std::to_string(known.revision + 1);
   std::string text = revision_text(known) + " is reverted: revision " + next + " is as " + which;
   if (state.version >= kRelease0_11) text += secrets_text(known.pins, back->pins, change.pins);
-  events_.add("rollout-reverted", {"workload", name},
-              {{"revision", std::to_string(known.revision)},
-               {"new_revision", next},
-               {"target", std::to_string(back->number)},
-               {"reason", why.empty() ? comment : why}});
-  WorkloadRecord& record = state_.workloads[name];
-  assign_service_ip(state_, record, change.spec);
-  revise(record, change);
+  applying.events().add("rollout-reverted", {"workload", name},
+                        {{"revision", std::to_string(known.revision)},
+                         {"new_revision", next},
+                         {"target", std::to_string(back->number)},
+                         {"reason", why.empty() ? comment : why}});
+  WorkloadRecord& record = state.workloads[name];
+  assign_service_ip(state, record, change.spec);
+  revise(applying, record, change);
   // The revision has run before, so the failed migration of a later release does not block it.
   if (state.version >= kRelease0_11 && back->outcome == RevisionOutcome::Done &&
       !record.spec.after.empty())
@@ -147,8 +120,24 @@ Applying::Said Applying::revert(const std::string& name, std::uint64_t to, const
   return text;
 }
 
+}  // namespace
+
+Applying::Said Applying::operator()(const NoteHealthy& c) {
+  const auto record = rollout_under_way(state_, c.workload, c.revision);
+  const auto found = std::as_const(state_).placements.find(c.instance);
+  if (found == state_.placements.end()) return gone(c.instance);
+  // A new spec may have been applied in the meantime. The instance is marked healthy anyway,
+  // because the old instance that is stopped with this command relies on that.
+  if (!record && found->second.revision != c.revision) return tl::unexpected(record.error());
+  Placement* placement = state_.placements.edit(c.instance);
+  if (std::exchange(placement->rollout_health, RolloutHealth::Healthy) == RolloutHealth::None &&
+      record)
+    (*record)->roll.progress_at = at_;
+  return about(*placement) + " is healthy";
+}
+
 Applying::Said Applying::operator()(const StepRollout& c) {
-  const auto found = under_way(c.workload, c.revision);
+  const auto found = rollout_under_way(state_, c.workload, c.revision);
   if (!found) return tl::unexpected(found.error());
   WorkloadRecord& record = **found;
   WorkloadRollout& roll = record.roll;
@@ -158,8 +147,8 @@ Applying::Said Applying::operator()(const StepRollout& c) {
   }
   switch (c.step) {
     case RolloutStep::Await: roll.awaits_promotion = true; return "it awaits its promotion";
-    case RolloutStep::Promote: return promote(record);
-    case RolloutStep::LackData: return pause(record, Pause::NoData, c.why);
+    case RolloutStep::Promote: return promote_rollout(*this, record);
+    case RolloutStep::LackData: return pause_rollout(*this, record, Pause::NoData, c.why);
     case RolloutStep::PassOver:
       roll.refused_on = c.node;
       if (state_.version >= kRelease0_11) roll.progress_at = at_;
@@ -172,19 +161,21 @@ Applying::Said Applying::operator()(const StepRollout& c) {
       std::string text =
           events_.announce("rollout-done", {"workload", c.workload},
                            {{"revision", std::to_string(record.revision)}, {"remark", c.why}});
-      prune_former(c.workload);
+      prune_former(state_, c.workload);
       return text;
     }
   }
   if (roll.rollback_to != 0)
-    return pause(record, Pause::Failed, c.why + "; a revert is never reverted");
+    return pause_rollout(*this, record, Pause::Failed, c.why + "; a revert is never reverted");
   if (update_of(record.spec).on_failure == OnFailure::Pause)
-    return pause(record, Pause::Failed, c.why);
+    return pause_rollout(*this, record, Pause::Failed, c.why);
   if (roll.stable == 0)
-    return pause(record, Pause::Failed, c.why + "; no revision before it was healthy");
-  Said reverted = revert(c.workload, roll.stable, c.why, "");
+    return pause_rollout(*this, record, Pause::Failed,
+                         c.why + "; no revision before it was healthy");
+  Said reverted = revert_workload(*this, c.workload, roll.stable, c.why, "");
   if (reverted) return reverted;
-  return pause(record, Pause::Failed, c.why + "; it cannot be reverted: " + reverted.error().text);
+  return pause_rollout(*this, record, Pause::Failed,
+                       c.why + "; it cannot be reverted: " + reverted.error().text);
 }
 
 Applying::Said Applying::operator()(const SteerRollout& c) {
@@ -192,17 +183,18 @@ Applying::Said Applying::operator()(const SteerRollout& c) {
     return tl::unexpected(ok.error());
   }
   if (!state_.workloads.contains(c.workload)) return no_workload(c.workload);
-  if (c.order == RolloutOrder::Revert) return revert(c.workload, c.revision, "", c.comment);
-  const auto found = under_way(c.workload, 0);
+  if (c.order == RolloutOrder::Revert)
+    return revert_workload(*this, c.workload, c.revision, "", c.comment);
+  const auto found = rollout_under_way(state_, c.workload, 0);
   if (!found) return tl::unexpected(found.error());
   WorkloadRecord& record = **found;
   const bool paused = record.roll.pause != Pause::No;
   const std::string subject_text = "the roll-out of " + revision_text(record);
   if (c.order == RolloutOrder::Pause)
     return paused ? unchanged(subject_text + " is paused already")
-                  : pause(record, Pause::Asked, c.comment);
+                  : pause_rollout(*this, record, Pause::Asked, c.comment);
   if (c.order == RolloutOrder::Resume)
-    return paused ? resume(record) : unchanged(subject_text + " is not paused");
+    return paused ? resume_rollout(*this, record) : unchanged(subject_text + " is not paused");
   if (record.roll.stage != Stage::Canary)
     return fail(Code::Conflict, subject_text + " is past its canaries");
   if (!record.roll.awaits_promotion && !paused) {
@@ -210,7 +202,7 @@ Applying::Said Applying::operator()(const SteerRollout& c) {
                 "the canaries of " + revision_text(record) +
                     " are not healthy yet: wait, or pause it first to overrule that");
   }
-  return promote(record);
+  return promote_rollout(*this, record);
 }
 
 }  // namespace muster::failover

@@ -1,4 +1,5 @@
-// Applies the commands that roll out a version of the agents' configuration, and roll it back.
+// Applies the commands that advance the rollout of a version of the agents' configuration, and
+// roll it back.
 #include <utility>
 
 #include "failover/state/applying.h"
@@ -22,21 +23,6 @@ const char* step_key(const Rollout& rollout) {
 }
 
 }  // namespace
-
-std::string Applying::roll_out(std::uint64_t version, const NodeName& canary) {
-  const ConfigSet& set = std::as_const(state_).sets.at(kAgentsSet);
-  const SetVersion* good = version_in(set, state_.rollout.good());
-  const bool known = good != nullptr && good->files == version_in(set, version)->files;
-  state_.rollout = {.attempt = index_,
-                    .stage = known ? Stage::Done : Stage::Canary,
-                    .version = version,
-                    .before = known ? version : state_.rollout.good(),
-                    .canary = canary,
-                    .began = at_,
-                    .step_at = at_};
-  return known ? "; it is as the last good one, and goes to all nodes at once"
-               : "; it goes to one node first: `muster config list` says how far it is";
-}
 
 Applying::Said Applying::operator()(const StepConfig& c) {
   Rollout& rollout = state_.rollout;

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "failover/state/applying.h"
+#include "failover/state/commands_config.h"
 
 namespace muster::failover {
 namespace {
@@ -36,7 +37,7 @@ Applying::Said Applying::operator()(const PutSecret& c) {
     if (newest(one.name) == 0) ++created;
   }
   const bool too_many = created != 0 && state_.secrets.size() + created > kSetsMax;
-  if (Status ok = bytes != 0 ? check_room(bytes, too_many) : Status(); !ok)
+  if (Status ok = bytes != 0 ? check_config_room(state_, bytes, too_many) : Status(); !ok)
     return tl::unexpected(ok.error());
   const bool by_operator = enforces_limits() && by_.role == to_text(Role::Operator);
   std::vector<std::string> changed;
@@ -57,11 +58,11 @@ Applying::Said Applying::operator()(const PutSecret& c) {
     changed.push_back(one.name);
   }
   // Secrets that were stored and rolled back one by one may work when they are used together.
-  if (all.size() > 1) text += repin({names.begin(), names.end()}, true);
-  if (all.size() == 1 && !changed.empty()) text += repin(changed, true);
+  if (all.size() > 1) text += repin(*this, {names.begin(), names.end()}, true);
+  if (all.size() == 1 && !changed.empty()) text += repin(*this, changed, true);
   for (const std::string& name : changed) {
-    prune(state_.secrets[name].versions, in_use(name, true),
-          [&](const SecretVersion& old) { state_.config_bytes -= size_of(old.value); });
+    prune_versions(state_.secrets[name].versions, versions_in_use(state_, name, true),
+                   [&](const SecretVersion& old) { state_.config_bytes -= size_of(old.value); });
   }
   return changed.empty() ? unchanged(text) : text;
 }
@@ -70,7 +71,7 @@ Applying::Said Applying::operator()(const DeleteSecret& c) {
   const ClusterState& state = state_;
   const auto secret = state.secrets.find(c.name);
   if (secret == state.secrets.end()) return no_secret(c.name);
-  auto used = in_use(c.name, true);
+  auto used = versions_in_use(state_, c.name, true);
   if (const auto alerts = state.sets.find(kAlertsSet); alerts != state.sets.end()) {
     const std::vector<std::string>& named = alerts->second.versions.back().secrets;
     if (std::count(named.begin(), named.end(), c.name) != 0)

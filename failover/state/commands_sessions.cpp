@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "failover/state/applying.h"
+#include "failover/state/commands_keys.h"
 #include "failover/state/sessions.h"
 
 namespace muster::failover {
@@ -18,18 +19,45 @@ tl::unexpected<Error> no_session(const std::string& id) {
   return fail(Code::NotFound, "invalid session " + in_quotes(id));
 }
 
-}  // namespace
-
-Status Applying::check_acquire(const ChangeKey& c, const KeyRecord& present) const {
-  if (state_.lock_delays.contains(c.key))
+Status check_acquire(const ClusterState& state, const ChangeKey& c, const KeyRecord& present) {
+  if (state.lock_delays.contains(c.key))
     return key_precondition_failed("the key is in its lock delay");
-  if (!state_.sessions.contains(c.session)) return no_session(c.session);
+  if (!state.sessions.contains(c.session)) return no_session(c.session);
   if (present.session == c.session) return {};
   if (!present.session.empty()) return key_precondition_failed("another session holds the key");
-  if (state_.held_keys.entries.size() + state_.lock_delays.size() < kLockedKeysMax) return {};
+  if (state.held_keys.entries.size() + state.lock_delays.size() < kLockedKeysMax) return {};
   return fail(Code::Exhausted, std::to_string(kLockedKeysMax) +
                                    " keys are locked, more are not allowed: release some first");
 }
+
+// Returns how many keys the session held.
+std::size_t end_session(ClusterState& state, std::uint64_t index, const std::string& id) {
+  const SessionSpec spec = state.sessions.at(id).spec;
+  const std::string first = HeldKeys::entry(id, "");
+  std::vector<std::string> keys;
+  const auto& held = state.held_keys.entries;
+  for (auto it = held.lower_bound(first); it != held.end() && it->first.starts_with(first); ++it)
+    keys.push_back(it->first.substr(first.size()));
+  for (const std::string& key : keys) {
+    if (spec.deletes) {
+      drop_key(state, key);
+    } else {
+      state.held_keys.entries.erase(first + key);
+      KeyRecord& record = state.kv[key];
+      record.session.clear();
+      record.modified = index;
+      ++record.version;
+    }
+    note_key_change(state, index, key, false);
+    if (spec.lock_delay > Duration{0})
+      state.lock_delays.put(key, {std::min(spec.lock_delay, kLockDelayMax), index});
+  }
+  state.sessions.erase(id);
+  state.sessions_changed = index;
+  return keys.size();
+}
+
+}  // namespace
 
 Applying::Said Applying::operator()(const ChangeKey& c) {
   if (Status ok = check_key_and_value(c.key, c.value); !ok) return tl::unexpected(ok.error());
@@ -44,14 +72,14 @@ Applying::Said Applying::operator()(const ChangeKey& c) {
   record.flags = c.flags;
   switch (c.verb) {
     case KeyVerb::Delete:
-      drop_key(c.key);
-      key_changed(c.key, false);
+      drop_key(state_, c.key);
+      note_key_change(state_, index_, c.key, false);
       return "deleted at index " + std::to_string(index_);
     case KeyVerb::Set:
       record.lock_index = 0;  // as in Consul, even while the key is held
       break;
     case KeyVerb::Acquire:
-      if (Status ok = check_acquire(c, present); !ok) return tl::unexpected(ok.error());
+      if (Status ok = check_acquire(state_, c, present); !ok) return tl::unexpected(ok.error());
       if (present.session != c.session) ++record.lock_index;
       record.session = c.session;
       break;
@@ -62,7 +90,7 @@ Applying::Said Applying::operator()(const ChangeKey& c) {
       break;
   }
   if (exists && record == present) return "unchanged";
-  return write_key(c.key, std::move(record));
+  return write_key(state_, index_, c.key, std::move(record));
 }
 
 Applying::Said Applying::operator()(const CreateSession& c) {
@@ -91,35 +119,9 @@ Applying::Said Applying::operator()(const RenewSession& c) {
   return "renewed";
 }
 
-std::size_t Applying::end_session(const std::string& id) {
-  const SessionSpec spec = state_.sessions.at(id).spec;
-  const std::string first = HeldKeys::entry(id, "");
-  std::vector<std::string> keys;
-  const auto& held = state_.held_keys.entries;
-  for (auto it = held.lower_bound(first); it != held.end() && it->first.starts_with(first); ++it)
-    keys.push_back(it->first.substr(first.size()));
-  for (const std::string& key : keys) {
-    if (spec.deletes) {
-      drop_key(key);
-    } else {
-      state_.held_keys.entries.erase(first + key);
-      KeyRecord& record = state_.kv[key];
-      record.session.clear();
-      record.modified = index_;
-      ++record.version;
-    }
-    key_changed(key, false);
-    if (spec.lock_delay > Duration{0})
-      state_.lock_delays.put(key, {std::min(spec.lock_delay, kLockDelayMax), index_});
-  }
-  state_.sessions.erase(id);
-  state_.sessions_changed = index_;
-  return keys.size();
-}
-
 Applying::Said Applying::operator()(const DestroySession& c) {
   if (!state_.sessions.contains(c.id)) return no_session(c.id);
-  end_session(c.id);
+  end_session(state_, index_, c.id);
   return "destroyed";
 }
 
@@ -140,7 +142,7 @@ Applying::Said Applying::operator()(const ExpireSessions& c) {
                                    : why_session_invalid(state_, spec);
     if (reason.empty()) continue;
     ++ended;
-    if (const std::size_t keys = end_session(over.id); keys > 0) {
+    if (const std::size_t keys = end_session(state_, index_, over.id); keys > 0) {
       events_.add("session-expired", {"session", over.id},
                   {{"comment", spec.name},
                    {"node", spec.node},

@@ -1,4 +1,6 @@
 // Applies the commands for silences and planned downtime.
+#include "failover/state/commands_silences.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -77,7 +79,8 @@ Applying::Said Applying::operator()(const PutSilence& c) {
   const SilenceRecord before = std::exchange(silence, c.silence);
   if (silence.created_by.empty()) silence.created_by = by_.name;
   for (const SilenceRecord* one : {&before, &c.silence}) {
-    if (one->is_downtime) plan_downtime(one->matchers.front().label, one->matchers.front().value);
+    if (one->is_downtime)
+      plan_downtime(state_, one->matchers.front().label, one->matchers.front().value, at_);
   }
   return events_.announce(fresh ? "silence-put" : "silence-put.changed", {"silence", c.id});
 }
@@ -90,7 +93,7 @@ Applying::Said Applying::operator()(const DeleteSilence& c) {
   const SilenceRecord silence = std::as_const(state_).silences.at(c.id);
   state_.silences.erase(c.id);
   if (silence.is_downtime)
-    plan_downtime(silence.matchers.front().label, silence.matchers.front().value);
+    plan_downtime(state_, silence.matchers.front().label, silence.matchers.front().value, at_);
   events_.add("silence-deleted", {"silence", c.id});
   return "silence " + c.id + " is deleted";
 }
@@ -102,22 +105,23 @@ Applying::Said Applying::operator()(const MoveSilence& c) {
   SilenceRecord& silence = state_.silences[c.id];
   silence.starts = c.starts;
   silence.ends = c.ends;
-  plan_downtime(silence.matchers.front().label, silence.matchers.front().value);
+  plan_downtime(state_, silence.matchers.front().label, silence.matchers.front().value, at_);
   return "noted";
 }
 
-void Applying::plan_downtime(const std::string& kind, const std::string& name) {
+void plan_downtime(ClusterState& state, const std::string& kind, const std::string& name,
+                   WallTime at) {
   const bool is_check = kind == "check";
-  if (!(is_check ? state_.checks.contains(name) : state_.outages.contains(name))) return;
+  if (!(is_check ? state.checks.contains(name) : state.outages.contains(name))) return;
   TimeSpans coming;
-  for (const auto& [id, silence] : std::as_const(state_).silences) {
+  for (const auto& [id, silence] : state.silences) {
     if (!silence.is_downtime) continue;
     const Matcher& subject = silence.matchers.front();
     if (subject.label == kind && subject.value == name)
       coming.push_back({silence.starts, silence.ends});
   }
-  TimeSpans& planned = is_check ? state_.checks[name].planned : state_.outages[name].planned;
-  planned = replanned(std::move(planned), coming, at_);
+  TimeSpans& planned = is_check ? state.checks[name].planned : state.outages[name].planned;
+  planned = replanned(std::move(planned), coming, at);
 }
 
 }  // namespace muster::failover

@@ -1,3 +1,5 @@
+#include "failover/state/commands_tokens.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -54,15 +56,33 @@ Status check_certificate(const NodeName& node, const std::string& serial, WallTi
   return fail(Code::InvalidArgument, "the certificate of " + node + " would be expired already");
 }
 
-}  // namespace
-
-void Applying::purge_tokens() {
-  state_.tokens.erase_if([&](const auto& entry) {
+void purge_tokens(ClusterState& state, WallTime at) {
+  state.tokens.erase_if([&](const auto& entry) {
     const TokenRecord& token = entry.second;
     const bool used_up = token.kind == TokenKind::Join && token.uses_left == 0;
-    return expired(token, at_) || used_up;
+    return expired(token, at) || used_up;
   });
 }
+
+Status join_refused(const TokenRecord& token, const UseJoinToken& c, WallTime at) {
+  if (token.kind != TokenKind::Join) {
+    return fail(Code::PermissionDenied, "token " + c.id + " is not a join token");
+  }
+  if (token.node_role != c.role) {
+    return fail(Code::PermissionDenied, "token " + c.id + " lets nodes join as " +
+                                            std::string(to_text(token.node_role)) + ", not as " +
+                                            std::string(to_text(c.role)));
+  }
+  if (expired(token, at)) {
+    return fail(Code::PermissionDenied, "join token " + c.id + " has expired: make another");
+  }
+  if (token.uses_left == 0) {
+    return fail(Code::PermissionDenied, "join token " + c.id + " is used up: make another");
+  }
+  return {};
+}
+
+}  // namespace
 
 Applying::Said Applying::operator()(const PutToken& c) {
   if (Status ok = check_token(c.token); !ok) return tl::unexpected(ok.error());
@@ -74,7 +94,7 @@ Applying::Said Applying::operator()(const PutToken& c) {
     if (check == state_.checks.end() || !is_pinged(check->second.spec))
       return fail(Code::NotFound, "no heartbeat check is called " + quoted(c.token.check));
   }
-  if (state_.tokens.size() >= kTokensMax) purge_tokens();
+  if (state_.tokens.size() >= kTokensMax) purge_tokens(state_, at_);
   if (state_.tokens.size() >= kTokensMax) {
     return fail(Code::Exhausted, "there are " + std::to_string(kTokensMax) +
                                      " tokens, more are not allowed: delete one first");
@@ -112,24 +132,6 @@ Applying::Said Applying::operator()(const DeleteToken& c) {
   return "token " + c.id + " is deleted";
 }
 
-Status Applying::join_refused(const TokenRecord& token, const UseJoinToken& c) const {
-  if (token.kind != TokenKind::Join) {
-    return fail(Code::PermissionDenied, "token " + c.id + " is not a join token");
-  }
-  if (token.node_role != c.role) {
-    return fail(Code::PermissionDenied, "token " + c.id + " lets nodes join as " +
-                                            std::string(to_text(token.node_role)) + ", not as " +
-                                            std::string(to_text(c.role)));
-  }
-  if (expired(token, at_)) {
-    return fail(Code::PermissionDenied, "join token " + c.id + " has expired: make another");
-  }
-  if (token.uses_left == 0) {
-    return fail(Code::PermissionDenied, "join token " + c.id + " is used up: make another");
-  }
-  return {};
-}
-
 Applying::Said Applying::operator()(const UseJoinToken& c) {
   if (Status ok = check_certificate(c.node, c.serial, c.expires, at_); !ok) {
     return tl::unexpected(ok.error());
@@ -145,7 +147,7 @@ Applying::Said Applying::operator()(const UseJoinToken& c) {
   const bool again = valid && !c.key.empty() && known->second.key == c.key;
   TokenRecord checked = token->second;
   if (again) ++checked.uses_left;
-  if (Status ok = join_refused(checked, c); !ok) return tl::unexpected(ok.error());
+  if (Status ok = join_refused(checked, c, at_); !ok) return tl::unexpected(ok.error());
   if (valid && !again) {
     return fail(Code::Conflict, "a node " + c.node +
                                     " is in the cluster: choose another name, or revoke that node "
@@ -227,10 +229,9 @@ Applying::Said Applying::operator()(const RecordCertificate& c) {
   return "the certificate of " + c.node + " is on record";
 }
 
-Status Applying::make_room_for_revoked(std::size_t more) {
-  const ClusterState& state = state_;
+Status make_room_for_revoked(ClusterState& state, std::size_t more, WallTime at) {
   if (state.revoked.size() + more > kRevokedMax) {
-    state_.revoked.erase_if([&](const auto& entry) { return entry.second.expires <= at_; });
+    state.revoked.erase_if([&](const auto& entry) { return entry.second.expires <= at; });
   }
   if (state.revoked.size() + more <= kRevokedMax) return {};
   return fail(Code::Exhausted, "there are " + std::to_string(state.revoked.size()) +
@@ -247,7 +248,8 @@ Applying::Said Applying::operator()(const RevokeNode& c) {
   // The masters refuse a certificate that they never saw by the node's name, so any serial will do.
   all.push_back(on_record ? FormerCertificate{known->second.serial, known->second.expires}
                           : FormerCertificate{std::to_string(fnv1a64(c.node)), at_ + kLongestLife});
-  if (Status room = make_room_for_revoked(all.size()); !room) return tl::unexpected(room.error());
+  if (Status room = make_room_for_revoked(state_, all.size(), at_); !room)
+    return tl::unexpected(room.error());
   for (const FormerCertificate& one : all) {
     state_.revoked[one.serial] = {
         .node = c.node, .at = at_, .by = by_.name, .expires = one.expires};

@@ -113,25 +113,27 @@ std::string why_refused(const ChangeKey& change, const ClusterState& state) {
   return "failed to lock " + key + (is_delayed ? " due to lock delay" : ", lock is already held");
 }
 
-}  // namespace
-
-Status Applying::run_operation(const KeyOperation& operation, std::string& results) {
+// Appends to `results`. With Error::precondition_failed, the error has Consul's text.
+Status run_operation(Applying& applying, const KeyOperation& operation, std::string& results) {
+  const ClusterState& state = applying.state();
   if (operation.verb == Verb::DeleteTree) {
-    const Said said = (*this)(DeletePrefix{operation.key});
+    const Result<std::string> said = applying(DeletePrefix{operation.key});
     return said || said.error().code == Code::NotFound ? Status() : tl::unexpected(said.error());
   }
   if (operation.key.empty()) return operation_failed("Must provide key");
   const std::optional<ChangeKey> change = change_for(operation);
-  if (!change) return run_read(state_, operation, results);
+  if (!change) return run_read(state, operation, results);
   const bool needs_session = change->verb == KeyVerb::Acquire || change->verb == KeyVerb::Release;
   if (needs_session && change->session.empty()) return operation_failed("missing session");
-  if (const Said said = (*this)(*change); !said) {
-    return operation_failed(said.error().precondition_failed ? why_refused(*change, state_)
+  if (const Result<std::string> said = applying(*change); !said) {
+    return operation_failed(said.error().precondition_failed ? why_refused(*change, state)
                                                              : said.error().text);
   }
   if (change->verb == KeyVerb::Delete) return {};
-  return add_result(results, change->key, without_value(state_.kv.at(change->key)));
+  return add_result(results, change->key, without_value(state.kv.at(change->key)));
 }
+
+}  // namespace
 
 Applying::Said Applying::operator()(const KeyTransaction& c) {
   const ClusterState before = state_;
@@ -146,7 +148,7 @@ Applying::Said Applying::operator()(const KeyTransaction& c) {
   }
   if (!errors.empty()) return operation_failed("[" + errors + "]");
   for (std::size_t i = 0; i < c.operations.size() && errors.size() < kErrorListBytesMax; ++i) {
-    Status done = run_operation(c.operations[i], results);
+    Status done = run_operation(*this, c.operations[i], results);
     const bool deletes_too_many = before.kv.size() > state_.kv.size() + kDeletedAtOnceMax;
     if (deletes_too_many) {
       done = operation_failed("a transaction deletes at most " + std::to_string(kDeletedAtOnceMax) +

@@ -4,6 +4,7 @@
 
 #include "base/problem.h"
 #include "failover/state/applying.h"
+#include "failover/state/commands_tokens.h"
 
 namespace muster::failover {
 namespace {
@@ -66,7 +67,8 @@ Applying::Said Applying::operator()(const RevokeUserCertificates& c) {
                                   : "no user has a certificate " + quoted(c.serial)) +
                     std::string(": `muster user list` lists them"));
   }
-  if (Status room = make_room_for_revoked(all.size()); !room) return tl::unexpected(room.error());
+  if (Status room = make_room_for_revoked(state_, all.size(), at_); !room)
+    return tl::unexpected(room.error());
   for (const auto& [serial, record] : all) {
     state_.revoked[serial] = {
         .node = {}, .at = at_, .by = by_.name, .expires = record.expires, .user = record.name};

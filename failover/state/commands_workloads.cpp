@@ -8,11 +8,16 @@
 #include "base/wire/spec_size.h"
 #include "failover/state/applying.h"
 #include "failover/state/check_relations.h"
+#include "failover/state/commands_config.h"
+#include "failover/state/commands_counts.h"
+#include "failover/state/commands_failover.h"
 #include "failover/state/healing_records.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
+#include "failover/state/revising.h"
 #include "failover/state/revisions.h"
 #include "failover/state/service_ips.h"
+#include "failover/state/workload_conflicts.h"
 
 namespace muster::failover {
 namespace {
@@ -64,6 +69,46 @@ Status check_releasable(const ClusterState& state, const WorkloadRecord& record)
   return {};
 }
 
+// Keeps WorkloadRecord::start_failures. A new revision that may have preempted others has also
+// failed to start when it has crashed three times without ever being healthy.
+void note_start(ClusterState& state, const Placement& copy, WallTime at) {
+  constexpr std::chrono::minutes kNewFor{15};
+  const auto record = state.workloads.find(copy.workload);
+  const auto node = state.nodes.find(copy.node);
+  if (record == state.workloads.end() || node == state.nodes.end()) return;
+  const bool crashes =
+      copy.status.phase == Phase::Backoff && copy.status.restarts >= 3 &&
+      record->second.spec.priority != 0 && at < record->second.applied_at + kNewFor &&
+      copy.revision == record->second.revision && copy.rollout_health == RolloutHealth::None;
+  const bool failed = crashes || cannot_start(copy.status);
+  const bool runs =
+      state.version >= kRelease0_11 ? copy.status.phase == Phase::Ready : copy.status.pid != 0;
+  if (!failed && (!runs || copy.wanted == Wanted::Stop)) return;
+  const auto is_here = [&](const StartFailure& one) {
+    return one.node == copy.node && one.revision == copy.revision;
+  };
+  const StartFailure* known = start_failure(record->second, copy.revision, node->second);
+  if (failed ? known != nullptr && is_recent(*known, at)
+             : std::ranges::none_of(record->second.start_failures, is_here))
+    return;
+  std::vector<StartFailure>& failures = state.workloads[copy.workload].start_failures;
+  std::erase_if(failures, is_here);
+  if (failed) add_start_failure(failures, {copy.node, copy.revision, at, copy.status.why});
+}
+
+// Where the copy before was given up, the new one knows, too. One that was given up is moved by
+// this very command: nobody can do it a second time.
+// Returns true if the one that it replaces was given up.
+bool take_over(ClusterState& state, Placement& placement) {
+  Placement* before = state.placements.edit(placement.replaces);
+  if (before == nullptr || before->revision != placement.revision) return false;
+  placement.given_up_on = before->given_up_on;
+  if (given_up(state, *before) != GivenUp::There) return false;
+  placement.given_up_on.push_back(before->node);
+  before->wanted = Wanted::Stop;
+  return true;
+}
+
 }  // namespace
 
 tl::unexpected<Error> gone(InstanceId instance) {
@@ -85,7 +130,9 @@ Applying::Said Applying::operator()(const PutWorkload& c) {
     with_it.workloads[c.spec.name].spec.public_name = c.spec.public_name;
     if (Status ok = check_public_names(with_it); !ok) return tl::unexpected(ok.error());
   }
-  return check_neighbors(c.spec).and_then([&] { return put_workload(c); });
+  return check_workload_conflicts(state_, c.spec, version_).and_then([&] {
+    return put_workload(c);
+  });
 }
 
 Applying::Said Applying::put_workload(const PutWorkload& c) {
@@ -96,24 +143,25 @@ Applying::Said Applying::put_workload(const PutWorkload& c) {
   if (Status ok = check_comment("the comment", c.comment, kCommentBytesMax); !ok) {
     return tl::unexpected(ok.error());
   }
-  if (Status ok = check_limits({Cause::Applied, c.spec, {}}); !ok)
+  if (Status ok = check_revision_limits(*this, {RevisionCause::Applied, c.spec, {}}); !ok)
     return tl::unexpected(ok.error());
   WorkloadRecord& record = state_.workloads[c.spec.name];
   const bool fresh = record.spec.name.empty();
   // Files that it was reverted from do not come back with another number of copies.
-  const bool keeps = !fresh && !c.retry && runs_alike(record.spec, c.spec);
-  Change change{Cause::Applied, c.spec, keeps ? record.pins : pins_of(state_, c.spec), c.comment};
-  const std::string failure = fresh ? "" : failure_of(record, c.spec, change.pins);
+  const bool keeps = !fresh && !c.retry && runs_alike(state_, record.spec, c.spec);
+  RevisionChange change{RevisionCause::Applied, c.spec,
+                        keeps ? record.pins : pins_of(state_, c.spec), c.comment};
+  const std::string failure = fresh ? "" : failure_of(state_, record, c.spec, change.pins);
   if (!failure.empty() && !c.retry) {
     return fail(Code::Conflict, "this spec of " + c.spec.name + " has failed as " + failure +
                                     "; nothing was changed, --retry rolls it out again");
   }
-  if (!failure.empty()) change.cause = Cause::Retried;
+  if (!failure.empty()) change.cause = RevisionCause::Retried;
   if (!fresh && record.spec == c.spec && record.pins == change.pins && failure.empty() &&
-      given_up_everywhere(record).empty()) {
+      given_up_everywhere(state_, record).empty()) {
     if (c.spec.scale || !record.count)
       return unchanged("workload " + c.spec.name + " is unchanged");
-    const std::string text = set_count(record, {c.spec.replicas}, "as its file says");
+    const std::string text = set_count(*this, record, {c.spec.replicas}, "as its file says");
     record.count.reset();
     return text;
   }
@@ -121,7 +169,7 @@ Applying::Said Applying::put_workload(const PutWorkload& c) {
   std::string text = events_.announce(
       fresh ? "workload-applied.created" : "workload-applied", {"workload", c.spec.name},
       {{"revision", std::to_string(fresh ? 1 : record.revision + 1)}, {"comment", c.comment}});
-  revise(record, change);
+  revise(*this, record, change);
   if (const std::string missing = what_is_missing(state_, record.pins); !missing.empty())
     text += "; no copy of it starts until there is a " + missing;
   return text + unless_unmanaged(record);
@@ -139,7 +187,7 @@ Applying::Said Applying::operator()(const RestartWorkload& c) {
   const std::string text = events_.announce("workload-restarted", {"workload", c.name},
                                             {{"revision", std::to_string(record->revision + 1)}});
   if (keeps_revisions()) {
-    revise(*record, {Cause::Restart, record->spec, record->pins, "restarted"});
+    revise(*this, *record, {RevisionCause::Restart, record->spec, record->pins, "restarted"});
   } else {
     ++record->revision;
     record->former.clear();
@@ -212,11 +260,11 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     placement.spec_bytes = static_cast<std::uint32_t>(encoded_size(spec).frame_bytes());
   if (run != nullptr) placement.scheduled = run->scheduled;
   // Its process can stay when its turn for the new files comes.
-  if (stable && runs_alike(spec, record.spec) &&
+  if (stable && runs_alike(state_, spec, record.spec) &&
       fit_of(placement, record.spec, record.pins) == Fit::InTurn) {
     placement.revision = record.revision;
   }
-  const bool was_given_up = take_over(placement);
+  const bool was_given_up = take_over(state_, placement);
   note_placed(state_, placement);
   if (c.is_second) open_second_try(state_, placement, c.proven, at_);
   std::string text =
@@ -225,8 +273,8 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
                         {"replaces", c.replaces == 0 ? "" : std::to_string(c.replaces)},
                         {"replaced_gave_up", was_given_up ? "true" : ""}},
                        c.grounds);
-  if (placement.exclusive) stop_others(placement);
-  if (interim::counts_setbacks(version_)) count_move(placement);
+  if (placement.exclusive) stop_other_instances(*this, placement);
+  if (interim::counts_setbacks(version_)) count_move(*this, placement);
   const InstanceId instance = placement.instance;
   const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
   state_.placements.put(instance, std::move(placement));
@@ -234,46 +282,6 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   if (run != nullptr && !run->placed && keeps_conditions())
     std::ranges::find(state_.jobs[c.workload].runs, c.run, &JobRun::number)->placed = true;
   return text;
-}
-
-// Keeps WorkloadRecord::start_failures. A new revision that may have preempted others has also
-// failed to start when it has crashed three times without ever being healthy.
-void Applying::note_start(const Placement& copy) {
-  constexpr std::chrono::minutes kNewFor{15};
-  const ClusterState& state = state_;
-  const auto record = state.workloads.find(copy.workload);
-  const auto node = state.nodes.find(copy.node);
-  if (record == state.workloads.end() || node == state.nodes.end()) return;
-  const bool crashes =
-      copy.status.phase == Phase::Backoff && copy.status.restarts >= 3 &&
-      record->second.spec.priority != 0 && at_ < record->second.applied_at + kNewFor &&
-      copy.revision == record->second.revision && copy.rollout_health == RolloutHealth::None;
-  const bool failed = crashes || cannot_start(copy.status);
-  const bool runs =
-      state.version >= kRelease0_11 ? copy.status.phase == Phase::Ready : copy.status.pid != 0;
-  if (!failed && (!runs || copy.wanted == Wanted::Stop)) return;
-  const auto is_here = [&](const StartFailure& one) {
-    return one.node == copy.node && one.revision == copy.revision;
-  };
-  const StartFailure* known = start_failure(record->second, copy.revision, node->second);
-  if (failed ? known != nullptr && is_recent(*known, at_)
-             : std::ranges::none_of(record->second.start_failures, is_here))
-    return;
-  std::vector<StartFailure>& failures = state_.workloads[copy.workload].start_failures;
-  std::erase_if(failures, is_here);
-  if (failed) add_start_failure(failures, {copy.node, copy.revision, at_, copy.status.why});
-}
-
-// Where the copy before was given up, the new one knows, too. One that was given up is moved by
-// this very command: nobody can do it a second time.
-bool Applying::take_over(Placement& placement) {
-  Placement* before = state_.placements.edit(placement.replaces);
-  if (before == nullptr || before->revision != placement.revision) return false;
-  placement.given_up_on = before->given_up_on;
-  if (given_up(state_, *before) != GivenUp::There) return false;
-  placement.given_up_on.push_back(before->node);
-  before->wanted = Wanted::Stop;
-  return true;
 }
 
 Applying::Said Applying::operator()(const StopInstance& c) {
@@ -293,7 +301,7 @@ Applying::Said Applying::operator()(const ForgetInstance& c) {
   std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
   note_forgotten(state_, c.instance, at_);
   erase_placement(state_, c.instance);
-  if (interim::keeps_former_specs(version_)) prune_former(workload);
+  if (interim::keeps_former_specs(version_)) prune_former(state_, workload);
   return text;
 }
 
@@ -306,7 +314,7 @@ Applying::Said Applying::operator()(const KeepInstance& c) {
 }
 
 Applying::Said Applying::operator()(const ReportInstances& c) {
-  add_file_events(c.statuses);
+  add_file_events(*this, c.statuses);
   events_.expect(c.statuses);
   std::vector<std::pair<InstanceId, std::uint64_t>> promoted;  // with their tokens
   for (const InstanceStatus& status : c.statuses) {
@@ -321,7 +329,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     note_report(state_, placement, status, at_);
     if (keeps_revisions()) time_readiness(placement, status, at_);
     const InstanceStatus before = std::exchange(placement.status, status);
-    if (keeps_conditions()) note_start(placement);
+    if (keeps_conditions()) note_start(state_, placement, at_);
     note_holder(state_, placement);
     const bool turned = before.standing != status.standing;
     // An agent that has just started knows less than the one before it.
@@ -352,7 +360,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
          {"next_start", outcomes ? next_start_delay(status) : ""},
          {"given_up", given_up(state_, placement) == GivenUp::Everywhere ? "true" : ""}});
   }
-  for (const auto& [instance, token] : promoted) on_promoted(instance, token);
+  for (const auto& [instance, token] : promoted) end_earlier_failsafe(state_, instance, token);
   return "reported";
 }
 

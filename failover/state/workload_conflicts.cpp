@@ -1,14 +1,33 @@
-// Validates that workloads which share a service agree on its settings, and that different services
-// share no route or listening port.
+#include "failover/state/workload_conflicts.h"
+
 #include <algorithm>
-#include <utility>
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
-#include "failover/state/applying.h"
+#include "base/model/floating_ip.h"
+#include "failover/state/interim_versions.h"
 #include "failover/state/workload_index.h"
 
 namespace muster::failover {
 namespace {
+
+// Detects a cycle in `after`. Returns a workload that `spec` waits for, directly or indirectly, and
+// that waits for `spec`. Empty if there is none.
+std::string workload_in_cycle(const ClusterState& state, const WorkloadSpec& spec) {
+  std::set<std::string> seen(spec.after.begin(), spec.after.end());
+  for (std::vector<std::string> open = spec.after; !open.empty();) {
+    const auto found = state.workloads.find(open.back());
+    open.pop_back();
+    if (found == state.workloads.end()) continue;
+    for (const std::string& next : found->second.spec.after) {
+      if (next == spec.name) return found->first;
+      if (seen.insert(next).second) open.push_back(next);
+    }
+  }
+  return {};
+}
 
 std::string port_text(std::uint16_t port) { return port == 0 ? "auto" : std::to_string(port); }
 
@@ -49,13 +68,33 @@ const HttpRoute* route_that_differs(const WorkloadSpec& spec, const WorkloadSpec
   return nullptr;
 }
 
-}  // namespace
+Status check_order_and_addresses(const ClusterState& state, const WorkloadSpec& spec) {
+  if (const std::string other = workload_in_cycle(state, spec); !other.empty()) {
+    return fail(Code::Conflict, "after: " + other + " starts after " + spec.name +
+                                    ", so neither could ever start: nothing was changed");
+  }
+  for (const IpAddress& ip : floating_ips(spec)) {
+    const auto taken_by = [&](const std::string& owner) {
+      return fail(Code::Conflict, "floatingAddress: " + ip.text() + " is the address of " + owner);
+    };
+    for (const std::string& name : workloads_with_same_claims(state, spec)) {
+      if (!floating_ips(state.workloads.at(name).spec).contains(ip)) continue;
+      return taken_by("workload " + name + ": stop that one, or take another");
+    }
+    for (const auto& [name, node] : state.nodes) {
+      if (parse_ip(node.info.rpc.host) != ip) continue;
+      return taken_by("node " + name + ": take one that no machine has");
+    }
+  }
+  return {};
+}
 
-Status Applying::check_service(const WorkloadSpec& spec) const {
+Status check_shared_service(const ClusterState& state, const WorkloadSpec& spec,
+                            std::uint32_t version) {
   const std::string service(service_of(spec));
-  if (service.empty() || !interim::checks_services(version_)) return {};
-  for (const std::string& name : workloads_with_same_claims(state_, spec)) {
-    const WorkloadSpec& other = std::as_const(state_).workloads.at(name).spec;
+  if (service.empty() || !interim::checks_services(version)) return {};
+  for (const std::string& name : workloads_with_same_claims(state, spec)) {
+    const WorkloadSpec& other = state.workloads.at(name).spec;
     if (service_of(other) == service) {
       if (const HttpRoute* route = route_that_differs(spec, other)) {
         return fail(Code::Conflict, "service.routes: " + route->text() +
@@ -76,7 +115,7 @@ Status Applying::check_service(const WorkloadSpec& spec) const {
     }
     // An older master treats two spellings of a path as two routes.
     const auto key = [&](const HttpRoute& route) {
-      return version_ >= kRelease0_10 ? route.canonical() : route.text();
+      return version >= kRelease0_10 ? route.canonical() : route.text();
     };
     std::set<std::string> its;
     for (const HttpRoute& route : other.service->routes) its.insert(key(route));
@@ -89,6 +128,14 @@ Status Applying::check_service(const WorkloadSpec& spec) const {
                                     ": take it away there first");
   }
   return {};
+}
+
+}  // namespace
+
+Status check_workload_conflicts(const ClusterState& state, const WorkloadSpec& spec,
+                                std::uint32_t version) {
+  if (Status ok = check_order_and_addresses(state, spec); !ok) return ok;
+  return check_shared_service(state, spec, version);
 }
 
 }  // namespace muster::failover

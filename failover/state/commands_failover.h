@@ -1,0 +1,23 @@
+// Records setbacks, and hands the work of one instance over to another.
+//
+// Core; internal to failover/state.
+#pragma once
+
+#include <cstdint>
+
+#include "base/model/cluster_state.h"
+#include "failover/state/applying.h"
+
+namespace muster::failover {
+
+// Appends the setback, with the time of the command.
+void add_setback(const Applying& applying, Setbacks& setbacks, Setback setback);
+// Adds a setback to the workload if a failure has forced this placement.
+void count_move(Applying& applying, const Placement& placement);
+
+// Stops all instances of the workload but this exclusive one.
+void stop_other_instances(Applying& applying, const Placement& placement);
+// Called when the instance is promoted under this fencing token.
+void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_t token);
+
+}  // namespace muster::failover

@@ -1,0 +1,16 @@
+// Keeps a job's record in step with its workload.
+//
+// Core; internal to failover/state.
+#pragma once
+
+#include "base/model/cluster_state.h"
+#include "failover/state/applying.h"
+#include "failover/state/revising.h"
+
+namespace muster::failover {
+
+// Updates the job record after a new revision. New files alone do not start another run.
+void update_job_record(Applying& applying, const WorkloadSpec& before, const WorkloadRecord& record,
+                       RevisionCause cause);
+
+}  // namespace muster::failover

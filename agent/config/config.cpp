@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "agent/config/failover_config.h"
-#include "agent/config/membership_settings.h"
 #include "agent/config/services_config.h"
+#include "agent/config/setting_table.h"
 #include "alerting/receivers/urls.h"
 #include "base/hosts.h"
 #include "base/ip_address.h"
@@ -307,17 +307,17 @@ class Check {
     const health::SwimOptions& swim = config_.membership.swim;
     const std::size_t before = problems_.size();
     one_of("membership.profile", config_.membership.profile, "lan, wan or local");
-    for (const auto& [key, value] : membership_settings::kAll) {
-      const std::string path = "membership." + std::string(key);
-      if (const auto* time = std::get_if<SwimSetting<Duration>>(&value)) {
-        within(path, swim.*time->member, time->min, time->max);
-        continue;
+    Config values = config_;  // rows point into a mutable Config
+    for (const setting_table::Row& row : setting_table::rows(values)) {
+      using setting_table::ProfileOverride;
+      if (const auto* time = std::get_if<ProfileOverride<Duration>>(&row.format)) {
+        within(std::string(row.key), *time->member, time->min, time->max);
       }
-      const auto& [member, min, max] = std::get<SwimSetting<int>>(value);
-      const int number = swim.*member;
-      if (number >= min && number <= max) continue;
-      add(path, std::to_string(number) + " is not between " + std::to_string(min) + " and " +
-                    std::to_string(max));
+      const auto* number = std::get_if<ProfileOverride<int>>(&row.format);
+      if (!number || (*number->member >= number->min && *number->member <= number->max)) continue;
+      add(std::string(row.key), std::to_string(*number->member) + " is not between " +
+                                    std::to_string(number->min) + " and " +
+                                    std::to_string(number->max));
     }
     if (config_.membership.forget_after != Duration::zero()) {
       within("membership.forget_after", config_.membership.forget_after, seconds(1),

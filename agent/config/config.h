@@ -190,7 +190,7 @@ struct Config {
   bool leave_on_terminate = false;   // SIGTERM: say goodbye, so that the workloads move at once
   bool allow_workloads = true;       // false: nothing is placed here
   bool allow_root_workloads = true;  // false: nothing that would run as root
-  std::string written = "{}";        // what its file says of agent/config/shared_keys.h, as JSON
+  std::string written = "{}";        // the shared sections of its file, as JSON
 
   // What others connect to.
   [[nodiscard]] std::string advertised_host() const;

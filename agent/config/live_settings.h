@@ -1,7 +1,7 @@
 // Decides which changed settings a running agent applies at once, and which need a restart.
 //
-// Pure. Every setting must be classified as one or the other, or the code does not compile. `muster
-// reload` lists the settings by their paths in the file.
+// Pure. agent/config/setting_table.h classifies each setting. `muster reload` lists the settings by
+// their paths in the file.
 #pragma once
 
 #include <string>
@@ -19,6 +19,6 @@ struct ReloadedConfig {
 
 // Returns `running`, with those settings of `read` that can change without a restart. Pre: both are
 // valid, that is, problems() is empty. The result is then valid too.
-[[nodiscard]] ReloadedConfig reload_config(const Config& running, const Config& read);
+[[nodiscard]] ReloadedConfig reload_config(const Config& running, Config read);
 
 }  // namespace muster::agent

@@ -1,11 +1,11 @@
 #include "agent/config/yaml_layers.h"
 
 #include <algorithm>
-#include <array>
 #include <functional>
+#include <set>
 
-#include "agent/config/re2_filters.h"
-#include "agent/config/shared_keys.h"
+#include "agent/config/setting_table.h"
+#include "agent/config/yaml_settings.h"
 #include "base/quantity.h"
 #include "workloads/spec/workload_check.h"
 #include "workloads/spec/yaml_workload.h"
@@ -13,114 +13,90 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kCollectorsMax = 128;
 constexpr std::size_t kLayersMax = 256;
 
-constexpr std::string_view kSameOnAllNodes =
-    "must be equal on all nodes at once, so it cannot be rolled out in steps: write it in "
-    "muster.yaml";
-constexpr std::string_view kPerNode = "belongs to each node: write it in the node's muster.yaml";
-constexpr std::array kNotShared{
-    ForeignKey{"cluster", kSameOnAllNodes},
-    ForeignKey{"masters", kSameOnAllNodes},
-    ForeignKey{"membership", kSameOnAllNodes},
-    ForeignKey{"consensus", kSameOnAllNodes},
-    ForeignKey{"gossip", kSameOnAllNodes},
-    ForeignKey{"failover", kSameOnAllNodes},
-    ForeignKey{"services", kSameOnAllNodes},
-    ForeignKey{"alerts", "use `muster alerts apply` to configure alerting on all masters"},
-    ForeignKey{"node",
-               "belongs to each node; use `nodes` to select the nodes that a document applies to"},
-    ForeignKey{"data_dir", kPerNode},
-    ForeignKey{"run_dir", kPerNode},
-    ForeignKey{"listen", kPerNode},
-    ForeignKey{"join", kPerNode},
-    ForeignKey{"role", kPerNode},
-    ForeignKey{"identity", kPerNode},
-    ForeignKey{"insecure", kPerNode},
-    ForeignKey{"resources", kPerNode},
-    ForeignKey{"secrets", kPerNode},
-    ForeignKey{"dns", kPerNode},
-    ForeignKey{"discovery", kPerNode},
-    ForeignKey{"router", kPerNode},
-    ForeignKey{"consul", kPerNode},
-    ForeignKey{"status_page", kPerNode},
-    ForeignKey{"podman", kPerNode},
-    ForeignKey{"artifacts", kPerNode},
-    ForeignKey{"leave_on_terminate", kPerNode},
-    ForeignKey{"allow_workloads", kPerNode},
-    ForeignKey{"allow_root_workloads", kPerNode}};
-constexpr std::array kPortsAndPaths{
-    ForeignKey{"listen", kPerNode}, ForeignKey{"web_config", kPerNode},
-    ForeignKey{"procfs", kPerNode}, ForeignKey{"sysfs", kPerNode},
-    ForeignKey{"rootfs", kPerNode}, ForeignKey{"textfile", kPerNode},
-    ForeignKey{"dir", kPerNode},    ForeignKey{"passphrase_file", kPerNode}};
+bool is_shared_section(std::string_view section) {
+  return std::ranges::count(setting_table::kSharedSections, section) != 0;
+}
 
-struct ReadKeys {
-  YamlNode from;
-  std::string path{};
-  std::function<void(const std::string& path)> found{};
+// Returns the advice for a user who puts a setting of this scope into the config set, if any.
+std::string_view scope_advice(setting_table::Scope scope) {
+  using setting_table::Scope;
+  switch (scope) {
+    case Scope::PerNode: return "belongs to each node: write it in the node's muster.yaml";
+    case Scope::SameOnAllNodes:
+      return "must be equal on all nodes at once, so it cannot be rolled out in steps: write it in "
+             "muster.yaml";
+    case Scope::DescribesNode:
+      return "belongs to each node; use `nodes` to select the nodes that a document applies to";
+    case Scope::Alerting: return "use `muster alerts apply` to configure alerting on all masters";
+    case Scope::Shared:
+    case Scope::Local: break;
+  }
+  return {};
+}
 
-  [[nodiscard]] ReadKeys section(const std::string& key) const {
-    return {from.key(key), path + key + ".", found};
-  }
-  [[nodiscard]] YamlNode at(const std::string& key) const {
-    YamlNode node = from.key(key);
-    if (found && node.present()) found(path + key);
-    return node;
-  }
-  void text(const std::string& key, std::string& out) const { at(key).read(out); }
-  void flag(const std::string& key, bool& out) const { at(key).read(out); }
-  void size(const std::string& key, std::uint64_t& out) const { at(key).read_size(out); }
-  void duration(const std::string& key, Duration& out) const { at(key).read_duration(out); }
-  void count(const std::string& key, std::uint32_t& out, std::uint32_t most) const {
-    at(key).read_number<std::uint32_t>(out, 1, most);
-  }
-  void names(const std::string& key, std::vector<std::string>& out) const {
-    const YamlNode list = at(key);
-    if (list.present()) out.clear();
-    for (const YamlNode& item : list.items(kCollectorsMax, "a list of names of collectors")) {
-      item.read(out.emplace_back());
-    }
-  }
-  void pattern(const std::string& key, std::string& out) const {
-    const YamlNode node = at(key);
-    std::string written;
-    if (!node.read(written)) return;
-    const Status valid = check_pattern(written);
-    if (!valid) return node.wrong(valid.error().text);
-    out = written;
-  }
+// The keys that the config set must not have, each with its advice.
+struct UnsharedKeys {
+  std::vector<ForeignKey> top_level;
+  std::vector<ForeignKey> nested;             // keys inside mixed_sections
+  std::set<std::string_view> mixed_sections;  // these also have shared settings
 };
 
-struct ShowKeys {
-  std::vector<Setting>* out;
-  std::string path{};
+UnsharedKeys find_unshared_keys() {
+  UnsharedKeys keys;
+  Config config;
+  for (const setting_table::Row& row : setting_table::rows(config)) {
+    const std::string_view advice = scope_advice(row.scope);
+    if (advice.empty()) continue;
+    if (!is_shared_section(row.section())) {
+      keys.top_level.push_back({row.section(), advice});
+      continue;
+    }
+    const std::string_view rest = row.key.substr(row.section().size() + 1);
+    keys.nested.push_back({rest.substr(0, rest.find('.')), advice});
+    keys.mixed_sections.insert(row.section());
+  }
+  return keys;
+}
 
-  [[nodiscard]] ShowKeys section(const std::string& key) const { return {out, path + key + "."}; }
-  void text(const std::string& key, const std::string& value) const {
-    out->push_back({path + key, value, "default"});
+// Reads only the shared settings of a document of the config set.
+Config read_shared_settings(const YamlNode& document) {
+  static const UnsharedKeys unshared = find_unshared_keys();
+  Config config;
+  for (const auto& row : setting_table::shared_rows(config)) read_setting(document, row);
+  document.foreign(unshared.top_level);
+  for (const std::string_view section : unshared.mixed_sections)
+    document.key(section).foreign(unshared.nested);
+  return config;
+}
+
+// Formats a value as it is written in a file. Has the formats that shared settings use.
+struct SharedValueText {
+  std::string operator()(setting_table::Text value) const { return *value.member; }
+  std::string operator()(setting_table::Pattern value) const { return *value.member; }
+  std::string operator()(setting_table::Flag value) const {
+    return *value.member ? "true" : "false";
   }
-  void pattern(const std::string& key, const std::string& value) const { text(key, value); }
-  void flag(const std::string& key, bool value) const { text(key, value ? "true" : "false"); }
-  void size(const std::string& key, std::uint64_t value) const { text(key, size_text(value)); }
-  void duration(const std::string& key, Duration value) const { text(key, duration_text(value)); }
-  void count(const std::string& key, std::uint32_t value, std::uint32_t /*most*/) const {
-    text(key, std::to_string(value));
-  }
-  void names(const std::string& key, const std::vector<std::string>& value) const {
+  std::string operator()(setting_table::Size value) const { return size_text(*value.member); }
+  std::string operator()(setting_table::Time value) const { return duration_text(*value.member); }
+  std::string operator()(setting_table::Count value) const { return std::to_string(*value.member); }
+  std::string operator()(setting_table::CollectorNames value) const {
     std::string all;
-    for (const std::string& one : value) all += (all.empty() ? "" : ", ") + one;
-    text(key, "[" + all + "]");
+    for (const std::string& one : *value.member) all += (all.empty() ? "" : ", ") + one;
+    return "[" + all + "]";
+  }
+  template <class Format>
+  std::string operator()(Format /*value*/) const {
+    CHECK(false);  // a shared setting needs an overload for its format
+    return {};
   }
 };
 
 std::vector<Problem> shared_problems(const Config& config) {
   std::vector<Problem> found = problems(config);
   std::erase_if(found, [](const Problem& one) {
-    const std::string section = one.path.substr(0, one.path.find('.'));
-    return std::find(kSharedSections.begin(), kSharedSections.end(), section) ==
-           kSharedSections.end();
+    return !is_shared_section(one.path.substr(0, one.path.find('.')));
   });
   return found;
 }
@@ -142,11 +118,7 @@ Status each_document(const std::map<std::string, std::string>& files,
     for (std::size_t i = 0; i < documents.size(); ++i) {
       const YamlNode& document = documents[i];
       const std::size_t before = yaml->problem_count();
-      document.foreign(kNotShared);
-      Config alone;
-      shared_keys(alone, ReadKeys{document});
-      for (const char* section : {"metrics", "snapshots"})
-        document.key(section).foreign(kPortsAndPaths);
+      const Config alone = read_shared_settings(document);
       std::vector<Constraint> nodes;
       workloads::read_constraints(document.key("nodes"), nodes);
       if (yaml->problem_count() == before) yaml->add(document, shared_problems(alone));
@@ -161,18 +133,14 @@ Status each_document(const std::map<std::string, std::string>& files,
 
 }  // namespace
 
-void read_shared(const YamlNode& root, Config& out) {
-  shared_keys(out, ReadKeys{root});
-  out.written.clear();
-  for (const char* section : kSharedSections) {
+std::string shared_sections_json(const YamlNode& root) {
+  std::string json;
+  for (const std::string_view section : setting_table::kSharedSections) {
     const YamlNode node = root.key(section);
     if (node.is_mapping())
-      out.written.append(out.written.empty() ? "\"" : ", \"")
-          .append(section)
-          .append("\": ")
-          .append(node.json());
+      json.append(json.empty() ? "\"" : ", \"").append(section).append("\": ").append(node.json());
   }
-  out.written = "{" + out.written + "}";
+  return "{" + json + "}";
 }
 
 Result<std::vector<configuration::Layer>> read_layers(
@@ -188,10 +156,12 @@ Result<std::vector<configuration::Layer>> read_layers(
 
 Result<LayeredConfig> apply_layers(const Config& own, const AgentsConfig& agents) {
   LayeredConfig out{own, {}};
-  std::map<std::string, std::string> origins;
+  const setting_table::Rows shared = setting_table::shared_rows(out.config);
+  std::map<std::string_view, std::string> origins;
   const auto take = [&](const YamlNode& document, const std::string& origin) {
-    shared_keys(out.config,
-                ReadKeys{document, "", [&](const std::string& path) { origins[path] = origin; }});
+    for (const setting_table::Row& row : shared) {
+      if (read_setting(document, row)) origins[row.key] = origin;
+    }
   };
   NodeInfo node;
   node.name = own.node.name;
@@ -211,10 +181,10 @@ Result<LayeredConfig> apply_layers(const Config& own, const AgentsConfig& agents
     return fail(Code::InvalidArgument,
                 "with this node's own file and the other documents, " + to_error(problem).text);
   }
-  shared_keys(out.config, ShowKeys{&out.settings});
-  for (Setting& one : out.settings) {
-    if (const auto origin = origins.find(one.key); origin != origins.end())
-      one.from = origin->second;
+  for (const setting_table::Row& row : shared) {
+    const auto origin = origins.find(row.key);
+    out.settings.push_back({std::string(row.key), std::visit(SharedValueText{}, row.format),
+                            origin == origins.end() ? "default" : origin->second});
   }
   return out;
 }

@@ -17,8 +17,8 @@
 
 namespace muster::agent {
 
-// Reads the keys of agent/config/shared_keys.h from a node's own file, and sets Config::written.
-void read_shared(const YamlNode& root, Config& out);
+// Returns Config::written for a node's own file.
+[[nodiscard]] std::string shared_sections_json(const YamlNode& root);
 
 // Implements configuration::ReadLayers.
 [[nodiscard]] Result<std::vector<configuration::Layer>> read_layers(

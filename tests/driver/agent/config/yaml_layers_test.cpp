@@ -28,5 +28,20 @@ TEST(Layers, LaterDocumentsWinAndTheNodesOwnFileWinsEvenWithADefaultValue) {
   EXPECT_EQ(merged.config.logs.keep, 6U);
 }
 
+TEST(Layers, ASettingThatIsNotSharedIsRefusedWithAdvice) {
+  const auto layers =
+      read_layers({{"a.yaml", "cluster: a\nmetrics:\n  textfile: {}\nalerts: {}\nunheard: 1"}});
+  ASSERT_FALSE(layers);
+  EXPECT_EQ(layers.error().text,
+            "a.yaml:1:1: cluster: unknown key: must be equal on all nodes at once, so it cannot be "
+            "rolled out in steps: write it in muster.yaml\n"
+            "a.yaml:3:3: metrics.textfile: unknown key: belongs to each node: write it in the "
+            "node's muster.yaml\n"
+            "a.yaml:4:1: alerts: unknown key: use `muster alerts apply` to configure alerting on "
+            "all masters\n"
+            "a.yaml:5:1: unheard: unknown key, the keys here are log, logs, history, snapshots, "
+            "metrics, nodes");
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -220,11 +220,6 @@ Result<KeyAndRequest> make_request() {
   return KeyAndRequest{std::move(*pem), written(out.get())};
 }
 
-Status check_request(std::string_view request) {
-  const auto key = key_of_request(request);
-  return key ? Status() : tl::unexpected<Error>(key.error());
-}
-
 Result<SignedCertificate> sign(const SignOrder& order) { return sign_again(order, ""); }
 
 Result<SignedCertificate> sign_again(const SignOrder& order, const std::string& serial) {

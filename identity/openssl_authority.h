@@ -26,11 +26,8 @@ struct KeyAndRequest {
 // A new key, and the request to have it certified.
 [[nodiscard]] Result<KeyAndRequest> make_request();
 
-// Whether a request is one that sign() takes: bounded, whole, signed with its own key, and that of
-// a kind that is trusted (P-256, P-384, Ed25519). Fails with InvalidArgument.
-[[nodiscard]] Status check_request(std::string_view request);
-
-// Fails with InvalidArgument for a request that is none, with Unavailable when the authority has
+// Fails with InvalidArgument unless the request is within the size limit, complete, and signed with
+// its own key, which must be P-256, P-384 or Ed25519. Fails with Unavailable when the authority has
 // expired or cannot be read.
 [[nodiscard]] Result<SignedCertificate> sign(const SignOrder& order);
 // The same with the serial of an earlier certificate, so that one revocation covers both.

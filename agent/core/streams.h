@@ -5,7 +5,6 @@
 #pragma once
 
 #include <string>
-#include <variant>
 
 #include "base/ids.h"
 #include "base/model/rpc.h"
@@ -26,7 +25,6 @@ struct CloseStream {  // what was sent before is flushed; nothing more is heard 
   StreamId stream = 0;
   std::string why;
 };
-using StreamEffect = std::variant<OpenStream, SendFrame, CloseStream>;
 
 // One per Node: all cores draw from it.
 class StreamIds {

@@ -138,7 +138,6 @@ class SqliteDatabase {
   [[nodiscard]] Result<const SqliteUpgrade*> check_tables(int version);
   [[nodiscard]] Status upgrade(int version, const SqliteUpgrade* older);
   [[nodiscard]] Status configure();
-  [[nodiscard]] Status create_schema();
   [[nodiscard]] Status run_kept(std::optional<SqliteStatement>& kept, std::string_view sql);
   [[nodiscard]] Result<std::int64_t> read_number(std::string_view sql);
 };

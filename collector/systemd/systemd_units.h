@@ -134,7 +134,6 @@ class SystemdUnits {
   void answered();
   void set(Unit& unit, UnitProperty property, const PropertyValue& value) const;
   [[nodiscard]] Families unit_families() const;
-  void add_socket(const std::string& name, const Unit& unit, Families& families) const;
   [[nodiscard]] Families manager_families() const;
 
   SystemdOptions options_;

@@ -28,7 +28,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const CertificateName name{"prod", "n1", NodeRole::Agent};
   const auto made =
       sign({kAuthority, std::string(text), name, {"n1", "10.0.0.1"}, kNow, kNodeLife});
-  CHECK(made.has_value() == check_request(text).has_value());
+  CHECK(made.has_value() || made.error().code == Code::InvalidArgument);
   if (made) CHECK(read_certificate(made->certificate)->name == name);
   return 0;
 }

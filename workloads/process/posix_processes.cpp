@@ -105,13 +105,6 @@ bool is_running(std::int64_t pid, std::uint64_t start_time) {
   return stat && stat->start_time == start_time && stat->runs();
 }
 
-bool group_is_empty(std::int64_t pid) {
-  if (pid <= 1) return true;
-  // The cheap question first: /proc is read only when the kernel knows of a member.
-  if (::kill(static_cast<pid_t>(-pid), 0) != 0 && errno == ESRCH) return true;
-  return group_members(pid).empty();
-}
-
 bool has_ended(std::int64_t pid, std::uint64_t start_time) {
   if (pid <= 0 || pid > std::numeric_limits<pid_t>::max()) return true;
   if (::kill(static_cast<pid_t>(pid), 0) != 0 && errno == ESRCH) return true;

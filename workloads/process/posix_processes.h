@@ -75,8 +75,9 @@ struct Exit {
 [[nodiscard]] std::vector<std::string> find_candidates(const ProcessStart& start);
 
 // Signals the whole group that `pid` leads. When the leader is gone, the rest of its group (same
-// session, not older than the leader) is signalled; so do not call it again once group_is_empty().
-// NotFound: nothing of it runs. Conflict: the id now belongs to another process; nothing was sent.
+// session, not older than the leader) is signalled; so do not call it again once the group is
+// empty. NotFound: nothing of it runs. Conflict: the id now belongs to another process; nothing was
+// sent.
 [[nodiscard]] Status signal_group(std::int64_t pid, std::uint64_t start_time, int signal);
 // The same for that process alone.
 [[nodiscard]] Status signal_process(std::int64_t pid, std::uint64_t start_time, int signal);
@@ -89,9 +90,6 @@ struct Exit {
 // False for a zombie, and when the id belongs to another process by now. True while any of its
 // threads goes on, whatever became of the first.
 [[nodiscard]] bool is_running(std::int64_t pid, std::uint64_t start_time);
-
-// No process of the group that `pid` led runs any more; zombies do not count.
-[[nodiscard]] bool group_is_empty(std::int64_t pid);
 
 // It runs no more, or the id belongs to another process by now. False also while that cannot be
 // known, as without a free descriptor.

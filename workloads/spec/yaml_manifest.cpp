@@ -166,10 +166,4 @@ Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text, const s
                                          " is a check, and this takes only workloads");
 }
 
-Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path) {
-  const auto text = read_yaml_text(path);
-  if (!text) return tl::unexpected<Error>(text.error());
-  return parse_workloads(*text, path);
-}
-
 }  // namespace muster::workloads

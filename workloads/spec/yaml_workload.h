@@ -41,8 +41,6 @@ struct ManifestFile {
 // The same for a file without checks.
 [[nodiscard]] Result<std::vector<WorkloadSpec>> parse_workloads(std::string_view text,
                                                                 const std::string& file);
-// The same for the file at `path`; fails also as read_yaml_text() does.
-[[nodiscard]] Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path);
 
 // Problems are recorded in the file.
 [[nodiscard]] WorkloadSpec read_workload(const YamlNode& document);

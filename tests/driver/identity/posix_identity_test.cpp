@@ -195,10 +195,9 @@ TEST(OpensslAuthority, ARequestThatIsNoneIsRefused) {
   for (const std::string& bad :
        {std::string(), std::string("hello"), good.substr(0, 100), flipped,
         std::string(kRequestBytesMax + 1, 'x'), town.authority.key, town.authority.certificate}) {
-    EXPECT_FALSE(check_request(bad)) << bad.substr(0, 40);
-    EXPECT_FALSE(sign({town.authority, bad, node("n1"), {}, kNoon, kDay}));
+    EXPECT_FALSE(sign({town.authority, bad, node("n1"), {}, kNoon, kDay})) << bad.substr(0, 40);
   }
-  EXPECT_TRUE(check_request(good));
+  EXPECT_TRUE(sign({town.authority, good, node("n1"), {}, kNoon, kDay}));
 }
 
 TEST(OpensslAuthority, SecretsDifferAndCompareAsWholes) {

@@ -1,5 +1,6 @@
 #include "workloads/process/posix_processes.h"
 
+#include <algorithm>
 #include <limits>
 
 #include <fcntl.h>
@@ -14,9 +15,18 @@
 #include <unistd.h>
 
 #include "tests/driver/temp_dir.h"
+#include "workloads/process/posix_proc.h"
 
 namespace muster::workloads {
 namespace {
+
+// Zombies do not count.
+bool group_is_empty(std::int64_t group) {
+  return std::ranges::none_of(process_ids(), [&](std::int64_t pid) {
+    const auto found = read_stat(pid);
+    return found && found->group == group && found->runs();
+  });
+}
 
 class Processes : public testing::Test {
  protected:

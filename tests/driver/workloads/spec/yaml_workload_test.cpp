@@ -15,6 +15,12 @@ using namespace std::chrono_literals;
 
 std::string example_path() { return EXAMPLES "/examples/web.yaml"; }
 
+Result<std::vector<WorkloadSpec>> load_workloads(const std::string& path) {
+  const auto text = read_yaml_text(path);
+  if (!text) return tl::unexpected<Error>(text.error());
+  return parse_workloads(*text, path);
+}
+
 TEST(YamlWorkload, TheExampleIsAWorkload) {
   const auto specs = load_workloads(example_path());
   ASSERT_TRUE(specs) << specs.error().text;

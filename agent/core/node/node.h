@@ -201,7 +201,7 @@ class Node {
   void take_again(Instant now);
   void watch_clock();
 
-  // node_health.cpp
+  // own_health.cpp
   void on(const ProcessStarted& event, Instant now);
   void on(const ProcessNotStarted& event, Instant now);
   void on(const Downloaded& event, Instant /*now*/) { conditions_.on(event); }
@@ -234,7 +234,7 @@ class Node {
   void update_directory(const health::MemberChanged& change, Instant now);
   void join_masters(Instant now);  // in gossip: those that were last known
 
-  // node_configuration.cpp
+  // assignment_receiver.cpp
   void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
   void on(const AgentsConfigUsed& event, Instant now);
   void on_config_update(const ConfigUpdate& update, Instant now);
@@ -244,7 +244,7 @@ class Node {
   void measure_propagation(WallTime caused_at, Instant now);
   bool drain_probation();
 
-  // node_shutdown.cpp
+  // shutdown.cpp
   bool send_shutdown_notice();  // false: nobody can be told
   void on_shutdown_confirmed(const ShutdownNotice& notice, Instant now);
   bool step_shutdown(Instant now);  // false: nothing is to be done now

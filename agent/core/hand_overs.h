@@ -1,8 +1,9 @@
 // Tracks the leadership transfers that this node has forwarded to a coordinator, and answers the
 // client with the new leader.
 //
-// A core; owned by Node. The old coordinator replies if it can. This node may lose its stream
-// first, because that master is no longer the coordinator. The next leader is then the answer.
+// A core; owned by ClientRequests. The old coordinator replies if it can. This node may lose its
+// stream first, because that master is no longer the coordinator. The next leader is then the
+// answer.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 // When does this node have its certificate renewed, and how far is that?
 //
-// A core; owned by Node, idle in a plain cluster. The runtime makes keys and keeps files; the
-// coordinator signs. One renewal at a time: a key and a request are made, sent, answered, stored.
+// A core; owned by CertificateFacts, idle in a plain cluster. The runtime makes keys and keeps
+// files; the coordinator signs. One renewal at a time: a key and a request are made, sent,
+// answered, stored.
 #pragma once
 
 #include <optional>

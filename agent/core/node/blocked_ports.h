@@ -1,6 +1,6 @@
 // Detects a firewall that blocks one of this agent's ports or protocols.
 //
-// A core; owned by Node. It reports a problem when another agent is reachable by one port or
+// A core; owned by OwnHealth. It reports a problem when another agent is reachable by one port or
 // protocol, but not by another.
 #pragma once
 

@@ -9,14 +9,6 @@
 namespace muster::agent {
 namespace {
 
-gossip::Claim self_claim(const NodeInfo& info) {
-  gossip::Claim claim;
-  claim.name = info.name;
-  claim.card = std::make_shared<const gossip::Card>(
-      gossip::Card{info.name, info.gossip, Node::card_meta(info)});
-  return claim;
-}
-
 rpc::Hello hello_of(const NodeOptions& options, const std::string& cluster_id) {
   rpc::Hello hello;
   hello.cluster = options.cluster;
@@ -40,33 +32,20 @@ std::vector<std::pair<NodeName, Address>> listed(const std::map<NodeName, Addres
 
 }  // namespace
 
-gossip::Meta Node::card_meta(const NodeInfo& info) {
-  gossip::Meta meta;
-  meta.master = info.master;
-  meta.zone = info.zone;
-  meta.rpc = info.rpc;
-  meta.http = info.http;
-  meta.version = info.version;
-  meta.labels = gossip::labels_digest(info.labels);
-  return meta;
-}
-
 Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall, Instant now)
     : options_(std::move(options)),
       wall_{now, wall},
       rng_(options_.seed),
-      swim_(options_.swim, options_.cluster, self_claim(options_.info), now, rng_),
+      membership_(options_.swim, options_.cluster, options_.info, rng_, now),
       trust_(options_.secured, options_.cluster),
-      cluster_id_(recovered.cluster_id),
-      masters_(recovered.masters),
-      session_(session_options(options_), listed(options_.masters), hello_of(options_, cluster_id_),
-               ids_, rng_, now),
-      renewing_(options_.info.name, options_.certificate),
+      session_(session_options(options_), listed(options_.masters),
+               hello_of(options_, recovered.cluster_id), ids_, rng_, now),
+      cluster_(options_.cluster, recovered.cluster_id, recovered.masters, session_, effects_),
       supervisor_(options_.cluster, options_.info.name, options_.info.rpc.host, wall_, rng_,
                   recovered.instances, now, options_.files_dir),
       directory_(recovered.services, wall),
       probation_(std::move(recovered.trial)),
-      begun_(now) {
+      shutdown_(membership_.swim(), session_, supervisor_, effects_, now) {
   options_.master.last_ran = recovered.last_ran;
   if (options_.info.master) {
     options_.master.masters = options_.masters;
@@ -79,13 +58,13 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
     if (options_.coordinator_address) {
       own_address_.emplace(0, own_lease);
       options_.master.own_interface = options_.coordinator_address->interface;
-      conditions_.watch_always(options_.master.own_interface, own_lease);
+      health_.conditions().watch_always(options_.master.own_interface, own_lease);
       const auto prefix = parse_prefix(options_.coordinator_address->ip);
       if (prefix) options_.master.own_address = prefix->ip;
       if (prefix) options_.master.coordinator.own_ip = prefix->ip.text();
     }
     master_ = std::make_unique<Master>(
-        options_.master, options_.info, hello_of(options_, cluster_id_),
+        options_.master, options_.info, hello_of(options_, cluster_.id()),
         std::move(recovered.consensus), std::move(codec), wall_, ids_, rng_.next(), now);
     master_->start(now);
   }
@@ -93,16 +72,16 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
   checks_.set_rights({options_.info.takes_workloads, options_.info.takes_root_workloads});
   checks_.restore(std::move(recovered.checks), now);
   session_.set_wall(wall_);
-  session_.on_masters(masters_);
-  swim_.belong_to(gossip::cluster_number(cluster_id()), now);
+  session_.on_masters(cluster_.masters());
+  membership_.swim().belong_to(gossip::cluster_number(cluster_id()), now);
   supervisor_.begin({std::move(recovered.config_items), directory_.list()}, options_.naming, now);
-  conditions_.follow(supervisor_.instances(), now);
+  health_.conditions().follow(supervisor_.instances(), now);
   join_masters(now);
   settle(now);
 }
 
 void Node::handle(const Event& event, Instant now) {
-  if (halted_) return;
+  if (effects_.halted()) return;
   visit([&](const auto& what) { on(what, now); }, event);
   settle(now);
 }
@@ -114,35 +93,16 @@ void Node::on(const PacketArrived& event, Instant now) {
     if (ours) supervisor_.on(*packet.lease, now);
     return;
   }
-  last_heard_ = now;
-  swim_.on_packet(event.from, event.packet, now);
-  witness_.on_heard(event.packet.from);
+  membership_.on(event, now);
 }
-void Node::on(const SyncArrived& event, Instant now) {
-  last_heard_ = now;
-  swim_.on_sync_request(event.exchange, event.sync, now, event.from);
-}
-void Node::on(const SyncEnded& event, Instant now) {
-  if (event.sync) {
-    last_heard_ = now;
-    swim_.on_sync_reply(event.id, *event.sync, now);
-  } else {
-    swim_.on_sync_failed(event.id, now);
-  }
-}
-
 void Node::on(const StreamPingArrived& event, Instant now) {
-  swim_.on_stream_ping(event.exchange, event.packet, now);
-}
-void Node::on(const StreamPingEnded& event, Instant now) {
-  if (event.answer) last_heard_ = now;
-  swim_.on_stream_ping_ended(event.sequence, event.answer ? &*event.answer : nullptr, now);
+  membership_.swim().on_stream_ping(event.exchange, event.packet, now);
 }
 void Node::on(const GossipUnreachable& event, Instant now) {
-  swim_.hint_unreachable_at(event.at, now);
+  membership_.swim().hint_unreachable_at(event.at, now);
 }
 void Node::on(const Strained& event, Instant now) {
-  swim_.on_strain(event.strain.loop_lag, event.strain.cpu);
+  membership_.swim().on_strain(event.strain.loop_lag, event.strain.cpu);
   supervisor_.on(event, now);
 }
 
@@ -158,7 +118,24 @@ void Node::on(const InstanceSaved& event, Instant now) {
     std::string text = instance_label(about) + " cannot be saved, nothing new is started: ";
     emit(Notice{Level::Error, text + event.saved.error().text, std::move(about)});
   }
-  conditions_.on(event, now);
+  health_.conditions().on(event, now);
+  supervisor_.on(event, now);
+}
+
+void Node::on(const ProcessStarted& event, Instant now) {
+  health_.conditions().on_started();
+  supervisor_.on(event, now);
+}
+
+void Node::on(const ProcessNotStarted& event, Instant now) {
+  const auto found = supervisor_.instances().find(event.instance);
+  if (found != supervisor_.instances().end())
+    health_.conditions().on_not_started(found->second.spec().name, event.error, now);
+  supervisor_.on(event, now);
+}
+
+void Node::on(const OutputRead& event, Instant now) {
+  reports_.statuses().release(event.instance);
   supervisor_.on(event, now);
 }
 
@@ -172,10 +149,7 @@ void Node::on(const WallRead& event, Instant now) {
   }
   wall_ = {now, event.wall};
   session_.set_wall(wall_);
-  if (!set) return;
-  // What the clock that was wrong did not bear is looked at again.
-  renewing_.retry(now);
-  if (!facts_refused_.empty()) take_again(now);
+  if (set) facts_.on_clock_set(now);
 }
 
 void Node::on(const SettingsChanged& event, Instant now) {
@@ -191,7 +165,7 @@ void Node::on(const SettingsChanged& event, Instant now) {
     supervisor_.retry_refused(now);
   options_.info.history_keep = event.history_keep.value_or(before.history_keep);
   if (options_.info == before) return;
-  if (options_.info.history_keep == Duration{0}) alerts_.on_evaluated({});  // no rule runs
+  if (options_.info.history_keep == Duration{0}) reports_.on_rules_stopped();
   register_again(now);
 }
 
@@ -222,22 +196,37 @@ void Node::on(const SamplesTaken& event, Instant /*now*/) {
 }
 
 void Node::on(const RulesEvaluated& event, Instant now) {
-  alerts_.on_evaluated(event.firing);
-  if (std::exchange(idle_rules_, event.idle) != event.idle) idle_rules_sent_ = false;
-  send_alerts();
+  reports_.on(event);
   if (master_) master_->on_own_rules_evaluated(now);
+}
+
+// An older coordinator would close the stream.
+void Node::on(const RequestsCounted& event, Instant /*now*/) {
+  if (session_.registered() && session_.peer_reads() >= kRelease0_11) session_.send(event.report);
+}
+
+void Node::on(const AgentsConfigUsed& event, Instant now) {
+  if (event.used && event.config.attempt != 0) measure_propagation(event.config.at, now);
+  probation_.on_used(event.config, event.used, now);
+}
+
+void Node::on(const DrainsInspected& event, Instant /*now*/) {
+  if (std::optional<DrainAnswers> answers = drains_.on_checked(event))
+    session_.send(std::move(*answers));
 }
 
 void Node::register_again(Instant now) {
   if (!session_.registered()) return;  // the next registration says it
-  reports_.clear();                    // the registration says everything
   send_register(now);
-  if (shutdown_) send_shutdown_notice();
+  shutdown_.repeat_notice();
+}
+
+void Node::join_masters(Instant now) {
+  membership_.swim().join(cluster_.seeds(options_.join, options_.info.gossip.port), now);
 }
 
 void Node::on(const Tick& /*event*/, Instant now) {
-  swim_.tick(now);
-  witness_.tick(now);
+  membership_.tick(now);
   if (master_) session_.set_vitals(master_->applied(), master_->disk_failing());
   session_.tick(now);
   supervisor_.tick(now);
@@ -245,54 +234,29 @@ void Node::on(const Tick& /*event*/, Instant now) {
   directory_.tick(wall_.wall_at(now), now);
   probation_.tick(now);
   if (master_) master_->tick(now);
-  for (Effect& effect : questions_.tick(now)) emit(std::move(effect));
-  for (Effect& effect : hand_overs_.tick(now)) emit(std::move(effect));
-  end_strangers(now);
+  requests_.tick(now);
+  accepted_.tick(now);
   end_expired(now);
-  if (now >= take_again_) take_again(now);
+  facts_.tick(now);
 }
 
 void Node::emit(Effect effect) {
   // Nothing more is heard of a stream that is closed from here.
   if (const auto* closing = get_if<CloseStream>(&effect)) trust_.forget(closing->stream);
-  effects_.push_back(std::move(effect));
+  effects_.push(std::move(effect));
 }
 
 Instant Node::deadline() const {
-  Instant next = std::min({swim_.deadline(), witness_.deadline(), session_.deadline(),
-                           supervisor_.deadline(), leave_by_});
-  next = std::min(
-      {next, renewing_.deadline(), take_again_, directory_.deadline(), probation_.deadline()});
-  if (master_) next = std::min(next, master_->deadline());
   // Asked for after every event: it must not cost more where more agents are connected.
-  next = std::min({next, questions_.deadline(), hand_overs_.deadline(), conditions_.deadline(),
-                   preflights_.deadline(), checks_.deadline(can_report_checks()),
-                   reports_.deadline(), reach_.deadline()});
-  if (shutdown_) next = std::min({next, shutdown_->by, shutdown_->alone_by, shutdown_->lead_by});
-  if (own_address_) next = std::min(next, own_address_->deadline());
-  if (!strangers_.empty()) next = std::min(next, strangers_.begin()->first);
-  return next;
+  return std::min({membership_.deadline(), accepted_.deadline(), session_.deadline(),
+                   facts_.deadline(), supervisor_.deadline(), health_.deadline(),
+                   checks_.deadline(can_report_checks()), reach_.deadline(), directory_.deadline(),
+                   probation_.deadline(), reports_.deadline(), requests_.deadline(),
+                   shutdown_.deadline(), own_address_ ? own_address_->deadline() : kNever,
+                   master_ ? master_->deadline() : kNever});
 }
 
-std::vector<Effect> Node::take_effects() { return std::exchange(effects_, {}); }
-
-// Of thousands of members few change in a second. What changes without a MemberChanged (a raised
-// incarnation, a forgotten tombstone, ourselves) shows in the digest or in the size of the table.
-std::shared_ptr<const MemberViews> Node::member_views() const {
-  const health::MemberTable& table = swim_.members();
-  if (shown_.views && shown_.changes == member_changes_ && shown_.digest == table.digest() &&
-      shown_.size == table.size()) {
-    return shown_.views;
-  }
-  auto views = std::make_shared<MemberViews>();
-  for (const health::Member& member : table) {
-    views->emplace_hint(views->end(), member.name(),
-                        MemberView{member.name(), member.state, member.incarnation, member.gossip(),
-                                   member.meta(), member.since, swim_.accuser_of(member.name())});
-  }
-  shown_ = {views, member_changes_, table.digest(), table.size()};
-  return views;
-}
+std::vector<Effect> Node::take_effects() { return effects_.take(); }
 
 std::shared_ptr<const View> Node::view(Instant now) const {
   auto view = std::make_shared<View>();
@@ -300,31 +264,22 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->cluster_id = cluster_id();
   view->self = options_.info;
   view->insecure = options_.insecure;
-  view->joined = swim_.joined();
   view->registered = session_.registered();
   view->alone_since = supervisor_.alone_since();
   view->refusal = session_.refusal();
   view->state_failing = supervisor_.unsaved();
-  view->conditions = session_.health().conditions;
-  view->blocked = blocked_.text();
-  view->unreached_by_udp = swim_.unreached_by_udp();
+  health_.describe(*view);
   view->coordinator = session_.coordinator();
   view->now = wall_.wall_at(now);
   if (const auto& clocks = session_.clocks()) view->clock_offset = clocks->there - clocks->here;
-  view->certificate_ends = renewing_.ends();
+  view->certificate_ends = facts_.certificate_ends();
   const failover::LeaseHolder& lease = session_.lease();
   if (lease.held(now)) {
     view->lease_remaining_ms =
         std::chrono::duration_cast<std::chrono::milliseconds>(lease.until() - now).count();
   }
   view->clock = wall_;
-  view->members = member_views();
-  view->history = history_.events();
-  view->gossip = swim_.counters();
-  view->outsiders = swim_.outsiders();
-  view->flaps = history_.flaps();
-  view->member_changes = member_changes_;
-  view->health_score = swim_.health_score();
+  membership_.describe(*view);
   for (const auto& [id, instance] : supervisor_.instances()) {
     const bool in_journal = instance.spec().driver == "systemd";  // no file is to be looked after
     view->instances.emplace_hint(
@@ -338,11 +293,10 @@ std::shared_ptr<const View> Node::view(Instant now) const {
   view->settled = supervisor_.heard();
   view->checks = checks_.last_runs();
   view->kept_checks = checks_.kept();
-  view->images = images_;
+  view->images = assignments_.images();
   view->services = directory_.list();
   view->services_stale_since = directory_.stale_since();
   view->naming = options_.naming;
-  view->components = components_.all();
   view->config_version = probation_.version();
   view->config = probation_.report();
   const bool spare = master_ && !master_->belongs() && session_.registered();

@@ -19,20 +19,22 @@
 #include "agent/api/view.h"
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
-#include "agent/core/hand_overs.h"
 #include "agent/core/instance/supervisor.h"
 #include "agent/core/master/master.h"
-#include "agent/core/node/blocked_ports.h"
-#include "agent/core/node/own_alerts.h"
-#include "agent/core/node/own_components.h"
-#include "agent/core/node/own_conditions.h"
+#include "agent/core/node/accepted_streams.h"
+#include "agent/core/node/assignment_receiver.h"
+#include "agent/core/node/certificate_facts.h"
+#include "agent/core/node/client_requests.h"
+#include "agent/core/node/effect_queue.h"
+#include "agent/core/node/floating_ip_holders.h"
+#include "agent/core/node/known_cluster.h"
+#include "agent/core/node/membership.h"
 #include "agent/core/node/own_drains.h"
-#include "agent/core/node/preflights.h"
-#include "agent/core/node/questions.h"
+#include "agent/core/node/own_health.h"
+#include "agent/core/node/own_reports.h"
 #include "agent/core/node/session.h"
-#include "agent/core/node/status_reports.h"
+#include "agent/core/node/shutdown.h"
 #include "agent/core/node/trust.h"
-#include "agent/core/node/witness.h"
 #include "agent/core/renewing.h"
 #include "agent/core/streams.h"
 #include "base/model/identity.h"
@@ -41,7 +43,6 @@
 #include "base/wire/codec.h"
 #include "discovery/directory.h"
 #include "health/checks/reach_prober.h"
-#include "health/membership/member_history.h"
 #include "health/membership/swim.h"
 
 namespace muster::agent {
@@ -102,8 +103,7 @@ class Node {
   [[nodiscard]] std::optional<Instant> leader_contact() const {
     return master_ ? master_->leader_contact() : std::nullopt;
   }
-  [[nodiscard]] const health::Swim& swim() const { return swim_; }
-  [[nodiscard]] static gossip::Meta card_meta(const NodeInfo& info);  // what others see of it
+  [[nodiscard]] const health::Swim& swim() const { return membership_.swim(); }
   [[nodiscard]] const Supervisor& supervisor() const { return supervisor_; }
   [[nodiscard]] std::uint64_t config_version() const { return probation_.version(); }  // in use
   [[nodiscard]] const discovery::ServiceList& services() const { return directory_.list(); }
@@ -111,21 +111,14 @@ class Node {
   [[nodiscard]] const Master* master() const { return master_.get(); }  // null: is no master
 
  private:
-  struct Peer {                    // an accepted stream
-    std::optional<NodeName> name;  // once its Hello was good
-    rpc::Purpose purpose = rpc::Purpose::Agent;
-    MasterId master_id = 0;  // Purpose::Master: of its log
-    Instant hello_due{};
-  };
-
   void on(const PacketArrived& event, Instant now);
-  void on(const SyncArrived& event, Instant now);
-  void on(const SyncEnded& event, Instant now);
+  void on(const SyncArrived& event, Instant now) { membership_.on(event, now); }
+  void on(const SyncEnded& event, Instant now) { membership_.on(event, now); }
   void on(const StreamPingArrived& event, Instant now);
   void on(const StreamPingConnected& event, Instant /*now*/) {
-    witness_.on_connected(event.sequence);
+    membership_.witness().on_connected(event.sequence);
   }
-  void on(const StreamPingEnded& event, Instant now);
+  void on(const StreamPingEnded& event, Instant now) { membership_.on(event, now); }
   void on(const GossipUnreachable& event, Instant now);
   void on(const Strained& event, Instant now);
   void on(const StreamReached& event, Instant now);
@@ -137,16 +130,18 @@ class Node {
   void on(const StreamProgress& event, Instant now);
   void on(const InputDelayed& event, Instant now);
   void on(const LongTurn& event, Instant now);
-  void on(const FactsStored& event, Instant now);
-  void on(const CertificateRequestMade& event, Instant now);
-  void on(const CertificateStored& event, Instant now);
+  void on(const FactsStored& event, Instant now) { facts_.on(event, now); }
+  void on(const CertificateRequestMade& event, Instant now) { facts_.on(event, now); }
+  void on(const CertificateStored& event, Instant now) { facts_.on(event, now); }
   void on(const InstanceSaved& event, Instant now);
-  void on(const WriteRequested& event, Instant now);
-  void on(const ReadRequested& event, Instant now);
-  void on(const MastersChangeRequested& event, Instant now);
-  void on(const JoinRequested& event, Instant now);
-  void on(const RotationRequested& event, Instant now);
-  void on(const CertifyRequested& event, Instant now);
+  void on(const WriteRequested& event, Instant now) { requests_.on(event, master_.get(), now); }
+  void on(const ReadRequested& event, Instant now) { requests_.on(event, master_.get(), now); }
+  void on(const MastersChangeRequested& event, Instant now) {
+    requests_.on(event, master_.get(), now);
+  }
+  void on(const JoinRequested& event, Instant now) { requests_.on(event, master_.get(), now); }
+  void on(const RotationRequested& event, Instant now) { requests_.on(event, master_.get(), now); }
+  void on(const CertifyRequested& event, Instant now) { requests_.on(event, master_.get(), now); }
   void on(const WallRead& event, Instant now);
   void on(const SettingsChanged& event, Instant now);
   void on(const DriverChanged& event, Instant now);
@@ -154,8 +149,12 @@ class Node {
   void on(const AddressChanged& event, Instant now);
   void on(const RulesEvaluated& event, Instant now);
   void on(const SamplesTaken& event, Instant now);
-  void on(const LeaveRequested& event, Instant now);
-  void on(const RestartRequested& event, Instant now);
+  void on(const LeaveRequested& /*event*/, Instant now) {
+    shutdown_.request_leave(master_.get(), now);
+  }
+  void on(const RestartRequested& /*event*/, Instant now) {
+    shutdown_.request_restart(options_.return_within, master_.get(), now);
+  }
   void on(const Tick& event, Instant now);
   template <class T>
   void on_master(const T& event, Instant now) {
@@ -171,182 +170,97 @@ class Node {
   void on(const ProbeEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const HookEnded& event, Instant now) { supervisor_.on(event, now); }
   void on(const PauseFailed& event, Instant now) { supervisor_.on(event, now); }
-
-  // node_streams.cpp
-  void on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, Instant now);
-  void on_hello(StreamId stream, Peer& peer, const rpc::Hello& hello, Instant now);
-  [[nodiscard]] std::string objection(StreamId stream, const rpc::Hello& hello) const;
-  [[nodiscard]] const std::string& cluster_id() const;
-  void on_coordinator_frame(const rpc::Frame& frame, Instant now);
-  void on_assignments(const rpc::Assignments& assignments, Instant now);
-  // Asks the coordinator, which is another node, for a client; `id` is what `frame` carries.
-  void ask(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame, Duration patience,
-           Instant now);
-  void on_facts(const rpc::Facts& facts, Instant now);
-  void learn_cluster(const std::string& id, Instant now);
-  void learn_masters(const std::vector<rpc::MasterAddress>& masters);
-  [[nodiscard]] bool should_log_refusal(const NodeName& peer, const std::string& why, Instant now);
-  void heed_masters(const rpc::Facts& facts, Instant now);
-  void revoke(std::set<std::string> serials, Instant now);
-  void end_stream(StreamId stream, const std::string& why, Instant now);
-  void end_expired(Instant now);
-  void end_strangers(Instant now);
-  bool forget_peer(StreamId stream);  // false: it was none
-
-  // node_identity.cpp
-  void renew(Instant now);
-  void on_renewed(const rpc::WriteReply& reply, Instant now);
-  void say_installed();
-  void heed_refusal(const std::string& refused, Instant now);
-  void take_again(Instant now);
-  void watch_clock();
-
-  // own_health.cpp
   void on(const ProcessStarted& event, Instant now);
   void on(const ProcessNotStarted& event, Instant now);
-  void on(const Downloaded& event, Instant /*now*/) { conditions_.on(event); }
-  void on(const StateDirectoryChecked& event, Instant /*now*/) { conditions_.on(event); }
-  void on(const LinkChanged& event, Instant now) { conditions_.on(event, now); }
-  void on(const PreflightEnded& event, Instant now) { preflights_.on_ended(event.result, now); }
-  void on(const ComponentChanged& event, Instant now);
+  void on(const Downloaded& event, Instant /*now*/) { health_.conditions().on(event); }
+  void on(const StateDirectoryChecked& event, Instant /*now*/) { health_.conditions().on(event); }
+  void on(const LinkChanged& event, Instant now) { health_.conditions().on(event, now); }
+  void on(const PreflightEnded& event, Instant now) {
+    health_.preflights().on_ended(event.result, now);
+  }
+  void on(const ComponentChanged& event, Instant now) { health_.on(event, now); }
   void on(const OutputRead& event, Instant now);
-  void report_health(Instant now);
   void on(const RequestsCounted& event, Instant now);
   void on(const health::CheckEnded& event, Instant now) {
     if (!reach_.on(event, now)) checks_.on(event, now);
   }
   void on(const health::ActionEnded& event, Instant now) { checks_.on(event, now); }
   void on(const health::TtlUpdated& event, Instant now) { checks_.on(event, now); }
-  void drain_checks(Instant now);
+  void on(const MastersAnnounced& event, Instant now) {
+    cluster_.on_announced(event.found, cluster_id(), now);
+  }
+  void on(const DrainsInspected& event, Instant now);
+  void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
+  void on(const AgentsConfigUsed& event, Instant now);
+
+  void register_again(Instant now);  // NodeInfo has changed
+  void join_masters(Instant now);    // in gossip: those that were last known
+  void emit(Effect effect);
   // An older coordinator would cut the stream.
   [[nodiscard]] bool can_report_checks() const {
     return session_.registered() && session_.peer_reads() >= kRelease0_10;
   }
 
-  // node_services.cpp
-  void on(const MastersAnnounced& event, Instant now);
-  void on_services(const ServiceUpdate& update, Instant now);
-  void on_address_holders(const rpc::AddressHolders& holders);
-  bool request_drains(Instant now);  // true: instances were told that none will be confirmed
-  void on_drain_questions(const DrainQuestions& questions);
-  void on(const DrainsInspected& event, Instant now);
-  void note_takeover(const InstanceStatus& status);
-  void update_directory(const health::MemberChanged& change, Instant now);
-  void join_masters(Instant now);  // in gossip: those that were last known
-
-  // assignment_receiver.cpp
-  void on(const FilesWritten& event, Instant now) { supervisor_.on(event, now); }
-  void on(const AgentsConfigUsed& event, Instant now);
-  void on_config_update(const ConfigUpdate& update, Instant now);
-  void set_downloads(std::vector<Prefetch> prefetches, Instant now);
-  void set_certificates();
-  void report_files(const FilesStatusChanged& change, Instant now);
-  void measure_propagation(WallTime caused_at, Instant now);
-  bool drain_probation();
-
-  // shutdown.cpp
-  bool send_shutdown_notice();  // false: nobody can be told
-  void on_shutdown_confirmed(const ShutdownNotice& notice, Instant now);
-  bool step_shutdown(Instant now);  // false: nothing is to be done now
-  void leave(Instant now);
-  void finish_leaving(Instant now);
+  // node_streams.cpp
+  void on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer, const rpc::Frame& frame,
+                     Instant now);
+  void on_hello(StreamId stream, const rpc::Hello& hello, Instant now);
+  [[nodiscard]] std::string objection(StreamId stream, const rpc::Hello& hello) const;
+  [[nodiscard]] const std::string& cluster_id() const;
+  void on_coordinator_frame(const rpc::Frame& frame, Instant now);
+  void on_facts(const rpc::Facts& facts, Instant now);
+  void learn_cluster(const std::string& id, Instant now);
+  void heed_masters(const rpc::Facts& facts, Instant now);
+  void revoke(std::set<std::string> serials, Instant now);
+  void end_stream(StreamId stream, const std::string& why, Instant now);
+  void end_expired(Instant now);
 
   // node_settle.cpp
   void settle(Instant now);
   bool drain_swim(Instant now);
   bool drain_session(Instant now);
   bool drain_supervisor(Instant now);
-  void send_to_peer(SendLeaseMessage order);
-  bool hold_own_address(Instant now);  // false: there was nothing to do
-  void on_leases(const LeasesAnswered& answered, Instant now);
+  bool drain_probation();
+  void drain_checks(Instant now);
   bool drain_master(Instant now);
+  bool request_drains(Instant now);    // true: instances were told that none will be confirmed
+  bool hold_own_address(Instant now);  // false: there was nothing to do
+  bool step_shutdown(Instant now);     // likewise
+  void on_drain_questions(const DrainQuestions& questions);
+  void on_leases(const LeasesAnswered& answered, Instant now);
   void on_member_changed(const health::MemberChanged& change, Instant now);
   void log_outsider(const health::Outsider& outsider);
-  [[nodiscard]] std::vector<rpc::MasterAddress> masters_heard() const;
-  void rejoin_gossip(const NodeName& coordinator, Instant now);
+  void send_to_peer(SendLeaseMessage order);
   void send_register(Instant now);
-  void register_again(Instant now);  // NodeInfo has changed
-  void send_reports(Instant now);
-  void send_alerts();
-  [[nodiscard]] std::shared_ptr<const MemberViews> member_views() const;
-  void emit(Effect effect);
+  void report_files(const FilesStatusChanged& change, Instant now);
+  void measure_propagation(WallTime caused_at, Instant now);
 
   NodeOptions options_;
   WallAnchor wall_;
   Rng rng_;
   StreamIds ids_;
-  health::Swim swim_;
-  Witness witness_{swim_};
-  health::MemberHistory history_;
+  EffectQueue effects_;
+  Membership membership_;
   Trust trust_;
-  MasterId registered_id_ = 0;  // of the log with which the coordinator knows this master
-  std::string cluster_id_;      // the one this node once belonged to; empty: none yet
-  std::vector<rpc::MasterAddress> masters_;  // as they were saved last
+  AcceptedStreams accepted_{trust_, effects_};
   Session session_;
-  Renewing renewing_;
-  rpc::FactsInstalled installed_;  // as the coordinator was last told; revision 0: not yet
-  rpc::Facts facts_;               // the last ones that were heeded
-  std::string facts_refused_;      // why not all of them is in use; empty: it is
-  Instant take_again_ = kNever;
-  bool clock_off_ = false;  // the coordinator's and this one differ, and that was said
+  KnownCluster cluster_;
+  CertificateFacts facts_{options_.info, options_.certificate, wall_, session_, effects_};
   Supervisor supervisor_;
-  OwnConditions conditions_;
-  OwnComponents components_{wall_};
-  Preflights preflights_;
+  AssignmentReceiver assignments_{options_.serves_https, supervisor_, effects_};
+  OwnHealth health_{wall_, membership_.swim(), session_, effects_};
   health::CheckRunner checks_{wall_};
   health::ReachProber reach_{options_.seed};
-  BlockedPorts blocked_;
   discovery::Directory directory_;
-  std::map<IpAddress, NodeName> address_holders_;  // of floating IPs, as last heard
+  FloatingIpHolders ip_holders_{options_.info.name, effects_};
   configuration::ConfigProbation probation_;
-  Instant last_heard_{};  // of any other member, by gossip
-  discovery::Announcements announcements_;
-  bool tried_announced_ = false;                        // since it was last registered
   std::optional<failover::WorkloadLease> own_address_;  // NodeOptions::coordinator_address
-  bool knows_assignments_ = false;                      // all of them: partial ones can be applied
-  std::vector<std::string> images_;  // that the coordinator wants to be pulled ahead
-  Pins download_secrets_;
-  SetDownloads downloads_;                // as last emitted
-  std::optional<Pins> certificate_pins_;  // rpc::Assignments::certificates; nothing: not heard yet
-  std::optional<RouteCertificates> certificates_;  // as last emitted
   OwnDrains drains_;
   std::unique_ptr<Master> master_;  // null on other agents
-  std::map<StreamId, Peer> peers_;
-  std::set<std::pair<Instant, StreamId>> strangers_;  // the nameless of them, by hello_due
-  struct Refusal {
-    std::string why;
-    Instant said{};
-  };
-  std::map<NodeName, Refusal> refusals_;  // of peers, as the log has them
-  OwnAlerts alerts_{options_.info.history_keep > Duration{0}};
-  rpc::IdleRules idle_rules_;
-  bool idle_rules_sent_ = false;
-  Questions questions_;
-  HandOvers hand_overs_;
-  StatusReports reports_;
-  std::uint64_t member_changes_ = 0;  // MemberChanged so far
-  struct MembersShown {               // in the last view, and the table's state then
-    std::shared_ptr<const MemberViews> views;
-    std::uint64_t changes = 0;
-    std::uint64_t digest = 0;
-    std::size_t size = 0;
-  };
-  mutable MembersShown shown_;
-  struct PendingShutdown {  // what comes before it leaves, or restarts
-    ShutdownNotice notice;
-    bool known = false;                // to the masters
-    Instant by{};                      // nobody is waited for any longer
-    Instant alone_by{};                // ... without a coordinator
-    Instant lead_by = kNever;          // ... to take this one's office over
-    Instant extension_asked = kNever;  // heartbeats from then on extend its leases for a restart
-  };
-  std::optional<PendingShutdown> shutdown_;
-  std::optional<Instant> begun_;  // when this agent did; nothing once a coordinator took it
-  Instant coordinator_lost_at_ = Instant::min();
-  bool leaving_ = false;
-  Instant leave_by_ = kNever;
-  bool halted_ = false;
-  std::vector<Effect> effects_;
+  OwnReports reports_{options_.info.history_keep > Duration{0}, session_};
+  ClientRequests requests_{options_.info.name, wall_, membership_.swim().members(), session_,
+                           effects_};
+  Shutdown shutdown_;
 };
 
 }  // namespace muster::agent

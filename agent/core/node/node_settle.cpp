@@ -1,4 +1,4 @@
-// The part of Node that carries what one core decided to the others, and out.
+// Node::settle(): passes the effects of each core to the other cores and to the runtime.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -10,6 +10,18 @@
 #include "discovery/updates.h"
 
 namespace muster::agent {
+namespace {
+
+constexpr const char* kFailures = "muster_config_failures_total";
+
+const char* reason_of(Code failure) {
+  if (failure == Code::NotFound) return "missing";
+  if (failure == Code::Unavailable) return "empty";
+  return failure == Code::Internal ? "write" : "render";
+}
+
+}  // namespace
+
 // Until nobody has anything left to say. Membership first: it feeds the master's decisions.
 void Node::settle(Instant now) {
   // A master has it from its own log, which may be a restored one.
@@ -28,27 +40,23 @@ void Node::settle(Instant now) {
     busy = hold_own_address(now) || busy;
     busy = step_shutdown(now) || busy;
   }
-  if (session_.registered() && master_ && !master_->forming() && registered_id_ != master_->id()) {
-    reports_.clear();    // the registration says everything
+  if (session_.registered() && master_ && !master_->forming() &&
+      reports_.registered_id() != master_->id()) {
     send_register(now);  // it has a log now, or another one
   }
-  send_reports(now);
-  for (rpc::WitnessReport& report : witness_.take_reports()) session_.send(std::move(report));
-  report_health(now);
+  reports_.send_statuses(now);
+  for (rpc::WitnessReport& report : membership_.witness().take_reports())
+    session_.send(std::move(report));
+  health_.report(supervisor_.cache(), options_.info, now);
   drain_checks(now);
-  const bool clock_was_off = clock_off_;
-  watch_clock();
-  if (clock_was_off && !clock_off_) {  // what was refused for it is asked for again
-    renewing_.retry(now);
-    if (!facts_refused_.empty()) take_again(now);
-  }
-  renew(now);
+  facts_.watch_clock(now);
+  if (facts_.renew(now)) facts_.send_request(requests_.next_id(), now);
   drain_session(now);
-  finish_leaving(now);
+  shutdown_.finish_leaving(now);
 }
 
 bool Node::drain_swim(Instant now) {
-  std::vector<health::SwimEffect> effects = swim_.take_effects();
+  std::vector<health::SwimEffect> effects = membership_.swim().take_effects();
   for (health::SwimEffect& effect : effects) {
     visit(Overloaded{
               [&](health::MemberChanged& change) { on_member_changed(change, now); },
@@ -61,7 +69,6 @@ bool Node::drain_swim(Instant now) {
                            ? "move its data_dir away and `muster join` it under its own name"
                            : "move its data_dir away first";
                 emit(Halt{78, std::move(why)});
-                halted_ = true;
               },
               [&](health::NameHeld& held) {
                 emit(Notice{Level::Warning, "the other members know " + options_.info.name +
@@ -99,25 +106,12 @@ void Node::log_outsider(const health::Outsider& outsider) {
               {.node = outsider.name}});
 }
 
-// Whoever gossips may call itself a master: what it is worth, a stream to it shows.
-std::vector<rpc::MasterAddress> Node::masters_heard() const {
-  std::vector<rpc::MasterAddress> masters;
-  for (const health::Member& member : swim_.members()) {
-    const bool counts = member.meta().master && is_live(member) && !member.meta().rpc.host.empty();
-    if (counts && masters.size() < rpc::kMastersMax && member.name() != options_.info.name) {
-      masters.push_back({member.name(), member.meta().rpc});
-    }
-  }
-  return masters;
-}
-
 void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   const health::Member& member = change.now;
-  ++member_changes_;
-  history_.record(change, now);
+  membership_.record(change, now);
   const bool moved = !change.before || change.before->state != member.state;
   if (moved) {
-    update_directory(change, now);
+    directory_.on_member(membership_.directory_update(change), wall_.wall_at(now), now);
     std::string text = "member " + member.name() + " is " + std::string(to_text(member.state));
     if (!change.evidence.text.empty()) text += ": " + change.evidence.text;
     const bool bad = member.state == gossip::MemberState::Failed;
@@ -127,7 +121,7 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
     }
   }
   if (member.meta().master || (change.before && change.before->meta().master)) {
-    session_.on_masters_heard(masters_heard());
+    session_.on_masters_heard(membership_.claimed_masters());
   }
   // Whoever turned out to be of another cluster says nothing about the node of its name in this
   // one.
@@ -139,7 +133,7 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
     Instant silent_since = change.evidence.last_heard;
     if (silent_since < suspected - std::chrono::seconds(10))
       silent_since = suspected - 2 * options_.swim.probe_interval;
-    if (begun_ && now < *begun_ + std::chrono::seconds(3)) silent_since = {};  // it is old news
+    if (shutdown_.just_started(now)) silent_since = {};  // it is old news
     master_->on_sighting(member.name(),
                          {member.state, change.evidence.text, member.meta().rpc, silent_since});
   }
@@ -154,41 +148,31 @@ bool Node::drain_session(Instant now) {
                             "registered with coordinator " + up.coordinator,
                             {.node = up.coordinator}});
                 supervisor_.on_registering(now);
-                conditions_.on_registered(now);
-                preflights_.on_asked({}, now);
+                health_.on_registered(now);
                 checks_.on_registered(now);
                 reach_.drop_all();
                 // An older coordinator would not keep the list of nodes up to date.
                 if (session_.peer_reads() < kRelease0_10)
                   directory_.on_nodes(NodeUpdate{.restart = true}, wall_.wall_at(now));
                 drain_supervisor(now);
-                reports_.clear();  // the registration says everything
                 send_register(now);
-                begun_.reset();
                 probation_.on_coordinator(true, now);
-                if (std::exchange(tried_announced_, false)) join_masters(now);
-                rejoin_gossip(up.coordinator, now);
-                if (shutdown_) send_shutdown_notice();
+                if (cluster_.take_tried_announced()) join_masters(now);
+                membership_.on_registered(up.coordinator, now);
+                shutdown_.on_registered();
                 if (master_) master_->ask_coordinator(up.coordinator, now);
-                for (rpc::Frame& frame : questions_.coordinator_found()) {
-                  session_.send(std::move(frame));
-                }
-                for (Effect& heard : hand_overs_.led_by(up.coordinator)) {
-                  emit(std::move(heard));
-                }
+                requests_.on_registered(up.coordinator);
               },
               [&](SessionDown& down) {
                 emit(Notice{Level::Warning,
                             "lost coordinator " + down.coordinator + ": " + down.why,
                             {.node = down.coordinator}});
-                for (Effect& heard : questions_.coordinator_lost(down.why)) {
-                  emit(std::move(heard));
-                }
+                requests_.on_coordinator_lost(down.why);
                 supervisor_.on_coordinator_lost(down.last_heard, now);
-                coordinator_lost_at_ = now;
-                witness_.on_coordinator_lost();
+                shutdown_.on_coordinator_lost(now);
+                membership_.witness().on_coordinator_lost();
                 on_drain_questions({});
-                renewing_.on_disconnected(now);
+                facts_.on_coordinator_lost(now);
                 checks_.on_coordinator_lost(now);
                 reach_.drop_all();
                 probation_.on_coordinator(false, now);
@@ -201,7 +185,6 @@ bool Node::drain_session(Instant now) {
               },
               [&](SessionRefused& refused) {
                 emit(Halt{78, refused.why});
-                halted_ = true;
               },
               [&](auto& other) { emit(std::move(other)); },
           },
@@ -210,16 +193,9 @@ bool Node::drain_session(Instant now) {
   return !effects.empty();
 }
 
-// The coordinator admits only a node that it sees in gossip. It is reachable, so the seeds are
-// tried without waiting for their next turn.
-void Node::rejoin_gossip(const NodeName& coordinator, Instant now) {
-  const health::Member* member = swim_.members().find(coordinator);
-  if (!swim_.joined() || member == nullptr || !is_live(*member)) swim_.join({}, now);
-}
-
 void Node::send_register(Instant now) {
   // One that does not know yet whether to found or to join has no log to be added with.
-  registered_id_ = master_ && !master_->forming() ? master_->id() : MasterId{0};
+  const MasterId log_id = master_ && !master_->forming() ? master_->id() : MasterId{0};
   const discovery::ServiceList& list = directory_.list();
   std::vector<HeldConfigItem> held;
   for (const auto& [name, supply] : supervisor_.cache().items) held.push_back({name, supply.stamp});
@@ -232,38 +208,18 @@ void Node::send_register(Instant now) {
   add_own(options_.master.last_ran, 0);
   for (const auto& [id, stored] : supervisor_.remembered())
     add_own(stored.assignment.stopped_serving_at, id);
-  std::ranges::move(last_seen_of(swim_.members(), now), std::back_inserter(last_seen));
+  std::ranges::move(last_seen_of(membership_.swim().members(), now), std::back_inserter(last_seen));
   last_seen.resize(std::min(last_seen.size(), rpc::kLastSeenMax));
-  session_.send(rpc::Register{options_.info, supervisor_.statuses(), registered_id_,
+  reports_.send_registration({options_.info, supervisor_.statuses(), log_id,
                               list.known() ? discovery::digest_of(list.services) : 0,
                               std::move(held), probation_.report(),
                               options_.wants_nodes ? discovery::digest_of(list.nodes) : 0,
                               std::move(last_seen), options_.serves_https});
   drains_.on_registering();
-  alerts_.on_registered();
-  idle_rules_sent_ = false;
-  send_alerts();
-}
-
-// An older coordinator would cut the stream.
-void Node::send_alerts() {
-  if (!session_.registered() || session_.peer_reads() < kRelease0_9) return;
-  if (auto news = alerts_.take_update()) session_.send(std::move(*news));
-  if (idle_rules_.rules != 0 && can_report_checks() && !std::exchange(idle_rules_sent_, true))
-    session_.send(idle_rules_);
-}
-
-// What changed goes up as one report; while nobody is there to hear it, the next registration
-// carries the whole.
-void Node::send_reports(Instant now) {
-  rpc::StatusReport report{reports_.take(session_.registered(), now)};
-  if (!report.statuses.empty()) session_.send(std::move(report));
 }
 
 void Node::on_leases(const LeasesAnswered& answered, Instant now) {
-  // Only an agent that ends now takes an extension: it says nothing more that could undo it.
-  const bool ends = shutdown_ && answered.sent_at >= shutdown_->extension_asked;
-  if (ends) shutdown_->by = now;
+  const bool ends = shutdown_.on_leases_answered(answered.sent_at, now);
   for (rpc::LeaseAnswer answer : answered.answers) {
     if (!ends) answer.extension_ms = 0;
     if (session_.peer_reads() < kRelease0_11) answer.unproven = true;  // it would not say so
@@ -277,7 +233,7 @@ bool Node::hold_own_address(Instant now) {
   if (!own_address_) return false;
   WorkloadSpec spec;
   spec.floating_address = options_.coordinator_address;
-  const bool leads = master_->active() && !leaving_;
+  const bool leads = master_->active() && !shutdown_.leaving();
   std::vector<failover::LeaseEffect> effects = own_address_->align({leads, leads}, spec, now);
   for (failover::LeaseEffect& effect : effects) {
     visit(Overloaded{[&](WantLease& lease) { session_.want(lease, now); },
@@ -285,6 +241,15 @@ bool Node::hold_own_address(Instant now) {
           effect);
   }
   return !effects.empty();
+}
+
+bool Node::step_shutdown(Instant now) {
+  const Shutdown::Step step = shutdown_.step(master_.get(), now);
+  if (step == Shutdown::Step::Restart) {
+    drain_supervisor(now);  // the lease keeper gets the extended leases first
+    emit(Halt{0, "stopping to be started again; workloads run on"});
+  }
+  return step == Shutdown::Step::Advanced;
 }
 
 void Node::send_to_peer(SendLeaseMessage order) {
@@ -302,12 +267,14 @@ bool Node::drain_supervisor(Instant now) {
   for (InstanceEffect& effect : effects) {
     visit(Overloaded{
               [&](StatusChanged& changed) {
-                reports_.put(changed.status);
+                reports_.statuses().put(changed.status);
                 if (!changed.quiet) emit(notice_of(changed));
-                note_takeover(changed.status);
+                const auto instance = supervisor_.instances().find(changed.status.instance);
+                if (instance != supervisor_.instances().end())
+                  ip_holders_.on_own_status(instance->second.spec(), changed.status);
               },
               [&](ReadOutput& order) {
-                if (order.is_last) reports_.hold(order.instance, now);
+                if (order.is_last) reports_.statuses().hold(order.instance, now);
                 emit(order);
               },
               [&](SendLeaseMessage& order) { send_to_peer(std::move(order)); },
@@ -337,6 +304,74 @@ bool Node::drain_supervisor(Instant now) {
   return !effects.empty();
 }
 
+void Node::measure_propagation(WallTime caused_at, Instant now) {
+  if (caused_at == WallTime{}) return;
+  emit(Measured{"muster_config_propagation_seconds",
+                std::max(0.0, seconds(wall_.wall_at(now) - caused_at))});
+}
+
+void Node::report_files(const FilesStatusChanged& change, Instant now) {
+  reports_.statuses().put(change.status);
+  const FilesStatus& files = change.status.files;
+  const Subject about{change.workload, change.status.instance};
+  if (files.changed_at != change.before.changed_at) {
+    emit(Notice{Level::Info, instance_label(about) + ": files have changed: " + files.changed,
+                about});
+    measure_propagation(change.caused_at, now);
+  }
+  if (files.kept.empty() || files.kept == change.before.kept) return;
+  emit(Notice{Level::Warning, instance_label(about) + ": files stay as they are: " + files.kept,
+              about});
+  emit(Measured{kFailures, 1, {{"reason", reason_of(change.failure)}}});
+}
+
+bool Node::drain_probation() {
+  std::vector<configuration::ProbationEffect> effects = probation_.take_effects();
+  for (configuration::ProbationEffect& effect : effects) {
+    std::visit(Overloaded{
+                   [&](AgentsReport& report) {
+                     // An older coordinator would close the stream.
+                     if (session_.peer_reads() >= kRelease0_9) session_.send(std::move(report));
+                   },
+                   [&](configuration::ProbationFailed& failed) {
+                     emit(Notice{Level::Error, std::move(failed.text)});
+                     emit(Measured{kFailures, 1, {{"reason", failed.reason}}});
+                   },
+                   [&](auto& other) { emit(std::move(other)); },
+               },
+               effect);
+  }
+  return !effects.empty();
+}
+
+void Node::drain_checks(Instant now) {
+  for (health::CheckEffect& effect : checks_.take_effects())
+    std::visit([&](auto& order) { emit(std::move(order)); }, effect);
+  for (health::RunCheck& probe : reach_.take_due(now)) emit(std::move(probe));
+  if (std::optional<ReachResults> results = reach_.take_results(now))
+    session_.send(std::move(*results));
+  if (!can_report_checks()) return;
+  for (CheckReports& reports : checks_.take_reports(now)) session_.send(std::move(reports));
+}
+
+bool Node::request_drains(Instant now) {
+  if (!session_.registered()) return false;
+  std::optional<DrainRequests> requests = drains_.take_requests(supervisor_.drains());
+  if (!requests) return false;
+  if (session_.peer_reads() >= kRelease0_11) {
+    session_.send(std::move(*requests));
+    return false;
+  }
+  DrainsDone unconfirmed;  // an older coordinator would close the stream
+  for (const Drain& drain : requests->items) unconfirmed.items.push_back({drain.id});
+  supervisor_.on_drains_done(unconfirmed, now);
+  return true;
+}
+
+void Node::on_drain_questions(const DrainQuestions& questions) {
+  if (std::optional<InspectDrains> order = drains_.on_questions(questions)) emit(std::move(*order));
+}
+
 bool Node::drain_master(Instant now) {
   if (!master_) return false;
   std::vector<MasterEffect> effects = master_->take_effects();
@@ -348,16 +383,15 @@ bool Node::drain_master(Instant now) {
                   session_.on_masters({{known.leader, options_.info.rpc}});
                 session_.on_coordinator(known.leader, now);
               },
-              [&](Leading& leading) { swim_.announce_leading(leading.term, now); },
-              [&](MasterHint& hint) { swim_.hint_unreachable(hint.node, now); },
+              [&](Leading& leading) { membership_.swim().announce_leading(leading.term, now); },
+              [&](MasterHint& hint) { membership_.swim().hint_unreachable(hint.node, now); },
               [&](Effect& other) {
-                if (holds_alternative<Halt>(other)) halted_ = true;
                 // Nothing more is heard of a stream that is closed from here.
                 if (const auto* closing = get_if<CloseStream>(&other)) {
-                  forget_peer(closing->stream);
+                  accepted_.forget(closing->stream);
                 }
                 const auto* done = get_if<WriteDone>(&other);
-                if (done != nullptr && !questions_.answered_here(*done, now)) return;
+                if (done != nullptr && !requests_.answered_here(*done, now)) return;
                 emit(std::move(other));
               },
           },

@@ -1,27 +1,12 @@
-// The part of Node that talks to other agents over streams.
+// Routes the events and frames of streams to the cores of a Node.
 #include <algorithm>
 #include <utility>
 
 #include "agent/api/routes.h"
-#include "agent/api/transfer_time.h"
-#include "agent/core/common_version.h"
 #include "agent/core/node/node.h"
-#include "failover/placement/assignment_list.h"
 #include "identity/presented_certificate.h"
 
 namespace muster::agent {
-namespace {
-
-constexpr Duration kHelloPatience = std::chrono::seconds(5);
-constexpr std::size_t kPeersMax = 16384;
-constexpr std::size_t kRefusalsMax = 1024;  // remembered, so that the log has each once
-constexpr Duration kRefusalSilence = std::chrono::minutes(10);
-
-MasterId master_id_of(const rpc::Hello& hello) {
-  return hello.master_id != 0 ? hello.master_id : master_id(hello.from);
-}
-
-}  // namespace
 
 void Node::on(const StreamReached& event, Instant now) {
   session_.on_reached(event.stream, now);
@@ -48,19 +33,7 @@ void Node::on(const StreamOpened& event, Instant now) {
 }
 
 void Node::on(const StreamAccepted& event, Instant now) {
-  if (peers_.size() >= kPeersMax) {
-    emit(CloseStream{event.stream, "too many streams"});
-    return;
-  }
-  if (const std::string why = trust_.admit(event.stream, event.peer); !why.empty()) {
-    emit(Notice{Level::Warning, "a stream was not accepted: " + why});
-    emit(CloseStream{event.stream, why});
-    return;
-  }
-  const auto [peer, fresh] = peers_.try_emplace(event.stream);
-  CHECK(fresh);  // ids are never used twice
-  peer->second.hello_due = now + kHelloPatience;
-  strangers_.emplace(peer->second.hello_due, event.stream);
+  if (!accepted_.accept(event, now)) return;
   // The newest is the one that its node uses.
   if (const auto oldest = trust_.surplus(event.stream)) {
     end_stream(*oldest, "its node has too many streams", now);
@@ -77,10 +50,10 @@ void Node::on(const StreamClosed& event, Instant now) {
     const NodeName coordinator = session_.registered() ? session_.coordinator() : NodeName();
     session_.on_closed(event.stream, event.why, now);
     // A broken stream says that something is wrong, not what: membership looks at once.
-    if (!coordinator.empty()) swim_.hint_unreachable(coordinator, now);
+    if (!coordinator.empty()) membership_.swim().hint_unreachable(coordinator, now);
     return;
   }
-  if (forget_peer(event.stream)) {
+  if (accepted_.forget(event.stream)) {
     if (master_) master_->on_agent_closed(event.stream);
     return;
   }
@@ -90,7 +63,7 @@ void Node::on(const StreamClosed& event, Instant now) {
 void Node::on(const FrameArrived& event, Instant now) {
   if (session_.owns(event.stream)) {
     const auto* reply = get_if<rpc::HelloReply>(&event.frame);
-    if (reply != nullptr && reply->here && !reply->refused) learn_masters(reply->masters);
+    if (reply != nullptr && reply->here && !reply->refused) cluster_.learn_masters(reply->masters);
     session_.on_frame(event.stream, event.frame, now);
     if (!session_.registered()) return;
     const auto* read = get_if<rpc::Read>(&event.frame);
@@ -98,8 +71,8 @@ void Node::on(const FrameArrived& event, Instant now) {
     if (node_asked(read->path) == options_.info.name) emit(AnswerRead{event.stream, 0, *read});
     return;
   }
-  const auto peer = peers_.find(event.stream);
-  if (peer != peers_.end()) return on_peer_frame(event.stream, peer->second, event.frame, now);
+  if (const auto* peer = accepted_.find(event.stream))
+    return on_peer_frame(event.stream, *peer, event.frame, now);
   if (master_ && master_->owns(event.stream)) {
     master_->on_link_frame(event.stream, event.frame, now);
   }
@@ -108,7 +81,7 @@ void Node::on(const FrameArrived& event, Instant now) {
 void Node::on(const StreamProgress& event, Instant now) {
   if (session_.owns(event.stream)) {
     session_.on_progress(now);
-    questions_.on_progress(now);
+    requests_.on_progress(now);
   } else if (master_) {
     master_->on(event, now);
   }
@@ -118,14 +91,11 @@ void Node::on(const InputDelayed& event, Instant now) {
   if (master_) master_->on(event, now);
 }
 
-void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, Instant now) {
+void Node::on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer,
+                         const rpc::Frame& frame, Instant now) {
   if (!peer.name) {
-    if (const auto* hello = get_if<rpc::Hello>(&frame)) {
-      return on_hello(stream, peer, *hello, now);
-    }
-    emit(CloseStream{stream, "a stream begins with a Hello"});
-    forget_peer(stream);
-    return;
+    if (const auto* hello = get_if<rpc::Hello>(&frame)) return on_hello(stream, *hello, now);
+    return accepted_.close(stream, "a stream begins with a Hello");
   }
   if (!master_) return;
   if (holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame)) {
@@ -138,11 +108,11 @@ void Node::on_peer_frame(StreamId stream, Peer& peer, const rpc::Frame& frame, I
     return master_->on_agent_frame(stream, frame, trust_.vouches(stream), now);
   }
   if (const auto* again = get_if<rpc::Hello>(&frame)) {  // it asks once more
-    if (again->from == *peer.name) on_hello(stream, peer, *again, now);
+    if (again->from == *peer.name) on_hello(stream, *again, now);
     return;
   }
   if (const auto* message = get_if<rpc::Consensus>(&frame)) {
-    const health::Member* member = swim_.members().find(*peer.name);
+    const health::Member* member = membership_.swim().members().find(*peer.name);
     master_->on_consensus(*peer.name, peer.master_id, member ? member->meta().rpc : Address{},
                           message->message, now);
   }
@@ -188,7 +158,7 @@ std::string Node::objection(StreamId stream, const rpc::Hello& hello) const {
   return {};
 }
 
-void Node::on_hello(StreamId stream, Peer& peer, const rpc::Hello& hello, Instant now) {
+void Node::on_hello(StreamId stream, const rpc::Hello& hello, Instant now) {
   rpc::HelloReply no;
   no.why = objection(stream, hello);
   no.blank = !master_ || master_->is_blank();
@@ -198,21 +168,8 @@ void Node::on_hello(StreamId stream, Peer& peer, const rpc::Hello& hello, Instan
     no.why = "\"" + hello.from + "\" is not in the list of masters";
     master_->tell_masters(no);  // it may have to join them instead
   }
-  if (!no.why.empty()) {
-    no.refused = true;
-    if (should_log_refusal(hello.from, no.why, now)) {
-      emit(Notice{
-          Level::Warning, "refused agent \"" + hello.from + "\": " + no.why, {.node = hello.from}});
-    }
-    emit(SendFrame{stream, std::move(no)});
-    emit(CloseStream{stream, "refused"});
-    forget_peer(stream);
-    return;
-  }
-  strangers_.erase({peer.hello_due, stream});
-  peer.name = hello.from;
-  peer.purpose = hello.purpose;
-  peer.master_id = master_id_of(hello);
+  if (!no.why.empty()) return accepted_.refuse(stream, hello.from, std::move(no), now);
+  accepted_.identify(stream, hello);
   if (hello.purpose == rpc::Purpose::Agent) return master_->on_agent(stream, hello.from, now);
   rpc::HelloReply reply = master_->reply_to_master(hello.from);
   reply.cluster_id = cluster_id();  // a master without a log may still know it
@@ -220,43 +177,19 @@ void Node::on_hello(StreamId stream, Peer& peer, const rpc::Hello& hello, Instan
 }
 
 const std::string& Node::cluster_id() const {
-  return master_ && !master_->state().id.empty() ? master_->state().id : cluster_id_;
+  return master_ && !master_->state().id.empty() ? master_->state().id : cluster_.id();
 }
 
 void Node::learn_cluster(const std::string& id, Instant now) {
-  if (id.empty() || id == cluster_id_) return;
-  cluster_id_ = id;
-  session_.set_cluster_id(id);
-  swim_.belong_to(gossip::cluster_number(id), now);
-  emit(SaveClusterId{id});
+  if (!cluster_.learn_id(id)) return;
+  membership_.swim().belong_to(gossip::cluster_number(id), now);
   // Those who named their cluster before this master knew its own were left out until now.
   if (!master_) return;
-  for (const health::Member& member : swim_.members()) {
+  for (const health::Member& member : membership_.swim().members()) {
     if (member.meta().cluster_id != gossip::cluster_number(id)) continue;
     const std::string evidence = "so it was when " + options_.info.name + " joined";
     master_->on_sighting(member.name(), {member.state, evidence, member.meta().rpc});
   }
-}
-
-// Whoever restarts while the masters of its configuration are down finds the others.
-void Node::learn_masters(const std::vector<rpc::MasterAddress>& masters) {
-  session_.on_masters(masters);
-  if (masters.empty() || masters == masters_) return;
-  masters_ = masters;
-  emit(SaveMasters{masters});
-}
-
-// An agent that is refused comes back again and again.
-bool Node::should_log_refusal(const NodeName& peer, const std::string& why, Instant now) {
-  if (refusals_.size() >= kRefusalsMax) {
-    std::erase_if(refusals_,
-                  [&](const auto& one) { return now - one.second.said >= kRefusalSilence; });
-  }
-  if (refusals_.size() >= kRefusalsMax && !refusals_.contains(peer)) return false;
-  Refusal& last = refusals_[peer];
-  if (last.why == why && now - last.said < kRefusalSilence) return false;
-  last = {why, now};
-  return true;
 }
 
 void Node::revoke(std::set<std::string> serials, Instant now) {
@@ -272,11 +205,33 @@ void Node::end_stream(StreamId stream, const std::string& why, Instant now) {
   on(StreamClosed{stream, why}, now);
 }
 
+// A stream lives on when its node has renewed the certificate that it was opened with.
+void Node::end_expired(Instant now) {
+  const WallTime wall = wall_.wall_at(now);
+  while (const auto stream = trust_.expired(wall)) {
+    const std::optional<PeerIdentity> peer = trust_.peer_of(*stream);
+    const CertificateRecord* known = nullptr;
+    if (master_ && peer) {
+      const auto found = master_->state().certificates.find(peer->name);
+      if (found != master_->state().certificates.end()) known = &found->second;
+    }
+    const bool same = known != nullptr && std::any_of(known->former.begin(), known->former.end(),
+                                                      [&](const FormerCertificate& one) {
+                                                        return one.serial == peer->serial;
+                                                      });
+    if (same && known->expires > wall) {
+      trust_.renewed(*stream, known->serial, known->expires);
+    } else {
+      end_stream(*stream, "its certificate has expired", now);
+    }
+  }
+}
+
 // A master that was taken away while nobody could tell it goes on as an agent. A coordinator that
 // knows less than this one's own log does not know that it is one; nor did it when it spoke before
 // it added this one.
 void Node::heed_masters(const rpc::Facts& facts, Instant now) {
-  learn_masters(facts.masters);
+  cluster_.learn_masters(facts.masters);
   if (!master_ || facts.masters.empty() || master_->forming() || master_->active()) return;
   const bool among = std::any_of(
       facts.masters.begin(), facts.masters.end(),
@@ -285,51 +240,32 @@ void Node::heed_masters(const rpc::Facts& facts, Instant now) {
   const std::string why =
       "this node is no master any more: an operator removed it; it goes on "
       "as an agent, and its log is put aside";
-  for (const auto& [stream, peer] : std::exchange(peers_, {})) emit(CloseStream{stream, why});
-  strangers_.clear();
+  accepted_.close_all(why);
   for (const StreamId stream : master_->streams()) emit(CloseStream{stream, why});
   master_.reset();
   options_.info.master = false;
-  swim_.set_meta(card_meta(options_.info), now);
+  membership_.advertise(options_.info, now);
   // Who is no candidate any more is forgotten as a master, and added again only when restarted.
-  if (session_.registered()) {
-    reports_.clear();  // the registration says everything
-    send_register(now);
-  }
+  if (session_.registered()) send_register(now);
   emit(RetireMaster{why});
 }
 
 void Node::on_facts(const rpc::Facts& facts, Instant now) {
-  if (facts.revision < facts_.revision) return;  // what was true before
-  facts_ = facts;
-  take_again_ = kNever;
+  if (!facts_.accept(facts)) return;
   learn_cluster(facts.cluster_id, now);
   heed_masters(facts, now);
   revoke({facts.revoked.begin(), facts.revoked.end()}, now);
-  emit(InstallFacts{facts});
-}
-
-void Node::on_assignments(const rpc::Assignments& assignments, Instant now) {
-  images_ = assignments.images;
-  download_secrets_ = assignments.download_secrets;
-  set_downloads(assignments.prefetches, now);
-  if (options_.serves_https) certificate_pins_ = assignments.certificates;
-  set_certificates();
-  const Result<rpc::Assignments> unpacked = failover::unpack_assignments(assignments);
-  if (!unpacked) emit(Notice{Level::Error, "assignments are ignored: " + unpacked.error().text});
-  // Changes to a list that was never received would stop all the other instances.
-  if (!assignments.partial) knows_assignments_ = unpacked.has_value();
-  if (unpacked && knows_assignments_ && !leaving_) supervisor_.on_assignments(*unpacked, now);
-  conditions_.follow(supervisor_.instances(), now);
+  facts_.install();
 }
 
 void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
   if (const auto* assignments = get_if<rpc::Assignments>(&frame)) {
-    on_assignments(*assignments, now);
+    assignments_.on_assignments(*assignments, shutdown_.leaving(), now);
+    health_.conditions().follow(supervisor_.instances(), now);
   } else if (const auto* request = get_if<rpc::WitnessRequest>(&frame)) {
-    witness_.on_request(*request, now);
+    membership_.witness().on_request(*request, now);
   } else if (const auto* checks = get_if<rpc::Preflights>(&frame)) {
-    preflights_.on_asked(*checks, now);
+    health_.preflights().on_asked(*checks, now);
   } else if (const auto* orders = get_if<CheckOrders>(&frame)) {
     checks_.on_orders(*orders, now);
   } else if (const auto* targets = get_if<ReachOrders>(&frame)) {
@@ -343,19 +279,22 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
   } else if (const auto* done = get_if<DrainsDone>(&frame)) {
     supervisor_.on_drains_done(*done, now);
   } else if (const auto* notice = get_if<ShutdownNotice>(&frame)) {
-    on_shutdown_confirmed(*notice, now);
+    shutdown_.on_confirmed(*notice, now);
   } else if (const auto* facts = get_if<rpc::Facts>(&frame)) {
     on_facts(*facts, now);
   } else if (const auto* rules = get_if<rpc::AlertRules>(&frame)) {
     emit(RunRules{rules->text});
   } else if (const auto* news = get_if<ServiceUpdate>(&frame)) {
-    on_services(*news, now);
+    directory_.on_services(*news, wall_.wall_at(now));
+    supervisor_.on_services(directory_.list(), now);
   } else if (const auto* holders = get_if<rpc::AddressHolders>(&frame)) {
-    on_address_holders(*holders);
+    ip_holders_.on_holders(*holders);
   } else if (const auto* nodes = get_if<NodeUpdate>(&frame)) {
     directory_.on_nodes(*nodes, wall_.wall_at(now));
   } else if (const auto* config_items = get_if<ConfigUpdate>(&frame)) {
-    on_config_update(*config_items, now);
+    assignments_.on_config_update(*config_items, now);
+    drain_supervisor(now);  // files are written first
+    emit(StoreConfigItems{*config_items});
   } else if (const auto* config = get_if<AgentsConfig>(&frame)) {
     probation_.on_wanted(*config);
   } else if (const auto* wanted = get_if<SamplesWanted>(&frame)) {
@@ -364,83 +303,11 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     emit(Notice{Level::Warning, "this agent leaves: " + dismissal->why});
     emit(BeginLeaving{});
   } else if (const auto* write = get_if<rpc::WriteReply>(&frame)) {
-    if (renewing_.waits_for(write->id)) return on_renewed(*write, now);
-    if (hand_overs_.waits_for(write->id)) return emit(hand_overs_.answer(*write));
-    if (auto answer = questions_.answer(*write)) emit(std::move(*answer));
+    if (facts_.waits_for(write->id)) return facts_.on_renewed(*write, now);
+    requests_.on_reply(*write);
   } else if (const auto* read = get_if<rpc::ReadReply>(&frame)) {
-    if (auto answer = questions_.answer(*read)) emit(std::move(*answer));
+    requests_.on_reply(*read);
   }
-}
-
-// --- what clients ask for ---
-
-void Node::ask(std::uint64_t id, std::uint64_t request, const rpc::Frame& frame, Duration patience,
-               Instant now) {
-  const auto* write = get_if<rpc::Write>(&frame);
-  if (write != nullptr && session_.registered()) {
-    const health::Member* peer = swim_.members().find(session_.coordinator());
-    const CommonVersion common{session_.peer_reads(), session_.coordinator(),
-                               peer == nullptr ? "" : peer->meta().version};
-    if (const Status ok = check_readable(write->command.body, common); !ok) {
-      return emit(WriteDone{request, tl::unexpected(ok.error())});
-    }
-  }
-  if (session_.send(frame)) return questions_.sent(id, request, frame, now + patience);
-  if (holds_alternative<rpc::Read>(frame)) return emit(ReadDone{request, 503, ""});
-  emit(WriteDone{request, fail(Code::Unavailable,
-                               "no coordinator is known to " + options_.info.name +
-                                   ": without a quorum, a majority of the masters, nothing can be "
-                                   "changed and no node can join; nothing was done")});
-}
-
-void Node::on(const WriteRequested& event, Instant now) {
-  Command command{event.body, wall_.wall_at(now), event.request_id, event.by};
-  command.asked = event.asked;
-  const std::uint64_t id = questions_.next_id();
-  rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
-  const Duration timeout = Questions::kPatience + transfer_time(event.request_bytes);
-  if (!master_ || !master_->active()) {
-    return ask(id, event.request, write, timeout, now);
-  }
-  questions_.taken(id, event.request, write, timeout);
-  master_->write(event.request, std::move(get<rpc::Write>(write).command), now);
-}
-
-void Node::on(const MastersChangeRequested& event, Instant now) {
-  const std::uint64_t id = questions_.next_id();
-  const rpc::Frame change = rpc::ChangeMasters{id, event.change, event.master, event.authorization};
-  if (!master_ || !master_->active()) {
-    if (event.change == rpc::MasterChange::Transfer && session_.send(change)) {
-      return hand_overs_.sent(id, event.request, session_.coordinator(), event.master,
-                              now + Questions::kPatience);
-    }
-    return ask(id, event.request, change, Questions::kPatience, now);
-  }
-  questions_.taken(id, event.request, change);
-  master_->change_masters(event.request, event.change, event.master, now);
-}
-
-void Node::on(const ReadRequested& event, Instant now) {
-  const std::uint64_t id = questions_.next_id();
-  const rpc::Read read{id, event.path, event.query, event.authorization};
-  if (master_ && master_->active()) return master_->read(event.request, read, now);
-  ask(id, event.request, read, Questions::kPatience, now);
-}
-
-void Node::end_strangers(Instant now) {
-  while (!strangers_.empty() && strangers_.begin()->first <= now) {
-    const StreamId stream = strangers_.begin()->second;
-    emit(CloseStream{stream, "no Hello in time"});
-    forget_peer(stream);
-  }
-}
-
-bool Node::forget_peer(StreamId stream) {
-  const auto peer = peers_.find(stream);
-  if (peer == peers_.end()) return false;
-  strangers_.erase({peer->second.hello_due, stream});
-  peers_.erase(peer);
-  return true;
 }
 
 }  // namespace muster::agent

@@ -1,8 +1,8 @@
 // Tracks the alerts of this node's rules, and the changes that the coordinator has not been sent
 // yet.
 //
-// A core; owned by Node. Nothing is sent before the first evaluation of the rules, so that an agent
-// that has just started does not resolve alerts that are still firing.
+// A core; owned by OwnReports. Nothing is sent before the first evaluation of the rules, so that an
+// agent that has just started does not resolve alerts that are still firing.
 #pragma once
 
 #include <map>

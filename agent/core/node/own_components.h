@@ -1,6 +1,6 @@
 // Tracks which components of this agent work, as their drivers have reported.
 //
-// A core; owned by Node. Heartbeats carry the result to the coordinator.
+// A core; owned by OwnHealth. Heartbeats carry the result to the coordinator.
 #pragma once
 
 #include <map>

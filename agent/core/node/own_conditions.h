@@ -1,6 +1,6 @@
 // Detects the conditions that make this node unfit for workloads.
 //
-// A core; owned by Node. Heartbeats carry the conditions to the coordinator.
+// A core; owned by OwnHealth. Heartbeats carry the conditions to the coordinator.
 #pragma once
 
 #include <map>

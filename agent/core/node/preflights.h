@@ -1,7 +1,7 @@
 // Runs the preflights that the coordinator requests (rpc::Preflights). A preflight prepares a
 // workload's start on this node, and finds out whether the start can succeed.
 //
-// A core; owned by Node. A failed preflight is repeated for as long as it is requested.
+// A core; owned by OwnHealth. A failed preflight is repeated for as long as it is requested.
 #pragma once
 
 #include <map>

@@ -1,11 +1,11 @@
 // What has this node asked of the coordinator for its clients, and what do they hear when it is
 // lost before it answered?
 //
-// A core; owned by Node. A change that carries a request id is done once however often it is asked
-// for, and a master that is added or removed twice is added or removed: such questions are kept and
-// asked of the next coordinator, so that clients do not notice a failover. Of every other one the
-// client hears that nobody knows. A read is left to the client to ask again, unless its answer may
-// have been arriving: the same answer to the same frame continues where it broke off.
+// A core; owned by ClientRequests. A change that carries a request id is done once however often it
+// is asked for, and a master that is added or removed twice is added or removed: such questions are
+// kept and asked of the next coordinator, so that clients do not notice a failover. Of every other
+// one the client hears that nobody knows. A read is left to the client to ask again, unless its
+// answer may have been arriving: the same answer to the same frame continues where it broke off.
 #pragma once
 
 #include <cstdint>

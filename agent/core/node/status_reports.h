@@ -1,7 +1,7 @@
 // Queues the changed instance statuses that have not been sent to the coordinator yet.
 //
-// A core; owned by Node. The masters accept only the first report that an instance has ended, so
-// that report is held briefly for the instance's last output.
+// A core; owned by OwnReports. The masters accept only the first report that an instance has ended,
+// so that report is held briefly for the instance's last output.
 #pragma once
 
 #include <algorithm>

@@ -1,7 +1,7 @@
 // Pings other nodes for the coordinator, and reports which of them were reached.
 //
-// A core; owned by Node. agent/core/coordinator/witnesses.h sends the requests and decides. A ping
-// has the timeout of a membership probe, which is longer while this node or the cluster is
+// A core; owned by Membership. agent/core/coordinator/witnesses.h sends the requests and decides. A
+// ping has the timeout of a membership probe, which is longer while this node or the cluster is
 // overloaded.
 #pragma once
 

@@ -7,6 +7,7 @@
 #include <asio/post.hpp>
 
 #include "agent/runtime/host/spdlog_journal.h"
+#include "configuration/composed_files.h"
 #include "workloads/artifacts/openssl_download.h"
 
 namespace muster::agent {
@@ -34,6 +35,12 @@ std::string source_of(const Artifacts& artifacts) {
 std::string key_in(const std::string& source) { return source.substr(0, source.find('\n')); }
 
 }  // namespace
+
+void AsioArtifacts::add_directory(WorkloadSpec& spec,
+                                  std::map<std::string, std::string>& env) const {
+  if (!spec.artifacts.empty())
+    configuration::set_artifacts_directory(cache_.directory_of(spec.artifacts), spec, env);
+}
 
 void AsioArtifacts::need(const Artifacts& artifacts, const DownloadSecrets& secrets, Then then,
                          std::function<void()> downloading) {

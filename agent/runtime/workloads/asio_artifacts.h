@@ -32,9 +32,8 @@ class AsioArtifacts {
   AsioArtifacts(const AsioArtifacts&) = delete;
   AsioArtifacts& operator=(const AsioArtifacts&) = delete;
 
-  [[nodiscard]] std::string directory_of(const Artifacts& artifacts) const {
-    return cache_.directory_of(artifacts);
-  }
+  // Puts the directory of the workload's artifacts, if it has any, into `spec` and `env`.
+  void add_directory(WorkloadSpec& spec, std::map<std::string, std::string>& env) const;
   // Calls `then` when the files are available. Concurrent requests share one download.
   // `downloading` is called first, unless the files are cached.
   void need(const Artifacts& artifacts, const DownloadSecrets& secrets, Then then,

@@ -3,24 +3,17 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <asio/steady_timer.hpp>
 
+#include "agent/runtime/workloads/asio_link_watch.h"
+#include "configuration/composed_files.h"
 #include "configuration/mustache_render.h"
-#include "workloads/addresses/posix_addresses.h"
 #include "workloads/process/posix_start_validation.h"
 
 namespace muster::agent {
 namespace {
 
-constexpr std::chrono::milliseconds kLinksEvery{250};
 constexpr std::chrono::seconds kPreflightTimeout{10};
-
-// Returns nothing if the state cannot be determined now.
-std::optional<LinkChanged::State> state_of_link(const std::string& name) {
-  const Result<workloads::Interface> found = workloads::find_interface(name);
-  if (found) return found->up ? LinkChanged::State::Up : LinkChanged::State::Down;
-  if (found.error().code == Code::NotFound) return LinkChanged::State::Missing;
-  return std::nullopt;
-}
 
 Status render_files(const RunPreflight& order, const configuration::Variables& variables) {
   for (const configuration::ComposedFile& file :
@@ -56,40 +49,66 @@ std::string why_not_startable(const WorkloadSpec& spec, const std::string& data_
 
 }  // namespace
 
-AsioFitness::AsioFitness(asio::io_context& io, AsioImages& images, std::string data_dir,
-                         Happened happened)
-    : io_(io), images_(images), data_dir_(std::move(data_dir)), happened_(std::move(happened)) {}
+AsioPreflights::AsioPreflights(asio::io_context& io, const WorkloadContext& context,
+                               AsioArtifacts& artifacts, AsioImages& images, Happened happened)
+    : io_(io),
+      artifacts_(artifacts),
+      images_(images),
+      gate_(context.gate),
+      data_dir_(context.data_dir),
+      files_dir_(context.files_dir),
+      volumes_(context.volumes),
+      happened_(std::move(happened)),
+      validator_(io, context) {}
 
-AsioFitness::~AsioFitness() {
-  preflights_.close(Duration{0});
-  links_thread_.stop();
-  links_thread_.join();
-}
+AsioPreflights::~AsioPreflights() { lane_.close(Duration{0}); }
 
-void AsioFitness::watch(const WatchLinks& order) {
-  asio::post(links_thread_, [this, order] {
-    const auto before = std::exchange(links_, {});
-    for (const std::string& name : order.interfaces)
-      links_[name] = before.contains(name) ? before.at(name) : LinkChanged::State::Up;
-    poll_links();
-  });
-}
-
-void AsioFitness::poll_links() {
-  for (auto& [name, known] : links_) {
-    const LinkChanged::State state = state_of_link(name).value_or(known);
-    if (std::exchange(known, state) != state)
-      asio::post(io_, [this, event = LinkChanged{name, state}] { happened_(event); });
+void AsioPreflights::run(const RunPreflight& effect) {
+  const WorkloadSpec& spec = effect.check.spec;
+  if (const Status allowed = gate_->allows(start_action_of(spec)); !allowed) {
+    const PreflightEnded refused{{spec.name, effect.check.revision, allowed.error().text}};
+    return asio::post(io_, [this, refused] { happened_(refused); });
   }
-  if (links_.empty()) return;
-  links_timer_.expires_after(kLinksEvery);
-  links_timer_.async_wait([this](const asio::error_code& cancelled) {
-    if (!cancelled) poll_links();
+  if (spec.artifacts.empty()) return run_with_artifacts(effect);
+  artifacts_.need(spec.artifacts, configuration::secrets_in(effect.cache, effect.check.pins),
+                  [this, order = effect](const Status& got) mutable {
+                    rpc::Preflight& preflight = order.check;
+                    if (!got)
+                      return happened_(PreflightEnded{
+                          {preflight.spec.name, preflight.revision, got.error().text}});
+                    std::map<std::string, std::string> env;
+                    artifacts_.add_directory(preflight.spec, env);
+                    run_with_artifacts(order);
+                  });
+}
+
+void AsioPreflights::run_with_artifacts(const RunPreflight& order) {
+  const rpc::Preflight& preflight = order.check;
+  const auto variables =
+      configuration::example_variables(preflight.spec, order.node, files_dir_ + "/0");
+  test_node(order, variables, [this, order, variables](rpc::PreflightResult result) {
+    if (!result.failure.empty() || order.check.spec.validate_files.empty())
+      return happened_(PreflightEnded{std::move(result)});
+    const DownloadSecrets secrets = configuration::secrets_in(order.cache, order.check.pins);
+    WriteFiles files{0, configuration::with_variables(order.check.spec, variables),
+                     order.check.pins, order.cache, variables};
+    files.env = files.spec.env;
+    files.env.insert(variables.begin(), variables.end());
+    files.env.emplace(configuration::kCredentialsVariable,
+                      variables.at(configuration::kFilesVariable));
+    for (auto& [variable, value] :
+         configuration::secret_variables(files.spec, order.cache, files.pins)) {
+      if (value) files.env[variable] = std::move(*value);
+    }
+    validate_files(std::move(files), order.node, secrets, [this, result](const Status& verdict) {
+      happened_(
+          PreflightEnded{{result.workload, result.revision, verdict ? "" : verdict.error().text}});
+    });
   });
 }
 
-void AsioFitness::preflight(const RunPreflight& order, const configuration::Variables& variables,
-                            Done done) {
+void AsioPreflights::test_node(const RunPreflight& order, const configuration::Variables& variables,
+                               Done done) {
   const rpc::PreflightResult hangs{order.check.spec.name, order.check.revision,
                                    "the file system of its program or its working directory hangs"};
   if (overdue_.contains({hangs.workload, hangs.revision}))
@@ -101,7 +120,7 @@ void AsioFitness::preflight(const RunPreflight& order, const configuration::Vari
     overdue_.emplace(hangs.workload, hangs.revision);
     std::exchange(*waiting, nullptr)(hangs);
   });
-  preflights_.run([this, order, variables, waiting, data_dir = data_dir_]() -> PosixLane::Finish {
+  lane_.run([this, order, variables, waiting, data_dir = data_dir_]() -> PosixLane::Finish {
     const WorkloadSpec& spec = order.check.spec;
     rpc::PreflightResult result{spec.name, order.check.revision, why_not_startable(spec, data_dir)};
     if (const Status made = result.failure.empty() ? render_files(order, variables) : Status();
@@ -115,8 +134,8 @@ void AsioFitness::preflight(const RunPreflight& order, const configuration::Vari
   });
 }
 
-void AsioFitness::on_tested(const std::shared_ptr<Done>& done, const RunPreflight& order,
-                            const rpc::PreflightResult& result) {
+void AsioPreflights::on_tested(const std::shared_ptr<Done>& done, const RunPreflight& order,
+                               const rpc::PreflightResult& result) {
   overdue_.erase({result.workload, result.revision});
   const Done answer = std::exchange(*done, nullptr);
   if (!answer) return;
@@ -129,6 +148,28 @@ void AsioFitness::on_tested(const std::shared_ptr<Done>& done, const RunPrefligh
                    answer({result.workload, result.revision, got ? "" : got.error().text});
                  });
                });
+}
+
+void AsioPreflights::validate_files(WriteFiles order,
+                                    const std::map<std::string, std::string>& node,
+                                    const DownloadSecrets& secrets, AsioFileValidator::Done done) {
+  if (const Status allowed = gate_->allows(start_action_of(order.spec)); !allowed) {
+    const Status refused = fail(Code::Internal, "validateFiles: " + allowed.error().text);
+    return asio::post(io_, [refused, done = std::move(done)] { done(refused); });
+  }
+  add_volumes(volumes_, order.spec, order.env);
+  artifacts_.add_directory(order.spec, order.env);
+  const WorkloadSpec spec = order.spec;
+  const auto validate = [this, order = std::move(order), node,
+                         done = std::move(done)](const Status& got) {
+    if (got) return validator_.validate(order, node, done);
+    done(fail(Code::Internal, "validateFiles: " + got.error().text));
+  };
+  const auto pull = [this, spec, secrets, validate](const Status& got) {
+    if (!got || spec.driver != "podman") return validate(got);
+    images_.need(spec.image, spec.image_pull_secret, secrets, validate);
+  };
+  spec.artifacts.empty() ? pull({}) : artifacts_.need(spec.artifacts, secrets, pull);
 }
 
 }  // namespace muster::agent

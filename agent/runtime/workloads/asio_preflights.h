@@ -1,8 +1,8 @@
-// Watches network links, and runs preflights: tests whether this node has the programs, files and
-// images that a workload needs.
+// Tests whether this node has the programs, files and images that a workload needs, and whether the
+// workload accepts its files, before any instance uses them.
 //
-// A driver (Asio). Called on the control thread, where callbacks run too. Work that may block runs
-// on separate threads, which start on first use.
+// A driver (Asio). Called on the control thread, which also receives its Events and callbacks. Work
+// that may block runs on separate threads.
 #pragma once
 
 #include <functional>
@@ -12,42 +12,49 @@
 #include <string>
 
 #include <asio/io_context.hpp>
-#include <asio/steady_timer.hpp>
-#include <asio/thread_pool.hpp>
 
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
+#include "agent/runtime/workloads/asio_artifacts.h"
+#include "agent/runtime/workloads/asio_file_validator.h"
 #include "agent/runtime/workloads/asio_images.h"
 #include "base/io/posix_lane.h"
 
 namespace muster::agent {
 
-class AsioFitness {
+class AsioPreflights {
  public:
-  // Pre: `io` and `images` outlive this object.
-  AsioFitness(asio::io_context& io, AsioImages& images, std::string data_dir, Happened happened);
-  ~AsioFitness();
+  // Pre: `io`, `artifacts` and `images` outlive this object.
+  AsioPreflights(asio::io_context& io, const WorkloadContext& context, AsioArtifacts& artifacts,
+                 AsioImages& images, Happened happened);
+  ~AsioPreflights();  // does not wait for a file system that hangs
 
-  void watch(const WatchLinks& order);
-  using Done = std::function<void(rpc::PreflightResult)>;
-  // Runs a preflight. `variables` are for the workload's templates.
-  void preflight(const RunPreflight& order, const configuration::Variables& variables, Done done);
+  void run(const RunPreflight& effect);  // answered by one PreflightEnded
+  // Fetches the artifacts and image that the command needs, then calls
+  // AsioFileValidator::validate().
+  void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
+                      const DownloadSecrets& secrets, AsioFileValidator::Done done);
 
  private:
-  void poll_links();  // on links_thread_, which owns links_timer_ and links_
+  using Done = std::function<void(rpc::PreflightResult)>;
+  void run_with_artifacts(const RunPreflight& order);
+  // Tests everything but validateFiles. `variables` are for the workload's templates.
+  void test_node(const RunPreflight& order, const configuration::Variables& variables, Done done);
   // Continues a preflight after its file system tests. Does not answer if it has already timed out.
   void on_tested(const std::shared_ptr<Done>& done, const RunPreflight& order,
                  const rpc::PreflightResult& result);
 
   asio::io_context& io_;
+  AsioArtifacts& artifacts_;
   AsioImages& images_;
+  const std::shared_ptr<const Gate> gate_;
   const std::string data_dir_;
+  const std::string files_dir_;
+  const std::map<std::string, std::string> volumes_;
   Happened happened_;
   std::set<std::pair<std::string, std::uint64_t>> overdue_;  // revisions whose preflight hangs
-  PosixLane preflights_;
-  asio::thread_pool links_thread_{1};
-  asio::steady_timer links_timer_{links_thread_};
-  std::map<std::string, LinkChanged::State> links_;
+  PosixLane lane_;
+  AsioFileValidator validator_;
 };
 
 }  // namespace muster::agent

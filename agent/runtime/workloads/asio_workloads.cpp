@@ -12,6 +12,7 @@
 
 #include "agent/net/posix_clock.h"
 #include "base/problem.h"
+#include "configuration/composed_files.h"
 #include "workloads/artifacts/openssl_download.h"
 #include "workloads/fencing/posix_guard_table.h"
 
@@ -41,9 +42,8 @@ AsioWorkloads::AsioWorkloads(asio::io_context& io, const WorkloadContext& contex
       containers_(io, context, processes_, happened_, std::move(serve_names)),
       fencers_(io, context, happened_),
       addresses_(io, happened_),
-      fitness_(io, containers_.images(), context.data_dir, happened_),
-      validator_(io, context),
-      files_dir_(context.files_dir),
+      links_(io, happened_),
+      preflights_(io, context, artifacts_, containers_.images(), happened_),
       container_hooks_(io, containers_.podman(), kHooksMax),
       volumes_(context.volumes),
       podman_(context.podman) {
@@ -61,26 +61,6 @@ InstanceDriver* AsioWorkloads::driver_of(const WorkloadSpec& spec) const {
   return found == drivers_.end() ? nullptr : found->second;
 }
 
-const std::string* AsioWorkloads::add_volumes(const WorkloadSpec& spec,
-                                              std::map<std::string, std::string>& env) const {
-  for (const std::string& name : spec.host_volumes) {
-    const auto volume = volumes_.find(name);
-    if (volume == volumes_.end()) return &name;
-    std::string variable = "MUSTER_VOLUME_";
-    for (const char c : name) {
-      variable += c == '-' || c == '.' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
-    }
-    env[variable] = volume->second;
-  }
-  return nullptr;
-}
-
-void AsioWorkloads::add_artifacts(WorkloadSpec& spec,
-                                  std::map<std::string, std::string>& env) const {
-  if (!spec.artifacts.empty())
-    configuration::set_artifacts_directory(artifacts_.directory_of(spec.artifacts), spec, env);
-}
-
 void AsioWorkloads::prefetch_artifacts() {
   if (gate_->allows({NodeAction::Kind::Run, "nobody"}))
     artifacts_.prefetch(downloads_.prefetches, downloads_.secrets, control_now());
@@ -90,76 +70,6 @@ void AsioWorkloads::act(SetDownloads& effect) {
   downloads_ = std::move(effect);
   containers_.images().set_secrets(downloads_.secrets);
   prefetch_artifacts();
-}
-
-void AsioWorkloads::act(RunPreflight& effect) {
-  const WorkloadSpec& spec = effect.check.spec;
-  if (const Status allowed = gate_->allows(start_action_of(spec)); !allowed) {
-    const PreflightEnded refused{{spec.name, effect.check.revision, allowed.error().text}};
-    return asio::post(io_, [this, refused] { happened_(refused); });
-  }
-  if (spec.artifacts.empty()) return run_preflight(effect);
-  artifacts_.need(spec.artifacts, configuration::secrets_in(effect.cache, effect.check.pins),
-                  [this, order = effect](const Status& got) mutable {
-                    rpc::Preflight& preflight = order.check;
-                    if (!got)
-                      return happened_(PreflightEnded{
-                          {preflight.spec.name, preflight.revision, got.error().text}});
-                    std::map<std::string, std::string> env;
-                    add_artifacts(preflight.spec, env);
-                    run_preflight(order);
-                  });
-}
-
-void AsioWorkloads::run_preflight(const RunPreflight& order) {
-  const rpc::Preflight& preflight = order.check;
-  const auto variables =
-      configuration::example_variables(preflight.spec, order.node, files_dir_ + "/0");
-  fitness_.preflight(order, variables, [this, order, variables](rpc::PreflightResult result) {
-    if (!result.failure.empty() || order.check.spec.validate_files.empty())
-      return happened_(PreflightEnded{std::move(result)});
-    const DownloadSecrets secrets = configuration::secrets_in(order.cache, order.check.pins);
-    WriteFiles files{0, configuration::with_variables(order.check.spec, variables),
-                     order.check.pins, order.cache, variables};
-    files.env = files.spec.env;
-    files.env.insert(variables.begin(), variables.end());
-    files.env.emplace(configuration::kCredentialsVariable,
-                      variables.at(configuration::kFilesVariable));
-    for (auto& [variable, value] :
-         configuration::secret_variables(files.spec, order.cache, files.pins)) {
-      if (value) files.env[variable] = std::move(*value);
-    }
-    validate_files(std::move(files), order.node, secrets, [this, result](const Status& verdict) {
-      happened_(
-          PreflightEnded{{result.workload, result.revision, verdict ? "" : verdict.error().text}});
-    });
-  });
-}
-
-void AsioWorkloads::validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
-                                   AsioFileValidator::Done done) {
-  validate_files(std::move(order), node, downloads_.secrets, std::move(done));
-}
-
-void AsioWorkloads::validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
-                                   const DownloadSecrets& secrets, AsioFileValidator::Done done) {
-  if (const Status allowed = gate_->allows(start_action_of(order.spec)); !allowed) {
-    const Status refused = fail(Code::Internal, "validateFiles: " + allowed.error().text);
-    return asio::post(io_, [refused, done = std::move(done)] { done(refused); });
-  }
-  add_volumes(order.spec, order.env);
-  add_artifacts(order.spec, order.env);
-  const WorkloadSpec spec = order.spec;
-  const auto run = [this, order = std::move(order), node,
-                    done = std::move(done)](const Status& got) {
-    if (got) return validator_.validate(order, node, done);
-    done(fail(Code::Internal, "validateFiles: " + got.error().text));
-  };
-  const auto pull = [this, spec, secrets, run](const Status& got) {
-    if (!got || spec.driver != "podman") return run(got);
-    containers_.images().need(spec.image, spec.image_pull_secret, secrets, run);
-  };
-  spec.artifacts.empty() ? pull({}) : artifacts_.need(spec.artifacts, secrets, pull);
 }
 
 void AsioWorkloads::refuse(InstanceId instance, std::uint64_t attempt, Error why) {
@@ -201,8 +111,8 @@ void AsioWorkloads::start_after_keeper(StartProcess effect) {
 }
 
 void AsioWorkloads::start(StartProcess& effect) {
-  const std::string* missing = add_volumes(effect.spec, effect.env);
-  add_artifacts(effect.spec, effect.env);
+  const std::string* missing = add_volumes(volumes_, effect.spec, effect.env);
+  artifacts_.add_directory(effect.spec, effect.env);
   // Drivers keep the variables in spec.env confidential, so add the names of the secret ones.
   for (const auto& [variable, value] : effect.env) {
     if (is_secret_variable(effect.spec, variable)) effect.spec.env.emplace(variable, "");
@@ -284,8 +194,8 @@ void AsioWorkloads::act(RunProbe& effect) {
                              program + ": an earlier run hangs, and cannot be killed"});
       });
     }
-    add_volumes(effect.spec, effect.env);
-    add_artifacts(effect.spec, effect.env);
+    add_volumes(volumes_, effect.spec, effect.env);
+    artifacts_.add_directory(effect.spec, effect.env);
     if (!effect.spec.artifacts.empty())
       configuration::set_artifacts_directory(effect.env.at(kArtifactsVariable),
                                              effect.probe.command);
@@ -328,7 +238,7 @@ void AsioWorkloads::act(RunHook& effect) {
 }
 
 void AsioWorkloads::run_hook(RunHook effect) {
-  add_artifacts(effect.spec, effect.env);
+  artifacts_.add_directory(effect.spec, effect.env);
   RunProbe order;
   order.instance = effect.instance;
   order.timeout = effect.timeout;
@@ -337,7 +247,7 @@ void AsioWorkloads::run_hook(RunHook effect) {
   order.probe.command = command_of(effect.spec, effect.hook);
   order.spec = std::move(effect.spec);
   order.env = std::move(effect.env);
-  add_volumes(order.spec, order.env);
+  add_volumes(volumes_, order.spec, order.env);
   order.unconfined = true;
   // Address hooks concern the node's network, and may run while there is no container.
   order.offline = effect.hook == Hook::LateRelease;
@@ -396,8 +306,8 @@ Result<AsioWorkloads::ExecProgram> AsioWorkloads::prepare_exec(
     });
   };
   if (spec.driver != "podman") {
-    add_volumes(spec, env);
-    add_artifacts(spec, env);
+    add_volumes(volumes_, spec, env);
+    artifacts_.add_directory(spec, env);
     order.probe.command = std::move(command);
     order.spec = std::move(spec);
     order.env = std::move(env);

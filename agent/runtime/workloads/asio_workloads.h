@@ -19,7 +19,7 @@
 #include "agent/runtime/workloads/asio_container_commands.h"
 #include "agent/runtime/workloads/asio_containers.h"
 #include "agent/runtime/workloads/asio_fencers.h"
-#include "agent/runtime/workloads/asio_file_validator.h"
+#include "agent/runtime/workloads/asio_link_watch.h"
 #include "agent/runtime/workloads/asio_preflights.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/asio_stand_ins.h"
@@ -46,16 +46,17 @@ class AsioWorkloads {
   void act(Guard& effect) { fencers_.guard(effect); }
   void act(Unguard& effect) { fencers_.unguard(effect); }
   void act(HoldAddress& effect) { addresses_.hold(effect); }
-  void act(WatchLinks& effect) { fitness_.watch(effect); }
-  void act(RunPreflight& effect);
+  void act(WatchLinks& effect) { links_.watch(effect); }
+  void act(RunPreflight& effect) { preflights_.run(effect); }
   void act(SetDownloads& effect);
   void act(DropAddress& effect) { addresses_.drop(effect); }
   void act(EndConnections& effect) { addresses_.end_connections(effect); }
 
-  // Fetches the artifacts and image that the command needs, then calls
-  // AsioFileValidator::validate().
+  // AsioPreflights::validate_files(), with the secrets of the last SetDownloads.
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
-                      AsioFileValidator::Done done);
+                      AsioFileValidator::Done done) {
+    preflights_.validate_files(std::move(order), node, downloads_.secrets, std::move(done));
+  }
 
   // Processes that start from now on are marked with this cluster id.
   void set_cluster_id(const std::string& id) { processes_.set_cluster_id(id); }
@@ -74,14 +75,10 @@ class AsioWorkloads {
                                                  Duration timeout);
 
  private:
-  void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,
-                      const DownloadSecrets& secrets, AsioFileValidator::Done done);
-  void run_preflight(const RunPreflight& order);
   void start(StartProcess& effect);
   void start_after_keeper(StartProcess effect);
   void fetch_and_start(StartProcess effect);
   void refuse(InstanceId instance, std::uint64_t attempt, Error why);
-  void add_artifacts(WorkloadSpec& spec, std::map<std::string, std::string>& env) const;
   // Whether an earlier run of this exec probe hangs.
   [[nodiscard]] bool still_hangs(const RunProbe& order);
   void run_hook(RunHook effect);
@@ -93,9 +90,6 @@ class AsioWorkloads {
                               const PosixExecProber::BeforeStart& before = {});
   void prefetch_artifacts();
   void detect_podman(const NodeInfo& self);
-  // Adds MUSTER_VOLUME_*. Returns the name of a volume that this node lacks, or null.
-  const std::string* add_volumes(const WorkloadSpec& spec,
-                                 std::map<std::string, std::string>& env) const;
   // Null if the masters know a driver that this agent does not.
   [[nodiscard]] InstanceDriver* driver_of(const WorkloadSpec& spec) const;
 
@@ -119,9 +113,8 @@ class AsioWorkloads {
   AsioStandIns stand_ins_{io_, happened_};
   AsioFencers fencers_;
   AsioAddresses addresses_;
-  AsioFitness fitness_;
-  AsioFileValidator validator_;
-  const std::string files_dir_;
+  AsioLinkWatch links_;
+  AsioPreflights preflights_;
   AsioContainerCommands container_probes_{io_, containers_.podman()};
   AsioContainerCommands container_hooks_;  // separate, like hooks_
   const std::map<std::string, std::string> volumes_;

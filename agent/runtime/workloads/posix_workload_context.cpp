@@ -222,4 +222,18 @@ Status publish_ca_certificates(const Config& config) {
   return {};
 }
 
+const std::string* add_volumes(const std::map<std::string, std::string>& volumes,
+                               const WorkloadSpec& spec, std::map<std::string, std::string>& env) {
+  for (const std::string& name : spec.host_volumes) {
+    const auto volume = volumes.find(name);
+    if (volume == volumes.end()) return &name;
+    std::string variable = "MUSTER_VOLUME_";
+    for (const char c : name) {
+      variable += c == '-' || c == '.' ? '_' : c >= 'a' ? static_cast<char>(c - 'a' + 'A') : c;
+    }
+    env[variable] = volume->second;
+  }
+  return nullptr;
+}
+
 }  // namespace muster::agent

@@ -67,6 +67,10 @@ struct WorkloadContext {
 // The entries of node.volumes whose directory exists or hangs. Logs a warning for the others.
 [[nodiscard]] std::map<std::string, std::string> present_volumes(const Config& config);
 
+// Adds MUSTER_VOLUME_* to `env`. Returns the name of a volume that `volumes` lacks, or null.
+const std::string* add_volumes(const std::map<std::string, std::string>& volumes,
+                               const WorkloadSpec& spec, std::map<std::string, std::string>& env);
+
 // The context of the agent with this configuration. Pre: data_dir exists.
 [[nodiscard]] WorkloadContext workload_context(const Config& config);
 

@@ -1,17 +1,11 @@
-// The part of Runtime that reloads the configuration of a running agent.
-//
-// SIGHUP triggers a reload. It reads three files, and applies each completely or not at all: the
-// agent's configuration, the keyring and metrics.web_config. One reload runs at a time. A request
-// during a reload causes another reload, because a file may have changed since it was read.
-#include <algorithm>
+#include "agent/runtime/asio_reloader.h"
+
 #include <sstream>
 #include <utility>
 
-#include "agent/config/re2_filters.h"
 #include "agent/net/posix_clock.h"
-#include "agent/runtime/asio_wiring.h"
 #include "agent/runtime/host/spdlog_journal.h"
-#include "agent/runtime/node_options.h"
+#include "agent/runtime/workloads/posix_workload_context.h"
 
 namespace muster::agent {
 namespace {
@@ -31,50 +25,61 @@ void save_results(const std::string& data_dir, const ReloadResults& results) {
 
 }  // namespace
 
-// Records that this agent handles SIGHUP. This happens before the agent reports that it is ready.
-void Runtime::offer_reload() {
+AsioReloader::AsioReloader(ConfigSource source, Config own, AgentsConfig agents,
+                           const LayeredConfig& first, AsioWorker& disk, Targets targets)
+    : source_(std::move(source)),
+      disk_(disk),
+      targets_(std::move(targets)),
+      own_(std::move(own)),
+      agents_(std::move(agents)),
+      config_(first.config),
+      settings_(std::make_shared<const std::vector<Setting>>(first.settings)),
+      snapshot_interval_(first.config.snapshots.interval) {}
+
+void AsioReloader::start() {
   if (!source_.read) return;
-  reload_results_ = own_reload_results();
-  save_results(config_.data_dir, reload_results_);
+  results_ = own_reload_results();
+  save_results(config_.data_dir, results_);
 }
 
-void Runtime::reload() {
-  if (reload_) {
-    reload_->again = true;
-    return;
-  }
-  reload_ = Reload{{control_now(), {}, {}, false}, false};
-  storage_.disk().run(source_.read, [this](const Result<Config>& read) { take(read); });
+bool AsioReloader::reload() {
+  if (!source_.read) return false;
+  requested_again_ = running_.has_value();
+  if (requested_again_) return true;
+  running_ = ReloadResult{control_now(), {}, {}, false};
+  disk_.run(source_.read, [this](const Result<Config>& read) { on_read(read); });
+  return true;
 }
 
-void Runtime::take(const Result<Config>& read) {
+void AsioReloader::on_read(const Result<Config>& read) {
   const Result<ReloadedConfig> taken =
       read.and_then([&](const Config& own) { return apply(own, agents_); });
-  if (taken) log_renewed(*taken);
+  if (taken) record_changes(*taken);
   if (!taken) {
-    refuse(source_.file + " is not taken, what it said before holds:");
+    record_refusal(source_.file + " is not taken, what it said before holds:");
     std::istringstream problems(taken.error().text);
     int lines = 0;
     for (std::string line; lines < kProblemsMax && std::getline(problems, line); ++lines) {
-      refuse(std::move(line));
+      record_refusal(std::move(line));
     }
-    if (lines == kProblemsMax) refuse("there may be more: muster validate -f " + source_.file);
+    if (lines == kProblemsMax)
+      record_refusal("there may be more: muster validate -f " + source_.file);
   }
-  if (const auto& sealer = identity_.sealer()) {
+  if (const auto& sealer = targets_.identity.sealer()) {
     const auto before = sealer->key_ids();
-    heard(identity_.reload());
-    if (sealer->key_ids() != before) reload_->word.changed = true;
+    record_file(targets_.identity.reload());
+    if (sealer->key_ids() != before) running_->changed = true;
   }
-  const bool waits = http_.reload([this](const Result<std::string>& web) {
-    heard(web);
-    if (web) reload_->word.changed = true;  // a reload also closes the scrapers' connections
-    finish_reload();
+  const bool waits = targets_.reload_web_config([this](const Result<std::string>& web) {
+    record_file(web);
+    if (web) running_->changed = true;  // a reload also closes the scrapers' connections
+    finish();
   });
-  if (!waits) finish_reload();
+  if (!waits) finish();
 }
 
 // Goes through the disk thread, so that the probation of this version is stored before it is used.
-void Runtime::act(configuration::UseAgentsConfig& effect) {
+void AsioReloader::act(configuration::UseAgentsConfig& effect) {
   const auto use = [this, agents = std::move(effect.config)] {
     const Result<ReloadedConfig> taken = apply(own_, agents);
     if (taken && !taken->applied.empty()) {
@@ -82,46 +87,34 @@ void Runtime::act(configuration::UseAgentsConfig& effect) {
           agents.version == 0 ? "no version" : "version " + std::to_string(agents.version);
       say(Level::Info, what + " of agents is used: in force now: " + listed(taken->applied));
     }
-    noticed_ = true;
-    happened(AgentsConfigUsed{agents, taken.map([](const ReloadedConfig& /*renewed*/) {})});
+    targets_.happened(
+        AgentsConfigUsed{agents, taken.map([](const ReloadedConfig& /*renewed*/) {})});
   };
-  storage_.disk().run([] {}, use);
+  disk_.run([] {}, use);
 }
 
-Result<ReloadedConfig> Runtime::apply(const Config& own, const AgentsConfig& agents) {
+Result<ReloadedConfig> AsioReloader::apply(const Config& own, const AgentsConfig& agents) {
   Result<LayeredConfig> all = apply_layers(own, agents);
   if (!all) return tl::unexpected<Error>(all.error());
-  const ReloadedConfig renewed = reload_config(in_force_, all->config);
+  const ReloadedConfig renewed = reload_config(config_, all->config);
   const auto& [config, applied, restarts] = renewed;
   auto collectors = collector_options(config.metrics);
   if (!collectors) return tl::unexpected<Error>(collectors.error());
-  in_force_ = config;
+  config_ = config;
   snapshot_interval_ = config.snapshots.interval;
-  gate_->set_rights(rights_of(config));
+  targets_.gate->set_rights(rights_of(config));
   own_ = own;
   agents_ = agents;
   settings_.publish(std::make_shared<const std::vector<Setting>>(std::move(all->settings)));
   set_journal(config.log.level, config.log.format);
-  if (!applied.empty()) {
-    storage_.set(config.snapshots, config.logs);
-    workloads_.set_output_limits(config.logs);
-    metrics_.set(config.history);
-    happened(settings_of(config));
-  }
-  const bool measures = std::any_of(applied.begin(), applied.end(), [](const std::string& path) {
-    return path.starts_with("metrics.");
-  });
-  if (measures) {
-    // The old collectors may have threads that take a moment to stop.
-    storage_.disk().run([before = metrics_.exchange(config.metrics, std::move(*collectors))] {});
-  }
+  if (!applied.empty()) targets_.apply(renewed, std::move(*collectors));
   return renewed;
 }
 
-void Runtime::log_renewed(const ReloadedConfig& renewed) {
+void AsioReloader::record_changes(const ReloadedConfig& renewed) {
   const auto& [config, applied, restarts] = renewed;
-  std::vector<std::string>& done = reload_->word.done;
-  reload_->word.changed = !applied.empty();
+  std::vector<std::string>& done = running_->done;
+  running_->changed = !applied.empty();
   if (!applied.empty()) done.push_back(source_.file + ": in force now: " + listed(applied));
   if (applied.empty() && restarts.empty()) done.push_back(source_.file + ": nothing has changed");
   for (const std::string& line : done) say(Level::Info, line);
@@ -130,35 +123,26 @@ void Runtime::log_renewed(const ReloadedConfig& renewed) {
   say(Level::Warning, done.back());
 }
 
-void Runtime::refuse(std::string line) {
+void AsioReloader::record_refusal(std::string line) {
   say(Level::Error, line);
-  reload_->word.refused.push_back(std::move(line));
+  running_->refused.push_back(std::move(line));
 }
 
 // Records the result for one file. The result has already been logged.
-void Runtime::heard(const Result<std::string>& of_file) {
-  if (of_file) {
-    reload_->word.done.push_back(*of_file);
+void AsioReloader::record_file(const Result<std::string>& outcome) {
+  if (outcome) {
+    running_->done.push_back(*outcome);
   } else {
-    reload_->word.refused.push_back(of_file.error().text);
+    running_->refused.push_back(outcome.error().text);
   }
 }
 
-void Runtime::finish_reload() {
-  const Reload over = std::move(*reload_);
-  reload_.reset();
-  reload_results_.newest_last.push_back(over.word);
-  if (reload_results_.newest_last.size() > ReloadResults::kMax) {
-    reload_results_.newest_last.erase(reload_results_.newest_last.begin());
-  }
-  store_reload_results();
-  if (over.again) reload();
-}
-
-void Runtime::store_reload_results() {
-  storage_.disk().run([data_dir = config_.data_dir, results = reload_results_] {
-    save_results(data_dir, results);
-  });
+void AsioReloader::finish() {
+  std::vector<ReloadResult>& kept = results_.newest_last;
+  kept.push_back(*std::exchange(running_, std::nullopt));
+  if (kept.size() > ReloadResults::kMax) kept.erase(kept.begin());
+  disk_.run([data_dir = config_.data_dir, results = results_] { save_results(data_dir, results); });
+  if (requested_again_) reload();
 }
 
 }  // namespace muster::agent

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
-#include <exception>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -17,8 +15,8 @@
 #include "agent/runtime/host/posix_self_inspection.h"
 #include "agent/runtime/host/posix_urgency.h"
 #include "agent/runtime/host/sd_notify.h"
-#include "agent/runtime/host/service_status.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "agent/runtime/node_options.h"
 #include "alerting/config/yaml_alerts.h"
 #include "alerting/re2_whole_match.h"
 #include "alerting/receivers/mustache_templates.h"
@@ -29,57 +27,34 @@
 namespace muster::agent {
 namespace {
 
-constexpr auto kPublishNews = std::chrono::milliseconds(10);
-constexpr auto kPublishRest = std::chrono::seconds(1);
-// A view with other members costs some microseconds for each of them.
-constexpr auto kPublishForMember = std::chrono::milliseconds(1);
 constexpr auto kChores = std::chrono::seconds(5);
 constexpr auto kLastWordsWithin = std::chrono::seconds(2);
 constexpr auto kLongTurn = std::chrono::milliseconds(40);
 constexpr auto kLeapMin = std::chrono::milliseconds(250);
-// Whoever waits for this agent to start waits no longer for a coordinator to take it: boots do.
-constexpr auto kSettleMax = std::chrono::seconds(3);
-// By this word ExecStopPost= of systemd/muster.service knows that nothing remains to be ended.
-constexpr const char* kLeftStatus = "left";
-
-// An exception in the control loop is a bug, like a failed CHECK. It must abort as well: the exit
-// status of main() for exceptions would keep systemd from starting the agent again.
-void run_or_abort(asio::io_context& io) {
-  try {
-    io.run();
-  } catch (const std::exception& error) {
-    std::fprintf(stderr, "invariant broken: exception in the control loop: %s\n", error.what());
-    std::abort();
-  }
-}
 
 }  // namespace
 
 Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
                  std::shared_ptr<health::OpensslSealer> sealer, ConfigSource source)
     : config_(first.config),
-      source_(std::move(source)),
-      own_(std::move(own)),
-      agents_(prepared.recovered.trial.good),
-      in_force_(config_),
-      settings_(std::make_shared<const std::vector<Setting>>(first.settings)),
-      gate_(prepared.context.gate),
-      signals_(io_, SIGTERM, SIGINT, SIGHUP),
+      lifecycle_(io_, {[this] { return reloader_.reload(); },
+                       [this] { return reloader_.config().leave_on_terminate; },
+                       [this](const Event& event) { happened(event); }}),
       deadline_(
           io_, [this] { return node_.deadline(); }, [this](Duration late) { tick(late); }),
-      publish_timer_(io_),
       chores_(io_),
-      notify_(io_),
+      publisher_(io_, [this] { publish(); }),
       storage_(config_, prepared.context.files_dir, io_, std::move(prepared.instances),
                std::move(prepared.log), [this](const Event& event) { happened(event); }),
       identity_(config_, io_, storage_.disk(), std::move(prepared.own), std::move(sealer),
                 [this](const Event& event) { happened(event); }),
       network_(io_, instruments_, [this](const Event& event) { happened(event); }),
-      metrics_(config_, io_, instruments_, views_, network_, std::move(prepared.collectors),
-               std::move(prepared.history), [this](const Event& event) { happened(event); }),
+      metrics_(config_, io_, instruments_, publisher_.views(), network_,
+               std::move(prepared.collectors), std::move(prepared.history),
+               [this](const Event& event) { happened(event); }),
       strain_(io_, metrics_.host(), since_boot,
               [this](const health::Pressure& strain) { happened(Strained{strain}); }),
-      services_(config_, io_, instruments_, views_,
+      services_(config_, io_, instruments_, publisher_.views(),
                 {prepared.context.agent_id, prepared.context.launcher},
                 [this](const Event& event) { happened(event); }),
       configuration_(
@@ -100,17 +75,19 @@ Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
               return found == all.end() ? nullptr : &found->second;
             }),
       notifications_(io_, instruments_, [this](const Event& event) { happened(event); }),
-      samples_(views_,
+      samples_(publisher_.views(),
                [this](Readings readings) {
                  asio::post(io_,
                             [this, taken = SamplesTaken{std::move(readings)}] { happened(taken); });
                }),
+      reloader_(std::move(source), std::move(own), prepared.recovered.trial.good, first,
+                storage_.disk(), reload_targets(prepared.context.gate)),
       node_(prepared.options, std::move(prepared.recovered), protobuf_codec(), wall_now(),
             control_now()),
-      http_({config_, io_, storage_.disk(), instruments_, views_, identity_, metrics_, network_,
-             notifications_, exec_, settings_,
+      http_({config_, io_, storage_.disk(), instruments_, publisher_.views(), identity_, metrics_,
+             network_, notifications_, exec_, reloader_.settings(),
              [this](std::span<const Event> events) { happened(events); }}) {
-  views_.publish(node_.view(control_now()));
+  publisher_.publish(node_.view(control_now()), {}, control_now());
 }
 
 Status Runtime::open() {
@@ -125,28 +102,21 @@ int Runtime::run() {
                          " and may be late where this machine is busy: " + first.error().text);
   }
   storage_.start();
-  signals_.add(SIGUSR1);
-  release_signals();
-  await_signal();
-  offer_reload();
+  lifecycle_.start();
+  reloader_.start();
   chores();
   strain_.start();
   metrics_.start();
   start_self_check();
   carry_out(control_now());
-  notify_.begin(kSettleMax);
-  run_or_abort(io_);
-  notify_.stopping();
+  lifecycle_.run();
   http_.stop();  // its threads may still hand in requests: before what serves them
   metrics_.stop();
   self_check_.reset();
-  services_.stop(leaving_);
+  services_.stop(lifecycle_.is_leaving());
   storage_.join();  // what was to be saved is, before what saves it goes
-  configuration_.stop(left_);
-  hold_signals();  // without their handlers they would kill
-  signals_.clear();
-  ignore_signals();
-  return exit_code_;
+  configuration_.stop(lifecycle_.has_left());
+  return lifecycle_.finish();
 }
 
 void Runtime::happened(std::span<const Event> events) {
@@ -168,7 +138,9 @@ void Runtime::carry_out(Instant decided_at) {
   network_.flush();
   http_.set_leader_contact(node_.leader_contact());
   deadline_.arm(decided_at);
-  publish_later();
+  publisher_.schedule(
+      {progress(), node_.services().index != services_.index(), lifecycle_.is_awaited()},
+      control_now());
 }
 
 void Runtime::tick(Duration late) {
@@ -185,72 +157,28 @@ void Runtime::tick(Duration late) {
 }
 
 void Runtime::publish() {
-  publish_at_ = kNever;
-  applied_published_ = node_.applied();
-  checks_published_ = node_.checks().changes();
-  noticed_ = false;
   network_.note_traffic();
   const auto view = node_.view(control_now());
-  if (view->members != views_.read()->members)
-    notices_wait_until_ = control_now() + kPublishForMember * view->members->size();
-  views_.publish(view);
+  publisher_.publish(view, progress(), control_now());
   metrics_.published(*view);
   http_.published(view);
   services_.published(view);
-  notify_.status(service_status(*view));
-  if (has_settled(*view)) notify_.ready();
+  lifecycle_.published(*view);
 }
 
 // What is answered in one round of consensus shares a view.
 void Runtime::publish_applied() {
-  if (node_.applied() != applied_published_) publish();
+  if (node_.applied() != publisher_.applied()) publish();
 }
 
-// What was agreed on is seen at once (a storm of it in one view, not in thousands). So is what was
-// noticed, unless members have just changed; what only counts up may be a second old.
-void Runtime::publish_later() {
-  const Instant now = control_now();
-  Instant due = now + kPublishRest;
-  if (node_.applied() != applied_published_ || node_.services().index != services_.index() ||
-      node_.checks().changes() != checks_published_) {
-    due = now + kPublishNews;
-  } else if (noticed_ || notify_.awaited()) {
-    due = std::clamp(notices_wait_until_, now + kPublishNews, due);
-  }
-  if (due >= publish_at_) return;
-  publish_at_ = due;
-  publish_timer_.expires_after(due - now);
-  publish_timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) publish();
-  });
-}
-
-void Runtime::await_signal() {
-  signals_.async_wait([this](const asio::error_code& error, int number) {
-    if (error) return;
-    if (number == SIGHUP && source_.read) {
-      reload();
-      return await_signal();
-    }
-    if (number == SIGUSR1 && !leaving_ && !std::exchange(restarting_, true)) {
-      happened(RestartRequested{});
-      return await_signal();
-    }
-    const bool leave = number == SIGINT || in_force_.leave_on_terminate;
-    if (!leave || std::exchange(leaving_, true)) {
-      say(Level::Info, "stopping; workloads run on");
-      return io_.stop();
-    }
-    notify_.prolong();
-    happened(LeaveRequested{});
-    await_signal();
-  });
+AsioViewPublisher::Progress Runtime::progress() const {
+  return {node_.applied(), node_.checks().changes()};
 }
 
 void Runtime::chores() {
   happened(WallRead{wall_now()});
   network_.log_pending_drops();
-  const auto view = views_.read();
+  const auto view = publisher_.views().read();
   storage_.look_after(view);
   identity_.look_after(view->master ? view->master->state : nullptr);
   workloads_.look_after(*view);
@@ -261,15 +189,43 @@ void Runtime::chores() {
 }
 
 void Runtime::start_self_check() {
-  const auto check = std::make_shared<PosixSelfInspection>(config_, source_.file, source_.read);
-  self_check_.emplace("muster-check", views_, [this, check](const View& view) {
-    for (ComponentChanged& one : check->run(view, snapshot_interval_)) {
+  const ConfigSource& source = reloader_.source();
+  const auto check = std::make_shared<PosixSelfInspection>(config_, source.file, source.read);
+  self_check_.emplace("muster-check", publisher_.views(), [this, check](const View& view) {
+    for (ComponentChanged& one : check->run(view, reloader_.snapshot_interval())) {
       const auto known = view.components.find(one.component);
       if (known != view.components.end() && known->second.trouble == one.trouble) continue;
       asio::post(io_, [this, event = std::move(one)] { happened(event); });
     }
     return PosixFollower::Next{kSelfCheckEvery, kSelfCheckEvery};
   });
+}
+
+// --- settings ---
+
+AsioReloader::Targets Runtime::reload_targets(std::shared_ptr<Gate> gate) {
+  return {identity_, std::move(gate),
+          [this](const ReloadedConfig& renewed, collector::CollectorOptions collectors) {
+            apply_settings(renewed, std::move(collectors));
+          },
+          [this](AsioReloader::FileReloaded done) { return http_.reload(std::move(done)); },
+          [this](const Event& event) {
+            publisher_.on_notice();
+            happened(event);
+          }};
+}
+
+void Runtime::apply_settings(const ReloadedConfig& renewed,
+                             collector::CollectorOptions collectors) {
+  const Config& config = renewed.config;
+  storage_.set(config.snapshots, config.logs);
+  workloads_.set_output_limits(config.logs);
+  metrics_.set(config.history);
+  happened(settings_of(config));
+  const auto is_of_metrics = [](const std::string& path) { return path.starts_with("metrics."); };
+  if (std::ranges::none_of(renewed.applied, is_of_metrics)) return;
+  // The old collectors may have threads that take a moment to stop.
+  storage_.disk().run([before = metrics_.exchange(config.metrics, std::move(collectors))] {});
 }
 
 // --- effects ---
@@ -297,7 +253,7 @@ void Runtime::act(AnswerRead& effect) {
 
 void Runtime::act(Notice& effect) {
   say(effect.level, effect.text, effect.about);
-  noticed_ = true;
+  publisher_.on_notice();
 }
 
 void Runtime::act(Measured& effect) {
@@ -306,19 +262,6 @@ void Runtime::act(Measured& effect) {
   } else {
     instruments_.observe(effect.metric, effect.value, effect.labels);
   }
-}
-
-void Runtime::act(BeginLeaving& /*effect*/) {
-  if (std::exchange(leaving_, true)) return;
-  asio::post(io_, [this] { happened(LeaveRequested{}); });
-}
-
-void Runtime::act(Halt& effect) {
-  exit_code_ = effect.exit_code;
-  say(effect.exit_code == 0 ? Level::Info : Level::Error, effect.why);
-  left_ = effect.exit_code == 0 && leaving_;
-  if (left_) notify_.status(kLeftStatus);
-  io_.stop();
 }
 
 namespace {

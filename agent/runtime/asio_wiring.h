@@ -5,7 +5,6 @@
 // thread but for what says otherwise.
 #pragma once
 
-#include <atomic>
 #include <memory>
 #include <optional>
 #include <span>
@@ -13,10 +12,8 @@
 #include <utility>
 
 #include <asio/io_context.hpp>
-#include <asio/signal_set.hpp>
 #include <asio/steady_timer.hpp>
 
-#include "agent/config/live_settings.h"
 #include "agent/config/yaml_layers.h"
 #include "agent/core/node/node.h"
 #include "agent/net/asio_deadline.h"
@@ -26,18 +23,18 @@
 #include "agent/runtime/asio_metrics.h"
 #include "agent/runtime/asio_network.h"
 #include "agent/runtime/asio_notifications.h"
+#include "agent/runtime/asio_reloader.h"
 #include "agent/runtime/asio_runtime.h"
 #include "agent/runtime/asio_services.h"
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/asio_storage.h"
 #include "agent/runtime/asio_strain.h"
-#include "agent/runtime/host/asio_notify.h"
-#include "agent/runtime/host/posix_reload_results.h"
+#include "agent/runtime/host/asio_lifecycle.h"
+#include "agent/runtime/host/asio_view_publisher.h"
 #include "agent/runtime/posix_samples.h"
 #include "agent/runtime/workloads/asio_checks.h"
 #include "agent/runtime/workloads/asio_exec.h"
 #include "agent/runtime/workloads/asio_workloads.h"
-#include "base/published.h"
 
 namespace muster::agent {
 
@@ -60,27 +57,11 @@ class Runtime {
   void tick(Duration late);
   void publish();
   void publish_applied();
-  void publish_later();
-  void await_signal();
+  [[nodiscard]] AsioViewPublisher::Progress progress() const;
   void chores();
   void start_self_check();
-
-  // asio_reloader.cpp
-  struct Reload {  // one that is under way
-    ReloadResult word;
-    bool again = false;  // somebody has asked since it began
-  };
-  void offer_reload();
-  void reload();
-  void take(const Result<Config>& read);
-  // Fails before anything is changed.
-  Result<ReloadedConfig> apply(const Config& own, const AgentsConfig& agents);
-  void log_renewed(const ReloadedConfig& renewed);
-  void act(configuration::UseAgentsConfig& effect);
-  void refuse(std::string line);
-  void heard(const Result<std::string>& of_file);
-  void finish_reload();
-  void store_reload_results();
+  [[nodiscard]] AsioReloader::Targets reload_targets(std::shared_ptr<Gate> gate);
+  void apply_settings(const ReloadedConfig& renewed, collector::CollectorOptions collectors);
 
   // What concerns the loop itself, or several groups.
   void act(SaveClusterId& effect);
@@ -89,8 +70,9 @@ class Runtime {
   void act(AnswerRead& effect);
   void act(Notice& effect);
   void act(Measured& effect);
-  void act(Halt& effect);
-  void act(BeginLeaving& effect);
+  void act(Halt& effect) { lifecycle_.act(effect); }
+  void act(BeginLeaving& effect) { lifecycle_.act(effect); }
+  void act(configuration::UseAgentsConfig& effect) { reloader_.act(effect); }
   void act(TakeSamples& effect) { samples_.act(effect); }
   // Any other is carried out by the group that knows it; one that nobody knows does not compile.
   template <class T>
@@ -119,23 +101,13 @@ class Runtime {
   }
 
   const Config config_;  // with which it began: any thread may read it
-  const ConfigSource source_;
-  Config own_;           // as its file last had it
-  AgentsConfig agents_;  // in use
-  Config in_force_;      // config_ with what these two have changed since
-  Published<std::vector<Setting>> settings_;
-  const std::shared_ptr<Gate> gate_;
-  std::optional<Reload> reload_;
-  ReloadResults reload_results_;  // of the last reloads
   asio::io_context io_{1};
-  asio::signal_set signals_;
+  AsioLifecycle lifecycle_;
   AsioDeadline deadline_;
-  asio::steady_timer publish_timer_;
   asio::steady_timer chores_;
-  AsioNotify notify_;
   collector::Instruments instruments_;
   collector::Instruments::Histogram loop_lag_ = instruments_.histogram("muster_loop_lag_seconds");
-  Published<View> views_{nullptr};  // never null after the constructor
+  AsioViewPublisher publisher_;  // has a view after the constructor
   AsioStorage storage_;
   AsioIdentity identity_;
   AsioNetwork network_;
@@ -148,20 +120,11 @@ class Runtime {
   AsioExec exec_;
   AsioNotifications notifications_;
   PosixSamples samples_;
+  AsioReloader reloader_;
   Node node_;
   AsioHttp http_;
-  std::atomic<Duration> snapshot_interval_{config_.snapshots.interval};  // in force
   std::optional<PosixFollower> self_check_;
-  Instant notices_wait_until_{};
-  Instant publish_at_ = kNever;
   WallAnchor wall_read_;  // when the wall clock last leapt
-  raft::Index applied_published_ = 0;
-  std::uint64_t checks_published_ = 0;  // CheckRunner::changes()
-  bool noticed_ = false;                // since the last view
-  bool leaving_ = false;
-  bool left_ = false;  // and nothing runs here any more
-  bool restarting_ = false;
-  int exit_code_ = 0;
 };
 
 }  // namespace muster::agent

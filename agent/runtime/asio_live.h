@@ -16,7 +16,7 @@
 
 #include "agent/api/live_rows.h"
 #include "agent/api/view.h"
-#include "agent/runtime/asio_api_worker.h"
+#include "agent/http/asio_api_worker.h"
 
 namespace muster::agent {
 

@@ -14,7 +14,7 @@
 #include "agent/api/response.h"
 #include "agent/api/view.h"
 #include "agent/config/config.h"
-#include "agent/runtime/asio_api_worker.h"
+#include "agent/http/asio_api_worker.h"
 
 namespace muster::agent {
 

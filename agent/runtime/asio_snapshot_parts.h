@@ -9,7 +9,7 @@
 #include <string>
 
 #include "agent/api/view.h"
-#include "agent/runtime/asio_api_worker.h"
+#include "agent/http/asio_api_worker.h"
 
 namespace muster::agent {
 

@@ -1,4 +1,4 @@
-#include "agent/runtime/asio_api_worker.h"
+#include "agent/http/asio_api_worker.h"
 
 #include <exception>
 #include <utility>

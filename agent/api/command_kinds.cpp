@@ -34,16 +34,14 @@ std::uint32_t version_of(const CommandBody& body) {
   if (const auto* check = get_if<PutCheck>(&body)) return read_since(check->spec);
   const auto* token = get_if<PutToken>(&body);
   const auto* stop = get_if<StopWorkload>(&body);
-  if ((token != nullptr && token->token.kind == TokenKind::Ping) || (stop != nullptr && stop->keep))
-    return kRelease0_10;
   const auto* join = get_if<UseJoinToken>(&body);
   const auto* first = get_if<RecordCertificate>(&body);
-  if ((join != nullptr && !join->dns_names.empty()) ||
-      (first != nullptr && !first->dns_names.empty()))
-    return kRelease0_10;
   const auto* set = get_if<PutConfig>(&body);
   const auto* secret = get_if<PutSecret>(&body);
-  if ((set != nullptr && !are_small(set->files)) || (secret != nullptr && !secret->more.empty()))
+  if ((token != nullptr && token->token.kind == TokenKind::Ping) ||
+      (stop != nullptr && stop->keep) || (join != nullptr && !join->dns_names.empty()) ||
+      (first != nullptr && !first->dns_names.empty()) ||
+      (set != nullptr && !are_small(set->files)) || (secret != nullptr && !secret->more.empty()))
     return kRelease0_10;
   const auto* workload = get_if<PutWorkload>(&body);
   const std::uint32_t spec = workload != nullptr ? read_since(workload->spec) : 1;

@@ -85,7 +85,9 @@ CommandBody RandomCommands::join_node() {
   info.http = {info.rpc.host, 7948};
   info.master = rng_.chance(30);
   info.takes_workloads = rng_.chance(95);
-  info.state_version = rng_.chance(95) ? kStateVersion : 3 + below(kStateVersion - 3);
+  // Stored node records may have any version, also one that belongs to no release.
+  info.state_version =
+      rng_.chance(95) ? kStateVersion : kRelease0_1 + below(kStateVersion - kRelease0_1);
   info.drivers = {"systemd", "podman"};
   info.fencers = {"keeper"};
   info.service_ips = rng_.chance(50) ? 2 : 0;

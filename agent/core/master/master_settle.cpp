@@ -10,6 +10,7 @@
 #include "agent/core/state_size.h"
 #include "base/overloaded.h"
 #include "failover/consensus/state_validation.h"
+#include "failover/state/interim_versions.h"
 
 namespace muster::agent {
 namespace {
@@ -131,7 +132,10 @@ void Master::evaluate_alerts(Instant now) {
 // A master that is new to the record counts as an old one for a moment. But none that is too old
 // for what the log has already can take part.
 std::uint32_t Master::alerts_version() const {
-  return std::max(state().version, common_version(state(), electorate_.masters()).version);
+  // In the format of 0.1, the dispatcher would end the stored alerts of nodes and other senders.
+  const std::uint32_t least =
+      failover::interim::stores_all_alerts(state().version) ? kRelease0_9 : 0;
+  return std::max({least, state().version, common_version(state(), electorate_.masters()).version});
 }
 
 bool Master::step_alerts(Instant now) {

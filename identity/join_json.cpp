@@ -3,6 +3,7 @@
 #include <nlohmann/json.hpp>
 
 #include "base/json_text.h"
+#include "base/problem.h"
 #include "identity/json_fields.h"
 
 namespace muster::identity {
@@ -16,6 +17,7 @@ constexpr std::size_t kPemBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kGossipKeysMax = 16;
 constexpr std::size_t kMastersMax = 64;
 constexpr std::size_t kGossipMax = 64;
+constexpr std::size_t kProblemTextBytesMax = 1000;
 
 tl::unexpected<Error> malformed(const char* what, const std::string& wrong) {
   return fail(Code::InvalidArgument, std::string(what) + " is malformed: " + wrong +
@@ -23,6 +25,30 @@ tl::unexpected<Error> malformed(const char* what, const std::string& wrong) {
 }
 
 std::int64_t milliseconds_of(WallTime at) { return at.time_since_epoch().count(); }
+
+Code code_of_status(int status) {
+  switch (status) {
+    case 400: return Code::InvalidArgument;
+    case 401:
+    case 403: return Code::PermissionDenied;
+    case 404: return Code::NotFound;
+    case 409:
+    case 412: return Code::Conflict;
+    case 429: return Code::Exhausted;
+    case 503: return Code::Unavailable;
+    case 504: return Code::Unknown;
+    default: return Code::Internal;
+  }
+}
+
+// Anything but one short line is quoted, so that an answer cannot control the terminal.
+std::string problem_text(const json& problem, const char* key) {
+  const auto found = problem.find(key);
+  if (found == problem.end() || !found->is_string()) return {};
+  std::string text = found->get<std::string>();
+  if (text.size() > kProblemTextBytesMax || !one_line_text(text)) return in_quotes(text);
+  return text;
+}
 
 }  // namespace
 
@@ -110,6 +136,21 @@ Result<JoinAnswer> parse_join_answer(std::string_view text) {
   if (!valid_name(answer.cluster)) fields.blame("cluster");
   if (!wrong.empty()) return malformed("the masters' answer", wrong);
   return answer;
+}
+
+Error join_error(int status, std::string_view body) {
+  const auto problem = read_json(body);
+  std::string text;
+  if (problem.is_object()) {
+    text = problem_text(problem, "detail");
+    if (text.empty()) text = problem_text(problem, "title");
+    // The text of a refusal already says what to do. `next` is general advice for programs.
+    const bool waits = status == 429 || status >= 500;
+    const std::string next = waits ? problem_text(problem, "next") : "";
+    if (!next.empty()) text += (text.empty() ? "" : "; ") + next;
+  }
+  if (text.empty()) text = "the master answered " + std::to_string(status);
+  return {code_of_status(status), std::move(text)};
 }
 
 }  // namespace muster::identity

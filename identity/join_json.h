@@ -24,4 +24,7 @@ inline constexpr std::size_t kJoinAnswerBytesMax = std::size_t{256} << 10;
 [[nodiscard]] std::string text_of(const JoinAnswer& answer);
 [[nodiscard]] Result<JoinAnswer> parse_join_answer(std::string_view text);
 
+// The error for an answer whose HTTP status is not 200, with the text of its problem body.
+[[nodiscard]] Error join_error(int status, std::string_view body);
+
 }  // namespace muster::identity

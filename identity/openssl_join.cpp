@@ -1,21 +1,23 @@
 #include "identity/openssl_join.h"
 
-#include <array>
-#include <ctime>
+#include <chrono>
+#include <vector>
 
+#include "base/hosts.h"
+#include "base/io/curl_transfers.h"
+#include "base/io/posix_lookup.h"
+#include "base/ip_address.h"
 #include "base/quantity.h"
 #include "identity/clock.h"
-#include "identity/http_answer.h"
+#include "identity/join_json.h"
 #include "identity/openssl_certificate.h"
 #include "identity/openssl_handles.h"
-#include "identity/posix_dial.h"
 
 namespace muster::identity {
 namespace {
 
-constexpr Duration kConnectPatience = std::chrono::seconds(5);
-constexpr int kAnswerSeconds = 15;
-constexpr unsigned kNapMs = 20;
+constexpr Duration kConnectTimeout = std::chrono::seconds(5);  // for each address
+constexpr Duration kAnswerTimeout = std::chrono::seconds(15);  // includes the handshake
 constexpr std::size_t kAnswerBytesMax = std::size_t{320} << 10;
 // The other ports of a master end the connection, too.
 constexpr const char* kWhomToAsk =
@@ -79,84 +81,109 @@ int verify(X509_STORE_CTX* shown, void* argument) {
   return 1;
 }
 
-// False: not in time.
-bool wait(BIO* bio, std::time_t until) {
-  return BIO_should_retry(bio) != 0 && BIO_wait(bio, until, kNapMs) > 0;
+// One request to one address of the master, and how far it got.
+struct PinnedAttempt {
+  Expected expected;
+  bool connected = false;
+  bool proved = false;  // the handshake is complete, so the server has the certificate's key
+  bool timed_out = false;
+  HttpOutcome outcome{};
+};
+
+void note_handshake(const SSL* connection, int event, int /*value*/) {
+  if ((event & SSL_CB_HANDSHAKE_DONE) == 0) return;
+  static_cast<PinnedAttempt*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)))->proved = true;
 }
 
-Status write_all(BIO* bio, std::string_view bytes, std::time_t until) {
-  while (!bytes.empty()) {
-    const int wrote = BIO_write(bio, bytes.data(), static_cast<int>(bytes.size()));
-    if (wrote > 0) {
-      bytes.remove_prefix(static_cast<std::size_t>(wrote));
-    } else if (!wait(bio, until)) {
-      return fail(Code::Unavailable, "the master does not take the request: " + openssl_text());
-    }
-  }
-  return {};
+PinnedAttempt attempt_post(const PinnedPost& post, const IpAddress& to, const std::string& source) {
+  PinnedAttempt attempt{{post.pin, post.now, {}}};
+  auto deadline = std::chrono::steady_clock::now() + kConnectTimeout;
+  HttpRequest request;
+  request.method = "POST";
+  request.url = "https://" + Address{to.text(), post.to.port}.text() + post.path;
+  request.source_address = source;
+  request.headers = {
+      {"Host", post.to.text()}, {"Content-Type", "application/json"}, {"Connection", "close"}};
+  request.body = post.body;
+  request.body_bytes_max = kAnswerBytesMax;
+  request.tls_min = 13;
+  // verify() replaces libcurl's checks: it trusts only the pinned CA, and requires a master's role
+  // instead of a host name. If it refuses, the handshake fails and the token is not sent.
+  request.verify_tls = false;
+  request.configure_tls = [&](SSL_CTX* context) {
+    SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+    SSL_CTX_set_cert_verify_callback(context, verify, &attempt.expected);
+    CHECK(SSL_CTX_set_app_data(context, &attempt) == 1);
+    SSL_CTX_set_info_callback(context, note_handshake);
+    attempt.connected = true;
+    deadline = std::chrono::steady_clock::now() + kAnswerTimeout;
+  };
+  request.timeout = 2 * (kConnectTimeout + kAnswerTimeout);  // `deadline` always comes first
+  request.goes_on = [&] {
+    attempt.timed_out = std::chrono::steady_clock::now() >= deadline;
+    return !attempt.timed_out;
+  };
+  attempt.outcome = run(std::move(request));
+  return attempt;
 }
 
-Result<std::string> read_all(BIO* bio, std::time_t until) {
-  std::string bytes;
-  std::array<char, 8192> chunk{};
-  while (bytes.size() <= kAnswerBytesMax) {
-    const int got = BIO_read(bio, chunk.data(), static_cast<int>(chunk.size()));
-    if (got > 0) {
-      bytes.append(chunk.data(), static_cast<std::size_t>(got));
-    } else if (BIO_should_retry(bio) == 0) {
-      ERR_clear_error();  // an end without goodbye: whether all is there shows in the answer
-      if (!bytes.empty()) return bytes;
-      return fail(Code::Unavailable, "the other side ended the connection without an answer: " +
-                                         std::string(kWhomToAsk) + ", or try again");
-    } else if (!wait(bio, until)) {
-      return fail(Code::Timeout, "the master did not answer in time: try again");
-    }
+// Pre: the attempt has connected.
+Result<std::string> answer_body(const PinnedAttempt& attempt, const Address& to) {
+  const HttpOutcome& outcome = attempt.outcome;
+  if (!attempt.expected.refusal.text.empty()) return tl::unexpected(attempt.expected.refusal);
+  if (!attempt.proved) {
+    const std::string why = attempt.timed_out ? "" : " (" + outcome.error + ")";
+    return fail(Code::Unavailable, "no TLS handshake with " + to.text() + why + ": " + kWhomToAsk);
   }
-  return fail(Code::InvalidArgument, "the master's answer is too long");
+  if (outcome.truncated) return fail(Code::InvalidArgument, "the master's answer is too long");
+  if (outcome.reached && outcome.status == 200) return outcome.body;
+  if (outcome.reached) return tl::unexpected(join_error(outcome.status, outcome.body));
+  if (attempt.timed_out) return fail(Code::Timeout, "the master did not answer in time: try again");
+  if (outcome.status != 0) {
+    return fail(Code::InvalidArgument,
+                "the answer is not HTTP that can be understood: it is not whole");
+  }
+  return fail(Code::Unavailable, "the other side ended the connection without an answer: " +
+                                     std::string(kWhomToAsk) + ", or try again");
+}
+
+tl::unexpected<Error> no_master_at(const Address& to, const std::string& why) {
+  return fail(Code::Unavailable,
+              "no master answers HTTPS at " + to.text() + ": " + why + ": " + kWhomToAsk);
+}
+
+// The master's addresses that are of the same family as `post.from`.
+Result<std::vector<IpAddress>> master_addresses(const PinnedPost& post) {
+  auto addresses = look_up_host(post.to.host);
+  if (!addresses) return no_master_at(post.to, post.to.host + " is no host that is known here");
+  if (post.from.empty()) return addresses;
+  const bool six = is_ipv6(post.from);
+  std::erase_if(*addresses, [&](const IpAddress& one) { return one.six != six; });
+  if (!addresses->empty()) return addresses;
+  return fail(Code::InvalidArgument,
+              post.to.host + " has no address of " + (six ? "IPv6" : "IPv4") + ", as " + post.from +
+                  " is: a certificate is for the address that the master sees, so name a master by "
+                  "one of that kind");
 }
 
 }  // namespace
 
 Result<std::string> post_pinned(const PinnedPost& post, bool* proved) {
-  Expected expected{post.pin, post.now, {}};
-  const SslContext context(SSL_CTX_new(TLS_client_method()));
-  CHECK(context != nullptr);
-  CHECK(SSL_CTX_set_min_proto_version(context.get(), TLS1_3_VERSION) == 1);
-  SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  SSL_CTX_set_cert_verify_callback(context.get(), verify, &expected);
-  const auto socket = dial(post.to, post.from, kConnectPatience);
-  if (!socket) {
-    if (socket.error().code == Code::InvalidArgument) return tl::unexpected<Error>(socket.error());
-    return fail(Code::Unavailable, "no master answers HTTPS at " + post.to.text() + ": " +
-                                       socket.error().text + ": " + kWhomToAsk);
+  const auto addresses = master_addresses(post);
+  if (!addresses) return tl::unexpected(addresses.error());
+  std::vector<std::string> sources;
+  if (parse_ip(post.from)) sources.push_back(post.from);
+  sources.emplace_back();  // if there is no route from that address, the kernel chooses one
+  std::string why;
+  for (const std::string& source : sources) {
+    for (const IpAddress& address : *addresses) {
+      const PinnedAttempt attempt = attempt_post(post, address, source);
+      if (attempt.proved && proved != nullptr) *proved = true;
+      if (attempt.connected) return answer_body(attempt, post.to);
+      why = attempt.timed_out ? "Connection timed out" : attempt.outcome.error;
+    }
   }
-  const Bio bio(BIO_new_ssl(context.get(), 1));
-  CHECK(bio != nullptr);
-  BIO* const below = BIO_new_socket(*socket, BIO_CLOSE);
-  CHECK(below != nullptr);
-  BIO_push(bio.get(), below);
-  const std::time_t until = std::time(nullptr) + kAnswerSeconds;
-  while (BIO_do_handshake(bio.get()) != 1) {
-    if (wait(bio.get(), until)) continue;
-    if (!expected.refusal.text.empty()) return tl::unexpected<Error>(expected.refusal);
-    const std::string why = ERR_peek_error() == 0 ? "" : " (" + openssl_text() + ")";
-    return fail(Code::Unavailable,
-                "no TLS handshake with " + post.to.text() + why + ": " + kWhomToAsk);
-  }
-  if (proved != nullptr) *proved = true;
-  const std::string request = "POST " + post.path + " HTTP/1.1\r\nHost: " + post.to.text() +
-                              "\r\nContent-Type: application/json\r\nConnection: close\r\n" +
-                              "Content-Length: " + std::to_string(post.body.size()) + "\r\n\r\n" +
-                              post.body;
-  if (Status wrote = write_all(bio.get(), request, until); !wrote) {
-    return tl::unexpected<Error>(wrote.error());
-  }
-  const auto bytes = read_all(bio.get(), until);
-  if (!bytes) return tl::unexpected<Error>(bytes.error());
-  const auto answer = parse_http_answer(*bytes);
-  if (!answer) return tl::unexpected<Error>(answer.error());
-  if (answer->status != 200) return tl::unexpected<Error>(error_of(*answer));
-  return answer->body;
+  return no_master_at(post.to, why);
 }
 
 }  // namespace muster::identity

@@ -1,7 +1,7 @@
 // How does a machine that knows nothing but a token speak with a master of its cluster?
 //
-// Driver (OpenSSL): one HTTPS request, blocking, any thread. Nothing is sent before the other side
-// has shown a master's certificate of the authority whose pin the token carries.
+// Driver (OpenSSL, libcurl): one HTTPS request, blocking, any thread. Nothing is sent before the
+// other side has shown a master's certificate of the authority whose pin the token carries.
 #pragma once
 
 #include <string>

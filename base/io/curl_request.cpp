@@ -136,6 +136,8 @@ bool CurlRequest::prepare() {
   if (request_.ip_version != 0)
     set(CURLOPT_IPRESOLVE,
         static_cast<long>(request_.ip_version == 4 ? CURL_IPRESOLVE_V4 : CURL_IPRESOLVE_V6));
+  if (!request_.source_address.empty())
+    set(CURLOPT_INTERFACE, ("host!" + request_.source_address).c_str());  // libcurl copies it
   if (!request_.connect_to.empty()) {
     connect_to_.reset(curl_slist_append(nullptr, request_.connect_to.c_str()));
     set(CURLOPT_CONNECT_TO, connect_to_.get());

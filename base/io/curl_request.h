@@ -64,6 +64,7 @@ class CurlRequest {
   static std::size_t on_header(char* bytes, std::size_t size, std::size_t count, void* self);
   static std::size_t on_body(char* bytes, std::size_t size, std::size_t count, void* self);
   static int on_socket(void* self, curl_socket_t made, curlsocktype purpose);
+  static CURLcode on_tls_context(CURL* easy, void* context, void* self);
   static int close_socket(void* self, curl_socket_t socket);
   static int on_progress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
   template <class Value>

@@ -61,7 +61,16 @@ void CurlRequest::set_proxy() {
   set(CURLOPT_PROXYHEADER, proxy_headers_.get());
 }
 
+CURLcode CurlRequest::on_tls_context(CURL* /*easy*/, void* context, void* self) {
+  static_cast<CurlRequest*>(self)->request_.configure_tls(static_cast<ssl_ctx_st*>(context));
+  return CURLE_OK;
+}
+
 void CurlRequest::set_tls() {
+  if (request_.configure_tls) {
+    set(CURLOPT_SSL_CTX_FUNCTION, &CurlRequest::on_tls_context);
+    set(CURLOPT_SSL_CTX_DATA, this);
+  }
   if (request_.tls_min != 0 || request_.tls_max != 0)
     set(CURLOPT_SSLVERSION, curl_tls_versions(request_.tls_min, request_.tls_max));
   set(CURLOPT_SSL_VERIFYPEER, request_.verify_tls ? 1L : 0L);

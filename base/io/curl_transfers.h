@@ -19,6 +19,8 @@
 #include "base/io/openssl_chain.h"
 #include "base/time.h"
 
+struct ssl_ctx_st;
+
 namespace muster {
 
 struct HttpRequest {
@@ -39,6 +41,7 @@ struct HttpRequest {
   std::function<bool(int status)> stops_at;  // a redirect with it is not followed; may be left out
   int ip_version = 0;                        // 4 or 6; 0: either
   std::string connect_to;                    // CURLOPT_CONNECT_TO: where the URL's host is reached
+  std::string source_address;                // the local IP address to connect from; empty: any
   bool cache_lookups = true;                 // of names, for a minute
   bool verify_tls = true;        // the certificate's authority, and that it is for the URL's host
   std::string ca_file;           // PEM of whom to trust; empty: whom the machine trusts
@@ -47,6 +50,8 @@ struct HttpRequest {
   std::string certificate_pem;   // with its key, instead of those two files; a secret
   int tls_min = 0;               // 12 is TLS 1.2; 0: the library's default
   int tls_max = 0;
+  // Called once TCP is connected, before the handshake. Its settings override those above.
+  std::function<void(ssl_ctx_st*)> configure_tls;
   std::string proxy;     // its URL; empty: none
   std::string no_proxy;  // hosts, domains and networks that are reached directly, with commas
   std::vector<std::pair<std::string, std::string>> proxy_headers;

@@ -8,7 +8,6 @@
 #include <system_error>
 
 #include <fcntl.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -16,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/hosts.h"
+#include "base/io/posix_lookup.h"
 
 namespace muster::health {
 namespace {
@@ -102,23 +102,11 @@ tl::unexpected<Error> ProbeDeadline::timed_out(std::string_view doing) const {
 
 Result<std::vector<IpAddress>> resolve_host(const std::string& host, const ProbeSpec& probe) {
   if (const auto numeric = parse_ip(normalized_host(host))) return std::vector{*numeric};
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
   const std::string& family = options_of(probe).ip_family;
-  hints.ai_family = family.empty() ? AF_UNSPEC : family == "ipv4" ? AF_INET : AF_INET6;
-  addrinfo* found = nullptr;
-  const int status = ::getaddrinfo(host.c_str(), nullptr, &hints, &found);
-  if (status == EAI_SYSTEM || status == EAI_MEMORY)
-    return fail(Code::Exhausted, "cannot look " + host + " up: " + errno_text(errno));
-  if (status != 0)
-    return fail(Code::NotFound, "cannot resolve " + host + ": " + ::gai_strerror(status));
-  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
+  auto found = look_up_host(host, family.empty() ? 0 : family == "ipv4" ? 4 : 6);
+  if (!found) return found;
   std::vector<IpAddress> addresses;
-  for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    IpAddress address{one->ai_family == AF_INET6};
-    const void* bytes = &reinterpret_cast<const sockaddr_in*>(one->ai_addr)->sin_addr;
-    if (address.six) bytes = &reinterpret_cast<const sockaddr_in6*>(one->ai_addr)->sin6_addr;
-    std::memcpy(address.bytes.data(), bytes, address.size());
+  for (const IpAddress& address : *found) {
     // Keep some addresses of each family, because this node may have a route for only one.
     if (static_cast<std::size_t>(std::ranges::count(addresses, address.six, &IpAddress::six)) <
         kAddressesMax / 2)

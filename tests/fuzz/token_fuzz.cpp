@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "identity/certificate_name.h"
 #include "identity/founding.h"
-#include "identity/http_answer.h"
 #include "identity/join_json.h"
 #include "identity/token.h"
 
@@ -35,9 +34,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto founding = identity::parse_founding(text, "founding")) {
     CHECK(identity::parse_founding(identity::text_of(*founding), "founding").has_value());
   }
-  if (const auto answer = identity::parse_http_answer(text)) {
-    CHECK(identity::error_of(*answer).text.find('\n') == std::string::npos);
-  }
+  CHECK(identity::join_error(503, text).text.find('\n') == std::string::npos);
   const std::size_t half = size / 2;
   const auto name =
       identity::name_of({std::string(text.substr(0, half)), std::string(text.substr(half))});

@@ -7,7 +7,6 @@
 namespace muster::alerting {
 namespace {
 
-constexpr Duration kWriteAgain = std::chrono::milliseconds(100);
 // Recomputing which alerts are muted takes milliseconds when there are thousands of alerts.
 constexpr Duration kMuteEvery = std::chrono::milliseconds(100);
 
@@ -15,29 +14,19 @@ constexpr std::size_t kUnwrittenMax = 10'000;  // commands that wait for free di
 
 constexpr Duration kHoldMax = std::chrono::seconds(1);  // the longest wait for silence matching
 
-// The maximum number of alerts in one Note. Applying a Note reallocates each of its alert records
-// while views still hold the old ones. With small writes, the next write can reuse that memory, and
-// the masters' event loops get time for other work.
-constexpr std::size_t kNotedAtOnceMax = 1'000;
-
-bool is_full_note(const CommandBody& body) {
-  const auto* note = get_if<Note>(&body);
-  return note != nullptr && note->fingerprints.size() == kNotedAtOnceMax;
-}
-
 }  // namespace
 
 Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterState& state,
                        std::uint32_t version, Instant now)
     : options_(std::move(options)),
-      self_(std::move(self)),
       legacy_(version < kRelease0_9),
       intake_(state),
       pipeline_(options_),
       // A placeholder until refresh_muting().
       muting_(state, options_.document, options_.whole_match, WallTime{}),
       silences_(options_.whole_match),
-      awaited_until_(now + kNodesAwaited) {
+      awaited_until_(now + kNodesAwaited),
+      heartbeat_(std::move(self)) {
   for (const auto& [name, node] : state.nodes) {
     if (node.state == NodeState::Alive && node.info.history_keep > Duration{0})
       awaited_.insert(name);
@@ -65,7 +54,7 @@ void Dispatcher::upgrade(const ClusterState& state) {
       [&](const std::string& /*id*/, const Alert& alert) { firing.push_back(alert); });
   intake_.adopt(state);
   intake_.of_cluster(firing);
-  for (ChangeAlerts& change : intake_.take_changes()) outbox_.emplace_back(std::move(change));
+  outbox_.add_changes(intake_.take_changes());
   pipeline_.note_all([](const std::string& /*id*/) { return true; });
 }
 
@@ -74,7 +63,7 @@ void Dispatcher::configure(DeliveryOptions options) {
   pipeline_.configure(options_);
   changed_ = true;
   muting_stale_ = true;
-  beat_at_ = {};
+  heartbeat_.make_due();
 }
 
 void Dispatcher::of_cluster(std::vector<Alert> firing) {
@@ -93,21 +82,11 @@ void Dispatcher::on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, W
   if (forwarding_) forwarding_->on_delivery(id, outcome, now);
 }
 
-std::vector<std::uint64_t> Dispatcher::take_waiting() {
-  std::vector<std::uint64_t> flows = std::exchange(noted_, {});
-  if (writing_) flows.insert(flows.end(), writing_->flows.begin(), writing_->flows.end());
-  if (writing_) writing_->flows.clear();
-  flows.insert(flows.end(), noting_.begin(), noting_.end());
-  noting_.clear();
-  return flows;
-}
-
 void Dispatcher::continue_without_writes(WallTime wall, Instant now) {
   restore(wall, now);
-  noted_ = take_waiting();
+  outbox_.release_unwritten(now);
   unwritten_ = true;
   leader_lease_.led_at(now);
-  write_at_ = now + kWriteAgain;
   if (legacy_ || outbox_.size() >= kUnwrittenMax) return;
   for (ChangeAlerts& change : intake_.take_changes()) {
     for (const std::string& id : change.ended) {
@@ -120,33 +99,21 @@ void Dispatcher::continue_without_writes(WallTime wall, Instant now) {
       if (forwarding_) forwarding_->put(fingerprint(alert.labels), alert);
     }
     muting_stale_ = true;
-    outbox_.emplace_back(std::move(change));
+    outbox_.add(std::move(change));
   }
 }
 
 void Dispatcher::on_written(bool written, Instant now) {
-  if (!writing_) return;
-  const Writing done = *std::exchange(writing_, std::nullopt);
-  failing_ = !written;
-  std::vector<std::uint64_t>& flows = written ? noted_ : noting_;
-  flows.insert(flows.end(), done.flows.begin(), done.flows.end());
-  if (!written) {
-    write_at_ = now + kWriteAgain;
-    return;
-  }
-  const auto written_end = outbox_.begin() + static_cast<std::ptrdiff_t>(done.commands);
-  for (auto one = outbox_.begin(); one != written_end; ++one) {
-    if (const auto* change = get_if<ChangeAlerts>(&*one))
-      ended_.insert(ended_.end(), change->ended.begin(), change->ended.end());
-  }
-  outbox_.erase(outbox_.begin(), written_end);
-  leader_lease_.led_at(done.at);
-  written_ = true;
+  const std::optional<Instant> proposed_at = outbox_.finish_write(written, now);
+  if (!proposed_at) return;
+  leader_lease_.led_at(*proposed_at);
+  heartbeat_.on_written();
   unwritten_ = false;
 }
 
 bool Dispatcher::take_leadership_query(Instant now) {
-  if (noted_.empty() || leader_lease_.holds(now) || now < leader_lease_.query_due()) return false;
+  if (!outbox_.has_ready() || leader_lease_.holds(now) || now < leader_lease_.query_due())
+    return false;
   leader_lease_.on_asked(now);
   return true;
 }
@@ -191,7 +158,7 @@ void Dispatcher::follow(const ClusterState& state, WallTime wall, Instant now) {
   followed_ = state.alerts;
   // The pipeline may know an alert before the state does. Such an alert can be added to the state
   // and removed again within one write.
-  for (const std::string& id : std::exchange(ended_, {})) {
+  for (const std::string& id : outbox_.take_resolved()) {
     if (state.alerts.contains(id) || !pipeline_.tracks(id)) continue;
     pipeline_.end(id, wall, now);
     if (forwarding_) forwarding_->end(id, wall, now);
@@ -265,25 +232,7 @@ void Dispatcher::refresh_muting(const ClusterState& state, WallTime wall, Instan
 
 void Dispatcher::write_legacy_record(const std::string& id) {
   if (auto record = pipeline_.legacy_record(id)) {
-    outbox_.emplace_back(AlertFiring{id, std::move(*record)});
-  }
-}
-
-// Splits a large Note into several commands, with two exceptions. A Note about resolved
-// notifications stays whole: if only half of it were written, the next coordinator would send the
-// rest under a different idempotency key. A Note about a failure stays whole because it is one
-// event.
-void Dispatcher::write_in_parts(Note note) {
-  const bool whole =
-      note.what == NotificationStep::Finished || note.what == NotificationStep::Failed;
-  if (whole || note.fingerprints.empty()) return void(outbox_.emplace_back(std::move(note)));
-  std::vector<std::string> all = std::exchange(note.fingerprints, {});
-  for (auto next = std::move_iterator(all.begin()); next.base() != all.end();) {
-    const auto first = next;
-    next += std::min<std::ptrdiff_t>(kNotedAtOnceMax, all.end() - next.base());
-    Note part = note;
-    part.fingerprints.assign(first, next);
-    outbox_.emplace_back(std::move(part));
+    outbox_.add(AlertFiring{id, std::move(*record)});
   }
 }
 
@@ -292,25 +241,23 @@ void Dispatcher::drain(const ClusterState& state) {
     std::visit(Overloaded{
                    [&](Deliver& order) { deliveries_.push_back(std::move(order)); },
                    [&](Note& note) {
-                     if (note.what == NotificationStep::Started) noting_.push_back(note.flow);
+                     if (note.what == NotificationStep::Started) outbox_.hold(note.flow);
                      const bool repeats =
                          note.what == NotificationStep::Started && note.fingerprints.empty();
-                     const std::size_t written = writing_ ? writing_->commands : 0;
-                     if (repeats && outbox_.size() > written)
-                       return;  // any queued command proves leadership
-                     if (!legacy_) return write_in_parts(std::move(note));
+                     // Any queued command proves leadership.
+                     if (repeats && outbox_.has_unproposed()) return;
+                     if (!legacy_) return outbox_.add_in_parts(std::move(note));
                      for (const std::string& id : note.fingerprints) write_legacy_record(id);
                    },
                    [&](Forgotten& one) {
                      if (!legacy_ && state.alerts.contains(one.fingerprint))
                        intake_.forget(one.fingerprint);
-                     if (legacy_) outbox_.emplace_back(AlertResolved{std::move(one.fingerprint)});
+                     if (legacy_) outbox_.add(AlertResolved{std::move(one.fingerprint)});
                    },
                },
                effect);
   }
-  if (outbox_.empty()) noted_.insert(noted_.end(), noting_.begin(), noting_.end());
-  if (outbox_.empty()) noting_.clear();
+  outbox_.release_if_empty();
 }
 
 // An alert that was never notified is removed from the state when it resolves. A Note applied at
@@ -318,7 +265,7 @@ void Dispatcher::drain(const ClusterState& state) {
 // alert must be announced again.
 void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant now) {
   leader_lease_.on_used();
-  for (const std::uint64_t flow : std::exchange(noted_, {})) {
+  for (const std::uint64_t flow : outbox_.take_ready()) {
     const auto lost = [&](std::string_view id) {
       const auto kept = state.alerts.find(id);
       return kept != state.alerts.end() && find_notification_record(kept->second, flow) == nullptr;
@@ -328,19 +275,19 @@ void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant no
   }
 }
 
-// Sends the heartbeat (dead man's switch), but only if every step that alerting depends on has
-// worked since the last heartbeat.
+std::optional<Duration> Dispatcher::heartbeat_interval() const {
+  if (legacy_ || !options_.document->heartbeat) return std::nullopt;
+  return options_.document->heartbeat_interval;
+}
+
 void Dispatcher::send_heartbeat(const ClusterState& state, Instant now) {
-  const std::optional<Integration>& heartbeat = options_.document->heartbeat;
-  beat_due_ = heartbeat && !legacy_ && now >= beat_at_;
-  if (!beat_due_ || !heartbeat) return;
-  if (!written_ && !std::exchange(write_asked_, true)) outbox_.emplace_back(ChangeAlerts{});
-  const auto own = state.nodes.find(self_);
-  const bool runs_rules = own != state.nodes.end() && own->second.info.history_keep > Duration{0};
-  if (!written_ || (runs_rules && !own_evaluated_)) return;
-  deliveries_.push_back(options_.order(*heartbeat, {}));
-  written_ = write_asked_ = own_evaluated_ = beat_due_ = false;
-  beat_at_ = now + options_.document->heartbeat_interval;
+  switch (heartbeat_.step(state, heartbeat_interval(), now)) {
+    case HeartbeatSchedule::Action::Wait: break;
+    case HeartbeatSchedule::Action::Write: outbox_.add(ChangeAlerts{}); break;
+    case HeartbeatSchedule::Action::Send:
+      deliveries_.push_back(options_.order(options_.document->heartbeat.value(), {}));
+      break;
+  }
 }
 
 void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime wall,
@@ -370,7 +317,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   }
   await_nodes(state, now);
   muting_stale_ = muting_stale_ || !muting_.holds_for(state, wall);
-  const auto sends = [&] { return !noted_.empty() && leader_lease_.holds(now); };
+  const auto sends = [&] { return outbox_.has_ready() && leader_lease_.holds(now); };
   do {
     const bool due = sends() || now >= muted_at_ + kMuteEvery;
     if (muting_stale_ && due) refresh_muting(state, wall, now);
@@ -387,17 +334,12 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
 }
 
 std::vector<CommandBody> Dispatcher::take_commands(Instant now) {
-  if (writing_ || now < write_at_) return {};
+  if (!outbox_.may_write(now)) return {};
   // Queue alert changes after the Notes, because a Note refers to the alerts that were firing when
   // it was created. Queue no changes while writes are failing.
-  if (!legacy_ && intake_.has_changes() && !failing_) {
-    for (ChangeAlerts& change : intake_.take_changes()) outbox_.emplace_back(std::move(change));
-  }
-  if (outbox_.empty()) return {};
-  const auto end = std::next(std::find_if(outbox_.begin(), std::prev(outbox_.end()), is_full_note));
-  writing_ = Writing{static_cast<std::size_t>(end - outbox_.begin()), {}, now};
-  if (end == outbox_.end()) writing_->flows = std::exchange(noting_, {});
-  return {outbox_.begin(), end};
+  if (!legacy_ && intake_.has_changes() && !outbox_.last_write_failed())
+    outbox_.add_changes(intake_.take_changes());
+  return outbox_.start_write(now);
 }
 
 Instant Dispatcher::deadline() const {
@@ -406,10 +348,9 @@ Instant Dispatcher::deadline() const {
   Instant next = std::min(pipeline_.deadline(), awaited_until_);
   if (muting_stale_) next = std::min(next, muted_at_ + kMuteEvery);
   if (forwarding_) next = std::min(next, forwarding_->deadline());
-  if (options_.document->heartbeat && !legacy_ && !beat_due_) next = std::min(next, beat_at_);
-  if (!noted_.empty()) next = std::min(next, leader_lease_.query_due());
-  if (!writing_ && !outbox_.empty()) next = std::min(next, write_at_);
-  return next;
+  if (heartbeat_interval()) next = std::min(next, heartbeat_.deadline());
+  if (outbox_.has_ready()) next = std::min(next, leader_lease_.query_due());
+  return std::min(next, outbox_.deadline());
 }
 
 }  // namespace muster::alerting

@@ -7,14 +7,15 @@
 // that such a master reads.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "alerting/alert_outbox.h"
 #include "alerting/forwarding.h"
+#include "alerting/heartbeat_schedule.h"
 #include "alerting/intake.h"
 #include "alerting/leader_lease.h"
 #include "alerting/muting.h"
@@ -40,7 +41,7 @@ class Dispatcher {
   // Takes the complete result of alerting::evaluate(). Call at least once a second.
   void of_cluster(std::vector<Alert> firing);
   void of_node(const NodeName& node, const rpc::NodeAlerts& report);
-  void on_own_rules_evaluated() { own_evaluated_ = true; }
+  void on_own_rules_evaluated() { heartbeat_.on_rules_evaluated(); }
   void on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall, Instant now);
   // Reports the result for all commands of the last take_commands(). Commands that were not written
   // are returned again later.
@@ -64,8 +65,6 @@ class Dispatcher {
  private:
   void restore(WallTime wall, Instant now);  // loads, once, what earlier coordinators have sent
   void upgrade(const ClusterState& state);
-  // Returns the flows that have a Note and are waiting to send.
-  [[nodiscard]] std::vector<std::uint64_t> take_waiting();
   void follow(const ClusterState& state, WallTime wall, Instant now);
   void follow_cluster(WallTime wall, Instant now);
   void fire(const std::string& id, Alert alert);
@@ -78,12 +77,11 @@ class Dispatcher {
   void refresh_muting(const ClusterState& state, WallTime wall, Instant now);
   void send_noted(const ClusterState& state, WallTime wall, Instant now);
   void drain(const ClusterState& state);
-  void write_in_parts(Note note);
   void write_legacy_record(const std::string& id);
+  [[nodiscard]] std::optional<Duration> heartbeat_interval() const;  // nullopt if none are sent
   void send_heartbeat(const ClusterState& state, Instant now);
 
   DeliveryOptions options_;
-  NodeName self_;
   bool legacy_;             // a master is older than 0.9
   bool changed_ = true;     // the alerting configuration has changed
   bool evaluated_ = false;  // of_cluster() was called; nothing is sent before that
@@ -93,7 +91,6 @@ class Dispatcher {
   std::optional<Forwarding> forwarding_;
   // The alerts that pipeline_ knows. Not updated while legacy_ is set.
   CowMap<std::string, AlertRecord> followed_;
-  std::vector<std::string> ended_;  // ids of the alerts resolved by writes since the last follow()
   std::optional<std::vector<Alert>> cluster_;  // the last of_cluster() input, until it is processed
   WallTime expires_{};                         // no posted alert expires before this time
   Muting muting_;
@@ -106,25 +103,10 @@ class Dispatcher {
   Instant matches_due_ = kNever;  // when the pipeline gets the latest results of silence matching
   std::set<NodeName> awaited_;
   Instant awaited_until_;
-  std::deque<CommandBody> outbox_;
-  std::vector<std::uint64_t> noting_;  // flows that wait for commands in outbox_
-  struct Writing {
-    std::size_t commands = 0;  // how many commands at the front of outbox_
-    std::vector<std::uint64_t> flows{};
-    Instant at{};
-  };
-  std::optional<Writing> writing_;
-  std::vector<std::uint64_t> noted_;  // flows that wait only for leader_lease_
-  LeaderLease leader_lease_;
-  bool failing_ = false;    // the last commands were not written
-  bool unwritten_ = false;  // set by continue_without_writes() until a write succeeds
-  Instant write_at_{};      // the earliest time for the next write
-  // Progress since the last heartbeat:
-  bool own_evaluated_ = false;
-  bool written_ = false;
-  bool write_asked_ = false;
-  bool beat_due_ = false;
-  Instant beat_at_{};
+  AlertOutbox outbox_;
+  LeaderLease leader_lease_;  // the flows that outbox_ has ready send only while it holds
+  bool unwritten_ = false;    // set by continue_without_writes() until a write succeeds
+  HeartbeatSchedule heartbeat_;
   std::vector<Deliver> deliveries_;
 };
 

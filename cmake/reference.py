@@ -37,6 +37,7 @@ CHECK_EXAMPLE = "systemd/examples/check.yaml"
 LARGE_SECTIONS = ("httpGet", "tcpSocket", "service", "metrics")
 # Within these sections, each mapping counts as a large section.
 DEEP_SECTIONS = ("startup", "liveness", "readiness", "receivers", "global", "heartbeat", "alertmanagers")
+WATCH = ("`-w, --watch`", "keep running and print changes")  # the introduction of commands.md explains it
 NO_KEY = "no-such-key-anywhere"
 LITERAL = r'"(?:\\.|[^"\\])*"'
 
@@ -90,17 +91,37 @@ def option_row(term: str, description: str) -> tuple[str, str, str]:
     return code(term), "required" if required else code(default[1] if default else ""), text
 
 
-def options(command: manual.Help) -> str:
-    rows = [option_row(term, text if title in ("Positionals", "Options") else f"{title}: {text}")
+def option_rows(command: manual.Help) -> list[tuple[str, str, str]]:
+    return [option_row(term, text if title in ("Positionals", "Options") else f"{title}: {text}")
             for title, entries in command.options.items() for term, text in entries]
+
+
+def option_table(rows: Sequence[tuple[str, str, str]]) -> str:
     return table(("argument", "default", "description"), rows) if rows else ""
+
+
+def usage(command: manual.Help) -> str:
+    """The usage line and the table of arguments. An argument that explains itself appears only in the usage line."""
+    words = command.usage.partition(" [OPTIONS]")[2].split()
+    rows = []
+    for term, default, description in option_rows(command):
+        name = term.strip("`").split()[0]
+        plain = re.fullmatch(r"(?:the (\w+|config set))?", description)
+        if (term, description) == WATCH:
+            words.insert(0, "[-w]")
+        elif plain and default == "required" and name in words:
+            words[words.index(name)] = (plain[1] or name).split()[-1].upper()
+        else:
+            rows.append((term, default, description))
+    line = f"Usage: `muster {' '.join([*command.words, *words])}`\n\n" if words else ""
+    return line + option_table(rows)
 
 
 def command_section(command: manual.Help) -> str:
     level = "###" if len(command.words) == 1 else "####"
     text = f"{level} muster {' '.join(command.words)}\n\n{paragraph(sentence(command.description))}"
     if command.has_own_example():
-        text += f"Usage: `{command.usage}`\n\n{options(command)}"
+        text += usage(command)
         text += paragraph(command.notes.replace("\n", " ")) if command.notes else ""
         text += f"Example:\n\n    {command.example}\n\n"
     return text
@@ -108,14 +129,13 @@ def command_section(command: manual.Help) -> str:
 
 def commands(binary: str) -> str:
     top = manual.help_of(binary)
-    text = f"## Global options\n\n{options(top)}## Aliases\n\n"
+    text = f"## Global options\n\n{option_table(option_rows(top))}## Aliases\n\n"
     text += table(("alias", "stands for"), ((code(alias), meaning) for alias, meaning in top.aliases))
     text += "## Exit statuses\n\n" + table(("status", "meaning"), top.exit_statuses)
     for title, group in top.groups.items():
         text += f"## {title}\n\n"
-        text += table(("command", "description"), (
-            (code(name) if name == "help" else f"[`{name}`](#muster-{name})", markdown(description))
-            for name, description in group))
+        links = ", ".join(f"[`{name}`](#muster-{name})" for name, _ in group if name != "help")
+        text += textwrap.fill(links, 120, break_long_words=False, break_on_hyphens=False) + "\n\n"
         text += "".join(command_section(command) for name, _ in group for command in manual.walk(binary, name))
     return text
 

@@ -4,32 +4,19 @@
 #include <utility>
 
 namespace muster::agent {
-namespace {
-
-std::vector<std::pair<NodeName, Address>> listed(const std::vector<rpc::MasterAddress>& masters) {
-  std::vector<std::pair<NodeName, Address>> out;
-  out.reserve(masters.size());
-  for (const rpc::MasterAddress& master : masters) out.emplace_back(master.name, master.rpc);
-  return out;
-}
-
-}  // namespace
 
 Session::Session(SessionOptions options, std::vector<std::pair<NodeName, Address>> masters,
                  rpc::Hello hello, StreamIds& ids, Rng& rng, Instant now)
     : options_(options),
-      configured_(masters),
-      masters_(std::move(masters)),
+      masters_(std::move(masters), rng),
+      heartbeats_(options.heartbeat_interval, options.silence_max),
+      rumors_(options.word_interval, options.word_interval_cap),
       hello_(std::move(hello)),
       ids_(ids),
       rng_(rng),
-      word_wait_(options.word_interval),
       retry_(options.retry_initial),
       reply_timeout_(options.reply_timeout),
-      deadline_(now) {
-  CHECK(!masters_.empty());
-  next_master_ = static_cast<std::size_t>(rng_.below(masters_.size()));
-}
+      deadline_(now) {}
 
 void Session::connect(NodeName name, Address to, Instant now) {
   postponed_.reset();
@@ -43,36 +30,34 @@ void Session::connect(NodeName name, Address to, Instant now) {
   is_trying_once_ = is_second_try_ = false;
   peer_ = std::move(name);
   deadline_ = now + options_.connect_timeout;
-  effects_.emplace_back(OpenStream{stream_, std::move(to), options_.is_master || !wanted_.empty()});
+  effects_.emplace_back(OpenStream{stream_, std::move(to), options_.is_master || wants_leases()});
 }
 
 void Session::connect_next(Instant now) {
   if (auto next = std::exchange(postponed_, std::nullopt))
     return connect(std::move(next->first), std::move(next->second), now);
-  if (!try_once_masters_.empty() && !is_trying_once_) {
-    connect(try_once_masters_.front().first, try_once_masters_.front().second, now);
-    try_once_masters_.erase(try_once_masters_.begin());
+  if (auto candidate = is_trying_once_ ? std::nullopt : masters_.take_candidate()) {
+    connect(std::move(candidate->first), std::move(candidate->second), now);
     is_trying_once_ = true;
     return;
   }
-  const auto& [name, address] = masters_[next_master_];
-  next_master_ = (next_master_ + 1) % masters_.size();
-  connect(name, address, now);
+  auto [name, address] = masters_.take_next();
+  connect(std::move(name), std::move(address), now);
 }
 
 // Agents with leases get to the next coordinator first, and the others do not all come at once.
 void Session::lose_registration(const std::string& why, Instant now) {
   if (state_ != State::Registered) return;
-  effects_.emplace_back(SessionDown{peer_, why, last_ack_});
-  if (reconnect_wait_ > Duration{0} && wanted_.empty())
-    connect_not_before_ = now + reconnect_wait_ / 2 + rng_.below(reconnect_wait_);
+  effects_.emplace_back(SessionDown{peer_, why, heartbeats_.last_ack()});
+  if (const Duration wait = heartbeats_.reconnect_wait(); wait > Duration{0})
+    connect_not_before_ = now + wait / 2 + rng_.below(wait);
 }
 
 void Session::drop(const std::string& why, Instant retry_at, Instant now) {
   lose_registration(why, now);
   state_ = State::Idle;
-  clocks_.reset();
-  successor_.clear();
+  heartbeats_.on_stream_lost();
+  rumors_.end_doubt();
   stream_ = 0;
   deadline_ = retry_at;
 }
@@ -88,82 +73,36 @@ void Session::give_up(const std::string& why, Instant now) {
 // If it is the one that was just found to be gone: the others are asked first, and not believed
 // when they still lead there.
 void Session::avoid_coordinator(Instant now) {
-  if (peer_ != coordinator_) return;
-  unreachable_ = peer_;
-  unreachable_until_ = now + options_.patience;
-  if (masters_[next_master_].first == peer_) next_master_ = (next_master_ + 1) % masters_.size();
-}
-
-std::optional<Address> Session::address_of(const NodeName& name) const {
-  const auto found = std::find_if(masters_.begin(), masters_.end(),
-                                  [&](const auto& master) { return master.first == name; });
-  if (found == masters_.end()) return std::nullopt;
-  return found->second;
-}
-
-void Session::on_masters(const std::vector<rpc::MasterAddress>& masters) {
-  if (masters.empty()) return;
-  told_ = listed(masters);
-  list_masters();
-}
-
-void Session::on_masters_heard(const std::vector<rpc::MasterAddress>& masters) {
-  heard_ = listed(masters);
-  list_masters();
-}
-
-void Session::try_once(const rpc::MasterAddress& master) {
-  const std::pair one{master.name, master.rpc};
-  const auto has = [&](const Masters& all) {
-    return std::find(all.begin(), all.end(), one) != all.end();
-  };
-  if (try_once_masters_.size() < rpc::kMastersMax && !has(masters_) && !has(try_once_masters_))
-    try_once_masters_.push_back(one);
-}
-
-void Session::list_masters() {
-  Masters all;
-  for (const Masters* source : {&told_, &configured_, &heard_}) {
-    for (const auto& one : *source) {
-      const bool named = std::any_of(all.begin(), all.end(),
-                                     [&](const auto& other) { return other.first == one.first; });
-      if (!named) all.push_back(one);
-    }
-  }
-  if (all == masters_) return;
-  masters_ = std::move(all);
-  next_master_ %= masters_.size();
+  if (peer_ == coordinator_) masters_.avoid(peer_, now + options_.patience);
 }
 
 void Session::on_reached(StreamId stream, Instant now) {
   if (!owns(stream) || state_ != State::Connecting) return;
-  unreached_.erase(peer_);
+  masters_.on_reached(peer_);
   state_ = State::Shaking;
-  deadline_ = now + reply_timeout_ + busy_allowance();
+  deadline_ = now + reply_timeout_ + heartbeats_.busy_allowance();
 }
 
 void Session::on_opened(StreamId stream, Instant now) {
   if (!owns(stream) || (state_ != State::Connecting && state_ != State::Shaking)) return;
   state_ = State::Asking;
-  unreached_.erase(peer_);
-  deadline_ = now + reply_timeout_ + busy_allowance();
+  masters_.on_reached(peer_);
+  deadline_ = now + reply_timeout_ + heartbeats_.busy_allowance();
   named_cluster_ = !hello_.cluster_id.empty();
   effects_.emplace_back(SendFrame{stream_, hello_});
 }
 
 void Session::note_unreached(const std::string& why, Instant now) {
-  const std::optional<Address> address = address_of(peer_);
-  if (state_ == State::Connecting && address)
-    unreached_.try_emplace(peer_, Unreached{*address, why, now});
+  if (state_ == State::Connecting) masters_.on_unreached(peer_, why, now);
 }
 
 void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
   if (!owns(stream)) return;
   note_unreached(why, now);
   // A firewall or a VPN may have reset it. If the coordinator is gone, its host says so at once.
-  const auto same = address_of(peer_);
-  if (state_ == State::Registered && successor_.empty() && same &&
-      (reconnect_wait_ == Duration{0} || !wanted_.empty())) {
+  const auto same = masters_.address_of(peer_);
+  if (state_ == State::Registered && rumors_.successor().empty() && same &&
+      heartbeats_.reconnect_wait() == Duration{0}) {
     drop(why, now, now);
     connect(peer_, *same, now);
     is_second_try_ = true;
@@ -172,7 +111,7 @@ void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
   if (state_ != State::Waiting) avoid_coordinator(now);
   const bool was_good = state_ == State::Registered || state_ == State::Waiting || is_second_try_;
   if (was_good) retry_ = options_.retry_initial;
-  const NodeName successor = successor_;
+  const NodeName successor = rumors_.successor();
   drop(why, was_good ? now : now + retry_ + rng_.below(retry_), now);
   retry_ = std::min(retry_ * 2, options_.retry_cap);
   if (!successor.empty()) on_coordinator(successor, now);
@@ -186,23 +125,13 @@ void Session::on_frame(StreamId stream, const rpc::Frame& frame, Instant now) {
 }
 
 void Session::on_ack(const rpc::HeartbeatAck& ack, Instant now) {
-  // An answer to what was never asked, or was asked in the future, would be a lease without end.
-  if (ack.sequence == 0 || ack.sequence > sequence_) return;
-  if (ack.sent_at_ns > now.time_since_epoch().count()) return;
+  if (!heartbeats_.is_valid(ack, now)) return;
   if (!ack.leases.empty()) {
     effects_.emplace_back(LeasesAnswered{Instant(Duration(ack.sent_at_ns)), ack.leases});
     return;
   }
-  last_ack_ = now;
-  if (ack.sequence >= doubt_beat_) successor_.clear();
-  clocks_.reset();
-  if (ack.clock != WallTime{}) clocks_ = Clocks{ack.clock, wall_.wall_at(now)};
-  lease_.on_granted(ack.epoch, Instant(Duration(ack.sent_at_ns)),
-                    std::chrono::milliseconds(ack.lease_ms));
-  const Duration before = std::exchange(slack_, rpc::slack_of(ack.slack_ms));
-  if (slack_ == Duration{0} && before != Duration{0}) beat_now(now);
-  reconnect_wait_ = rpc::slack_of(ack.reconnect_ms);
-  silence_slack_ = 2 * std::max(before, slack_) + busy_allowance();
+  rumors_.on_ack(ack.sequence);
+  if (heartbeats_.on_ack(ack, now)) beat_now(now);
 }
 
 void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
@@ -220,27 +149,23 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
                           "give this agent an empty data_dir",
                       true, now);
   }
-  accepted_ = true;
-  refused_by_.clear();
+  masters_.on_accepted();
   on_masters(reply.masters);
   coordinator_ = reply.coordinator;
   peer_reads_ = reply.state_version;
   // Followers believe in a dead leader until their election time-out: whoever was just found to be
   // gone is not asked again because of them. The stream stays, and they will say who is next.
-  const bool stale = !reply.here && reply.coordinator == unreachable_ && now < unreachable_until_;
+  const bool stale = !reply.here && masters_.is_avoided(reply.coordinator, now);
   if (reply.here) {
-    successor_.clear();
+    rumors_.end_doubt();
     if (state_ == State::Registered) return;
     state_ = State::Registered;
-    try_once_masters_.clear();
-    unreached_.clear();
     coordinator_ = peer_;
     refusal_.clear();
     retry_ = options_.retry_initial;
-    word_wait_ = options_.word_interval;
-    next_word_ = std::min(next_word_, now + word_wait_);
-    last_ack_ = now;
-    slack_ = {};  // this coordinator has granted none, and would take a long pause for silence
+    masters_.on_registered();
+    rumors_.on_registered(now);
+    heartbeats_.on_registered(now);
     deadline_ = now;
     effects_.emplace_back(SessionUp{peer_});
     return;
@@ -248,12 +173,12 @@ void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
   if (!reply.coordinator.empty() && reply.coordinator != peer_ && !stale) {
     effects_.emplace_back(CloseStream{stream_, "the coordinator is " + reply.coordinator});
     // The configured address wins over the told one: a master cannot send an agent elsewhere.
-    const auto to = address_of(reply.coordinator);
+    const auto to = masters_.address_of(reply.coordinator);
     drop("the coordinator is " + reply.coordinator, to ? now : now + options_.retry_cap, now);
     if (to) connect(reply.coordinator, *to, now);
     return;
   }
-  if (const NodeName next = successor_; address_of(next)) return on_coordinator(next, now);
+  if (const NodeName next = rumors_.successor(); knows(next)) return on_coordinator(next, now);
   lose_registration("stepped down", now);
   state_ = State::Waiting;
   deadline_ = now + options_.patience;
@@ -266,21 +191,21 @@ void Session::on_refusal(const std::string& why, bool foreign, Instant now) {
   if (is_trying_once_ && state_ == State::Asking) return give_up("refused", now);
   const std::string before = std::exchange(refusal_, peer_ + " refuses this agent: " + why);
   // Another master that finds the Hello good, as the own one does, has the refusals counted anew.
-  const bool news = refused_by_.insert(peer_).second && refusal_ != before;
-  const bool others = accepted_ || refused_by_.size() < masters_.size();
+  const bool news = masters_.on_refused(peer_) && refusal_ != before;
+  const bool others = masters_.was_ever_accepted() || !masters_.all_refuse();
   if (foreign || (others && state_ == State::Asking)) {
     if (news) effects_.emplace_back(SessionRebuffed{peer_, refusal_});
   } else {
     effects_.emplace_back(SessionRefused{refusal_});
   }
   effects_.emplace_back(CloseStream{stream_, "refused"});
-  const bool all = refused_by_.size() >= masters_.size();
+  const bool all = masters_.all_refuse();
   drop(why, now + (foreign && all ? options_.foreign_pause : options_.retry_cap), now);
 }
 
 void Session::on_coordinator(const NodeName& name, Instant now) {
   if (name.empty() || (peer_ == name && state_ != State::Idle)) return;
-  const auto to = address_of(name);
+  const auto to = masters_.address_of(name);
   if (!to) return;
   if (stream_ != 0) effects_.emplace_back(CloseStream{stream_, "the coordinator is " + name});
   drop("the coordinator is " + name, now, now);
@@ -289,19 +214,13 @@ void Session::on_coordinator(const NodeName& name, Instant now) {
 }
 
 void Session::on_leader_heard(const NodeName& name, std::uint64_t term, Instant now) {
-  if (term <= lease_.epoch() || !address_of(name)) return;
+  if (term <= lease().epoch() || !knows(name)) return;
   if (peer_ == name && state_ != State::Idle) return;
-  if (name == unreachable_ && now < unreachable_until_) return;
-  // Anybody who can gossip can say it: false words must not keep an agent busy, nor from its way.
-  if (now < next_word_) return;
-  next_word_ = now + word_wait_;
-  word_wait_ = std::min(word_wait_ * 2, options_.word_interval_cap);
+  if (masters_.is_avoided(name, now) || !rumors_.admit(now)) return;
   if (state_ != State::Registered) return on_coordinator(name, now);
   beat(now);
-  successor_ = name;
-  doubt_beat_ = sequence_;
-  doubt_ends_ = now + options_.doubt_max;
-  deadline_ = doubt_ends_;
+  deadline_ = now + options_.doubt_max;
+  rumors_.begin_doubt(name, heartbeats_.sequence(), deadline_);
 }
 
 bool Session::send(rpc::Frame frame) {
@@ -323,12 +242,12 @@ void Session::tick(Instant now) {
     case State::Connecting: avoid_coordinator(now); [[fallthrough]];
     case State::Waiting: return give_up("no answer in time", now);
     case State::Registered: {
-      if (now - std::max(last_ack_, last_progress_) >= options_.silence_max + silence_slack_) {
+      if (heartbeats_.is_coordinator_silent(now)) {
         avoid_coordinator(now);
         return give_up("the coordinator is silent", now);
       }
-      const NodeName next = now >= doubt_ends_ ? std::exchange(successor_, {}) : NodeName();
-      if (address_of(next)) {
+      const NodeName next = rumors_.take_due_successor(now);
+      if (knows(next)) {
         avoid_coordinator(now);
         return on_coordinator(next, now);
       }
@@ -338,38 +257,20 @@ void Session::tick(Instant now) {
 }
 
 void Session::beat(Instant now) {
-  rpc::Heartbeat beat{++sequence_, now.time_since_epoch().count(), applied_, disk_failing_,
-                      wall_.wall_at(now)};
-  beat.health = health_;
-  Duration interval = options_.heartbeat_interval;
-  if (wanted_.empty()) {
-    interval += slack_;
-    beat.slack_ms = rpc::slack_ms_of(slack_);
-  }
-  for (const auto& [instance, lease] : wanted_) {
-    beat.leases.push_back(
-        {instance, now < lease.held_until, lease.paused_token, now < lease.promised_until});
-    interval = std::min(interval, lease.renew_every);
-  }
-  effects_.emplace_back(SendFrame{stream_, std::move(beat)});
-  deadline_ = successor_.empty() ? now + interval : std::min(now + interval, doubt_ends_);
+  effects_.emplace_back(SendFrame{stream_, heartbeats_.take_next(now)});
+  deadline_ = std::min(now + heartbeats_.interval(), rumors_.deadline());
 }
 
 void Session::want(const failover::WantLease& lease, Instant now) {
-  if (lease.paused_token != 0) beat_now(now);
-  const bool news = lease.wanted ? wanted_.insert_or_assign(lease.instance, lease).second
-                                 : wanted_.erase(lease.instance) != 0;
-  if (news) beat_now(now);
+  if (heartbeats_.want(lease)) beat_now(now);
 }
 
 void Session::set_health(rpc::NodeHealth health, Instant now) {
-  if (health == health_) return;
-  health_ = std::move(health);
-  beat_now(now);
+  if (heartbeats_.set_health(std::move(health))) beat_now(now);
 }
 
 void Session::hurry(Instant now) {
-  reconnect_wait_ = {};
+  heartbeats_.cancel_reconnect_wait();
   connect_not_before_ = {};
   if (postponed_) deadline_ = std::min(deadline_, now);
 }

@@ -9,12 +9,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <variant>
 #include <vector>
 
+#include "agent/core/node/heartbeats.h"
+#include "agent/core/node/leader_rumors.h"
+#include "agent/core/node/master_list.h"
 #include "agent/core/streams.h"
 #include "base/model/rpc.h"
 #include "base/rng.h"
@@ -80,7 +82,9 @@ class Session {
   void on_closed(StreamId stream, const std::string& why, Instant now);
   // HelloReply and HeartbeatAck; other frames are Node's business.
   void on_frame(StreamId stream, const rpc::Frame& frame, Instant now);
-  void on_progress(Instant now) { last_progress_ = now; }  // of a large frame, on its stream
+  void on_progress(Instant now) {
+    heartbeats_.on_progress(now);
+  }  // of a large frame, on its stream
   // This node, a master itself, learnt who the coordinator is.
   void on_coordinator(const NodeName& name, Instant now);
   // Word of mouth has it that this master became coordinator in `term`. An agent without a
@@ -88,23 +92,28 @@ class Session {
   void on_leader_heard(const NodeName& name, std::uint64_t term, Instant now);
   // These are the masters now, as the cluster says; the configured ones are asked beside them, for
   // the word may be old. An empty list changes nothing.
-  void on_masters(const std::vector<rpc::MasterAddress>& masters);
+  void on_masters(const std::vector<rpc::MasterAddress>& masters) {
+    masters_.set_reported(masters);
+  }
   // These call themselves masters where agents gossip: asked beside the others, and believed only
   // as far as they prove who they are.
-  [[nodiscard]] bool knows(const NodeName& master) const { return address_of(master).has_value(); }
-  void on_masters_heard(const std::vector<rpc::MasterAddress>& masters);
+  [[nodiscard]] bool knows(const NodeName& master) const {
+    return masters_.address_of(master).has_value();
+  }
+  void on_masters_heard(const std::vector<rpc::MasterAddress>& masters) {
+    masters_.set_gossiped(masters);
+  }
   // It may be a master: asked once, in turn with the others, unless a coordinator is found first.
   // Its refusal counts for nothing.
-  void try_once(const rpc::MasterAddress& master);
+  void try_once(const rpc::MasterAddress& master) { masters_.add_candidate(master); }
   // From now on heartbeats say this: what a master's state has come to, and how its disk is.
   void set_vitals(std::uint64_t applied, bool disk_failing) {
-    applied_ = applied;
-    disk_failing_ = disk_failing;
+    heartbeats_.set_vitals(applied, disk_failing);
   }
   void set_health(rpc::NodeHealth health, Instant now);  // a change is said at once
-  [[nodiscard]] const rpc::NodeHealth& health() const { return health_; }
+  [[nodiscard]] const rpc::NodeHealth& health() const { return heartbeats_.health(); }
   // From now on heartbeats say what this clock says.
-  void set_wall(const WallAnchor& wall) { wall_ = wall; }
+  void set_wall(const WallAnchor& wall) { heartbeats_.set_wall(wall); }
   // From now on Hellos say this.
   void set_cluster_id(const std::string& id) { hello_.cluster_id = id; }
 
@@ -112,7 +121,7 @@ class Session {
   void want(const failover::WantLease& lease, Instant now);
   void beat_now(Instant now);
   void hurry(Instant now);  // it does not let others reconnect first
-  [[nodiscard]] bool wants_leases() const { return !wanted_.empty(); }
+  [[nodiscard]] bool wants_leases() const { return heartbeats_.wants_leases(); }
 
   // Sends on the registered stream; false, and nothing sent, when there is none.
   bool send(rpc::Frame frame);
@@ -130,20 +139,15 @@ class Session {
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
   // Of the registered stream, or the last one heard of; may be empty.
   [[nodiscard]] const NodeName& coordinator() const { return coordinator_; }
-  [[nodiscard]] const failover::LeaseHolder& lease() const { return lease_; }
+  [[nodiscard]] const failover::LeaseHolder& lease() const { return heartbeats_.lease(); }
   // The coordinator's wall clock and the own one, at its last word; nothing when it does not say.
-  struct Clocks {
-    WallTime there{};
-    WallTime here{};
-  };
-  [[nodiscard]] const std::optional<Clocks>& clocks() const { return clocks_; }
-  struct Unreached {
-    Address address;
-    std::string why;
-    Instant since{};
-  };
+  using Clocks = Heartbeats::Clocks;
+  [[nodiscard]] const std::optional<Clocks>& clocks() const { return heartbeats_.clocks(); }
+  using Unreached = MasterList::Unreached;
   // The masters to which no connection could be made since this agent was last registered.
-  [[nodiscard]] const std::map<NodeName, Unreached>& unreached() const { return unreached_; }
+  [[nodiscard]] const std::map<NodeName, Unreached>& unreached() const {
+    return masters_.unreached();
+  }
 
  private:
   enum class State { Idle, Connecting, Shaking, Asking, Waiting, Registered };
@@ -160,21 +164,12 @@ class Session {
   void on_reply(const rpc::HelloReply& reply, Instant now);
   // `foreign`: whoever says it belongs to another cluster.
   void on_refusal(const std::string& why, bool foreign, Instant now);
-  void list_masters();
-  // In a large cluster: thousands that give up on a slow master and come back make it slower still.
-  [[nodiscard]] Duration busy_allowance() const {
-    return wanted_.empty() ? 5 * reconnect_wait_ : Duration{0};
-  }
-  [[nodiscard]] std::optional<Address> address_of(const NodeName& name) const;
 
   SessionOptions options_;
-  using Masters = std::vector<std::pair<NodeName, Address>>;
-  Masters told_;
-  Masters configured_;
-  Masters heard_;
-  Masters masters_;              // these three, each name once
-  Masters try_once_masters_;     // of try_once()
-  bool is_trying_once_ = false;  // the last stream was for one of them
+  MasterList masters_;
+  Heartbeats heartbeats_;
+  LeaderRumors rumors_;
+  bool is_trying_once_ = false;  // the last stream was for a master of try_once()
   bool is_second_try_ = false;   // of the coordinator whose stream has broken
   rpc::Hello hello_;
   bool named_cluster_ = false;  // the one that was sent last
@@ -185,37 +180,13 @@ class Session {
   NodeName peer_;        // at the other end of stream_
   std::uint32_t peer_reads_ = kRelease0_1;
   NodeName coordinator_;
-  NodeName unreachable_;  // a coordinator whose stream broke or was refused
-  Instant unreachable_until_{};
-  NodeName successor_;  // who is said to lead, while it is not sure that ours is gone; else empty
-  std::uint64_t doubt_beat_ = 0;  // the heartbeat whose answer ends the doubt
-  Instant doubt_ends_{};
-  Duration word_wait_;
-  Instant next_word_{};  // none is heeded before
-  std::size_t next_master_ = 0;
   Duration retry_;
   Duration reply_timeout_;
-  std::size_t unanswered_ = 0;     // masters that let it pass, since it was set
-  bool accepted_ = false;          // some master has found the Hello good
-  std::set<NodeName> refused_by_;  // since then, or since the start
-  std::string refusal_;            // the last one; empty: none since it was registered
+  std::size_t unanswered_ = 0;  // masters that let it pass, since it was set
+  std::string refusal_;         // the last one; empty: none since it was registered
   Instant deadline_;
-  Instant last_ack_{};
-  Instant last_progress_{};
-  Duration slack_{};           // HeartbeatAck::slack_ms
-  Duration silence_slack_{};   // added to SessionOptions::silence_max
-  Duration reconnect_wait_{};  // HeartbeatAck::reconnect_ms
   Instant connect_not_before_{};
-  std::optional<std::pair<NodeName, Address>> postponed_;  // whom to connect to then
-  std::uint64_t sequence_ = 0;
-  std::uint64_t applied_ = 0;
-  bool disk_failing_ = false;
-  rpc::NodeHealth health_;
-  std::map<NodeName, Unreached> unreached_;
-  WallAnchor wall_;
-  std::optional<Clocks> clocks_;
-  failover::LeaseHolder lease_;
-  std::map<InstanceId, failover::WantLease> wanted_;
+  std::optional<MasterList::Entry> postponed_;  // whom to connect to then
   std::vector<SessionEffect> effects_;
 };
 

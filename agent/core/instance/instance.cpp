@@ -50,7 +50,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   context_.effects.emplace_back(
       WatchProcess{status_.instance, status_.pid, start_time_, assignment_.spec});
   post_start_due_ = running.post_start_due;
-  started_ = running.started;
+  probes_.set_started(running.started);
   status_.files.turn = assignment_.turn;
   if (is_configured(spec())) files_.emplace(context_, assignment_, status_).adopt(started_at_);
   if (post_start_due_) {  // the agent before died meanwhile
@@ -58,7 +58,7 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
   } else {
     begin_probes(now, true);
     enter(Up{}, phase_up(), std::string(kAdopted), now);
-    listed_ = true;  // the masters keep to that until its probe says otherwise
+    drain_.assume_listed();  // the masters keep to that until its probe says otherwise
   }
   adopt_lease(guard, running.may_be_active, now);
 }
@@ -93,7 +93,7 @@ std::map<std::string, std::string> Instance::environment() const {
     all += (all.empty() ? "" : " ") + ip;
   }
   if (spec().group) {
-    env["MUSTER_ROLE"] = promoted_ && !hooks_.any() ? "active" : "standby";
+    env["MUSTER_ROLE"] = role_.promoted() && !hooks_.any() ? "active" : "standby";
     std::string& members = env["MUSTER_MEMBERS"];
     for (const std::string& host : assignment_.members)
       members += (members.empty() ? "" : " ") + host;
@@ -116,7 +116,7 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
     const auto took = std::chrono::ceil<std::chrono::milliseconds>(now - launched_at_).count();
     status_.start_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(took, 1, kStartMaxMs));
   }
-  note_listed(now);
+  drain_.follow_status(now);
   status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
   status_.at = context_.wall.wall_at(now);
   status_.next_start = WallTime{};
@@ -137,9 +137,9 @@ void Instance::save() {
   save_retry_at_ = kNever;
   workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
                                    post_start_due_};
-  stored.started = started_;
+  stored.started = probes_.has_started();
   stored.assignment.turn = status_.files.turn;
-  stored.may_be_active = promoted_ && spec().group;
+  stored.may_be_active = role_.promoted() && spec().group;
   ++saves_;
   stored.assignment.active =
       status_.standing ==
@@ -217,13 +217,13 @@ void Instance::on(const ProcessChanged& event, Instant now) {
   status_.restarts += event.restarts;
   const bool anew = event.restarts != 0 || event.progress != Progress::Up;  // also by hand
   if (anew) post_start_due_ = !spec().post_start.empty();
-  if (anew) started_ = false;
+  if (anew) probes_.set_started(false);
   if (is_paused() && (!same || anew)) fence(now);  // that process is not frozen
   // Every start makes a standby, unless a promote that still runs has reached the new process.
   const bool again = event.progress != Progress::Ending && (anew || progress_ == Progress::Ending);
   const bool amid = again && event.progress != Progress::Restarting && hooks_.is(Hook::Promote);
-  const bool steps_back = again && !amid && promoted_;
-  if (steps_back) step_back();
+  const bool steps_back = again && !amid && role_.promoted();
+  if (steps_back) role_.step_back();
   if (!same || steps_back) save();
   if (std::holds_alternative<Ending>(stage_)) return;
   if (amid) return unfit("it was restarted during its promotion", now);
@@ -243,7 +243,7 @@ void Instance::follow(Progress progress, const std::string& why, Instant now) {
   probes_.drop();
   // Until a member has stepped back, only the end of such a hook says what it is.
   const bool turns = hooks_.is(Hook::Promote) || hooks_.is(Hook::Demote);
-  if (turns ? !promoted_ : progress != Progress::Up) hooks_.drop();
+  if (turns ? !role_.promoted() : progress != Progress::Up) hooks_.drop();
   switch (progress) {
     case Progress::Starting: return enter(Up{}, Phase::Starting, why, now);
     case Progress::Restarting: return enter(Up{}, Phase::Backoff, why, now);
@@ -299,12 +299,12 @@ void Instance::signal(Signal signal) {
 void Instance::stop(Instant now) {
   if (auto* saving = std::get_if<Saving>(&stage_); saving != nullptr && !unsaved()) {
     saving->unwanted = true;  // InstanceSaved goes on
-    return await_end(now);
+    return exit_wait_.begin(now);
   }
   if (auto* launching = std::get_if<Launching>(&stage_)) {
     // Its answer goes on; whoever starts it need not.
     if (!std::exchange(launching->unwanted, true)) signal(Signal::Terminate);
-    return await_end(now);
+    return exit_wait_.begin(now);
   }
   if (is_paused() && needs().processes) fence(now);
   const auto* ending = std::get_if<Ending>(&stage_);
@@ -321,15 +321,15 @@ void Instance::on(const ProcessExited& event, Instant now) {
   end_awaited();
   status_.pid = 0;
   start_time_ = 0;
-  started_ = false;
+  probes_.set_started(false);
   // Else the next agent adopts it until its driver answers. That a process is gone, it sees itself.
   if (spec().driver != "process" && spec().restart.when != RestartWhen::Never) save();
   probes_.drop();
   hooks_.drop();
-  if (is_paused()) end_pause();
+  if (is_paused()) lease_->end_pause();
   const auto* ending = std::get_if<Ending>(&stage_);
   const bool demoted = ending == nullptr && status_.standing == Standing::Demoting;  // by its hook
-  step_back();
+  role_.step_back();
   if (demoted) return launch(now);
   if (ending == nullptr && event.next == ProcessExited::Next::Nothing) {
     return enter(Over{}, Phase::Done, event.how, now);
@@ -400,7 +400,7 @@ void Instance::tick(Instant now) {
   }
   carry_out(probes_.tick(ProbeRole::Readiness, now), now);
   tick_hook(now);
-  if (now >= fit_at_ && !promoted_) stand(Standing::Standby, "");
+  role_.tick(now);
   if (probes_.is_report_due(now)) report_probes(now);
   tick_end(now);
 }
@@ -415,8 +415,7 @@ Instant Instance::deadline() const {
   if (const auto* waiting = std::get_if<Waiting>(&stage_)) {
     next = std::min(next, waiting->restart_at);
   }
-  if (lease_) next = std::min({next, lease_->deadline(), promoted_ ? kNever : fit_at_});
-  if (lease_ && !lease_->term().paused()) next = std::min(next, thaw_by_);
+  if (lease_) next = std::min({next, lease_->deadline(), role_.deadline()});
   return next;
 }
 

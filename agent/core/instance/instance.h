@@ -13,20 +13,19 @@
 #include <variant>
 #include <vector>
 
+#include "agent/core/instance/exit_wait.h"
 #include "agent/core/instance/failure_record.h"
+#include "agent/core/instance/instance_drain.h"
 #include "agent/core/instance/instance_files.h"
 #include "agent/core/instance/instance_hooks.h"
 #include "agent/core/instance/instance_lease.h"
 #include "agent/core/instance/instance_probes.h"
+#include "agent/core/instance/instance_role.h"
 #include "agent/core/instance_effects.h"
 #include "failover/leases/workload_lease.h"
 #include "workloads/restart_policy.h"
 
 namespace muster::agent {
-
-// The least time from the moment when an instance is no longer ready, or is to be stopped, to its
-// preStop or stop signal: ServiceSpec::drain after the coordinator has told all agents.
-[[nodiscard]] Duration drain_of(const WorkloadSpec& spec);
 
 class Instance {
  public:
@@ -153,17 +152,14 @@ class Instance {
   void serve(Instant now);  // it has started: from here on its probes say how it is
 
   // instance_waits.cpp
-  void await_end(Instant now);  // it was killed, or its start is no longer wanted
-  void end_awaited();           // that has been answered
+  void end_awaited();  // `exit_wait_` is over
   void tick_end(Instant now);
   [[nodiscard]] Instant end_deadline() const;
   [[nodiscard]] bool may_give_up_end() const;
   void follow_dependencies(Instant now);
 
   // instance_reactions.cpp
-  void begin_probes(Instant now, bool adopted) {
-    probes_.begin(started_at_, adopted, started_, now);
-  }
+  void begin_probes(Instant now, bool adopted) { probes_.begin(started_at_, adopted, now); }
   void carry_out(std::vector<InstanceProbes::Action> actions, Instant now);
   void on_verdict(const InstanceProbes::Verdict& verdict, Instant now);
   void report_probes(Instant now);
@@ -181,10 +177,8 @@ class Instance {
   [[nodiscard]] bool begin_with_files(Instant now);  // false: which ones is being stored first
 
   // instance_stops.cpp
-  void note_listed(Instant now);  // its phase or standing may have changed
   // Of a stop that is planned, as opposed to one for a failure. `why`: as Ending::kill_reason.
   void begin_planned_stop(const std::string& why, Instant now);
-  [[nodiscard]] BoxedOptional<Drain> make_drain();
   [[nodiscard]] Instant drain_ends(const Ending& ending) const;
   void tick_drain(Instant now);
   // Tells its process to end: when it has drained and its preStop has ended, if it has one. The
@@ -196,19 +190,13 @@ class Instance {
   [[nodiscard]] std::string why_no_lease() const;
   [[nodiscard]] failover::WorkloadLease::Needs needs() const;
   void align(Instant now);
-  void align(const failover::WorkloadLease::Needs& wanted, Instant now);
   void adopt_lease(const std::optional<failover::ResumedGuard>& guard, bool may_be_active,
                    Instant now);
   void make_lease();
-  [[nodiscard]] bool is_paused() const {
-    return is_frozen() || (lease_ && lease_->term().paused());
-  }
-  [[nodiscard]] bool is_frozen() const { return thaw_by_ != kNever; }
+  [[nodiscard]] bool is_paused() const { return lease_ && lease_->is_paused(); }
   [[nodiscard]] Duration pause_limit() const;  // 0: as it is now, it cannot be paused
   [[nodiscard]] bool pause(Instant now);       // false: it cannot be, or no longer
-  [[nodiscard]] bool may_thaw(Instant now) const;
   void resume(Instant now);
-  void end_pause();  // nothing that ran under the lease goes on
   void fence(Instant now, const std::string& why = "its lease has run out");
   void follow_role(Instant now);  // whether it shall be the active one
   void promote(Instant now);
@@ -216,8 +204,6 @@ class Instance {
   void demote(Instant now);
   void on_group_hook(Hook hook, const std::string& failure, Instant now);
   void unfit(const std::string& why, Instant now);
-  void stand(Standing standing, const std::string& why);
-  void step_back();  // its process has ended, and with it what it was promoted to
 
   InstanceContext& context_;
   rpc::Assignment assignment_;
@@ -230,28 +216,20 @@ class Instance {
   std::string remark_;                // on one that is up
   Instant launched_at_ = kNever;      // by this agent
   Instant started_at_{};
-  bool served_ = false;                 // its present process has been ready
-  Instant end_awaited_since_ = kNever;  // as await_end()
-  bool is_stuck_ = false;               // that has taken too long
-  bool lacks_dependency_ = false;       // a service in `after` or `uses` has no ready endpoint
+  bool served_ = false;  // its present process has been ready
+  ExitWait exit_wait_;
+  bool lacks_dependency_ = false;  // a service in `after` or `uses` has no ready endpoint
   Instant save_retry_at_ = kNever;
   int failed_starts_ = 0;  // in a row, for a fault of the machine
   int saves_ = 0;          // that are not answered
   InstanceProbes probes_{context_, assignment_};
   InstanceHooks hooks_{context_, assignment_};
+  InstanceRole role_{context_, assignment_, status_};
+  InstanceDrain drain_{context_, assignment_, status_};
   FailureRecord failures_{context_, status_};
   bool post_start_due_ = false;         // of its present process, and it has not ended well yet
-  bool started_ = false;                // its present process has passed its startup probe
   std::optional<InstanceLease> lease_;  // where lease_of() its spec is not 0
-  std::string lease_remark_;            // what status_.why last said of a lease that it waits for
-  // It was promoted, or may have been, and is no standby before it is demoted or has ended.
-  bool promoted_ = false;
-  // Its processes are frozen. With its lease back, it waits for its address until then.
-  Instant thaw_by_ = kNever;
-  Instant fit_at_ = kNever;              // of one that is Unfit
-  bool listed_ = false;                  // agents may take it for ready
-  Instant drained_at_ = Instant::min();  // since it last was
-  std::optional<InstanceFiles> files_;   // where its spec is_configured()
+  std::optional<InstanceFiles> files_;  // where its spec is_configured()
 };
 
 }  // namespace muster::agent

@@ -14,9 +14,6 @@
 namespace muster::agent {
 namespace {
 
-// How long an instance stays unfit for promotion. The coordinator has tried the other members by
-// then.
-constexpr Duration kUnfitFor = std::chrono::seconds(5);
 constexpr const char* kPausedText = "paused: its lease has run out";
 
 // The grace period of a member that must exit before the next member is promoted.
@@ -72,16 +69,15 @@ void Instance::adopt_lease(const std::optional<failover::ResumedGuard>& guard, b
   lease_->adopt(guard);
   if (guard) assignment_.token = std::max(assignment_.token, guard->token);
   if (spec().exclusive || !(guard || assignment_.active || may_be_active)) return;
-  promoted_ = true;
   if (spec().group && !assignment_.active) {
-    stand(Standing::Demoting, "");
+    role_.promote(Standing::Demoting, "");
     return kill_for_restart(member_grace(spec()), "its agent ended amid a promotion or demotion",
                             now);
   }
   // until a new assignment arrives
   const bool was_active = std::exchange(assignment_.active, true);
-  stand(was_active || spec().on_acquire.empty() ? Standing::Active : Standing::Promoting,
-        status_.why);
+  role_.promote(was_active || spec().on_acquire.empty() ? Standing::Active : Standing::Promoting,
+                status_.why);
 }
 
 void Instance::on_lease(const rpc::LeaseAnswer& answer, Instant sent_at, Instant now) {
@@ -112,12 +108,12 @@ void Instance::on(const AddressChanged& event, Instant /*now*/) {
 }
 
 void Instance::on(const gossip::LeaseMessage& message, Instant now) {
-  if (lease_ && !over()) lease_->on(message, promoted_, now);
+  if (lease_ && !over()) lease_->on(message, role_.promoted(), now);
 }
 
 void Instance::on(const PauseFailed& event, Instant now) {
   if (!is_paused()) return;
-  end_pause();
+  lease_->end_pause();
   fence(now, "its lease has run out, and it cannot be paused: " + event.why);
 }
 
@@ -152,22 +148,16 @@ failover::WorkloadLease::Needs Instance::needs() const {
                          status_.standing == Standing::Standby && status_.phase == Phase::Ready;
   const bool promoting = status_.standing == Standing::Promoting && !hooks_.any() &&
                          std::holds_alternative<Up>(stage_);
-  return {promoted_ || candidate,
-          promoted_ && (promoting || status_.standing == Standing::Active),
-          promoted_ && spec().group,
+  return {role_.promoted() || candidate,
+          role_.promoted() && (promoting || status_.standing == Standing::Active),
+          role_.promoted() && spec().group,
           status_.pid,
           start_time_,
           pause_limit()};
 }
 
 void Instance::align(Instant now) {
-  if (lease_) align(needs(), now);
-}
-
-void Instance::align(const failover::WorkloadLease::Needs& wanted, Instant now) {
-  failover::WorkloadLease::Needs all = wanted;
-  all.frozen = is_frozen();
-  lease_->align(all, promoted_, now);
+  if (lease_) lease_->align(needs(), role_.promoted(), now);
 }
 
 void Instance::handle_lease(Instant now) {
@@ -176,17 +166,16 @@ void Instance::handle_lease(Instant now) {
   if (!lease_->term().held(now) && !pause(now)) {
     if (hooks_.is_held()) demote(now);  // its promote hook has not begun, so it is still a standby
     if (runs() && needs().processes) fence(now);
-    if (promoted_ && !spec().group) {
-      promoted_ = false;
+    if (role_.promoted() && !spec().group) {
       lease_->term().end_pause();
-      stand(Standing::Standby, "its lease has run out");
+      role_.become_standby("its lease has run out");
       save();
     }
   }
-  if (is_frozen() && may_thaw(now)) resume(now);
+  if (lease_->may_thaw(now)) resume(now);
   if (std::holds_alternative<Awaiting>(stage_)) launch(now);
   if (!spec().exclusive && is_up() && !is_paused()) follow_role(now);
-  if (spec().group) note_listed(now);
+  if (spec().group) drain_.follow_status(now);
   align(now);
 }
 
@@ -194,7 +183,7 @@ void Instance::handle_lease(Instant now) {
 // and would keep running.
 Duration Instance::pause_limit() const {
   const bool steady = is_up() && progress_ == Progress::Up && !hooks_.any() && !lease_->runs_hook();
-  const bool its_turn = spec().exclusive || (promoted_ && assignment_.active);
+  const bool its_turn = spec().exclusive || (role_.promoted() && assignment_.active);
   return steady && its_turn ? max_pause_of(spec()) : Duration{0};
 }
 
@@ -203,7 +192,7 @@ bool Instance::pause(Instant now) {
   const bool begins = !lease_->term().paused();
   if (!lease_->term().pause(pause_limit(), now)) return false;
   if (!begins || !needs().processes) return true;
-  thaw_by_ = now + pause_limit();
+  lease_->freeze(now + pause_limit());
   probes_.drop();
   if (status_.why == kAdopted) return true;  // the masters keep the status that they had
   status_.why = kPausedText;
@@ -211,22 +200,8 @@ bool Instance::pause(Instant now) {
   return true;
 }
 
-// Thawing waits for the address, because a process that runs without it may fail to send, and exit.
-bool Instance::may_thaw(Instant now) const {
-  if (lease_->term().paused() || !lease_->term().held(now)) return false;
-  const std::optional<AddressChanged> address = lease_->address();
-  const bool waits = spec().floating_address && (spec().exclusive || assignment_.active) &&
-                     (!address || address->state == AddressChanged::State::Waiting);
-  return !waits || now >= thaw_by_;
-}
-
-void Instance::end_pause() {
-  lease_->term().end_pause();
-  thaw_by_ = kNever;
-}
-
 void Instance::resume(Instant now) {
-  thaw_by_ = kNever;
+  lease_->thaw();
   align(now);  // thaw the processes before they are probed
   begin_probes(now, true);
   if (status_.phase == Phase::Ready) probes_.assume_ready();
@@ -239,7 +214,7 @@ void Instance::resume(Instant now) {
 // cancel it.
 void Instance::fence(Instant now, const std::string& why) {
   const bool frozen = is_paused();
-  end_pause();
+  lease_->end_pause();
   const auto* ending = std::get_if<Ending>(&stage_);
   if (ending != nullptr && ending->fenced) return;
   Ending fenced = ending != nullptr ? *ending : Ending{kNever, why};
@@ -250,7 +225,8 @@ void Instance::fence(Instant now, const std::string& why) {
   const bool late = fenced.kill_at <= now;
   hooks_.drop();
   probes_.drop();
-  if (promoted_ && status_.standing != Standing::Unfit) status_.standing = Standing::Demoting;
+  if (role_.promoted() && status_.standing != Standing::Unfit)
+    status_.standing = Standing::Demoting;
   enter(fenced, fenced.kill_reason.empty() ? Phase::Stopping : Phase::Running, why, now);
   signal(late ? Signal::Kill : Signal::Terminate);
 }
@@ -261,33 +237,30 @@ void Instance::follow_role(Instant now) {
   if (up && !lease_->shall_be_active()) return demote(now);
   if (standing == Standing::Standby && needs().lease) {
     if (lease_->term().held(now)) return promote(now);
-    lease_remark_ = lease_->term().refusal().empty() ? "" : why_no_lease();
-    return stand(standing, lease_remark_);
+    return role_.await_lease(lease_->term().refusal().empty() ? "" : why_no_lease());
   }
-  if (standing == Standing::Standby && !lease_remark_.empty() && status_.why == lease_remark_) {
-    return stand(standing, remark_);  // it is no longer chosen to be active
-  }
+  // It is no longer chosen to be active.
+  if (role_.reports_lease_wait()) return role_.stand(standing, remark_);
   if (!up || hooks_.any()) return;
   const std::optional<AddressChanged> address = lease_->address();
   if (!spec().floating_address || lease_->term().has_address()) {
     if (standing == Standing::Active) return;
-    stand(Standing::Active, "");
+    role_.stand(Standing::Active, "");
     save();
   } else if (address && address->state == AddressChanged::State::Impossible) {
     unfit(address->why, now);
   } else if (address) {
-    stand(Standing::Promoting, "waits for its address: " + address->why);
+    role_.stand(Standing::Promoting, "waits for its address: " + address->why);
   }
 }
 
 void Instance::promote(Instant now) {
-  promoted_ = true;
-  stand(Standing::Promoting, "");
+  role_.promote(Standing::Promoting, "");
   if (command_of(spec(), Hook::Promote).empty()) return follow_role(now);
   // The fencer must know of the promotion first, and the address comes last.
   failover::WorkloadLease::Needs first = needs();
   first.address = false;
-  align(first, now);
+  lease_->align(first, role_.promoted(), now);
   // The next agent must know of the promotion too, even if this agent and the fencer die together.
   hooks_.hold_promote(now + spec().group->timeout);
   save();
@@ -297,10 +270,9 @@ void Instance::start_promote_hook(const Status& saved, Instant now) {
   if (!hooks_.is_held()) return;
   hooks_.drop();
   if (saved) return begin_hook(Hook::Promote, now + spec().group->timeout, now);
-  promoted_ = false;  // the hook has not run, so the instance continues as a standby
-  stand(Standing::Unfit, "it is not promoted: " + saved.error().text);
-  fit_at_ = now + kUnfitFor;
-  save_retry_at_ = std::min(save_retry_at_, fit_at_);
+  role_.cancel_promotion();  // the hook has not run, so the instance continues as a standby
+  role_.mark_unfit("it is not promoted: " + saved.error().text, now);
+  save_retry_at_ = std::min(save_retry_at_, role_.deadline());
 }
 
 void Instance::demote(Instant now) {
@@ -308,7 +280,7 @@ void Instance::demote(Instant now) {
   const bool untouched = hooks_.is_held();
   hooks_.drop();
   if (untouched) return on_group_hook(Hook::Demote, "", now);
-  stand(Standing::Demoting, "");
+  role_.stand(Standing::Demoting, "");
   align(now);  // remove the address first
   save();
   if (interrupted) return on_group_hook(Hook::Demote, "its promotion was broken off", now);
@@ -325,7 +297,7 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
     ending->remark = failure;
     // Unless the instance has become a standby, it keeps its lease until it has exited.
     if (hook == Hook::Demote && failure.empty()) {
-      step_back();
+      role_.step_back();
       context_.effects.emplace_back(StatusChanged{status_, spec().name});
       save();
     }
@@ -333,33 +305,15 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
   }
   if (hook == Hook::Promote) return failure.empty() ? follow_role(now) : unfit(failure, now);
   if (!failure.empty()) return kill_for_restart(member_grace(spec()), failure, now);
-  promoted_ = false;
-  stand(Standing::Standby, "");
+  role_.become_standby("");
   if (spec().group) save();
 }
 
 void Instance::unfit(const std::string& why, Instant now) {
-  stand(Standing::Unfit, why);
-  fit_at_ = now + kUnfitFor;
+  role_.mark_unfit(why, now);
   // The next candidate waits until this member has exited.
   if (spec().group) return kill_for_restart(member_grace(spec()), why, now);
-  promoted_ = false;
-}
-
-void Instance::stand(Standing standing, const std::string& why) {
-  fit_at_ = kNever;
-  // If the instance is not ready, keep the reason for that, which matters more.
-  const bool updates_why = status_.phase == Phase::Ready && status_.why != why;
-  if (standing == status_.standing && !updates_why) return;
-  status_.standing = standing;
-  if (updates_why) status_.why = why;
-  context_.effects.emplace_back(StatusChanged{status_, spec().name});
-}
-
-void Instance::step_back() {
-  if (!std::exchange(promoted_, false)) return;
-  status_.newest_peer = 0;
-  if (status_.standing != Standing::Unfit) status_.standing = Standing::Standby;
+  role_.cancel_promotion();
 }
 
 }  // namespace muster::agent

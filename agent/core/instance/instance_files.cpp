@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "base/env_template.h"
-#include "base/percent.h"
 #include "base/problem.h"
-#include "base/secret_filter.h"
 #include "failover/state/pins.h"
 
 namespace muster::agent {
@@ -53,21 +51,13 @@ std::string InstanceFiles::directory() const {
 
 void InstanceFiles::begin(Instant now) {
   const bool has_run = std::exchange(assignment_.files_seen, 0) != 0 || status_.restarts != 0;
-  log_may_hold_unknown_secret_ = has_run && has_changed_secret();
+  secrets_.begin(has_run);
   gathering_.on_change(now);
   stamp_ = configuration::stamp_of(context_.cache, pins());
 }
 
-bool InstanceFiles::has_changed_secret() const {
-  return std::ranges::any_of(
-      pins(), [](const Pin& pin) { return pin.source == FileSource::Secret && pin.version > 1; });
-}
-
 void InstanceFiles::adopt(Instant started_at) {
-  remember_secrets();
-  log_may_hold_unknown_secret_ = has_changed_secret();
-  may_hold_unknown_secret_ =
-      failover::reaction_of(spec()) != Reaction::Restart && has_changed_secret();
+  secrets_.adopt();
   complete_ = true;
   touched_ = true;
   digest_ = assignment_.files_seen;
@@ -110,53 +100,8 @@ void InstanceFiles::add_variables(std::map<std::string, std::string>& env) const
   env.emplace(configuration::kCredentialsVariable, directory());
 }
 
-void InstanceFiles::remember_secrets() {
-  constexpr std::size_t kValuesMax = 3;
-  constexpr std::size_t kEarlierValuesMax = 8;
-  for (const Pin& pin : pins()) {
-    if (pin.source != FileSource::Secret) continue;
-    const ConfigItem* item =
-        configuration::pinned_item(context_.cache, pins(), pin.source, pin.name);
-    if (item == nullptr) continue;
-    std::vector<Blob>& values = secrets_[pin.name];
-    if (values.empty() || (values.back() != item->bytes && *values.back() != *item->bytes)) {
-      if (!values.empty()) earlier_secrets_.push_back(values.back());
-      values.push_back(item->bytes);
-    }
-    if (values.size() > kValuesMax) values.erase(values.begin() + 1);
-    if (earlier_secrets_.size() <= kEarlierValuesMax) continue;
-    earlier_secrets_.erase(earlier_secrets_.begin());
-    log_may_hold_unknown_secret_ = true;
-  }
-}
-
-std::string InstanceFiles::filter(const std::string& output) {
-  if (output.empty()) return output;
-  if (const std::size_t quote = output.find(": "); may_hold_unknown_secret_ && quote != output.npos)
-    return output.substr(0, quote) + ": <not shown: it may contain an earlier secret>";
-  remember_secrets();
-  std::vector<std::string_view> all;
-  for (const auto& [name, values] : secrets_) {
-    for (const Blob& value : values) all.emplace_back(*value);
-  }
-  for (const Blob& value : earlier_secrets_) all.emplace_back(*value);
-  std::vector<std::string> encoded;  // URL-encoded, because a program may print its database URL
-  if (!spec().template_env.empty())
-    std::ranges::transform(all, std::back_inserter(encoded), url_component);
-  all.insert(all.end(), encoded.begin(), encoded.end());
-  return hide_secrets(output, all);
-}
-
-std::string InstanceFiles::quotable(const std::string& output) {
-  remember_secrets();
-  const bool lacks_one = std::ranges::any_of(pins(), [&](const Pin& pin) {
-    return pin.source == FileSource::Secret && pin.version != 0 && !secrets_.contains(pin.name);
-  });
-  return lacks_one || log_may_hold_unknown_secret_ ? "" : filter(output);
-}
-
 void InstanceFiles::on_cache_changed(WallTime at, Instant now) {
-  remember_secrets();
+  secrets_.remember();
   const std::uint64_t stamp = configuration::stamp_of(context_.cache, pins());
   // The first stamp is not a change: the cache that an agent finds at its start may be older than
   // the files.
@@ -211,10 +156,7 @@ bool InstanceFiles::has_come(Instant moment, Instant now) {
 // the next agent would restart the process needlessly.
 bool InstanceFiles::on_start(Instant now) {
   const bool other = std::exchange(assignment_.files_seen, digest_) != digest_;
-  remember_secrets();
-  secrets_.clear();
-  may_hold_unknown_secret_ = false;
-  remember_secrets();
+  secrets_.on_start();
   storing_ = storing_ || other;
   taken_at_ = now;
   renewed_ = false;

@@ -12,9 +12,9 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "agent/api/view.h"
+#include "agent/core/instance/secret_history.h"
 #include "agent/core/instance_effects.h"
 #include "configuration/debouncer.h"
 
@@ -55,10 +55,12 @@ class InstanceFiles {
   [[nodiscard]] std::string why_not_ready() const;  // empty if the files are ready for a start
   void add_variables(std::map<std::string, std::string>& env) const;
   // Returns the output of the instance's programs with their secrets hidden.
-  [[nodiscard]] std::string filter(const std::string& output);
+  [[nodiscard]] std::string filter(const std::string& output) { return secrets_.filter(output); }
   // Like filter(), for the end of the instance's log or the response to a probe. Returns an empty
   // text if the output may contain a secret that this agent does not know.
-  [[nodiscard]] std::string quotable(const std::string& output);
+  [[nodiscard]] std::string quotable(const std::string& output) {
+    return secrets_.quotable(output);
+  }
   // True if validateFiles has rejected the newest files, and there are no earlier files to start
   // with.
   [[nodiscard]] bool is_rejected() const { return status_.files.rejected != 0 && !complete_; }
@@ -81,8 +83,6 @@ class InstanceFiles {
   [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
   [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
   [[nodiscard]] std::string directory() const;
-  void remember_secrets();
-  [[nodiscard]] bool has_changed_secret() const;
   void write(Instant now);
   [[nodiscard]] Action react(const Process& process, Instant now);
   // Returns true if `moment` has been reached, and otherwise schedules a wake-up for it.
@@ -95,15 +95,12 @@ class InstanceFiles {
   // configuration::stamp_of() the files that are written, or are about to be.
   std::optional<std::uint64_t> stamp_;
   bool writing_ = false;
-  bool written_ = false;                  // this agent has written the files
-  bool complete_ = false;                 // all files exist
-  bool touched_ = false;                  // a process has had the files and may have changed them
-  bool storing_ = false;                  // the start waits until pending saves are answered
-  bool restarted_ = false;                // the process was restarted in this turn
-  bool renewed_ = false;                  // the pins have changed since the last start
-  bool may_hold_unknown_secret_ = false;  // the process was started by an earlier agent
-  bool log_may_hold_unknown_secret_ = false;  // from an earlier process of this instance
-  std::vector<Blob> earlier_secrets_;         // secrets of those earlier processes
+  bool written_ = false;    // this agent has written the files
+  bool complete_ = false;   // all files exist
+  bool touched_ = false;    // a process has had the files and may have changed them
+  bool storing_ = false;    // the start waits until pending saves are answered
+  bool restarted_ = false;  // the process was restarted in this turn
+  bool renewed_ = false;    // the pins have changed since the last start
   Code failure_ = Code::Internal;
   std::uint64_t digest_ = 0;
   std::uint64_t writing_pins_ = 0;  // digest_of() the pins in the last WriteFiles
@@ -113,9 +110,7 @@ class InstanceFiles {
   Instant taken_at_{};        // when the process loaded the files: at its start, or later
   WallTime caused_at_{};
   FilesStatus reported_{};
-  // For each secret, its value when the process started, and the last two values that the process
-  // got since.
-  std::map<std::string, std::vector<Blob>> secrets_;
+  SecretHistory secrets_{context_.cache, assignment_};
   std::shared_ptr<const ShownFiles> shown_;
 };
 

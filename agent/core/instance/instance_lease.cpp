@@ -92,6 +92,7 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
       promoted && assignment_.spec.group && !assignment_.spec.group->promote.empty();
   hooks_.follow(needs.address && !probes_first, runs_promote, lease_, now);
   const std::ptrdiff_t after_hooks = std::ssize(effects);
+  needs.frozen = is_frozen();
   needs.hook = hooks_.running();
   if (needs.hook) needs.pause = Duration{0};
   needs.address = probes_first || (needs.address && hooks_.acquired());
@@ -109,6 +110,21 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   std::rotate(effects.begin() + first, effects.begin() + after_hooks, effects.end());
   announce_release(now);
   report(promoted, now);
+}
+
+// Thawing waits for the address, because a process that runs without it may fail to send, and exit.
+bool InstanceLease::may_thaw(Instant now) const {
+  if (!is_frozen() || lease_.paused() || !lease_.held(now)) return false;
+  const WorkloadSpec& spec = assignment_.spec;
+  const std::optional<AddressChanged> last = address();
+  const bool waits = spec.floating_address && (spec.exclusive || assignment_.active) &&
+                     (!last || last->state == AddressChanged::State::Waiting);
+  return !waits || now >= thaw_by_;
+}
+
+void InstanceLease::end_pause() {
+  lease_.end_pause();
+  thaw();
 }
 
 void InstanceLease::announce_release(Instant now) {
@@ -151,7 +167,8 @@ std::optional<AddressChanged> InstanceLease::address() const {
 
 Instant InstanceLease::deadline() const {
   return std::min({lease_.deadline(), failsafe_.deadline(), hooks_.deadline(), notice_.deadline(),
-                   takeover_ ? takeover_->deadline() : kNever});
+                   takeover_ ? takeover_->deadline() : kNever,
+                   lease_.paused() ? kNever : thaw_by_});
 }
 
 }  // namespace muster::agent

@@ -39,6 +39,14 @@ class InstanceLease {
   void align(failover::WorkloadLease::Needs needs, bool promoted, Instant now);
   [[nodiscard]] Instant deadline() const;
 
+  // The processes of a paused instance are frozen, from the next align() on. When the lease is
+  // back, they wait for the address until `thaw_by` at most.
+  void freeze(Instant thaw_by) { thaw_by_ = thaw_by; }
+  [[nodiscard]] bool may_thaw(Instant now) const;  // false if the processes are not frozen
+  void thaw() { thaw_by_ = kNever; }
+  void end_pause();  // nothing that ran under the lease continues
+  [[nodiscard]] bool is_paused() const { return is_frozen() || lease_.paused(); }
+
   [[nodiscard]] failover::WorkloadLease& term() { return lease_; }
   [[nodiscard]] const failover::WorkloadLease& term() const { return lease_; }
   [[nodiscard]] bool shall_be_active() const {
@@ -49,6 +57,7 @@ class InstanceLease {
   [[nodiscard]] bool is_releasing() const { return hooks_.releasing() || hooks_.is_late(); }
 
  private:
+  [[nodiscard]] bool is_frozen() const { return thaw_by_ != kNever; }
   void send(std::vector<SendLeaseMessage> messages);
   void announce_release(Instant now);
   void report(bool promoted, Instant now);
@@ -61,6 +70,7 @@ class InstanceLease {
   std::optional<failover::AddressTakeover> takeover_;
   AddressHooks hooks_;
   failover::ReleaseNotice notice_{assignment_.instance};
+  Instant thaw_by_ = kNever;  // set while the processes are frozen
 };
 
 }  // namespace muster::agent

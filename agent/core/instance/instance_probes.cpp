@@ -60,7 +60,7 @@ void InstanceProbes::drop() {
   readiness_.reset();
 }
 
-void InstanceProbes::begin(Instant since, bool adopted, bool started, Instant now) {
+void InstanceProbes::begin(Instant since, bool adopted, Instant now) {
   drop();
   if (assignment_.unmanaged) return;
   report_interval_ = kFirstReportAfter;
@@ -68,7 +68,7 @@ void InstanceProbes::begin(Instant since, bool adopted, bool started, Instant no
   const BoxedOptional<ProbeSpec>& startup = assignment_.spec.startup;
   // An adopted process that has run for longer than a start may take has passed its startup probe.
   // Otherwise it would have been killed.
-  if (startup && (!adopted || (!started && now - since <= longest_start(*startup)))) {
+  if (startup && (!adopted || (!started_ && now - since <= longest_start(*startup)))) {
     return create_probe(*startup, ProbeRole::Startup, since);
   }
   begin_after_startup(adopted ? now : since, adopted);

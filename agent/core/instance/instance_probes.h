@@ -33,8 +33,11 @@ class InstanceProbes {
       : context_(context), assignment_(assignment) {}
 
   // Starts the probes for a process that has run `since`. `adopted` is true if the process ran
-  // before these probes. `started` is true if it has already passed its startup probe.
-  void begin(Instant since, bool adopted, bool started, Instant now);
+  // before these probes.
+  void begin(Instant since, bool adopted, Instant now);
+  // Whether the current process has passed its startup probe. drop() and begin() keep this.
+  void set_started(bool started) { started_ = started; }
+  [[nodiscard]] bool has_started() const { return started_; }
   void begin_after_startup(Instant since, bool adopted);
   void assume_ready();  // until the readiness probe fails
   void drop_fatal();    // drops the startup and liveness probes
@@ -97,6 +100,7 @@ class InstanceProbes {
   std::optional<Probe> startup_;
   std::optional<Probe> liveness_;
   std::optional<Probe> readiness_;
+  bool started_ = false;
   Exclusion exclusion_;
   // Counts across restarts of the process, so that a result for an earlier process is recognized.
   std::uint64_t last_run_ = 0;

@@ -100,7 +100,7 @@ void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
                             std::string(to_text(role)) + " probe failed: " + answer, now);
   }
   if (role != health::ProbeRole::Startup || !is_up()) return;
-  started_ = true;
+  probes_.set_started(true);
   save();
   probes_.begin_after_startup(started_at_, false);
   if (!probes_.has_readiness()) enter(Up{}, Phase::Ready, "", now);

@@ -8,9 +8,6 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kStuckAfter = std::chrono::seconds(2);
-constexpr Duration kEndGivenUpAfter = std::chrono::seconds(30);
-
 // Returns whether the service has a ready endpoint of `workload`; nothing if it has no endpoint of
 // that workload. An empty `workload` matches any.
 std::optional<bool> is_served(const discovery::ServiceList& list, const Service& service,
@@ -37,14 +34,11 @@ bool is_workload_down(const discovery::ServiceList& list, const std::string& wor
 }  // namespace
 
 void Instance::on(const ProcessKilled& event, Instant now) {
-  if (std::holds_alternative<Ending>(stage_) && event.pid == status_.pid) await_end(now);
+  if (std::holds_alternative<Ending>(stage_) && event.pid == status_.pid) exit_wait_.begin(now);
 }
 
-void Instance::await_end(Instant now) { end_awaited_since_ = std::min(end_awaited_since_, now); }
-
 void Instance::end_awaited() {
-  end_awaited_since_ = kNever;
-  is_stuck_ = false;
+  exit_wait_.end();
   if (lease_) lease_->term().let_lapse(false);
 }
 
@@ -56,18 +50,17 @@ bool Instance::may_give_up_end() const {
 }
 
 Instant Instance::end_deadline() const {
-  if (end_awaited_since_ == kNever || over()) return kNever;
-  if (!is_stuck_) return end_awaited_since_ + kStuckAfter;
-  return may_give_up_end() ? end_awaited_since_ + kEndGivenUpAfter : kNever;
+  return over() ? kNever : exit_wait_.deadline(may_give_up_end());
 }
 
 void Instance::tick_end(Instant now) {
   if (now < end_deadline()) return;
   if (std::holds_alternative<Saving>(stage_)) return enter(Over{}, Phase::Stopped, "", now);
-  if (std::exchange(is_stuck_, true)) {
-    step_back();
+  if (exit_wait_.is_stuck()) {
+    role_.step_back();
     return enter(Over{}, Phase::Stopped, "it was killed, and hangs in the kernel", now);
   }
+  exit_wait_.mark_stuck();
   if (lease_) lease_->term().let_lapse(true);
   if (!runs()) return;
   status_.why += (status_.why.empty() ? "" : "; ") + std::string("SIGKILL has not ended it");

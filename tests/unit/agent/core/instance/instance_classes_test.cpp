@@ -47,7 +47,7 @@ TEST_F(InstanceClassesTest, TheReadinessProbeUsesTheInstancesPortAndGivesAVerdic
   constexpr auto kRole = health::ProbeRole::Readiness;
   assignment.spec.readiness.emplace();
   InstanceProbes probes(context, assignment);
-  probes.begin(now, false, false, now);
+  probes.begin(now, false, now);
   now = probes.deadline(false);
   const RunProbe order = get<RunProbe>(probes.tick(kRole, now).at(0));
   EXPECT_EQ(std::tuple(order.probe.host, order.probe.port), std::tuple("10.0.0.1", 80));
@@ -76,6 +76,93 @@ TEST_F(InstanceClassesTest, AStartWaitsUntilItsFilesAreWrittenAndTheirDigestIsSt
   EXPECT_TRUE(files.on_start(now));
   EXPECT_EQ(assignment.files_seen, 5U);
   EXPECT_TRUE(files.is_storing());
+}
+
+TEST_F(InstanceClassesTest, AnUnfitInstanceBecomesAStandbyAgainUnlessItIsStillPromoted) {
+  InstanceRole role(context, assignment, status);
+  role.promote(Standing::Promoting, "");
+  role.mark_unfit("promote failed", now);
+  role.tick(now + 1min);
+  role.step_back();
+  EXPECT_EQ(status.standing, Standing::Unfit);
+  EXPECT_FALSE(role.promoted());
+  EXPECT_EQ(role.deadline(), now + 5s);
+  role.tick(now + 5s);
+  EXPECT_EQ(status.standing, Standing::Standby);
+  EXPECT_EQ(role.deadline(), kNever);
+}
+
+TEST_F(InstanceClassesTest, TheWaitForALeaseIsReportedOnceAndOnlyByAReadyInstance) {
+  InstanceRole role(context, assignment, status);
+  status.standing = Standing::Standby;
+  status.phase = Phase::Running;
+  role.await_lease("waits");
+  EXPECT_FALSE(role.reports_lease_wait());
+  status.phase = Phase::Ready;
+  role.await_lease("waits");
+  role.await_lease("waits");
+  EXPECT_TRUE(role.reports_lease_wait());
+  EXPECT_EQ(effects.size(), 1U);
+}
+
+TEST_F(InstanceClassesTest, ADrainCountsFromWhenTheInstanceWasLastReady) {
+  assignment.spec.service.emplace().listen = 8080;
+  context.registered_at = now;
+  InstanceDrain drain(context, assignment, status);
+  EXPECT_FALSE(drain.make_request(false));
+  status.phase = Phase::Ready;
+  drain.follow_status(now);
+  EXPECT_TRUE(drain.make_request(false));
+  status.phase = Phase::Stopping;
+  drain.follow_status(now + 1s);
+  drain.follow_status(now + 2s);
+  EXPECT_EQ(drain.earliest_end(), now + 1s + drain_of(assignment.spec));
+}
+
+TEST_F(InstanceClassesTest, WithoutACoordinatorTheConfirmationOfADrainIsAwaitedOnlyBriefly) {
+  const InstanceDrain drain(context, assignment, status);
+  context.alone_since = kNever;
+  EXPECT_EQ(drain.unconfirmed_end(now + 30s), now + 30s);
+  context.alone_since = now;
+  EXPECT_EQ(drain.unconfirmed_end(now + 30s), now + 5s);
+}
+
+TEST_F(InstanceClassesTest, AWaitForAnExitCountsFromTheFirstKill) {
+  ExitWait wait;
+  wait.begin(now);
+  wait.begin(now + 1s);
+  EXPECT_EQ(wait.deadline(true), now + 2s);
+  wait.mark_stuck();
+  EXPECT_EQ(wait.deadline(true), now + 30s);
+  EXPECT_EQ(wait.deadline(false), kNever);
+  wait.end();
+  EXPECT_FALSE(wait.is_stuck());
+  EXPECT_EQ(wait.deadline(true), kNever);
+}
+
+struct SecretHistoryTest : InstanceClassesTest {
+  void deliver(std::uint64_t version, const char* value) {
+    assignment.pins = {Pin{FileSource::Secret, "password", version}};
+    context.cache.items[config_item_name(assignment.pins[0])].bytes =
+        std::make_shared<const std::string>(value);
+    secrets.remember();
+  }
+
+  SecretHistory secrets{context.cache, assignment};
+};
+
+TEST_F(SecretHistoryTest, AReplacedValueStaysHiddenAfterARestart) {
+  deliver(1, "hunter2");
+  deliver(2, "swordfish");
+  secrets.on_start();
+  EXPECT_EQ(secrets.quotable("was hunter2, is swordfish."), "was <secret>, is <secret>.");
+}
+
+TEST_F(SecretHistoryTest, TheLogOfAnAdoptedProcessIsWithheldIfItsSecretHasChanged) {
+  deliver(2, "swordfish");
+  EXPECT_EQ(secrets.quotable("was hunter2"), "was hunter2");
+  secrets.adopt();
+  EXPECT_EQ(secrets.quotable("was hunter2"), "");
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "alerting/document.h"
 #include "failover/reconcile.h"
 
 namespace muster::agent {
@@ -83,36 +82,21 @@ void AgentSessions::set_facts(rpc::Facts facts) {
 }
 
 void AgentSessions::send_rules(StreamId stream, AgentSession& agent) {
-  const bool runs =
-      agent.info.state_version >= kRelease0_9 && agent.info.history_keep > Duration{0};
-  agent.rules_sent = 0;
-  if (!agent.registered || !runs) return;
-  rpc::AlertRules rules = rules_;
-  const auto node = nodes_.find(agent.node);
-  if (node != nodes_.end() && !node->second.marks.labels.empty() &&
-      agent.info.state_version >= kRelease0_10)
-    rules.text = alerting::with_node_labels(rules.text, node->second.info.labels);
-  agent.rules_sent = fnv1a64(rules.text);
-  effects_.emplace_back(SendFrame{stream, std::move(rules)});
+  std::optional<rpc::AlertRules> rules =
+      agent.registered ? rules_.rules_for(agent.info) : std::nullopt;
+  agent.rules_sent = rules ? fnv1a64(rules->text) : 0;
+  if (rules) effects_.emplace_back(SendFrame{stream, std::move(*rules)});
 }
 
 void AgentSessions::follow_labels(const ClusterState& state) {
-  std::vector<StreamId> relabelled;
-  state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
-    if (is == nullptr) return;
-    const bool had = was != nullptr && !was->second.marks.labels.empty();
-    const bool has = !is->second.marks.labels.empty();
-    if (had != has || (has && was->second.info.labels != is->second.info.labels))
-      relabelled.push_back(stream_of(is->first));
-  });
-  nodes_ = state.nodes;
-  for (const StreamId stream : relabelled) {
+  for (const NodeName& node : rules_.follow_labels(state)) {
+    const StreamId stream = stream_of(node);
     if (AgentSession* agent = registered(stream)) send_rules(stream, *agent);
   }
 }
 
 void AgentSessions::set_alert_rules(const std::string& text) {
-  if (std::exchange(rules_.text, text) == text || !active_) return;
+  if (!rules_.set_rules(text) || !active_) return;
   for (auto& [stream, agent] : agents_) send_rules(stream, agent);
 }
 

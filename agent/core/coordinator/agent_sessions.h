@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "agent/core/clock_watch.h"
+#include "agent/core/coordinator/alert_rule_feed.h"
 #include "agent/core/coordinator/command_batch.h"
 #include "agent/core/coordinator/coordinator_options.h"
 #include "agent/core/coordinator/input_delay.h"
@@ -85,8 +86,7 @@ class AgentSessions {
   [[nodiscard]] std::uint64_t term() const { return term_; }
   void set_facts(rpc::Facts facts);
   void set_alert_rules(const std::string& text);
-  // Sends the alert rules again to nodes whose labels have changed. Rules select nodes by labels,
-  // and an agent does not know the labels that `muster node label` has set.
+  // Sends the alert rules again to nodes whose labels have changed.
   void follow_labels(const ClusterState& state);
 
   // --- messages from agents ---
@@ -191,8 +191,7 @@ class AgentSessions {
   Instant silence_check_ = kNever;
   Instant workers_heard_ = Instant::min();
   rpc::Facts facts_;
-  rpc::AlertRules rules_;
-  CowMap<NodeName, NodeRecord> nodes_;  // as of the last follow_labels()
+  AlertRuleFeed rules_;
 };
 
 }  // namespace muster::agent

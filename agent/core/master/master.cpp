@@ -32,9 +32,8 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
       self_(self),
       rng_(seed),
       wall_(wall),
-      hello_(std::move(hello)),
       electorate_(options_.masters, self.name),
-      links_(hello_, electorate_.others(), ids),
+      links_(hello, electorate_.others(), ids),
       proposals_(std::move(codec)),
       voters_(
           self.name, electorate_, emitter(),
@@ -49,13 +48,14 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
       alerts_(options_, self.name, emitter()) {
   const bool empty = stored.has_no_log();
   const bool listed = options_.masters.contains(self.name);
-  hello_.master_id = own_id(stored, empty, listed, self);
-  links_.set_hello(hello_);
+  hello.master_id = own_id(stored, empty, listed, self);
+  links_.set_hello(std::move(hello));
   engine_ = std::make_unique<failover::RaftEngine>(options_.raft, id(), self.rpc.text(),
                                                    servers(options_.masters), std::move(stored),
                                                    rng_.next(), now);
   if (empty && listed && id() == master_id(self.name) && options_.masters.size() > 1)
-    formation_.emplace(self.name, options_.masters.size(), hello_.cluster_id, links_, emitter());
+    formation_.emplace(self.name, options_.masters.size(), links_.hello().cluster_id, links_,
+                       emitter());
   coordinator_.suspend_planner(breaker_.suspension() != nullptr);
 }
 
@@ -109,7 +109,7 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     if (auto* drains = coordinator_.drains()) drains->on_answers(stream, *answers);
   } else if (const auto* idle = get_if<rpc::IdleRules>(&frame)) {
     coordinator_.on_idle_rules(stream, *idle);
-    look_for_idle_rules();
+    alerts_.update_rule_warnings(coordinator_.sessions());
   } else if (const auto* alerts = get_if<rpc::NodeAlerts>(&frame)) {
     const NodeName node = coordinator_.sessions().registered_on(stream);
     if (!node.empty()) alerts_.on_node_alerts(node, *alerts);
@@ -300,7 +300,7 @@ MasterView Master::view() const {
   view.scalings = coordinator_.scalings();
   view.traffic = coordinator_.traffic();
   view.checks = coordinator_.check_observations();
-  if (active()) view.rule_warnings = rule_warnings_;
+  if (active()) view.rule_warnings = alerts_.rule_warnings();
   view.brakes = coordinator_.brakes();
   view.rotations = rotation_.views();
   view.state = replica_.share();

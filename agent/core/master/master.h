@@ -126,7 +126,7 @@ class Master {
   // It coordinates, and too few disks keep what is agreed on: alerts are told without a record.
   [[nodiscard]] bool is_unwritable() const { return disks_.is_lost(); }
   [[nodiscard]] const Electorate& electorate() const { return electorate_; }
-  [[nodiscard]] MasterId id() const { return hello_.master_id; }
+  [[nodiscard]] MasterId id() const { return links_.hello().master_id; }
   // Whether `name`, with this log, is a master, as far as is known here.
   [[nodiscard]] bool is_master(const NodeName& name, MasterId log) const;
   // Its disk is empty, and it does not know yet whether to begin a cluster or to join one.
@@ -159,7 +159,6 @@ class Master {
   bool drain_links(Instant now);
   bool drain_coordinator(Instant now);
   void follow_alerting();
-  void look_for_idle_rules();
   void evaluate_alerts(Instant now);
   [[nodiscard]] std::uint32_t alerts_version() const;
   bool step_alerts(Instant now);  // false: nothing was proposed
@@ -237,9 +236,8 @@ class Master {
   const WallAnchor& wall_;
   std::vector<MasterEffect> effects_;
   // --- consensus ---
-  rpc::Hello hello_;  // with the id of this log
   Electorate electorate_;
-  MasterLinks links_;
+  MasterLinks links_;  // its Hello has the id of this log
   std::optional<ClusterFormation> formation_;
   std::unique_ptr<failover::RaftEngine> engine_;  // another one if the log begins again; never null
   Replica replica_;
@@ -257,7 +255,6 @@ class Master {
   KeyRotation rotation_;
   SecretUpkeep upkeep_;
   MasterAlerts alerts_;
-  RuleWarnings rule_warnings_;
   WorkPauses work_pauses_;
   bool facts_due_ = false;
 };

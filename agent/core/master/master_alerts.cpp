@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "agent/core/common_version.h"
+#include "agent/core/coordinator/rule_warnings.h"
 #include "agent/core/state_size.h"
 
 namespace muster::agent {
@@ -131,8 +132,11 @@ void MasterAlerts::evaluate_workloads(const ClusterState& state, Coordinator& co
   sampling.set_rule_measures(role_->workload_rules->wanted());
 }
 
-std::vector<std::string> MasterAlerts::workload_rule_warnings() const {
-  return role_ ? role_->workload_rules->warnings() : std::vector<std::string>();
+void MasterAlerts::update_rule_warnings(const AgentSessions& sessions) {
+  rule_warnings_ = find_idle_rules(sessions, in_force_.document->nodes.rules);
+  if (!role_) return;
+  for (const std::string& text : role_->workload_rules->warnings())
+    rule_warnings_.texts.push_back(text);
 }
 
 void MasterAlerts::evaluate_cluster(const ClusterState& state, Coordinator& coordinator,

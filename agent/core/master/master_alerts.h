@@ -36,6 +36,9 @@ class MasterAlerts {
   void on_secrets_changed();
   void on_settings(const alerting::DeliveryOptions& configured, const ClusterState& state);
   [[nodiscard]] const alerting::DeliveryOptions& in_force() const { return in_force_; }
+  // Finds the node rules that no agent can evaluate, and the workload rules that have no data.
+  void update_rule_warnings(const AgentSessions& sessions);
+  [[nodiscard]] const RuleWarnings& rule_warnings() const { return rule_warnings_; }
 
   // --- on every master ---
   [[nodiscard]] bool is_evaluation_due(Instant now) const { return now >= next_evaluation_; }
@@ -63,8 +66,6 @@ class MasterAlerts {
   void evaluate_cluster(const ClusterState& state, Coordinator& coordinator,
                         const alerting::AvailabilityContext& around, const AbortHistory* aborts,
                         WallTime wall, Instant now);
-  // Warnings about workload rules that have no data to evaluate.
-  [[nodiscard]] std::vector<std::string> workload_rule_warnings() const;
   void on_node_alerts(const NodeName& node, const rpc::NodeAlerts& alerts);
   void on_own_rules_evaluated();
 
@@ -111,6 +112,7 @@ class MasterAlerts {
   // StoredAlertingConfig::revision and applied_at of `in_force_`. Empty if the configuration must
   // be read again.
   std::optional<std::pair<std::uint64_t, WallTime>> revision_;
+  RuleWarnings rule_warnings_;
   alerting::QuorumAlertSender quorum_lost_{in_force_};
   // The workloads that need a quorum; set while there is none.
   std::optional<std::vector<std::string>> stopping_;

@@ -41,6 +41,7 @@ class MasterLinks {
   void set_others(const std::map<NodeName, Address>& others);
   // From now on Hellos say this: who refused the last one may take it, and is asked at once.
   void set_hello(rpc::Hello hello);
+  [[nodiscard]] const rpc::Hello& hello() const { return hello_; }
   // Asks each for its answer to the Hello, over a stream that is opened where there is none.
   void greet(Instant now);
   // Opens a stream at once where there is none, whatever the back-off: to see who answers.

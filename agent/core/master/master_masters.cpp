@@ -22,8 +22,9 @@ void Master::follow(ClusterFormation::Verdict verdict, Instant now) {
   if (!founds) {  // with a new log, which nobody can take for the one that it may have had
     emit(Notice{Level::Info,
                 "the cluster was formed without this master: it joins it as a new one"});
-    hello_.master_id = master_id(self_.name, self_.boot);
-    links_.set_hello(hello_);
+    rpc::Hello hello = links_.hello();
+    hello.master_id = master_id(self_.name, self_.boot);
+    links_.set_hello(std::move(hello));
     engine_ = std::make_unique<failover::RaftEngine>(options_.raft, id(), self_.rpc.text(),
                                                      std::vector<raft::Server>(), raft::Stored(),
                                                      rng_.next(), now);
@@ -91,9 +92,10 @@ void Master::refresh_electorate() {
   }
   learn_leader();
   links_.set_others(electorate_.others());
-  hello_.cluster_id = state().id;
-  if (electorate_.changed()) hello_.masters = 0;
-  links_.set_hello(hello_);
+  rpc::Hello hello = links_.hello();
+  hello.cluster_id = state().id;
+  if (electorate_.changed()) hello.masters = 0;
+  links_.set_hello(std::move(hello));
   facts_due_ = true;
   voters_.mark_due();
 }

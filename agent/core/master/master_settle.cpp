@@ -5,7 +5,6 @@
 
 #include "agent/api/command_kinds.h"
 #include "agent/core/common_version.h"
-#include "agent/core/coordinator/rule_warnings.h"
 #include "agent/core/master/master.h"
 #include "agent/core/state_size.h"
 #include "base/overloaded.h"
@@ -85,14 +84,7 @@ void Master::submit_own_commands(Instant now) {
 void Master::follow_alerting() {
   if (!alerts_.follow_configuration(state())) return;
   coordinator_.set_alert_rules(alerts_.in_force().document->for_nodes);
-  look_for_idle_rules();
-}
-
-void Master::look_for_idle_rules() {
-  rule_warnings_ =
-      find_idle_rules(coordinator_.sessions(), alerts_.in_force().document->nodes.rules);
-  for (const std::string& text : alerts_.workload_rule_warnings())
-    rule_warnings_.texts.push_back(text);
+  alerts_.update_rule_warnings(coordinator_.sessions());
 }
 
 // Once a second at least, which also paces whatever else is looked at again.
@@ -106,7 +98,7 @@ void Master::evaluate_alerts(Instant now) {
   if (!coordinating_) return;
   rotation_.watch_clocks(now);
   yield_lead(now);
-  look_for_idle_rules();
+  alerts_.update_rule_warnings(coordinator_.sessions());
   // A wrong clock would end alerts that go by time, and begin others.
   coordinating_->alerts_await_clocks = coordinator_.awaits_clocks(state(), now);
   if (coordinating_->alerts_await_clocks) return;

@@ -18,8 +18,7 @@ std::vector<NodeName> AlertRuleFeed::follow_labels(const ClusterState& state) {
 }
 
 std::optional<rpc::AlertRules> AlertRuleFeed::rules_for(const NodeInfo& agent) const {
-  if (agent.state_version < kRelease0_9 || agent.history_keep <= Duration{0})
-    return std::nullopt;
+  if (agent.state_version < kRelease0_9 || agent.history_keep <= Duration{0}) return std::nullopt;
   rpc::AlertRules rules = rules_;
   const auto node = nodes_.find(agent.name);
   if (node != nodes_.end() && !node->second.marks.labels.empty() &&

@@ -97,10 +97,10 @@ def parse_exceptions(lines: Iterable[str]) -> set[str]:
     return {line for line in lines if line and not line.startswith("#")}
 
 
-def added_exceptions(exceptions: set[str]) -> set[str]:
+def added_exceptions(exceptions: set[str], path: str = EXCEPTIONS) -> set[str]:
     """The exceptions that an earlier version of the list did not have."""
-    commits = git("log", "--format=%H", "--diff-filter=AM", "--", EXCEPTIONS)
-    return {one for commit in commits for one in exceptions - parse_exceptions(git("show", f"{commit}:{EXCEPTIONS}"))}
+    commits = git("log", "--format=%H", "--diff-filter=AM", "--", path)
+    return {one for commit in commits for one in exceptions - parse_exceptions(git("show", f"{commit}:{path}"))}
 
 
 # --- clang-tidy ---

@@ -83,8 +83,8 @@ def option_row(term: str, description: str) -> tuple[str, str, str]:
         notes.append(f"environment variable `{variable[1]}`")
     required = " REQUIRED" in term
     term = term.replace(" REQUIRED", "")
-    default = re.search(r"=(\S+)", term)
-    term = re.sub(r"=\S+|TEXT:(?={)", "", term)
+    default = re.search(r"=(?!VALUE\b)(\S+)", term)  # LABEL=VALUE is the form of an argument
+    term = re.sub(r"=(?!VALUE\b)\S+|TEXT:(?={)", "", term)
     term = re.sub(r":\w+ in \[(\S+) - (\S+)\]", r" (\1 to \2)", term)
     term = re.sub(r",(?=-)", ", ", term)
     text = "; ".join(filter(None, [markdown(description), *notes]))
@@ -102,7 +102,7 @@ def option_table(rows: Sequence[tuple[str, str, str]]) -> str:
 
 def usage(command: manual.Help) -> str:
     """The usage line and the table of arguments. An argument that explains itself appears only in the usage line."""
-    words = command.usage.partition(" [OPTIONS]")[2].split()
+    words = command.usage.partition(" [OPTIONS]")[2].replace("(0x)", "...").split()
     rows = []
     for term, default, description in option_rows(command):
         name = term.strip("`").split()[0]

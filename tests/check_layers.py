@@ -10,6 +10,8 @@ import re
 import sys
 import tempfile
 
+import check_style
+
 PLAN = json.loads((pathlib.Path(__file__).parent.parent / "cmake/rooms.json").read_text("utf-8"))
 ROOMS = {one["room"]: {one["room"], *one["includes"],
                        *(() if one["room"] in PLAN["everywhere"] else PLAN["everywhere"])} for one in PLAN["rooms"]}
@@ -242,10 +244,11 @@ def selftest():
 
 def main():
     if sys.argv[1:] == ["--selftest"]:
-        wrong = selftest()
-        print(f"{len(CASES) - len(wrong)} of {len(CASES)} cases as expected")
+        wrong, cases = selftest() + check_style.selftest(), len(CASES) + len(check_style.CASES)
+        print(f"{cases - len(wrong)} of {cases} cases as expected")
         sys.exit("\n".join(wrong) or 0)
-    sys.exit("\n".join(breaches(pathlib.Path(*sys.argv[1:2]))) or 0)
+    found = breaches(pathlib.Path(sys.argv[1])) if sys.argv[1:] else breaches(pathlib.Path()) + check_style.breaches()
+    sys.exit("\n".join(found) or 0)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Counts the data members of C++ classes. check_layers.py calls this.
+"""Counts the data members of C++ classes. check_style.py calls this.
 
 It relies on the layout that clang-format gives, and on the rule that the name of a private member ends with "_".
 A plain struct is a record, whose fields are not counted.

@@ -1,7 +1,8 @@
 """Finds words that the manual does not use, in the files that are younger than the first release.
 
-check_layers.py calls this. docs/dev/architecture.md lists the names that older files force on younger ones.
+check_style.py calls this. docs/dev/architecture.md lists the names that older files force on younger ones.
 """
+import itertools
 import re
 
 # Each pattern matches one whole word, in lower case. The text says what to write instead.
@@ -38,13 +39,14 @@ REPLACED = {
 WORDS = re.compile("|".join(f"(?P<w{number}>{pattern})" for number, pattern in enumerate(REPLACED)))
 ADVICE = {f"w{number}": advice for number, advice in enumerate(REPLACED.values())}
 # "Copy" is also a plain word, so only its use for an instance is refused.
-COPY_AS_INSTANCE = re.compile(r"\b(?:Placement|Instance)(?:Id)?[&*]? copy\b|"
-                              r"\b(?:an?|the|its|each|every|no|one|old|new|active|leased|exclusive)[ _]copy(?![a-z]|[ _]of)"
-                              r"(?!-)|(?:A|The|Its|Each|Every|No|One|Old|New)Copy(?![a-z]|Of)", 0)
-NAME = re.compile(r"(\.|->)?\b([A-Za-z_]\w*)")
+COPY_AS_INSTANCE = re.compile(
+    r"\b(?:Placement|Instance)(?:Id)?[&*]? copy\b|"
+    r"\b(?:an?|the|its|each|every|no|one|old|new|active|leased|exclusive)[ _]copy(?![a-z-]|[ _]of)|"
+    r"(?:A|The|Its|Each|Every|No|One|Old|New)Copy(?![a-z]|Of)")
+NAME = re.compile(r"\b[A-Za-z_]\w*")
 PART = re.compile(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])")
 STRING = re.compile(r'//.*|"(?:\\.|[^"\\])*"')
-# Benchmarks repeat a measurement in trials, and `copies` is a released option of several test programs.
+# Benchmarks repeat a measurement in trials.
 PLAIN_IN = {"tests/bench/": {"trial", "trials"}}
 
 
@@ -57,7 +59,7 @@ def advice_for(name, plain):
 
 
 def findings(path, text):
-    """Yields (line number, name, reason). The name of a member starts with a dot.
+    """Yields (line number, name, reason).
 
     The strings of tests are skipped, because they quote the messages of older files and of stored data.
     """
@@ -65,7 +67,7 @@ def findings(path, text):
     if advice := advice_for(path.rsplit("/", 1)[-1], plain):
         yield 1, path, f"the file's name: write {advice}"
     lines = text.splitlines()
-    opening = " ".join(lines[:next((at for at, line in enumerate(lines) if not line.startswith("// ")), 0)])
+    opening = " ".join(itertools.takewhile(lambda line: line.startswith("// "), lines))
     if path.endswith(".h") and (not opening or "?" in opening.split(". ")[0]):
         yield 1, path, "a header starts with a statement of its job"
     for number, line in enumerate(lines, 1):
@@ -73,8 +75,8 @@ def findings(path, text):
             continue
         if path.startswith("tests/") and not line.lstrip().startswith('"""'):
             line = STRING.sub(lambda found: found[0] if found[0].startswith("//") else '""', line)
-        for access, name in NAME.findall(line):
+        for name in NAME.findall(line):
             if advice := advice_for(name, plain):
-                yield number, ("." if access else "") + name, f"`{name}`: write {advice}"
+                yield number, name, f"`{name}`: write {advice}"
         if found := COPY_AS_INSTANCE.search(line):
             yield number, "copy", f"`{found[0]}`: write instance"

@@ -64,7 +64,7 @@ std::vector<CommandBody> StateReaders::plan(const ClusterState& state, WallTime 
     failover::WhatIfScenario scenario;
     (rng.chance(50) ? scenario.drain : scenario.zone) = rng.chance(50) ? "a" : "n1";
     static_cast<void>(
-        failover::what_if(state, now, scenario, {.beside = context, .rounds_max = 30}));
+        failover::what_if(state, now, scenario, {.context = context, .rounds_max = 30}));
   }
   return commands;
 }

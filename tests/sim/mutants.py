@@ -11,31 +11,32 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SERVICES = (
-    ("no drain", "agent/core/instance/instance_reactions.cpp", "&& now < drained_at_", "&& false"),
-    ("a drain that forgets the pause of news", "discovery/service_publisher.cpp", "now + kServiceUpdateInterval",
-     "now + 4 * kServiceUpdateInterval"),
-    ("gossip is not heeded", "discovery/directory.cpp", "if (update.in_silence && !alone)", "if (!alone)"),
-    ("who hears nobody believes itself", "discovery/directory.cpp", "if (update.in_silence && !alone)", "if (false)"),
-    ("who is back stays out", "discovery/directory.cpp", "if (!state) list_.down.erase(node);", ""),
+    ("no drain", "agent/core/instance/instance_stops.cpp", "&& now < drain_ends(*ending))", "&& false)"),
+    ("updates come later than a drain expects", "discovery/service_publisher.cpp",
+     " not_before_ = now + kServiceUpdateInterval", " not_before_ = now + 4 * kServiceUpdateInterval"),
+    ("gossip is ignored", "discovery/directory.cpp", "if (update.in_silence && !alone)", "if (!alone)"),
+    ("an isolated node trusts its own view", "discovery/directory.cpp", "if (update.in_silence && !alone)", "if (false)"),
+    ("a node that is back stays out", "discovery/directory.cpp", "if (!state) list_.down.erase(node);", ""),
     ("every list is taken for the first", "discovery/service_publisher.cpp", "digest == first_digest_", "digest != 0"),
-    ("endpoints never go", "discovery/updates.cpp", "service->endpoints.erase(id);", "(void)service;"),
+    ("endpoints are never removed", "discovery/updates.cpp", "service->endpoints.erase(id);", "(void)service;"),
 )
 CONFIG = (
     ("the 30 s are skipped", "configuration/config_probation.cpp", "now + kProbationPeriod", "now"),
     ("a crash is forgotten", "configuration/config_probation.cpp", 'give_up("crashed", "crashed with it")',
      "record_verdict(Verdict::Good)"),
-    ("all get what the canary does", "agent/core/coordinator/agent_updates.cpp",
+    ("all nodes get the canary's version", "agent/core/coordinator/agent_updates.cpp",
      " && configuration::is_due(rollout, agent.node)", ""),
     ("what a process has seen is forgotten", "agent/core/instance/instance.cpp", "  ++saves_;",
      "  ++saves_;\n  stored.assignment.files_seen = 0;"),
-    ("nobody gets a turn", "failover/rollout/file_turns.cpp", "busy == nullptr && next != nullptr", "false"),
+    ("no instance gets a turn", "failover/rollout/file_turns.cpp", "busy == nullptr && next != nullptr", "false"),
 )
 ROLLOUTS = (
     ("no minReady", "failover/rollout/judge.cpp", "draft_.now() < due && !done(*placement)", "false"),
-    ("reverts of reverts", "failover/state/commands_revisions.cpp", "if (roll.like != 0)", "if (false)"),
+    ("a rollback is rolled back", "failover/state/commands_revisions.cpp", "if (roll.rollback_to != 0)",
+     "if (false)"),
     ("runs without their time", "failover/state/commands_jobs.cpp", "job.last = c.until;", ""),
     ("no deadline", "failover/rollout/judge.cpp", "if (draft_.now() < due) return false;", "return false;"),
-    ("every clock is believed", "agent/core/coordinator/cluster_clock.cpp", "is_own = is_shared(own);",
+    ("every clock is trusted", "agent/core/coordinator/cluster_clock.cpp", "is_own = is_shared(own);",
      "is_own = true;"),
 )
 EVERYTHING = (
@@ -43,8 +44,8 @@ EVERYTHING = (
      "      move_unstartable(*placement);", ""),
     ("a removed job holds a repair back", "failover/placement/holds.cpp", "if (has_run && (!known",
      "if (false && (!known"),
-    ("a canary stands for a lost instance", "failover/rollout/surge_planner.cpp",
-     "if (!anew && !(missing && stable != nullptr))", "if (full || (!anew && !(missing && stable != nullptr)))"),
+    ("a canary stands for a lost instance", "failover/rollout/surge_steps.cpp",
+     "if (is_complete && tally.only_files_differ)", "if (is_complete)"),
 )
 MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (ROLLOUTS, "120"),
          "everything": (EVERYTHING, "120")}

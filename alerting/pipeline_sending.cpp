@@ -1,4 +1,4 @@
-// The part of Pipeline that builds notifications and handles the outcome of their delivery.
+// Builds notifications and handles the outcome of their delivery.
 #include <algorithm>
 
 #include "alerting/pipeline.h"

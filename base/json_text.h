@@ -11,7 +11,7 @@
 
 namespace muster {
 
-// The result is_discarded() if the text is not valid JSON.
+// If the text is not valid JSON, is_discarded() is true for the result.
 [[nodiscard]] nlohmann::json read_json(std::string_view text);
 
 // Writes one line. Invalid UTF-8 is replaced with U+FFFD.

@@ -1,7 +1,7 @@
 // Converts the services and checks that are registered at one node into the form that agents
 // receive.
 //
-// Pure; a part of Listing. The cost is proportional to the node's registrations and checks.
+// Pure; used by Listing. The cost is proportional to the node's registrations and checks.
 #pragma once
 
 #include <map>

@@ -20,7 +20,7 @@ namespace muster::agent {
 class LiveRows {
  public:
   static constexpr std::size_t kEvents = 100;   // the newest are shown
-  static constexpr std::size_t kAlerts = 1000;  // active alerts first, then by critical severity
+  static constexpr std::size_t kAlerts = 1000;  // active alerts come first, then critical ones
 
   explicit LiveRows(std::string epoch) : board_(std::move(epoch)) {}
 

@@ -64,7 +64,7 @@ Result<ReloadResult> ask_for_reload(const std::string& data_dir, Duration timeou
     if (auto result = result_since(data_dir, asked)) return *std::move(result);
     pollfd end{agent.get(), POLLIN, 0};
     if (::poll(&end, 1, kReloadPollIntervalMs) <= 0) continue;
-    // written just before exit
+    // The agent has exited, but may have written the result just before.
     if (auto result = result_since(data_dir, asked)) return *std::move(result);
     return fail(Code::Unavailable, subject + "exited before it answered");
   }

@@ -91,7 +91,7 @@ struct StreamProgress {
   StreamId stream = 0;
   bool sending = false;  // frames are queued at this end
 };
-// How late the streams of agents without leases are being read; 0 when the delay is over.
+// How long messages from agents without leases wait to be read; 0 when the delay is over.
 struct InputDelayed {
   Duration delay{0};
 };

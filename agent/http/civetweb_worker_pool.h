@@ -1,7 +1,7 @@
 // A pool of threads that serve HTTP connections. Tracks whether a thread is free.
 //
-// A part of agent/http/civetweb_server.h: one civetweb context, with a fixed number of threads and
-// a loopback port. Its methods may be called on any thread except the pool's own.
+// Used by agent/http/civetweb_server.h. It has one civetweb context, with a fixed number of threads
+// and a loopback port. Its methods may be called on any thread except the pool's own.
 #pragma once
 
 #include <functional>

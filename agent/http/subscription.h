@@ -1,8 +1,8 @@
 // Lets all viewers of GET /v1/live on one agent share one subscription to the coordinator.
 //
-// A part of agent/http/civetweb_server.h, used by the server's threads. It has no thread of its
-// own. If no poll is in progress, a viewer polls for all, with its own token, while the others
-// wait. So there is no polling without viewers, and a slow viewer does not delay the others.
+// Used by the threads of the server in agent/http/civetweb_server.h. It has no thread of its own.
+// If no poll is in progress, a viewer polls for all, with its own token, while the others wait. So
+// there is no polling without viewers, and a slow viewer does not delay the others.
 #pragma once
 
 #include <chrono>

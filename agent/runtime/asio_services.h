@@ -40,7 +40,8 @@ class AsioServices {
   // Traffic keeps flowing after the stop, unless this node has `left` the cluster.
   void stop(bool left);
   // Answers the DNS queries of containers, on port 53 of their gateway. A failure counts as a fault
-  // of this node only if `is_needed`, which means that a container has `uses`.
+  // of this node only if `is_needed`, which means that a container's workload names services in its
+  // `uses` key.
   Status serve_containers(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed);
   void act(InspectDrains& effect);
   void act(SetCertificates& effect);
@@ -63,7 +64,7 @@ class AsioServices {
   const Published<View>& views_;
   TrafficHost host_;
   Happened happened_;
-  // the list's index, and the count of member changes
+  // The index of the last published service list, and the count of membership changes.
   std::pair<std::uint64_t, std::uint64_t> seen_;
   std::uint64_t stored_ = 0;   // the last stored ServiceList::index; storing thread only
   bool store_failed_ = false;  // the last store failed and was logged; storing thread only

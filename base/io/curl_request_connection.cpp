@@ -1,4 +1,4 @@
-// The part of CurlRequest that sets up the connection: the proxy, TLS and the receive window.
+// Sets up the connection of a CurlRequest: the proxy, TLS and the receive window.
 #include <chrono>
 
 #include "base/io/curl_request.h"

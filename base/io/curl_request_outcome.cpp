@@ -1,4 +1,4 @@
-// The part of CurlRequest that records libcurl's information about a response.
+// Records libcurl's information about a response.
 #include <algorithm>
 #include <utility>
 

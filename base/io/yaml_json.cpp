@@ -1,4 +1,4 @@
-// The part of YamlNode that converts a node to JSON.
+// Converts a YamlNode to JSON.
 #include <algorithm>
 #include <string>
 

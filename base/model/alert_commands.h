@@ -1,4 +1,4 @@
-// The commands for alerts and outages. A part of base/model/command.h, whose rules apply.
+// The commands for alerts and outages. Included by base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The commands for checks, and for the registered services that own some checks. A part of
+// The commands for checks, and for the registered services that own some checks. Included by
 // base/model/command.h, whose rules apply.
 #pragma once
 

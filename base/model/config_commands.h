@@ -1,4 +1,4 @@
-// The commands for config sets and secrets. A part of base/model/command.h, whose rules apply.
+// The commands for config sets and secrets. Included by base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Records of node conditions (faults of a live node), of failed starts, and of second instances
 // that were placed to heal a workload.
 //
-// Plain values, a part of base/model/cluster_state.h.
+// Plain values, included by base/model/cluster_state.h.
 #pragma once
 
 #include <algorithm>

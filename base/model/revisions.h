@@ -1,6 +1,6 @@
 // The replicated records of a workload's revisions and rollout, and of a job's runs.
 //
-// Plain values, a part of base/model/cluster_state.h. All exist since 0.9.
+// Plain values, included by base/model/cluster_state.h. All exist since 0.9.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// The commands for workloads, rollouts, scaling, jobs and node labels. A part of
+// The commands for workloads, rollouts, scaling, jobs and node labels. Included by
 // base/model/command.h, whose rules apply.
 #pragma once
 

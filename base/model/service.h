@@ -99,7 +99,7 @@ struct ServiceSpec {
   NamedPorts ports{};               // ports at the service IP that differ from the workload's
   std::vector<std::string> tags{};  // since 0.10
   // These two exist since 0.11.
-  Threshold outlier_threshold{};  // margin of the failure rate over that of the other endpoints
+  Threshold outlier_threshold{};  // by how much an endpoint's failure rate may exceed the others'
   Threshold loss_threshold{};     // rate of failed connections from other nodes
   bool operator==(const ServiceSpec&) const = default;
 };
@@ -123,7 +123,8 @@ struct Endpoint {
   Address address;
   std::uint32_t weight = kDefaultWeight;
   EndpointState state = EndpointState::Ready;
-  // ShutdownNotice::return_within_ms of a restarting agent. Gossip may miss the node for this long.
+  // ShutdownNotice::return_within_ms of a restarting agent. The node may be absent from gossip for
+  // this long.
   std::uint32_t return_within_ms = 0;
   NamedPorts ports{};  // see Placement::ports
   std::optional<std::uint32_t> index{};

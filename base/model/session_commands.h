@@ -1,4 +1,4 @@
-// The commands for sessions and locks. A part of base/model/command.h, whose rules apply.
+// The commands for sessions and locks. Included by base/model/command.h, whose rules apply.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // The workload keys `update`, `scale`, `job` and `tolerations`: rules for rollouts, autoscaling,
 // schedules and taints.
 //
-// Plain values, a part of base/model/workload.h. docs/ROLLOUTS.md has each rule with its source.
+// Plain values, included by base/model/workload.h. docs/reference/rollouts.md has the exact rules.
 #pragma once
 
 #include <cstdint>
@@ -87,7 +87,7 @@ struct UpdateSpec {
   OnFailure on_failure = OnFailure::Revert;
   std::vector<Gate> gates{};
   bool make_room = true;
-  // Margin of the failure rate over that of the old revision; since 0.11.
+  // By how much the new revision's share of failed requests may exceed the old one's; since 0.11.
   Threshold error_threshold{};
   bool operator==(const UpdateSpec&) const = default;
 };

@@ -36,7 +36,7 @@ struct StalePeers {
   // Endpoints behind a service IP that have left the list. The kernel would keep sending them
   // traffic that has no connection to close: datagrams and SYN retries.
   std::set<Peer> unlisted;
-  // The NAT rules were missing. Such traffic to a service IP is then stale too.
+  // The NAT rules were missing. Datagrams and SYN retries to a service IP are then stale too.
   bool rules_were_missing = false;
   [[nodiscard]] bool empty() const {
     return dead.empty() && unlisted.empty() && !rules_were_missing;

@@ -1,5 +1,5 @@
-// The part of raft_engine that replicates large commands, and prevents needless elections while the
-// leader or its followers are busy.
+// Replicates large commands, and prevents needless elections while the leader or its followers are
+// busy.
 #include <algorithm>
 #include <utility>
 

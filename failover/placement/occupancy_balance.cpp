@@ -1,4 +1,4 @@
-// The part of Occupancy that finds the instance whose move evens out the load of the nodes.
+// Finds the instance whose move evens out the load of the nodes.
 #include <algorithm>
 
 #include "base/model/fitness.h"

@@ -1,4 +1,4 @@
-// The part of Occupancy that ranks the nodes for one instance, and explains the choice.
+// Ranks the nodes for one instance, and explains the choice.
 #include <algorithm>
 #include <compare>
 #include <limits>

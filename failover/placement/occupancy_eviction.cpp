@@ -1,4 +1,4 @@
-// The part of Occupancy that finds the instances to preempt for a higher priority.
+// Finds the instances to preempt for a higher priority.
 #include <algorithm>
 #include <utility>
 

@@ -18,8 +18,8 @@ void SurgePlanner::surge(const WorkloadRecord& record) {
   if (!draft_.is_stuck()) draft_.placeable(record.spec.name);
 }
 
-// Whether only files differ, which running processes reload in turn. Old instances then count as
-// current.
+// Whether the revisions differ only in files that running processes reload, one instance after
+// another. Old instances then count as current.
 static bool takes_turns(const WorkloadRecord& record, const Revision& stable) {
   Placement old;
   old.pins = stable.pins;
@@ -39,7 +39,9 @@ static bool is_blocked(const PlanDraft& draft, PlacementHolds& holds,
   return draft.is_unplaceable(record.spec.name) || !holds.why_not_yet(record).empty();
 }
 
-// Stops an instance that does not serve, to make room for a repair. The newest revision keeps one.
+// Stops an instance that does not serve, to make room for a repair (see surge_steps.h). An instance
+// of the newest revision is stopped only if the rollout is paused and at least two instances do not
+// serve.
 void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
   const InstanceSets& instances = draft_.instances_of(record);
   if (!instances.stopping.empty()) return;
@@ -121,7 +123,7 @@ bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const Sur
     return !draft_.occupancy().choose_for(record.spec, request).node.empty();
   };
   if (repairs_first || (may_repair && !new_fits())) {
-    // That is a new instance that was given up.
+    // If `replaces` is done, it is a new instance that was given up. A repair does not replace it.
     if (replaces != nullptr && done(*replaces)) replaces = nullptr;
     const Placement* lost =
         replaces != nullptr ? replaces : placer_.unreplaced(record, instances, true);
@@ -137,7 +139,7 @@ bool SurgePlanner::repair(const WorkloadRecord& record, SurgeStep step, const Su
   Choice choice =
       placer_.choose(stable().spec, {.with_grounds = true, .revision = stable().number}, replaces);
   if (choice.node.empty() || choice.last_resort) return false;
-  // The room that an old instance is leaving, or has just left, is for the new one.
+  // A repair must not take the capacity that an old instance frees for the new revision.
   if (step != SurgeStep::RepairWithStable && !draft_.instances_of(record).stopping.empty())
     return false;
   if (tally.is_promoted && !repairs_after_promotion(tally) && choice.node != record.roll.refused_on)
@@ -189,7 +191,7 @@ void SurgePlanner::retire(const WorkloadRecord& record) {
   }
 }
 
-// A canary becomes surplus when it returns with its node.
+// Returns a canary to stop if there are too many, as when a lost canary's node returns; else null.
 const Placement* SurgePlanner::surplus_canary(const WorkloadRecord& record, const Tally& tally) {
   const InstanceSets& instances = draft_.instances_of(record);
   if (record.roll.stage != Stage::Canary || tally.fresh <= limits_.budget().canaries ||

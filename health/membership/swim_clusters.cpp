@@ -1,7 +1,7 @@
-// The part of Swim that keeps members of other clusters out. Two clusters may have the same name,
-// but their masters chose different random IDs when they formed them. A member that knows its
-// cluster ID sends it in every packet, table and card. A member that sends no ID is new, or runs a
-// release without IDs, and is accepted.
+// Keeps members of other clusters out of the gossip. Two clusters may have the same name, but their
+// masters chose different random IDs when they formed them. A member that knows its cluster ID
+// sends it in every packet, table and card. A member that sends no ID is new, or runs a release
+// without IDs, and is accepted.
 #include <algorithm>
 #include <cstdio>
 #include <string>

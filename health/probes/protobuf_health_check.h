@@ -16,7 +16,8 @@ inline constexpr std::string_view kHealthCheckPath = "/grpc.health.v1.Health/Che
 // An empty `service` asks about the whole server.
 [[nodiscard]] std::string health_check_request(std::string_view service);
 
-// Succeeds if the answer is SERVING. Otherwise the error has the reported status or the defect.
+// Succeeds if the answer is SERVING. Otherwise the error names the reported status, or says how the
+// answer is malformed.
 [[nodiscard]] Status check_serving(std::string_view answer);
 
 }  // namespace muster::health

@@ -35,8 +35,8 @@ class ArtifactCache {
   [[nodiscard]] Status fetch(const Artifacts& artifacts, const DownloadSecrets& secrets, Need need,
                              const std::function<void()>& before_download);
 
-  // Records that a running instance uses these files. Their URLs count as verified, unless others
-  // are recorded.
+  // Records that a running instance uses these files. If the cache has no record of verified URLs
+  // for the files, as after an older release, these URLs become the record.
   void note_in_use(const Artifacts& artifacts);
 
   // Removes artifacts that have not been used for a week, and any unused artifacts while the disk

@@ -1,6 +1,6 @@
 // Validates `artifacts` and `imagePullSecret`.
 //
-// Pure; a part of workloads/spec/workload_check.h.
+// Pure; used by problems() in workloads/spec/workload_check.h.
 #pragma once
 
 #include <string>

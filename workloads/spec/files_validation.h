@@ -1,6 +1,6 @@
 // Validates a workload's references to files and secrets.
 //
-// Pure; a part of workloads/spec/workload_check.h. It does not test whether they exist.
+// Pure; used by problems() in workloads/spec/workload_check.h. It does not test whether they exist.
 #pragma once
 
 #include <array>

@@ -1,6 +1,6 @@
 // Validates a workload's `update`, `scale`, `job` and `tolerations`.
 //
-// Pure; a part of workloads/spec/workload_check.h.
+// Pure; used by problems() in workloads/spec/workload_check.h.
 #pragma once
 
 #include <string>

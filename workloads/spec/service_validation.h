@@ -1,6 +1,6 @@
 // Validates the service settings of a workload.
 //
-// Pure: a part of problems() in workloads/spec/workload_check.h. Values that pass are safe to write
+// Pure; used by problems() in workloads/spec/workload_check.h. Values that pass are safe to write
 // unchanged into the HTTP load balancer's configuration.
 #pragma once
 

@@ -1,6 +1,6 @@
 // Reads the keys of a workload that concern its lease and its floating IPs.
 //
-// A driver (YAML); a part of yaml_workload.h.
+// A driver (YAML); used by workloads/spec/yaml_workload.cpp.
 #pragma once
 
 #include <optional>

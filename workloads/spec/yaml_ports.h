@@ -1,6 +1,6 @@
 // Reads the ports of a workload from YAML: `port` and `service.ports`.
 //
-// A driver (base/io/yaml_reader.h); a part of workloads/spec/yaml_workload.cpp.
+// A driver (base/io/yaml_reader.h); used by workloads/spec/yaml_workload.cpp.
 #pragma once
 
 #include <cstdint>

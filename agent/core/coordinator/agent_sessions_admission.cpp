@@ -1,4 +1,4 @@
-// The part of AgentSessions that admits registered agents into the replicated state.
+// Admits registered agents into the replicated state.
 #include <algorithm>
 #include <utility>
 

@@ -1,4 +1,4 @@
-// The part of Coordinator that handles the reports of registered agents.
+// Handles the reports that registered agents send to the coordinator.
 #include <utility>
 
 #include "agent/core/coordinator/agent_pacing.h"

@@ -1,8 +1,8 @@
 // Tracks which agents' heartbeats are overdue, and which agents were heard most recently.
 //
 // A core. A busy coordinator reads heartbeats late, so it cannot use its own clock for this.
-// Instead, a heartbeat is overdue once others have been read that arrived well after it was due.
-// Each arrival time is estimated from the sender's clock.
+// Instead, a heartbeat is overdue once the coordinator has read other heartbeats that arrived well
+// after it was due. Each arrival time is estimated from the sender's clock.
 #pragma once
 
 #include <map>

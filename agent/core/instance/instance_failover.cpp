@@ -1,4 +1,4 @@
-// The part of Instance that lets an instance run, or be active, only while it holds a lease.
+// Lets an instance run, or be active, only while it holds a lease.
 //
 // An exclusive instance gets its lease, then its address, and then starts. A member of a group
 // starts as a standby. When it is ready and chosen to be active, it gets the lease, is promoted,

@@ -1,4 +1,4 @@
-// The part of Instance that reacts to the results of its probes, hooks and files.
+// Reacts to the results of an instance's probes, hooks and files.
 #include <algorithm>
 #include <utility>
 

@@ -1,5 +1,5 @@
-// The part of Instance that implements the stop sequence. The instance leaves its service, waits
-// until no node sends it traffic, runs its hooks, and is signalled.
+// Implements an instance's stop sequence. The instance leaves its service, waits until no node
+// sends it traffic, runs its hooks, and is signalled.
 #include <algorithm>
 #include <utility>
 

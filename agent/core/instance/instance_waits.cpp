@@ -1,5 +1,5 @@
-// The part of Instance that cuts long waits short: the wait for a killed process to exit, and a
-// restart backoff after a dependency has recovered.
+// Cuts an instance's long waits short: the wait for a killed process to exit, and a restart backoff
+// after a dependency has recovered.
 #include <algorithm>
 #include <utility>
 

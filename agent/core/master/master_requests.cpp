@@ -1,4 +1,4 @@
-// The part of Master that handles requests from clients and other agents, from arrival to reply.
+// Handles a master's requests from clients and other agents, from arrival to reply.
 #include <algorithm>
 #include <utility>
 

@@ -32,7 +32,8 @@ class LeaderRumors {
     paused_until_ = std::min(paused_until_, now + pause_);
   }
 
-  // `name` is said to lead. That is disproved if heartbeat `sequence` is answered by `until`.
+  // A rumor says that `name` leads. The rumor is disproved if heartbeat `sequence` is answered by
+  // `until`.
   void begin_doubt(const NodeName& name, std::uint64_t sequence, Instant until) {
     successor_ = name;
     doubt_sequence_ = sequence;

@@ -1,8 +1,9 @@
 // Adds floating IPs to their interfaces, and removes them.
 //
-// A driver. Called on the control thread, which also receives its Events, never from within a call.
-// A separate thread talks to the kernel, because rtnetlink has one lock for the whole machine. A
-// device driver or the teardown of a network namespace may hold that lock for seconds.
+// A driver. Called on the control thread. Its Events arrive on that thread too, but never during a
+// call to the driver. A separate thread talks to the kernel, because rtnetlink has one lock for the
+// whole machine. A device driver or the teardown of a network namespace may hold that lock for
+// seconds.
 #pragma once
 
 #include <memory>

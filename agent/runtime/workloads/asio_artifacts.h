@@ -1,7 +1,7 @@
 // Downloads the artifacts that the instances of this node need, or may soon need.
 //
 // A driver (threads around workloads/artifacts). Called on the control thread. Callbacks run on
-// that thread too, never from within a call.
+// that thread too, but never during a call to the driver.
 #pragma once
 
 #include <functional>

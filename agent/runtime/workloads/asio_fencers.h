@@ -1,9 +1,10 @@
 // Pauses leased instances, and has the lease keeper stop them if this agent cannot.
 //
 // A driver (Asio around workloads/fencing/posix_guard_table and posix_lease_keeper). Called on the
-// control thread, which also receives its Events, never from within a call. A guard is in the table
-// when the call returns. A lease keeper runs while anything is guarded: systemd's, or else a child
-// process that a thread starts. The guards of an earlier agent expire unless they are renewed.
+// control thread. Its Events arrive on that thread too, but never during a call to the driver. A
+// guard is in the table when the call returns. A lease keeper runs while anything is guarded:
+// systemd's, or else a child process that a thread starts. The guards of an earlier agent expire
+// unless they are renewed.
 #pragma once
 
 #include <functional>

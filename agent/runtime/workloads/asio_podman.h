@@ -1,8 +1,8 @@
 // Sends requests to podman's API without blocking the control thread.
 //
 // A driver (libcurl, through base/io/curl_transfers, on podman's socket). Called on the control
-// thread. Callbacks run on that thread too, never from within a call. The contents of requests and
-// responses are in workloads/podman/podman_api.h.
+// thread. Callbacks run on that thread too, but never during a call to the driver. The contents of
+// requests and responses are in workloads/podman/podman_api.h.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 // The interface of the drivers that run instances, one for each value of WorkloadSpec::driver.
 //
-// A driver is called on the control thread, which also receives its Events, never from within a
-// call. Instances outlive their driver: the next agent's driver watches those that it finds.
+// A driver is called on the control thread. Its Events arrive on that thread too, but never during
+// a call to the driver. Instances outlive their driver: the next agent's driver watches those that
+// it finds.
 #pragma once
 
 #include "agent/core/instance/instance.h"

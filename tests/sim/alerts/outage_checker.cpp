@@ -20,8 +20,8 @@ bool is_near(WallTime one, WallTime other) {
   return std::chrono::abs(one - other) <= OutageChecker::kTolerance;
 }
 
-// Merges outages that are only a moment apart, because neither side can reliably detect such a
-// short period of service.
+// Merges outages that are only a moment apart, because neither the simulated client nor muster can
+// reliably detect such a short period of service.
 std::vector<Outage> joined(const std::vector<Outage>& outages) {
   std::vector<Outage> all;
   for (const Outage& one : outages) {

@@ -2,7 +2,8 @@
 // job starts one run or counts as missed.
 //
 // The checker examines the coordinator's state every few milliseconds. It judges the health of a
-// new instance by the age of its process, not by that state. The workloads come from releaser.h.
+// new instance by the age of its process, not by that state. The workloads come from
+// rollouts_mode.h.
 #pragma once
 
 #include <map>

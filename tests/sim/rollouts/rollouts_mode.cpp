@@ -19,7 +19,7 @@ WorkloadSpec random_rollout_spec(Rng& rng) {
   spec.on_every_node = rng.chance(20);
   spec.port = rng.chance(25) ? 80 : 0;
   spec.replicas = 1 + below(spec.port != 0 ? 3 : 8);
-  spec.restart.initial = rng.chance(70) ? 200ms : 5s;  // with 5 s, the deadline comes first
+  spec.restart.initial = rng.chance(70) ? 200ms : 5s;  // 5 s: the rollout times out first
   spec.restart.cap = 5s;
   UpdateSpec& update = spec.update.emplace();
   update.canary = rng.chance(70) ? 1 : below(4);

@@ -1,4 +1,4 @@
-// The commands of version 10 in the golden log; a part of golden_examples.h.
+// The commands of version 10 in the golden log; included by golden_examples.h.
 #pragma once
 
 #include <vector>

@@ -16,7 +16,7 @@ Duration DeliveryOptions::back_off(int failures, const DeliveryOutcome& outcome)
 Deliver DeliveryOptions::order(const Integration& to, Notification notification) const {
   notification.receiver = to.receiver;
   notification.external_url = external_url;
-  return {++*last_delivery, {document, &to}, std::move(notification)};
+  return {++*last_delivery, {config, &to}, std::move(notification)};
 }
 
 }  // namespace muster::alerting

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/payload.h"
 #include "base/time.h"
 
@@ -39,7 +39,8 @@ struct DeliveryOutcome {
 }
 
 struct DeliveryOptions {
-  std::shared_ptr<const Document> document = std::make_shared<const Document>();  // never null
+  std::shared_ptr<const AlertingConfig> config =
+      std::make_shared<const AlertingConfig>();  // never null
   WholeMatch whole_match{};
   std::string external_url{};  // the link in notifications: externalURL and generatorURL
   // The last Deliver::id issued. All users of one driver share this counter. Never null.

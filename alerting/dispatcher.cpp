@@ -23,7 +23,7 @@ Dispatcher::Dispatcher(DeliveryOptions options, NodeName self, const ClusterStat
       intake_(state),
       pipeline_(options_),
       // A placeholder until refresh_muting().
-      muting_(state, options_.document, options_.whole_match, WallTime{}),
+      muting_(state, options_.config, options_.whole_match, WallTime{}),
       silences_(options_.whole_match),
       awaited_until_(now + kNodesAwaited),
       heartbeat_(std::move(self)) {
@@ -219,7 +219,7 @@ bool Dispatcher::is_held(Instant now) {
 }
 
 void Dispatcher::refresh_muting(const ClusterState& state, WallTime wall, Instant now) {
-  muting_ = Muting(state, options_.document, options_.whole_match, wall);
+  muting_ = Muting(state, options_.config, options_.whole_match, wall);
   silences_.set_silences(state, wall);
   pipeline_.each_firing([&](const std::string& id, const Alert& alert) {
     muting_.add_firing(id, alert);
@@ -276,8 +276,8 @@ void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant no
 }
 
 std::optional<Duration> Dispatcher::heartbeat_interval() const {
-  if (legacy_ || !options_.document->heartbeat) return std::nullopt;
-  return options_.document->heartbeat_interval;
+  if (legacy_ || !options_.config->heartbeat) return std::nullopt;
+  return options_.config->heartbeat_interval;
 }
 
 void Dispatcher::send_heartbeat(const ClusterState& state, Instant now) {
@@ -285,7 +285,7 @@ void Dispatcher::send_heartbeat(const ClusterState& state, Instant now) {
     case HeartbeatSchedule::Action::Wait: break;
     case HeartbeatSchedule::Action::Write: outbox_.add(ChangeAlerts{}); break;
     case HeartbeatSchedule::Action::Send:
-      deliveries_.push_back(options_.order(options_.document->heartbeat.value(), {}));
+      deliveries_.push_back(options_.order(options_.config->heartbeat.value(), {}));
       break;
   }
 }
@@ -297,7 +297,7 @@ void Dispatcher::step(const ClusterState& state, std::uint32_t version, WallTime
   if (silences_.step(now)) matches_due_ = std::min(matches_due_, now + kHoldMax);
   if (legacy_ && version >= kRelease0_9 && outbox_.empty()) upgrade(state);
   if (std::exchange(changed_, false)) {
-    if (options_.document->alertmanagers.empty()) {
+    if (options_.config->alertmanagers.empty()) {
       forwarding_.reset();
     } else if (forwarding_) {
       forwarding_->configure(options_);

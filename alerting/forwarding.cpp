@@ -14,12 +14,12 @@ constexpr std::size_t kAtOnce = 500;
 
 Forwarding::Forwarding(DeliveryOptions options, Instant now)
     : options_(std::move(options)),
-      targets_(options_.document->alertmanagers.size()),
+      targets_(options_.config->alertmanagers.size()),
       again_at_(now + kAgainEvery) {}
 
 void Forwarding::configure(DeliveryOptions options) {
   options_ = std::move(options);
-  targets_.assign(options_.document->alertmanagers.size(), {});
+  targets_.assign(options_.config->alertmanagers.size(), {});
   for (const auto& [id, entry] : alerts_) changed(id);
 }
 
@@ -82,7 +82,7 @@ std::vector<Deliver> Forwarding::tick(WallTime wall, Instant now) {
       target.sent.push_back(found->first);
     }
     if (target.sent.empty()) continue;
-    const Integration& to = options_.document->alertmanagers[i];
+    const Integration& to = options_.config->alertmanagers[i];
     target.delivery = orders.emplace_back(options_.order(to, std::move(notification))).id;
     target.not_before = now + to.timeout + options_.driver_grace;
   }

@@ -48,7 +48,7 @@ class Forwarding {
 
   DeliveryOptions options_;
   std::map<std::string, Entry> alerts_;
-  std::vector<Target> targets_;  // parallel to Document::alertmanagers
+  std::vector<Target> targets_;  // parallel to AlertingConfig::alertmanagers
   Instant again_at_;
 };
 

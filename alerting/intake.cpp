@@ -128,10 +128,10 @@ std::vector<ChangeAlerts> Intake::take_changes() {
   return commands;
 }
 
-DocumentReadOptions read_options_for(const ClusterState& state) {
+ConfigReadOptions read_options_for(const ClusterState& state) {
   Duration longest{0};
   for (const auto& [name, node] : state.nodes) longest = std::max(longest, node.info.history_keep);
-  return longest > Duration{0} ? DocumentReadOptions{.over_max = longest} : DocumentReadOptions{};
+  return longest > Duration{0} ? ConfigReadOptions{.over_max = longest} : ConfigReadOptions{};
 }
 
 }  // namespace muster::alerting

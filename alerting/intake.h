@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "alerting/alert.h"
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/rpc.h"
@@ -64,6 +64,6 @@ class Intake {
 
 // Returns the options for parsing a new alerting configuration. No rule may look further back than
 // the longest history of any node.
-[[nodiscard]] DocumentReadOptions read_options_for(const ClusterState& state);
+[[nodiscard]] ConfigReadOptions read_options_for(const ClusterState& state);
 
 }  // namespace muster::alerting

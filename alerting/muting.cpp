@@ -18,12 +18,12 @@ std::string values_of(const std::vector<std::string>& names, const Alert& alert)
 
 }  // namespace
 
-Muting::Muting(const ClusterState& state, std::shared_ptr<const Document> document,
+Muting::Muting(const ClusterState& state, std::shared_ptr<const AlertingConfig> config,
                WholeMatch whole_match, WallTime now)
-    : document_(std::move(document)),
+    : config_(std::move(config)),
       whole_match_(std::move(whole_match)),
       from_(now),
-      sources_(document_->inhibit_rules.size()) {
+      sources_(config_->inhibit_rules.size()) {
   state_.nodes = state.nodes;
   state_.brake = state.brake;
   state_.silences = state.silences;
@@ -37,7 +37,7 @@ Muting::Muting(const ClusterState& state, std::shared_ptr<const Document> docume
 void Muting::add_firing(const std::string& id, const Alert& alert) {
   const Labels& labels = alert.labels;
   for (std::size_t i = 0; i < sources_.size(); ++i) {
-    const InhibitRule& rule = document_->inhibit_rules[i];
+    const InhibitRule& rule = config_->inhibit_rules[i];
     if (!matches(rule.source, labels, whole_match_)) continue;
     Sources& sources = sources_[i][values_of(rule.equal, alert)];
     if (sources.any.empty()) sources.any = id;
@@ -69,7 +69,7 @@ Muted Muting::apart_from_silences(const Alert& alert) const {
     }
   }
   for (std::size_t i = 0; i < sources_.size(); ++i) {
-    const InhibitRule& rule = document_->inhibit_rules[i];
+    const InhibitRule& rule = config_->inhibit_rules[i];
     if (sources_[i].empty() || !matches(rule.target, alert.labels, whole_match_)) continue;
     const auto found = sources_[i].find(values_of(rule.equal, alert));
     if (found == sources_[i].end()) continue;
@@ -81,14 +81,14 @@ Muted Muting::apart_from_silences(const Alert& alert) const {
 }
 
 bool Muting::may_inhibit(const Labels& labels) const {
-  const std::vector<InhibitRule>& rules = document_->inhibit_rules;
+  const std::vector<InhibitRule>& rules = config_->inhibit_rules;
   return std::any_of(rules.begin(), rules.end(), [&](const InhibitRule& rule) {
     return matches(rule.source, labels, whole_match_);
   });
 }
 
 bool Muting::may_be_inhibited(const Labels& labels) const {
-  const std::vector<InhibitRule>& rules = document_->inhibit_rules;
+  const std::vector<InhibitRule>& rules = config_->inhibit_rules;
   return std::any_of(rules.begin(), rules.end(), [&](const InhibitRule& rule) {
     return matches(rule.target, labels, whole_match_);
   });

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/silence_index.h"
 #include "base/model/cluster_state.h"
 
@@ -26,7 +26,7 @@ struct Muted {
 
 class Muting {
  public:
-  Muting(const ClusterState& state, std::shared_ptr<const Document> document,
+  Muting(const ClusterState& state, std::shared_ptr<const AlertingConfig> config,
          WholeMatch whole_match, WallTime now);
 
   // Call for every firing alert, muted or not, before the first query.
@@ -49,7 +49,7 @@ class Muting {
   };
 
   ClusterState state_;  // only the nodes, the brake and the silences
-  std::shared_ptr<const Document> document_;
+  std::shared_ptr<const AlertingConfig> config_;
   WholeMatch whole_match_;
   WallTime from_;
   WallTime until_ = WallTime::max();  // when the next silence starts or ends

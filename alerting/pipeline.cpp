@@ -30,7 +30,7 @@ void Pipeline::add_state(Tracked& tracked, const NotificationState& state) {
 // Adds the alert to each flow that it is routed to and is not in yet.
 void Pipeline::add_to_flows(Tracked& tracked, const AlertRecord* record) {
   for (DeliveryPath& path :
-       delivery_paths_of(*options_.document, tracked.alert, options_.whole_match, record)) {
+       delivery_paths_of(*options_.config, tracked.alert, options_.whole_match, record)) {
     if (tracked.state_in(path.flow) == nullptr) add_state(tracked, {path.flow});
     Flow& flow = flows_.at(path.flow);
     flow.path = std::move(path);
@@ -140,8 +140,8 @@ void Pipeline::carry_over(Flow was) {
   Flow& flow = flows_[number];
   if (flow.path.to == nullptr) {
     flow.path = was.path;
-    flow.path.to = find_same_integration(*options_.document, *was.path.to);
-    flow.path.route = &options_.document->route;
+    flow.path.to = find_same_integration(*options_.config, *was.path.to);
+    flow.path.route = &options_.config->route;
   }
   // What was due by the old intervals is due by the new ones.
   const Route& route = *flow.path.route;
@@ -178,16 +178,16 @@ void Pipeline::configure(DeliveryOptions options) {
   for (auto& [number, flow] : flows_) schedule(flow, kNever);
   std::map<std::uint64_t, Flow> old = std::exchange(flows_, {});
   touched_.clear();
-  for (const Receiver& receiver : before.document->receivers) {
+  for (const Receiver& receiver : before.config->receivers) {
     for (const Integration& was : receiver.integrations) {
-      const Integration* const is = find_same_integration(*options_.document, was);
+      const Integration* const is = find_same_integration(*options_.config, was);
       const auto lane = lanes_.find(was.name);
       if (lane != lanes_.end() && (is == nullptr || *is != was))
         lane->second.paused_until = Instant::min();
     }
   }
   for (auto was = old.begin(); was != old.end();) {
-    const bool gone = find_same_integration(*options_.document, *was->second.path.to) == nullptr;
+    const bool gone = find_same_integration(*options_.config, *was->second.path.to) == nullptr;
     if (gone && was->second.sending) stop_sending(was->second);
     was = gone ? old.erase(was) : std::next(was);
   }
@@ -302,7 +302,7 @@ Instant Pipeline::due_of(Flow& flow, Instant now) const {
   const Duration sooner = check_fails ? route.group_interval - kBetweenFailingChecks : Duration{0};
   const Instant due = std::max(wanted, flow.not_before - sooner);
   if (due > now) return news ? due : std::min(due, instant_of(escalates));
-  if (is_open(*options_.document, route, wall_)) return due;
+  if (is_open(*options_.config, route, wall_)) return due;
   return instant_of(std::chrono::floor<std::chrono::minutes>(wall_) + std::chrono::minutes(1));
 }
 

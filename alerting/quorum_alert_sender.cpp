@@ -19,9 +19,9 @@ void QuorumAlertSender::set(std::optional<Alert> alert, const ClusterState& stat
     return pipeline_.end(std::exchange(firing_, {}), wall, now);
   }
   firing_ = fingerprint(alert->labels);
-  alert->muted = Muting(state, options_.document, options_.whole_match, wall).of(*alert).any();
+  alert->muted = Muting(state, options_.config, options_.whole_match, wall).of(*alert).any();
   pipeline_.put(firing_, *alert);
-  if (!forwarding_ && !options_.document->alertmanagers.empty()) forwarding_.emplace(options_, now);
+  if (!forwarding_ && !options_.config->alertmanagers.empty()) forwarding_.emplace(options_, now);
   if (forwarding_) forwarding_->put(firing_, record_of(*alert));
 }
 

@@ -22,11 +22,11 @@ MoveSilence move_to(const std::optional<TimeSpan>& next, const std::string& id,
 }  // namespace
 
 std::vector<MoveSilence> RecurringSilences::take_due(
-    const ClusterState& state, const std::shared_ptr<const Document>& document, WallTime wall,
+    const ClusterState& state, const std::shared_ptr<const AlertingConfig>& config, WallTime wall,
     Instant now) {
   if (now < not_before_) return {};
   not_before_ = now + kReviewEvery;
-  if (std::exchange(document_, document) != document) reviews_.clear();
+  if (std::exchange(config_, config) != config) reviews_.clear();
   std::erase_if(reviews_, [&](const auto& one) { return !state.silences.contains(one.first); });
   std::map<std::string, std::optional<TimeSpan>> occurrences;  // by interval
   std::vector<MoveSilence> moves;
@@ -36,8 +36,8 @@ std::vector<MoveSilence> RecurringSilences::take_due(
     if (now < review.again_at && review.ends == silence.ends) continue;
     if (!occurrences.contains(silence.during)) {
       if (occurrences.size() == kIntervalsAtOnce) continue;
-      const auto interval = document->time_intervals.find(silence.during);
-      occurrences[silence.during] = interval == document->time_intervals.end()
+      const auto interval = config->time_intervals.find(silence.during);
+      occurrences[silence.during] = interval == config->time_intervals.end()
                                         ? std::nullopt
                                         : next_occurrence(interval->second, wall);
     }

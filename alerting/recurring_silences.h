@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/model/alert_commands.h"
 #include "base/model/cluster_state.h"
 
@@ -18,16 +18,16 @@ namespace muster::alerting {
 class RecurringSilences {
  public:
   // May be called often. If a move command was lost, it is returned again after a while.
-  [[nodiscard]] std::vector<MoveSilence> take_due(const ClusterState& state,
-                                                  const std::shared_ptr<const Document>& document,
-                                                  WallTime wall, Instant now);
+  [[nodiscard]] std::vector<MoveSilence> take_due(
+      const ClusterState& state, const std::shared_ptr<const AlertingConfig>& config, WallTime wall,
+      Instant now);
 
  private:
   struct Review {
     WallTime ends{};  // the silence's end time when it was last examined
     Instant again_at{};
   };
-  std::shared_ptr<const Document> document_;
+  std::shared_ptr<const AlertingConfig> config_;
   std::map<std::string, Review> reviews_;  // by silence id
   Instant not_before_{};
 };

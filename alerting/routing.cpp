@@ -49,17 +49,17 @@ DeliveryPath make_path(const Route& route, const Integration& to, Duration after
 
 }  // namespace
 
-std::vector<const Route*> routes_of(const Document& document, const Labels& labels,
+std::vector<const Route*> routes_of(const AlertingConfig& config, const Labels& labels,
                                     const WholeMatch& whole_match) {
   std::vector<const Route*> found;
-  descend(document.route, labels, whole_match, found);
+  descend(config.route, labels, whole_match, found);
   return found;
 }
 
-bool is_open(const Document& document, const Route& route, WallTime at) {
+bool is_open(const AlertingConfig& config, const Route& route, WallTime at) {
   const auto any = [&](const std::vector<std::string>& names) {
     return std::any_of(names.begin(), names.end(), [&](const std::string& name) {
-      return contains(document.time_intervals.at(name), at);
+      return contains(config.time_intervals.at(name), at);
     });
   };
   return !any(route.mute_during) && (route.active_during.empty() || any(route.active_during));
@@ -73,13 +73,13 @@ Labels group_of(const Route& route, const Alert& alert) {
   return group;
 }
 
-std::vector<DeliveryPath> delivery_paths_of(const Document& document, const Alert& alert,
+std::vector<DeliveryPath> delivery_paths_of(const AlertingConfig& config, const Alert& alert,
                                             const WholeMatch& whole_match,
                                             const AlertRecord* record) {
   std::vector<DeliveryPath> paths;
-  for (const Route* route : routes_of(document, alert.labels, whole_match)) {
+  for (const Route* route : routes_of(config, alert.labels, whole_match)) {
     const auto add = [&](std::size_t receiver, Duration after, std::uint64_t step) {
-      for (const Integration& to : document.receivers[receiver].integrations) {
+      for (const Integration& to : config.receivers[receiver].integrations) {
         DeliveryPath path = make_path(*route, to, after, step, group_towards(*route, to, alert));
         if (record != nullptr && !record->notifications.empty() &&
             find_notification_record(*record, path.flow) == nullptr) {
@@ -99,14 +99,14 @@ std::vector<DeliveryPath> delivery_paths_of(const Document& document, const Aler
   return paths;
 }
 
-const Receiver* find_receiver(const Document& document, const std::string& name) {
-  const auto found = std::find_if(document.receivers.begin(), document.receivers.end(),
+const Receiver* find_receiver(const AlertingConfig& config, const std::string& name) {
+  const auto found = std::find_if(config.receivers.begin(), config.receivers.end(),
                                   [&](const Receiver& one) { return one.name == name; });
-  return found == document.receivers.end() ? nullptr : &*found;
+  return found == config.receivers.end() ? nullptr : &*found;
 }
 
-const Integration* find_same_integration(const Document& document, const Integration& other) {
-  const Receiver* receiver = find_receiver(document, other.receiver);
+const Integration* find_same_integration(const AlertingConfig& config, const Integration& other) {
+  const Receiver* receiver = find_receiver(config, other.receiver);
   if (receiver == nullptr) return nullptr;
   for (const Integration& one : receiver->integrations) {
     if (one.name == other.name) return &one;

@@ -8,18 +8,19 @@
 #include <string>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/model/alert_record.h"
 
 namespace muster::alerting {
 
 // Returns the matching routes in configuration order; never empty. Here and below, pointers to
 // routes, receivers and integrations point into `document`.
-[[nodiscard]] std::vector<const Route*> routes_of(const Document& document, const Labels& labels,
+[[nodiscard]] std::vector<const Route*> routes_of(const AlertingConfig& config,
+                                                  const Labels& labels,
                                                   const WholeMatch& whole_match);
 
 // Whether the route's time intervals allow notifications at `at`.
-[[nodiscard]] bool is_open(const Document& document, const Route& route, WallTime at);
+[[nodiscard]] bool is_open(const AlertingConfig& config, const Route& route, WallTime at);
 
 // Flow ids with the same group key and integration differ by less than this. Such flows come from
 // duplicate routes and from escalation steps.
@@ -38,7 +39,7 @@ struct DeliveryPath {
 // Returns each path once. Escalations follow the other paths of their route. `record` may be null.
 // If it shows that an older coordinator announced the alert in a group formed only from its labels,
 // the alert stays in that group.
-[[nodiscard]] std::vector<DeliveryPath> delivery_paths_of(const Document& document,
+[[nodiscard]] std::vector<DeliveryPath> delivery_paths_of(const AlertingConfig& config,
                                                           const Alert& alert,
                                                           const WholeMatch& whole_match,
                                                           const AlertRecord* record = nullptr);
@@ -51,10 +52,10 @@ struct DeliveryPath {
 [[nodiscard]] Labels group_of(const Route& route, const Alert& alert);
 
 // Returns null if no receiver has this name.
-[[nodiscard]] const Receiver* find_receiver(const Document& document, const std::string& name);
+[[nodiscard]] const Receiver* find_receiver(const AlertingConfig& config, const std::string& name);
 // Finds the integration with the same receiver name and position as `other`, which belongs to a
 // different configuration.
-[[nodiscard]] const Integration* find_same_integration(const Document& document,
+[[nodiscard]] const Integration* find_same_integration(const AlertingConfig& config,
                                                        const Integration& other);
 
 }  // namespace muster::alerting

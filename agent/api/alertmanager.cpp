@@ -74,12 +74,12 @@ json matchers_json(const alerting::Matchers& matchers) {
 }
 
 // Converts as much of a route as amtool and Grafana need to show and test the routes.
-json route_json(const alerting::Document& document, const alerting::Route& route) {
+json route_json(const alerting::AlertingConfig& config, const alerting::Route& route) {
   const auto text = [](Duration time) {
     return duration_text(std::chrono::ceil<std::chrono::milliseconds>(time));
   };
   json out{{"receiver",
-            route.receivers.empty() ? "none" : document.receivers[route.receivers.front()].name},
+            route.receivers.empty() ? "none" : config.receivers[route.receivers.front()].name},
            {"group_by", route.group_by},
            {"group_wait", text(route.group_wait)},
            {"group_interval", text(route.group_interval)},
@@ -87,16 +87,16 @@ json route_json(const alerting::Document& document, const alerting::Route& route
            {"continue", route.continues}};
   if (!route.matchers.empty()) out["matchers"] = matchers_json(route.matchers);
   for (const alerting::Route& child : route.routes)
-    out["routes"].push_back(route_json(document, child));
+    out["routes"].push_back(route_json(config, child));
   if (route.receivers.size() <= 1) return out;
   for (const std::size_t place : route.receivers)  // Alertmanager has one receiver per route
-    out["routes"].push_back({{"receiver", document.receivers[place].name}, {"continue", true}});
+    out["routes"].push_back({{"receiver", config.receivers[place].name}, {"continue", true}});
   return out;
 }
 
-json inhibit_rules_json(const alerting::Document& document) {
+json inhibit_rules_json(const alerting::AlertingConfig& config) {
   json list = json::array();
-  for (const alerting::InhibitRule& rule : document.inhibit_rules) {
+  for (const alerting::InhibitRule& rule : config.inhibit_rules) {
     list.push_back({{"source_matchers", matchers_json(rule.source)},
                     {"target_matchers", matchers_json(rule.target)},
                     {"equal", rule.equal}});
@@ -104,9 +104,9 @@ json inhibit_rules_json(const alerting::Document& document) {
   return list;
 }
 
-json receivers_json(const alerting::Document& document) {
+json receivers_json(const alerting::AlertingConfig& config) {
   json names = json::array();
-  for (const alerting::Receiver& one : document.receivers) names.push_back({{"name", one.name}});
+  for (const alerting::Receiver& one : config.receivers) names.push_back({{"name", one.name}});
   if (names.empty()) names.push_back({{"name", "none"}});
   return names;
 }
@@ -120,7 +120,7 @@ struct ListedAlert {
 
 json alert_json(const ShownAlert& one, const View& view, json receivers) {
   const auto resolve_timeout =
-      std::chrono::ceil<WallTime::duration>(view.master->document->resolve_timeout);
+      std::chrono::ceil<WallTime::duration>(view.master->alerting_config->resolve_timeout);
   const bool posted = one.alert.source == AlertSource::Outside;
   // Clients request each listed silence by ID, so list only silences that exist.
   std::vector<std::string> silences = one.muted.silenced_by;
@@ -174,9 +174,9 @@ Result<std::vector<ListedAlert>> listed_alerts(const ViewRead& read) {
         listed.receivers.emplace_back(route, name);
     };
     for (const alerting::Route* route :
-         alerting::routes_of(*master.document, one.alert.labels, master.whole_match)) {
+         alerting::routes_of(*master.alerting_config, one.alert.labels, master.whole_match)) {
       for (const std::size_t place : route->receivers)
-        add(route, master.document->receivers[place].name);
+        add(route, master.alerting_config->receivers[place].name);
       if (route->receivers.empty()) add(route, "none");
     }
     if (listed.receivers.empty()) continue;
@@ -190,9 +190,9 @@ Result<std::vector<ListedAlert>> listed_alerts(const ViewRead& read) {
 
 ApiResponse am_status(const ViewRead& read) {
   const MasterView& master = read.master();
-  const json config{{"route", route_json(*master.document, master.document->route)},
-                    {"inhibit_rules", inhibit_rules_json(*master.document)},
-                    {"receivers", receivers_json(*master.document)}};
+  const json config{{"route", route_json(*master.alerting_config, master.alerting_config->route)},
+                    {"inhibit_rules", inhibit_rules_json(*master.alerting_config)},
+                    {"receivers", receivers_json(*master.alerting_config)}};
   json peers = json::array();
   for (const ServerView& server : master.servers)
     peers.push_back({{"name", server.name}, {"address", server.rpc.text()}});
@@ -218,7 +218,7 @@ ApiResponse am_metrics(const ViewRead& /*read*/) {
 }
 
 ApiResponse am_receivers(const ViewRead& read) {
-  return ok_json(receivers_json(*read.master().document));
+  return ok_json(receivers_json(*read.master().config));
 }
 
 ApiResponse am_alerts(const ViewRead& read) {

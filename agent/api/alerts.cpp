@@ -31,8 +31,8 @@ std::string_view state_of(const ShownAlert& one, WallTime now) {
 json deliveries_json(const ShownAlert& one, const View& view) {
   const MasterView& master = *view.master;
   json ways = json::array();
-  for (const alerting::DeliveryPath& way :
-       alerting::delivery_paths_of(*master.document, one.alert, master.whole_match, one.record)) {
+  for (const alerting::DeliveryPath& way : alerting::delivery_paths_of(
+           *master.alerting_config, one.alert, master.whole_match, one.record)) {
     const NotificationRecord* known =
         one.record != nullptr ? alerting::find_notification_record(*one.record, way.flow) : nullptr;
     const NotificationRecord notification = known != nullptr ? *known : NotificationRecord{};
@@ -40,7 +40,7 @@ json deliveries_json(const ShownAlert& one, const View& view) {
         {{"receiver", way.to->receiver},
          {"way", way.to->name},
          {"route", way.route->key},
-         {"open", alerting::is_open(*master.document, *way.route, view.now)},
+         {"open", alerting::is_open(*master.alerting_config, *way.route, view.now)},
          {"after", way.after == Duration{0} ? json() : json(duration_text(way.after))},
          {"first_tried", time_json(notification.since)},
          {"told", time_json(notification.problem.empty() ? notification.accepted_at : WallTime{})},
@@ -123,7 +123,7 @@ std::vector<ShownAlert> alerts_now(const View& view) {
                        (record.source == AlertSource::Outside && view.now < record.ends_at);
     if (fires && !record.over) all.push_back({id, alerting::alert_of(record), &record});
   }
-  alerting::Muting muting(state, master.document, master.whole_match, view.now);
+  alerting::Muting muting(state, master.alerting_config, master.whole_match, view.now);
   for (const ShownAlert& one : all) muting.add_firing(one.id, one.alert);
   using Key = std::tuple<std::string_view, std::string_view, std::string_view, std::size_t>;
   std::vector<Key> order;
@@ -212,7 +212,7 @@ ApiResponse one_alert(const ViewRead& read) {
 ApiResponse get_alerting_config(const ViewRead& read) {
   const StoredAlertingConfig& stored = read.state().alerting;
   return ok_json(
-      {{"document", stored.text.empty() ? json() : read_json(read.master().document->shown)},
+      {{"document", stored.text.empty() ? json() : read_json(read.master().config->shown)},
        {"revision", stored.revision},
        {"applied_at", time_json(stored.applied_at)},
        {"applied_by", stored.applied_by},
@@ -237,20 +237,20 @@ Result<alerting::Labels> labels_in(const std::vector<std::string>& words) {
   return labels;
 }
 
-json routes_json(const alerting::Document& document, const alerting::Labels& labels,
+json routes_json(const alerting::AlertingConfig& config, const alerting::Labels& labels,
                  const alerting::WholeMatch& whole_match, WallTime now) {
   json routes = json::array();
-  for (const alerting::Route* route : alerting::routes_of(document, labels, whole_match)) {
+  for (const alerting::Route* route : alerting::routes_of(config, labels, whole_match)) {
     json escalate = json::array();
     for (const alerting::Escalation& step : route->escalate) {
       escalate.push_back({{"after", duration_text(step.after)},
-                          {"receiver", document.receivers[step.receiver].name}});
+                          {"receiver", config.receivers[step.receiver].name}});
     }
     for (const std::size_t receiver : route->receivers) {
-      routes.push_back({{"receiver", document.receivers[receiver].name},
+      routes.push_back({{"receiver", config.receivers[receiver].name},
                         {"route", route->key},
                         {"group", alerting::group_of(*route, {labels, {}})},
-                        {"open", alerting::is_open(document, *route, now)},
+                        {"open", alerting::is_open(config, *route, now)},
                         {"escalate", escalate}});
     }
   }
@@ -261,7 +261,7 @@ ApiResponse alert_routes(const ViewRead& read) {
   const auto labels = labels_in(read.query.all("label[]"));
   if (!labels) return problem(labels.error());
   return ok_json(
-      routes_json(*read.master().document, *labels, read.master().whole_match, read.view.now));
+      routes_json(*read.master().config, *labels, read.master().whole_match, read.view.now));
 }
 
 ApiResponse test_receiver(Request& request) {

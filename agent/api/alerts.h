@@ -39,7 +39,7 @@ struct ShownAlert {
 // alert starts with `id`.
 [[nodiscard]] nlohmann::json alert_details(const View& view, const std::string& id);
 // Returns {"routes": [...]}: the receivers that an alert with these labels would be sent to.
-[[nodiscard]] nlohmann::json routes_json(const alerting::Document& document,
+[[nodiscard]] nlohmann::json routes_json(const alerting::AlertingConfig& config,
                                          const alerting::Labels& labels,
                                          const alerting::WholeMatch& whole_match, WallTime now);
 // Parses LABEL=VALUE arguments. Fails with InvalidArgument if an argument is malformed.

@@ -103,8 +103,8 @@ std::string check_row(const CheckRecord& record, WallTime now) {
 
 LiveBoard::Rows failing_receivers(const MasterView& master) {
   LiveBoard::Rows rows;
-  for (const auto& [integration, failed] :
-       alerting::find_failing_receivers(*master.state, *master.document, master.whole_match)) {
+  for (const auto& [integration, failed] : alerting::find_failing_receivers(
+           *master.state, *master.alerting_config, master.whole_match)) {
     rows[integration] = write_json({{"receiver", failed.receiver},
                                     {"problem", failed.problem},
                                     {"since_ms", failed.since.time_since_epoch().count()},

@@ -58,13 +58,13 @@ ApiResponse propose_one_by_one(Request& request, const ApplyManifest& manifest) 
     auto outcome = request.propose(std::move(command), request.id + suffix);
     if (!outcome) {
       Error error = std::move(outcome.error());
-      const bool is_document_error =
+      const bool is_config_error =
           error.code == Code::InvalidArgument || error.code == Code::Conflict;
       if (done != 0) {
         error.text += "; " + std::to_string(done) + " of " + std::to_string(writes.size()) +
                       " documents were applied, because a master is too old to apply them together";
       }
-      return problem(is_document_error ? manifest.located(document, std::move(error)) : error);
+      return problem(is_config_error ? manifest.located(document, std::move(error)) : error);
     }
     ++done;
     changed = changed || outcome->changed;

@@ -132,7 +132,7 @@ std::vector<ClusterProblem> problems_of(const View& view, const std::vector<Show
   if (view.master) {
     situation.waits = view.master->waits.get();
     situation.unreachable = view.master->unreachable;
-    situation.document = view.master->document.get();
+    situation.config = view.master->alerting_config.get();
     situation.whole_match = view.master->whole_match;
   }
   return alerting::find_problems(situation);

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "agent/api/command_kinds.h"
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/matchers.h"
 #include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
@@ -106,7 +106,8 @@ struct MasterView {  // only on masters
   std::string external_url{};                          // that its notifications name
   Brakes brakes{};                                     // as this master is set
   // For alerts: the one in force, of the state or of muster.yaml. Never null.
-  std::shared_ptr<const alerting::Document> document = std::make_shared<const alerting::Document>();
+  std::shared_ptr<const alerting::AlertingConfig> alerting_config =
+      std::make_shared<const alerting::AlertingConfig>();
 };
 
 struct Probed {  // what the last probes of a copy found

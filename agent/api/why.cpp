@@ -244,9 +244,10 @@ ApiResponse why_alert(const ViewRead& read) {
   const MasterView& master = read.master();
   std::set<std::string> names(alerting::kAlertNames.begin(), alerting::kAlertNames.end());
   names.insert(alerting::kAvailabilityAlertNames.begin(), alerting::kAvailabilityAlertNames.end());
-  for (const alerting::NodeRule& rule : alerting::all_rules(master.document->nodes))
+  for (const alerting::NodeRule& rule : alerting::all_rules(master.alerting_config->nodes))
     names.insert(rule.alert);
-  for (const alerting::NodeRule& rule : master.document->workload_rules) names.insert(rule.alert);
+  for (const alerting::NodeRule& rule : master.alerting_config->workload_rules)
+    names.insert(rule.alert);
   // By its id, also when it is over; or all of a name.
   constexpr std::size_t kIdDigitsMin = 4;
   const json alert = names.contains(read.name) ? json() : alert_details(read.view, read.name);

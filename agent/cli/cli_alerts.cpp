@@ -154,8 +154,8 @@ std::string alert_text(const json& alert) {
 void add_alerts(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<AlertArguments>();
   CLI::App* alerts =
-      add_word(app, chosen, "alerts", "List firing alerts, and manage the alerting configuration",
-               from, list);
+      add_command(app, chosen, "alerts",
+                  "List firing alerts, and manage the alerting configuration", from, list);
   add_watch(*alerts, chosen);
   alerts
       ->add_option("--filter", from->filters,
@@ -165,18 +165,18 @@ void add_alerts(CLI::App& app, Chosen& chosen) {
   alerts
       ->add_option("--state", from->state, "only active, acknowledged, inhibited or silenced ones")
       ->type_name("STATE");
-  add_word(*alerts, chosen, "show", "Show one alert and its notifications", from, show_one)
+  add_command(*alerts, chosen, "show", "Show one alert and its notifications", from, show_one)
       ->add_option("id", from->id, "the alert's ID, or a prefix of it")
       ->required();
   CLI::App* ack =
-      add_word(*alerts, chosen, "ack", "Acknowledge an alert: stop reminders and escalation", from,
-               acknowledge);
+      add_command(*alerts, chosen, "ack", "Acknowledge an alert: stop reminders and escalation",
+                  from, acknowledge);
   ack->add_option("id", from->id, "the alert's ID, or a prefix of it")->required();
   add_for_and_why(*ack, from->duration, from->comment);
-  add_word(*alerts, chosen, "test", "Send a test alert to a receiver", from, test)
+  add_command(*alerts, chosen, "test", "Send a test alert to a receiver", from, test)
       ->add_option("receiver", from->receiver, "name of the receiver")
       ->required();
-  add_alert_document(*alerts, chosen);
+  add_alerting_config_commands(*alerts, chosen);
   add_alert_render(*alerts, chosen);
   add_preview(*alerts, chosen);
 }

@@ -10,13 +10,13 @@
 #include <nlohmann/json_fwd.hpp>
 
 #include "agent/cli/cli_groups.h"
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 
 namespace muster::agent {
 
 struct AlertFile {
   std::string text;  // with its template files attached
-  std::shared_ptr<const alerting::Document> document;
+  std::shared_ptr<const alerting::AlertingConfig> config;
   std::vector<std::string> advice;  // likely mistakes, each with its position
 };
 // Reads an alerting configuration from a file, or from standard input for `-`. Errors name the
@@ -27,8 +27,8 @@ struct AlertFile {
 [[nodiscard]] std::string alert_text(const nlohmann::json& alert);
 
 // These add subcommands to `muster alerts`.
-void add_alert_document(CLI::App& alerts, Chosen& chosen);  // cli_alert_document.cpp
-void add_alert_render(CLI::App& alerts, Chosen& chosen);    // cli_alert_render.cpp
-void add_preview(CLI::App& alerts, Chosen& chosen);         // cli_preview.cpp
+void add_alerting_config_commands(CLI::App& alerts, Chosen& chosen);  // cli_alerting_config.cpp
+void add_alert_render(CLI::App& alerts, Chosen& chosen);              // cli_alert_render.cpp
+void add_preview(CLI::App& alerts, Chosen& chosen);                   // cli_preview.cpp
 
 }  // namespace muster::agent

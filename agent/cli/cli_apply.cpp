@@ -322,8 +322,8 @@ Exit apply(const Target& target, const ApplyArguments& from) {
 void add_apply(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<ApplyArguments>();
   CLI::App* command =
-      add_word(app, chosen, "apply", "Create or update workloads and checks from files",
-               [from](const Target& target) { return apply(target, *from); });
+      add_command(app, chosen, "apply", "Create or update workloads and checks from files",
+                  [from](const Target& target) { return apply(target, *from); });
   command
       ->add_option("-f,--file", from->files,
                    "YAML or JSON, or a directory of such files; - is standard input; repeatable")

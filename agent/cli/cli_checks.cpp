@@ -179,9 +179,9 @@ void add_checks(CLI::App& app, Chosen& chosen) {
   const auto named = [&](CLI::App* command) {
     return command->add_option("name", typed->name, "the check")->type_name(kCheckName);
   };
-  CLI::App* list = add_word(app, chosen, "checks",
-                            "List health checks with state, latency and uptime, or show one", typed,
-                            list_checks);
+  CLI::App* list = add_command(app, chosen, "checks",
+                               "List health checks with state, latency and uptime, or show one",
+                               typed, list_checks);
   named(list);
   add_watch(*list, chosen);
   CLI::App* group = add_group(app, "check", "Try, ping and delete health checks");
@@ -201,8 +201,8 @@ void add_checks(CLI::App& app, Chosen& chosen) {
                    "configuration of the agent whose settings apply; default: this machine's")
       ->type_name("FILE");
   CLI::App* ping =
-      add_word(*group, chosen, "ping", "Report that the job of a heartbeat check has run", typed,
-               ping_check_of);
+      add_command(*group, chosen, "ping", "Report that the job of a heartbeat check has run", typed,
+                  ping_check_of);
   named(ping)->required();
   CLI::Option* start = ping->add_flag("--start", typed->started,
                                       "the job has started, and must end within timeoutSeconds");
@@ -210,17 +210,17 @@ void add_checks(CLI::App& app, Chosen& chosen) {
   ping->add_option("--message", typed->message, "shown with the check and in its alert")
       ->type_name("TEXT")
       ->excludes(start);
-  named(add_word(*group, chosen, "delete", "Delete a check and its uptime record",
-                 [typed](const Target& target) {
-                   return say_field(target, AgentClient(target).remove(typed->path()), "result");
-                 }))
+  named(add_command(*group, chosen, "delete", "Delete a check and its uptime record",
+                    [typed](const Target& target) {
+                      return say_field(target, AgentClient(target).remove(typed->path()), "result");
+                    }))
       ->required();
-  named(add_word(*app.get_subcommand("why"), chosen, "check",
-                 "Explain the state of a check, with what each node saw",
-                 [typed](const Target& target) {
-                   return show(target, "/v1/why/check/" + percent_encoded(typed->name),
-                               [&](const json& body) { return why_check_text(target, body); });
-                 }))
+  named(add_command(*app.get_subcommand("why"), chosen, "check",
+                    "Explain the state of a check, with what each node saw",
+                    [typed](const Target& target) {
+                      return show(target, "/v1/why/check/" + percent_encoded(typed->name),
+                                  [&](const json& body) { return why_check_text(target, body); });
+                    }))
       ->required();
 }
 

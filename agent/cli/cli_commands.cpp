@@ -98,8 +98,8 @@ CLI::App* add_group(CLI::App& to, const char* name, const char* what) {
   return to.add_subcommand(name, what)->fallthrough()->require_subcommand(1);
 }
 
-CLI::App* add_word(CLI::App& to, Chosen& chosen, const char* name, const char* what,
-                   std::function<Exit(const Target&)> run) {
+CLI::App* add_command(CLI::App& to, Chosen& chosen, const char* name, const char* what,
+                      std::function<Exit(const Target&)> run) {
   CLI::App* made = to.add_subcommand(name, what)->fallthrough();
   made->callback([&chosen, run = std::move(run)] {
     if (!chosen.run) chosen.run = run;  // the words below this one have chosen before
@@ -109,7 +109,7 @@ CLI::App* add_word(CLI::App& to, Chosen& chosen, const char* name, const char* w
 
 CLI::App* add_word_alone(CLI::App& to, Chosen& chosen, const char* name, const char* what,
                          std::function<Exit(const Target&)> run) {
-  CLI::App* made = add_word(to, chosen, name, what, {});
+  CLI::App* made = add_command(to, chosen, name, what, {});
   made->callback([&chosen, run = std::move(run)] {
     chosen.run = run;
     chosen.alone = true;

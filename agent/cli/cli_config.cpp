@@ -320,7 +320,7 @@ void add_config(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<SetArguments>();
   const auto of_set = [&](const char* name, const char* what,
                           Exit (*run)(const Target&, const SetArguments&)) {
-    CLI::App* command = add_word(config, chosen, name, what, from, run);
+    CLI::App* command = add_command(config, chosen, name, what, from, run);
     command->add_option("name", from->name, "the config set")->type_name("SET")->required();
     return command;
   };
@@ -347,9 +347,10 @@ void add_config(CLI::App& app, Chosen& chosen) {
   command->add_option("file", from->file, "the file's name in the config set");
   command->add_option("--at", from->version, "read this version instead of the newest")
       ->type_name("VERSION");
-  add_watch(*add_word(config, chosen, "list",
-                      "List config sets, and the rollout state of the set agents", from, list_sets),
-            chosen);
+  add_watch(
+      *add_command(config, chosen, "list",
+                   "List config sets, and the rollout state of the set agents", from, list_sets),
+      chosen);
   add_watch(*of_set("history", "List the kept versions", list_versions), chosen);
   command = of_set("diff", "Compare two versions", compare_versions);
   command->add_option("from", from->version, "default: the previous version")->type_name("VERSION");
@@ -361,8 +362,8 @@ void add_config(CLI::App& app, Chosen& chosen) {
       ->type_name("VERSION");
   of_set("delete", "Delete an unused config set", delete_files);
   add_render(config, chosen);
-  add_word(config, chosen, "agent", "Show a node's settings and the source of each", from,
-           show_settings)
+  add_command(config, chosen, "agent", "Show a node's settings and the source of each", from,
+              show_settings)
       ->add_option("node", from->name, "")
       ->type_name(kNodeName)
       ->required();
@@ -370,10 +371,10 @@ void add_config(CLI::App& app, Chosen& chosen) {
        {std::pair("pause", "Pause the rollout of the set agents"),
         std::pair("resume", "Resume the rollout of the set agents"),
         std::pair("promote", "Advance the rollout of the set agents to its next step")}) {
-    add_word(config, chosen, name, what,
-             [path = std::string("/v1/config/agents/") + name](const Target& target) {
-               return say_field(target, AgentClient(target).post(path, ""), "result");
-             });
+    add_command(config, chosen, name, what,
+                [path = std::string("/v1/config/agents/") + name](const Target& target) {
+                  return say_field(target, AgentClient(target).post(path, ""), "result");
+                });
   }
 }
 

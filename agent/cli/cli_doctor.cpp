@@ -171,8 +171,8 @@ Exit run_doctor(const Target& target, const DoctorArguments& typed) {
 void add_doctor(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<DoctorArguments>();
   CLI::App* doctor =
-      add_word(app, chosen, "doctor", "Check the cluster, and print each problem with its remedy",
-               typed, run_doctor);
+      add_command(app, chosen, "doctor",
+                  "Check the cluster, and print each problem with its remedy", typed, run_doctor);
   doctor->add_option("master", typed->master,
                      "HOST[:PORT] of a master: only check whether this machine could join it");
   doctor

@@ -158,8 +158,9 @@ Exit show_events(const Target& target, const EventArguments& from) {
 
 void add_events(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<EventArguments>();
-  CLI::App* events = add_word(app, chosen, "events", "List recent cluster events",
-                              [from](const Target& target) { return show_events(target, *from); });
+  CLI::App* events =
+      add_command(app, chosen, "events", "List recent cluster events",
+                  [from](const Target& target) { return show_events(target, *from); });
   events->add_option("name", from->name, "show only the events of this workload, node or instance")
       ->type_name(kWorkloadName);
   events->add_flag("-f,--follow", from->follow, "keep printing new events until interrupted");

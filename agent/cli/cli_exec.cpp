@@ -179,8 +179,8 @@ Exit exec_in_instance(const Target& target, const ExecArguments& typed) {
 
 void add_exec(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<ExecArguments>();
-  CLI::App* exec = add_word(app, chosen, "exec", "Run a command or a shell in an instance", typed,
-                            exec_in_instance);
+  CLI::App* exec = add_command(app, chosen, "exec", "Run a command or a shell in an instance",
+                               typed, exec_in_instance);
   exec->add_option("workload-or-instance", typed->selector,
                    "an instance; or a workload, for its active or a ready instance")
       ->type_name(kWorkloadName)

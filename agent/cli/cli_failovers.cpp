@@ -80,7 +80,7 @@ void add_failovers(CLI::App& app, Chosen& chosen) {
     unsigned limit = 50;
   };
   const auto typed = std::make_shared<Typed>();
-  CLI::App* command = add_word(
+  CLI::App* command = add_command(
       app, chosen, "failovers", "List node failures with the duration of each failover step",
       [typed](const Target& target) {
         const std::string path = "/v1/failovers?limit=" + std::to_string(typed->limit);

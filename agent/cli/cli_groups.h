@@ -27,14 +27,14 @@ struct Chosen {
 
 // A word that does `run`, with --help and all options of the words above. Of a word and one below
 // it the lower one is done.
-CLI::App* add_word(CLI::App& to, Chosen& chosen, const char* name, const char* what,
-                   std::function<Exit(const Target&)> run);
+CLI::App* add_command(CLI::App& to, Chosen& chosen, const char* name, const char* what,
+                      std::function<Exit(const Target&)> run);
 // The same for one of several that leave what was typed in the same arguments.
 template <class Arguments>
-CLI::App* add_word(CLI::App& to, Chosen& chosen, const char* name, const char* what,
-                   std::shared_ptr<Arguments> typed,
-                   Exit (*run)(const Target&, const std::type_identity_t<Arguments>&)) {
-  return add_word(to, chosen, name, what, [typed = std::move(typed), run](const Target& target) {
+CLI::App* add_command(CLI::App& to, Chosen& chosen, const char* name, const char* what,
+                      std::shared_ptr<Arguments> typed,
+                      Exit (*run)(const Target&, const std::type_identity_t<Arguments>&)) {
+  return add_command(to, chosen, name, what, [typed = std::move(typed), run](const Target& target) {
     return run(target, *typed);
   });
 }

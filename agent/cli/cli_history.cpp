@@ -101,7 +101,7 @@ Exit show(const Target& target, const HistoryArguments& from) {
 void add_history(CLI::App& app, Chosen& chosen) {
   const auto arguments = std::make_shared<HistoryArguments>();
   CLI::App* history =
-      add_word(app, chosen, "history", "Plot the recent metrics of a node", arguments, show);
+      add_command(app, chosen, "history", "Plot the recent metrics of a node", arguments, show);
   const CLI::Validator is_duration(
       [](const std::string& text) {
         const auto duration = parse_duration(text);

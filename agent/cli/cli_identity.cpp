@@ -115,7 +115,7 @@ void add_tokens(CLI::App& app, Chosen& chosen) {
   CLI::App* token = add_group(app, "token", "Manage join tokens and API tokens");
   const auto from = std::make_shared<TokenArguments>();
   CLI::App* create =
-      add_word(*token, chosen, "create", "Create a token; it is shown once", from, create_token);
+      add_command(*token, chosen, "create", "Create a token; it is shown once", from, create_token);
   create
       ->add_option("-c,--config", from->config,
                    "as root on a master: its configuration file, if that is not the default")
@@ -130,17 +130,17 @@ void add_tokens(CLI::App& app, Chosen& chosen) {
   create->add_option("--ttl", from->ttl, "validity, such as 30m or 24h");
   create->add_option("--uses", from->uses, "how many nodes may join with it");
   create->add_option("--description", from->description, "free text, shown in the list");
-  add_watch(*add_word(*token, chosen, "list", "List tokens, without their secrets",
-                      [](const Target& target) {
-                        return print_answer(target, "/v1/tokens", tokens_text);
-                      }),
+  add_watch(*add_command(*token, chosen, "list", "List tokens, without their secrets",
+                         [](const Target& target) {
+                           return print_answer(target, "/v1/tokens", tokens_text);
+                         }),
             chosen);
-  add_word(*token, chosen, "revoke", "Revoke a token",
-           [from](const Target& target) {
-             return say_field(target,
-                              AgentClient(target).remove("/v1/tokens/" + percent_encoded(from->id)),
-                              "result");
-           })
+  add_command(*token, chosen, "revoke", "Revoke a token",
+              [from](const Target& target) {
+                return say_field(
+                    target, AgentClient(target).remove("/v1/tokens/" + percent_encoded(from->id)),
+                    "result");
+              })
       ->add_option("id", from->id, "as `muster token list` shows it")
       ->required();
 }
@@ -176,9 +176,9 @@ void add_dns_names(CLI::App& to, std::vector<std::string>& names) {
 
 void add_init(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<InitArguments>();
-  CLI::App* init =
-      add_word(app, chosen, "init", "Create a secured cluster with this node as its first master",
-               [from](const Target& target) { return run_init(target, *from); });
+  CLI::App* init = add_command(app, chosen, "init",
+                               "Create a secured cluster with this node as its first master",
+                               [from](const Target& target) { return run_init(target, *from); });
   init->add_option("--name", from->name, "name of this node")->required();
   init->add_option("--cluster", from->cluster, "name of the cluster")->capture_default_str();
   add_advertise(*init, from->advertise)->required();
@@ -192,8 +192,8 @@ void add_init(CLI::App& app, Chosen& chosen) {
 void add_join(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<JoinArguments>();
   CLI::App* join =
-      add_word(app, chosen, "join", "Add this machine to a secured cluster, or readmit it",
-               [from](const Target& target) { return run_join(target, *from); });
+      add_command(app, chosen, "join", "Add this machine to a secured cluster, or readmit it",
+                  [from](const Target& target) { return run_join(target, *from); });
   CLI::Option* token = join->add_option(
       "--token", from->token, "join token from `muster token create`; - is standard input");
   join->add_option("--join-token-file", from->token_file, "file with the join token, mode 600")
@@ -233,8 +233,8 @@ Exit revoke(const Target& target, const RevokeArguments& from) {
 
 void add_revoke(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<RevokeArguments>();
-  CLI::App* made = add_word(app, chosen, "revoke",
-                            "Revoke the certificates of a node or user immediately", from, revoke);
+  CLI::App* made = add_command(
+      app, chosen, "revoke", "Revoke the certificates of a node or user immediately", from, revoke);
   CLI::Option_group* whom = made->add_option_group("target");
   whom->add_option("name", from->node, "the node");
   whom->add_option("--user", from->user, "all certificates of this user")->type_name("NAME");
@@ -252,16 +252,16 @@ void add_identity(CLI::App& app, Chosen& chosen) {
   add_revoke(app, chosen);
   CLI::App* ca = add_group(app, "ca", "Rotate the cluster's CA and gossip key");
   const auto rotate = [&](const char* verb, const char* what, const char* path) {
-    add_word(*ca, chosen, verb, what, [path](const Target& target) {
+    add_command(*ca, chosen, verb, what, [path](const Target& target) {
       return say_field(target, AgentClient(target).post(path, ""), "result");
     });
   };
   rotate("rotate", "Replace the CA node by node, without downtime", "/v1/ca/rotate");
   rotate("rotate-gossip-key", "Replace the gossip key, without downtime", "/v1/keyring/rotate");
-  add_watch(*add_word(*ca, chosen, "status", "Show the progress of a rotation",
-                      [](const Target& target) {
-                        return print_answer(target, "/v1/rotations", rotations_text);
-                      }),
+  add_watch(*add_command(*ca, chosen, "status", "Show the progress of a rotation",
+                         [](const Target& target) {
+                           return print_answer(target, "/v1/rotations", rotations_text);
+                         }),
             chosen);
 }
 

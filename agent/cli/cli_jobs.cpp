@@ -172,14 +172,14 @@ void add_jobs(CLI::App& app, Chosen& chosen) {
     return command;
   };
   const auto order = [&](const char* verb, const char* what) {
-    named(add_word(*group, chosen, verb, what, [typed, verb](const Target& target) {
+    named(add_command(*group, chosen, verb, what, [typed, verb](const Target& target) {
       return say_results(target, AgentClient(target).post(typed->path() + "/" + verb, ""));
     }));
   };
-  add_watch(*add_word(*group, chosen, "list", "List jobs with their next run and last result",
-                      [](const Target& target) { return show(target, "/v1/jobs", jobs_text); }),
+  add_watch(*add_command(*group, chosen, "list", "List jobs with their next run and last result",
+                         [](const Target& target) { return show(target, "/v1/jobs", jobs_text); }),
             chosen);
-  add_watch(*named(add_word(
+  add_watch(*named(add_command(
                 *group, chosen, "runs", "List the recent runs of a job",
                 [typed](const Target& target) { return show(target, typed->path(), runs_text); })),
             chosen);
@@ -187,7 +187,7 @@ void add_jobs(CLI::App& app, Chosen& chosen) {
   order("suspend", "Suspend the schedule of a job");
   order("resume", "Resume the schedule, and run the latest missed run");
   CLI::App* run =
-      add_word(app, chosen, "run", "Run a command once, on one node or on all", typed, run_once);
+      add_command(app, chosen, "run", "Run a command once, on one node or on all", typed, run_once);
   run->add_option("--on", typed->on, "a node, or \"every node\"")->type_name("WHERE");
   run->add_option("--user", typed->user, "user to run as; default: the agent's user")
       ->type_name("USER");

@@ -163,9 +163,9 @@ void add_keys(CLI::App& app, Chosen& chosen) {
                      "only while the key's modified index is this one")
         ->type_name("N");
   };
-  key(add_word(*kv, chosen, "get", "Print a value unchanged", arguments, get));
+  key(add_command(*kv, chosen, "get", "Print a value unchanged", arguments, get));
   CLI::App* write =
-      add_word(*kv, chosen, "put", "Write a value of at most 512 KiB", arguments, put);
+      add_command(*kv, chosen, "put", "Write a value of at most 512 KiB", arguments, put);
   key(write);
   CLI::Option* value = write->add_option("value", arguments->value, "the value");
   write
@@ -175,15 +175,16 @@ void add_keys(CLI::App& app, Chosen& chosen) {
       ->excludes(value);
   write->add_flag("--if-absent", arguments->absent, "only if there is no such key")
       ->excludes(index(write));
-  CLI::App* erase = add_word(*kv, chosen, "delete", "Delete a key", arguments, remove);
+  CLI::App* erase = add_command(*kv, chosen, "delete", "Delete a key", arguments, remove);
   key(erase);
   erase->add_flag("--prefix", arguments->below, "delete every key with this prefix")
       ->excludes(index(erase));
-  CLI::App* listing = add_word(*kv, chosen, "list", "List keys in sorted order", arguments, list);
+  CLI::App* listing =
+      add_command(*kv, chosen, "list", "List keys in sorted order", arguments, list);
   listing->add_option("prefix", arguments->key, "only keys with this prefix")->type_name(kKeyName);
   add_watch(*listing, chosen);
-  CLI::App* follow = add_word(*kv, chosen, "watch",
-                              "Print changes as they happen, until interrupted", arguments, watch);
+  CLI::App* follow = add_command(
+      *kv, chosen, "watch", "Print changes as they happen, until interrupted", arguments, watch);
   follow->add_option("prefix", arguments->key, "only keys with this prefix")->type_name(kKeyName);
   follow->add_option("--index", arguments->index, "first print the changes after this index")
       ->type_name("N");

@@ -78,15 +78,16 @@ void add_leases(CLI::App& app, Chosen& chosen) {
         ->required()
         ->type_name("N");
   };
-  add_watch(*add_word(*lease, chosen, "list", "List leases and their holders", arguments, list),
+  add_watch(*add_command(*lease, chosen, "list", "List leases and their holders", arguments, list),
             chosen);
-  who(add_word(*lease, chosen, "take", "Acquire a lease and print its fencing token", arguments,
-               take))
+  who(add_command(*lease, chosen, "take", "Acquire a lease and print its fencing token", arguments,
+                  take))
       ->add_option("--ttl", arguments->ttl, "the lease expires after this time without a renewal")
       ->type_name("DURATION")
       ->capture_default_str();
-  token(who(add_word(*lease, chosen, "renew", "Renew a lease for another TTL", arguments, renew)));
-  token(who(add_word(*lease, chosen, "release", "Release a lease", arguments, release)));
+  token(
+      who(add_command(*lease, chosen, "renew", "Renew a lease for another TTL", arguments, renew)));
+  token(who(add_command(*lease, chosen, "release", "Release a lease", arguments, release)));
 }
 
 }  // namespace muster::agent

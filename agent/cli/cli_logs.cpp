@@ -457,8 +457,8 @@ Exit print_output_of(const Target& target, const std::string& workload, std::siz
 
 void add_logs(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<LogArguments>();
-  CLI::App* logs = add_word(app, chosen, "logs", "Print the output of a workload's instances",
-                            [from](const Target& target) { return show_logs(target, *from); });
+  CLI::App* logs = add_command(app, chosen, "logs", "Print the output of a workload's instances",
+                               [from](const Target& target) { return show_logs(target, *from); });
   logs->add_option("workload-or-instance", from->what, "a workload or an instance")
       ->type_name(kWorkloadName)
       ->required();

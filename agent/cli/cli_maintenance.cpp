@@ -62,13 +62,13 @@ std::string brake_text(const json& body) {
 
 void add_brake(CLI::App& app, Chosen& chosen, const std::shared_ptr<MaintenanceArguments>& typed) {
   CLI::App* brake =
-      add_word(app, chosen, "brake", "Show or release the mass-failure brake",
-               [](const Target& target) { return show(target, "/v1/brake", brake_text); });
-  add_word(*brake, chosen, "release", "Release the brake and move the work of the failed nodes",
-           [typed](const Target& target) {
-             const std::string body = write_json(json{{"comment", typed->comment}});
-             return say_results(target, AgentClient(target).post("/v1/brake/release", body));
-           })
+      add_command(app, chosen, "brake", "Show or release the mass-failure brake",
+                  [](const Target& target) { return show(target, "/v1/brake", brake_text); });
+  add_command(*brake, chosen, "release", "Release the brake and move the work of the failed nodes",
+              [typed](const Target& target) {
+                const std::string body = write_json(json{{"comment", typed->comment}});
+                return say_results(target, AgentClient(target).post("/v1/brake/release", body));
+              })
       ->add_option("--comment", typed->comment, "reason, kept in the event")
       ->type_name("TEXT");
 }
@@ -79,10 +79,10 @@ void add_maintenance(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<MaintenanceArguments>();
   const auto on_one = [&](CLI::App& to, const char* name, const char* help, const std::string& what,
                           const std::string& verb) {
-    add_word(to, chosen, name, help,
-             [typed, what, verb](const Target& target) {
-               return post_action(target, what, typed->name, verb);
-             })
+    add_command(to, chosen, name, help,
+                [typed, what, verb](const Target& target) {
+                  return post_action(target, what, typed->name, verb);
+                })
         ->add_option("name", typed->name, "the " + what)
         ->type_name(what == "node" ? kNodeName : kWorkloadName)
         ->required();
@@ -97,11 +97,11 @@ void add_maintenance(CLI::App& app, Chosen& chosen) {
   on_one(*acknowledge, "workload", "Clear the failovers of a workload", "workload", "acknowledge");
   on_one(*acknowledge, "node", "Clear the failures of a node", "node", "acknowledge");
   CLI::App* group = add_group(app, "group", "Manage workloads with an active member and standbys");
-  CLI::App* over = add_word(*group, chosen, "switch", "Switch over to the standby on a node",
-                            [typed](const Target& target) {
-                              return post_action(target, "workload", typed->name, "switch",
-                                                 write_json(json{{"node", typed->node}}));
-                            });
+  CLI::App* over = add_command(*group, chosen, "switch", "Switch over to the standby on a node",
+                               [typed](const Target& target) {
+                                 return post_action(target, "workload", typed->name, "switch",
+                                                    write_json(json{{"node", typed->node}}));
+                               });
   over->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
   over->add_option("node", typed->node, "the node of the standby")
       ->type_name(kNodeName)

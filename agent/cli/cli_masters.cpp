@@ -114,17 +114,17 @@ Exit list(const Target& target) {
 }  // namespace
 
 void add_masters(CLI::App& app, Chosen& chosen) {
-  CLI::App* masters = add_word(app, chosen, "masters", "List, add and remove masters", list);
+  CLI::App* masters = add_command(app, chosen, "masters", "List, add and remove masters", list);
   masters->require_subcommand(0, 1);
   const auto name = std::make_shared<std::string>();
   add_watch(*masters, chosen);
   const auto verb =
       [&](const char* word, const char* what, bool needed,
           std::function<Result<std::string>(const AgentClient&, const std::string&)> ask) {
-        add_word(*masters, chosen, word, what,
-                 [name, ask](const Target& target) {
-                   return say_field(target, ask(AgentClient(target), *name), "result");
-                 })
+        add_command(*masters, chosen, word, what,
+                    [name, ask](const Target& target) {
+                      return say_field(target, ask(AgentClient(target), *name), "result");
+                    })
             ->add_option("name", *name, "the node")
             ->required(needed);
       };
@@ -140,7 +140,7 @@ void add_masters(CLI::App& app, Chosen& chosen) {
          return client.remove("/v1/masters/" + percent_encoded(node));
        });
   const auto kept = std::make_shared<std::pair<std::uint32_t, std::string>>(0, "10m");
-  CLI::App* keep = add_word(
+  CLI::App* keep = add_command(
       *masters, chosen, "keep", "Replace failed masters with spares automatically",
       [kept](const Target& target) {
         return say_results(target,

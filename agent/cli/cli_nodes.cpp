@@ -142,8 +142,8 @@ Exit rebalance_nodes(const Target& target, const NodeArguments& typed) {
 void add_rebalance(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<NodeArguments>();
   CLI::App* command =
-      add_word(app, chosen, "rebalance", "Move instances to emptier nodes, one at a time", typed,
-               rebalance_nodes);
+      add_command(app, chosen, "rebalance", "Move instances to emptier nodes, one at a time", typed,
+                  rebalance_nodes);
   CLI::Option* dry =
       command->add_flag("--dry-run", typed->dry, "only show which instances would move");
   CLI::Option* stop =
@@ -160,7 +160,7 @@ void add_nodes(CLI::App& app, Chosen& chosen) {
   };
   const auto vacating = [&](const char* verb, const char* what, const char* until) {
     CLI::App* command =
-        named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
+        named(add_command(*node, chosen, verb, what, [typed, verb](const Target& target) {
           return vacate(target, *typed, verb);
         }));
     command->add_option("--deadline", typed->deadline, "stop instances that remain after this time")
@@ -171,7 +171,7 @@ void add_nodes(CLI::App& app, Chosen& chosen) {
   };
   const auto marking = [&](const char* verb, const char* what, const char* how) {
     CLI::App* command =
-        named(add_word(*node, chosen, verb, what, [typed, verb](const Target& target) {
+        named(add_command(*node, chosen, verb, what, [typed, verb](const Target& target) {
           return mark_node(target, *typed, verb);
         }));
     command->add_option("changes", typed->changes, how)->type_name("CHANGE")->required();
@@ -190,19 +190,19 @@ void add_nodes(CLI::App& app, Chosen& chosen) {
       ->required();
   vacating("remove", "Drain a node, stop its agent, revoke it and forget it",
            "wait until the node is removed");
-  named(
-      add_word(*node, chosen, "cordon", "Place no new instances on a node; running ones stay",
-               [typed](const Target& target) { return maintain(target, typed->name, "cordon"); }));
-  named(add_word(*node, chosen, "uncordon", "End a drain or cordon", [typed](const Target& target) {
-    return maintain(target, typed->name, "uncordon");
-  }));
-  named(add_word(*node, chosen, "forget", "Delete the record of a node that is gone for good",
-                 [typed](const Target& target) {
-                   return say_field(
-                       target,
-                       AgentClient(target).remove("/v1/nodes/" + percent_encoded(typed->name)),
-                       "result");
-                 }));
+  named(add_command(
+      *node, chosen, "cordon", "Place no new instances on a node; running ones stay",
+      [typed](const Target& target) { return maintain(target, typed->name, "cordon"); }));
+  named(add_command(
+      *node, chosen, "uncordon", "End a drain or cordon",
+      [typed](const Target& target) { return maintain(target, typed->name, "uncordon"); }));
+  named(add_command(*node, chosen, "forget", "Delete the record of a node that is gone for good",
+                    [typed](const Target& target) {
+                      return say_field(
+                          target,
+                          AgentClient(target).remove("/v1/nodes/" + percent_encoded(typed->name)),
+                          "result");
+                    }));
 }
 
 }  // namespace muster::agent

@@ -54,8 +54,8 @@ Exit serve_page(const Target& target, std::uint16_t port) {
 
 void add_page(CLI::App& app, Chosen& chosen) {
   const auto port = std::make_shared<std::uint16_t>(0);
-  add_word(app, chosen, "page", "Open the web UI through a local address",
-           [port](const Target& target) { return serve_page(target, *port); })
+  add_command(app, chosen, "page", "Open the web UI through a local address",
+              [port](const Target& target) { return serve_page(target, *port); })
       ->add_option("--port", *port, "on 127.0.0.1; default: any that is free")
       ->type_name("PORT");
 }

@@ -140,8 +140,8 @@ Exit show_dry_run(const Target& target, const std::string& query, const WouldCha
 void add_plan(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<WhatIfArguments>();
   CLI::App* plan =
-      add_word(app, chosen, "plan", "Simulate a failure, drain or change without applying it",
-               typed, ask_what_if);
+      add_command(app, chosen, "plan", "Simulate a failure, drain or change without applying it",
+                  typed, ask_what_if);
   CLI::Option* nodes = plan->add_option("--node-fails", typed->nodes,
                                         "simulate the failure of this node; can be repeated")
                            ->type_name(kNodeName)

@@ -163,7 +163,7 @@ Exit preview(const Target& target, const PreviewArguments& from) {
   if (!file) return complain(file.error(), Exit::BadConfiguration);
   std::vector<NodeRule> rules;
   std::set<std::string> left_out;
-  for (const NodeRule& rule : file->document->nodes.rules) {
+  for (const NodeRule& rule : file->config->nodes.rules) {
     const auto of_metric = [](const alerting::Condition& one) { return one.of.series.empty(); };
     if (std::any_of(rule.conditions.begin(), rule.conditions.end(), of_metric)) {
       left_out.insert(rule.alert);
@@ -171,7 +171,7 @@ Exit preview(const Target& target, const PreviewArguments& from) {
       rules.push_back(rule);
     }
   }
-  for (const NodeRule& rule : file->document->workload_rules) left_out.insert(rule.alert);
+  for (const NodeRule& rule : file->config->workload_rules) left_out.insert(rule.alert);
   const auto past = agent_of(target, from.node).and_then([&](const Meant& node) {
     return read_recorded_history(node, rules, *since);
   });
@@ -193,8 +193,8 @@ Exit preview(const Target& target, const PreviewArguments& from) {
 
 void add_preview(CLI::App& alerts, Chosen& chosen) {
   const auto from = std::make_shared<PreviewArguments>();
-  CLI::App* command = add_word(alerts, chosen, "preview",
-                               "Show when the rules of a file would have fired", from, preview);
+  CLI::App* command = add_command(alerts, chosen, "preview",
+                                  "Show when the rules of a file would have fired", from, preview);
   command->add_option("file,-f", from->file, "- is standard input")->type_name("FILE")->required();
   command->add_option("--node", from->node, "the node whose history is used")
       ->type_name(kNodeName)

@@ -218,18 +218,19 @@ std::string nodes_text(const json& body) {
 }  // namespace
 
 void add_reads(CLI::App& app, Chosen& chosen) {
-  add_word(app, chosen, "status", "Show the state of this agent and its cluster",
-           [](const Target& target) {
-             return show(target, "/v1/status",
-                         [&](const json& body) { return status_text(target, body); });
-           });
+  add_command(app, chosen, "status", "Show the state of this agent and its cluster",
+              [](const Target& target) {
+                return show(target, "/v1/status",
+                            [&](const json& body) { return status_text(target, body); });
+              });
   add_watch(
-      *add_word(app, chosen, "members", "List the cluster members as this agent sees them",
-                [](const Target& target) { return show(target, "/v1/members", members_text); }),
+      *add_command(app, chosen, "members", "List the cluster members as this agent sees them",
+                   [](const Target& target) { return show(target, "/v1/members", members_text); }),
       chosen);
-  add_watch(*add_word(app, chosen, "nodes", "List the nodes with their capacity and conditions",
-                      [](const Target& target) { return show(target, "/v1/nodes", nodes_text); }),
-            chosen);
+  add_watch(
+      *add_command(app, chosen, "nodes", "List the nodes with their capacity and conditions",
+                   [](const Target& target) { return show(target, "/v1/nodes", nodes_text); }),
+      chosen);
 }
 
 }  // namespace muster::agent

@@ -244,9 +244,9 @@ Exit run_recover(const Target& target, const RecoverArguments& arguments) {
 void add_recover(CLI::App& app, Chosen& chosen) {
   const auto given = std::make_shared<RecoverArguments>();
   CLI::App* recover =
-      add_word(app, chosen, "recover",
-               "Recover from this master alone after losing the majority; stop its agent first",
-               given, run_recover);
+      add_command(app, chosen, "recover",
+                  "Recover from this master alone after losing the majority; stop its agent first",
+                  given, run_recover);
   recover->add_flag("--from-surviving-master", given->from_surviving_master,
                     "use the state on this master's disk");
   recover->add_flag("--yes", given->yes, "recover; without this, only show what would be done");

@@ -216,8 +216,8 @@ Exit render_files(const Target& target, const RenderArguments& from) {
 void add_render(CLI::App& config, Chosen& chosen) {
   const auto from = std::make_shared<RenderArguments>();
   CLI::App* command =
-      add_word(config, chosen, "render", "Print a workload's files as a node would render them",
-               from, render_files);
+      add_command(config, chosen, "render", "Print a workload's files as a node would render them",
+                  from, render_files);
   command->add_option("workload", from->workload, "")->type_name(kWorkloadName)->required();
   command->add_option("--node", from->node, "the node to render for")
       ->type_name(kNodeName)

@@ -139,7 +139,7 @@ void add_rollouts(CLI::App& app, Chosen& chosen) {
     return command;
   };
   const auto order = [&](const char* action, const char* what) {
-    return named(add_word(*group, chosen, action, what, [typed, action](const Target& target) {
+    return named(add_command(*group, chosen, action, what, [typed, action](const Target& target) {
       json body{{"action", action}, {"comment", typed->comment}};
       if (typed->revision != 0) body["revision"] = typed->revision;
       return say_results(target,
@@ -151,19 +151,19 @@ void add_rollouts(CLI::App& app, Chosen& chosen) {
         ->type_name("TEXT");
     return command;
   };
-  CLI::App* status = named(add_word(*group, chosen, "status", "Show the progress of the rollout",
-                                    typed, rollout_status));
+  CLI::App* status = named(add_command(*group, chosen, "status", "Show the progress of the rollout",
+                                       typed, rollout_status));
   CLI::Option* waits =
       status->add_flag("--wait", typed->wait, "wait until the rollout ends; fail if it fails");
   status->add_option("--timeout", typed->timeout, "maximum time to wait")
       ->type_name("DURATION")
       ->capture_default_str()
       ->needs(waits);
-  named(add_word(*group, chosen, "history", "List the kept revisions and their results",
-                 [typed](const Target& target) {
-                   return show(target, typed->path() + "/revisions", revisions_text);
-                 }));
-  named(add_word(*group, chosen, "diff", "Compare two revisions", typed, diff_revisions))
+  named(add_command(*group, chosen, "history", "List the kept revisions and their results",
+                    [typed](const Target& target) {
+                      return show(target, typed->path() + "/revisions", revisions_text);
+                    }));
+  named(add_command(*group, chosen, "diff", "Compare two revisions", typed, diff_revisions))
       ->add_option("revisions", typed->revisions, "the revisions to compare; default: the last two")
       ->type_name("REVISION")
       ->expected(0, 2);

@@ -57,9 +57,9 @@ Exit scale_or_show(const Target& target, const ScaleArguments& typed) {
 
 void add_scale(CLI::App& app, Chosen& chosen) {
   const auto typed = std::make_shared<ScaleArguments>();
-  CLI::App* command =
-      add_word(app, chosen, "scale", "Set the number of instances, or explain the current number",
-               typed, scale_or_show);
+  CLI::App* command = add_command(app, chosen, "scale",
+                                  "Set the number of instances, or explain the current number",
+                                  typed, scale_or_show);
   command->add_option("name", typed->name, "the workload")->type_name(kWorkloadName)->required();
   command->add_option("count", typed->count, "a number, or auto to resume autoscaling")
       ->type_name("COUNT");

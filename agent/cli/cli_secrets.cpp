@@ -113,23 +113,23 @@ void add_secrets(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<SecretArguments>();
   const auto named = [&](const char* name, const char* what,
                          Exit (*run)(const Target&, const SecretArguments&)) {
-    CLI::App* command = add_word(secret, chosen, name, what, from, run);
+    CLI::App* command = add_command(secret, chosen, name, what, from, run);
     command->add_option("name", from->name, "the secret")->type_name("SECRET")->required();
     return command;
   };
   CLI::App* put =
-      add_word(secret, chosen, "put", "Store a new version from standard input or a file", from,
-               put_secret_values);
+      add_command(secret, chosen, "put", "Store a new version from standard input or a file", from,
+                  put_secret_values);
   put->add_option("name", from->changed,
                   "the secret; or NAME=FILE for each of several that change in one step")
       ->type_name("SECRET")
       ->required();
   put->add_option("-f,--file", from->file, "read the value from this file")->type_name("FILE");
   add_rollout_wait(*put, from->wait, from->timeout);
-  add_watch(*add_word(secret, chosen, "list", "List secrets and the workloads that use them",
-                      [](const Target& target) {
-                        return show_versions(target, "/v1/secrets", "secrets");
-                      }),
+  add_watch(*add_command(secret, chosen, "list", "List secrets and the workloads that use them",
+                         [](const Target& target) {
+                           return show_versions(target, "/v1/secrets", "secrets");
+                         }),
             chosen);
   add_watch(*named("history", "List the kept versions",
                    [](const Target& target, const SecretArguments& typed) {

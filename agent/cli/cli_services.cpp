@@ -179,7 +179,7 @@ void add_deregister(CLI::App& app, Chosen& chosen) {
     std::string id;
   };
   const auto typed = std::make_shared<Arguments>();
-  CLI::App* command = add_word(
+  CLI::App* command = add_command(
       app, chosen, "deregister", "Remove registered instances of a service, with their checks",
       [typed](const Target& target) {
         return say_results(
@@ -196,29 +196,30 @@ void add_deregister(CLI::App& app, Chosen& chosen) {
 
 void add_services(CLI::App& app, Chosen& chosen) {
   const auto name = std::make_shared<std::string>();
-  CLI::App* services = add_word(app, chosen, "services", "List services and their ready endpoints",
-                                [name](const Target& target) {
-                                  if (!name->empty())
-                                    return show_service(target, *name, service_text);
-                                  return show(target, "/v1/services", [](const json& body) {
-                                    return services_text(body, objects(body, "services"));
-                                  });
-                                });
+  CLI::App* services =
+      add_command(app, chosen, "services", "List services and their ready endpoints",
+                  [name](const Target& target) {
+                    if (!name->empty()) return show_service(target, *name, service_text);
+                    return show(target, "/v1/services", [](const json& body) {
+                      return services_text(body, objects(body, "services"));
+                    });
+                  });
   services->add_option("name", *name, "one service, with its endpoints")->type_name("SERVICE");
   add_watch(*services, chosen);
   add_deregister(app, chosen);
-  add_word(*app.get_subcommand("why"), chosen, "service",
-           "Explain why each instance is in or out of a service",
-           [name](const Target& target) {
-             return show_service(target, *name,
-                                 [&](const json& body) { return why_service_text(target, body); });
-           })
+  add_command(*app.get_subcommand("why"), chosen, "service",
+              "Explain why each instance is in or out of a service",
+              [name](const Target& target) {
+                return show_service(target, *name, [&](const json& body) {
+                  return why_service_text(target, body);
+                });
+              })
       ->add_option("name", *name, "the service")
       ->type_name("SERVICE")
       ->required();
-  add_word(*add_group(app, "dns", "Connect a DNS resolver to muster"), chosen, "forward",
-           "Print a resolver configuration that forwards to this agent",
-           [name](const Target& target) { return print_forwarding(target, *name); })
+  add_command(*add_group(app, "dns", "Connect a DNS resolver to muster"), chosen, "forward",
+              "Print a resolver configuration that forwards to this agent",
+              [name](const Target& target) { return print_forwarding(target, *name); })
       ->add_option("resolver", *name, "the resolver to configure")
       ->required()
       ->check(CLI::IsMember({"unbound", "dnsmasq", "bind"}));

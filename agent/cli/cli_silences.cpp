@@ -155,10 +155,10 @@ Exit end(const Target& target, const SilenceArguments& from) {
 void add_silences(CLI::App& app, Chosen& chosen) {
   CLI::App* silence = add_group(app, "silence", "Mute the notifications of matching alerts");
   const auto arguments = std::make_shared<SilenceArguments>();
-  add_watch(*add_word(*silence, chosen, "list", "List silences", arguments, list), chosen);
+  add_watch(*add_command(*silence, chosen, "list", "List silences", arguments, list), chosen);
   CLI::App* made =
-      add_word(*silence, chosen, "add", "Silence the alerts that match all matchers; print the ID",
-               arguments, add);
+      add_command(*silence, chosen, "add",
+                  "Silence the alerts that match all matchers; print the ID", arguments, add);
   made->add_option("matcher", arguments->matchers,
                    "such as NodeFailed, node=w17, 'workload=~\"web-.*\"' or 'node~w*'")
       ->required();
@@ -176,7 +176,7 @@ void add_silences(CLI::App& app, Chosen& chosen) {
       ->type_name("INTERVAL")
       ->excludes("--for")
       ->excludes("--start");
-  add_word(*silence, chosen, "end", "End a silence", arguments, end)
+  add_command(*silence, chosen, "end", "End a silence", arguments, end)
       ->add_option("id", arguments->id, "")
       ->required();
 }

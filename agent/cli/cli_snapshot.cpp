@@ -351,7 +351,7 @@ void add_snapshot(CLI::App& app, Chosen& chosen) {
   const auto given = std::make_shared<SnapshotArguments>();
   const auto verb = [&](const char* name, const char* what, const std::string& stream,
                         Exit (*run)(const Target&, const SnapshotArguments&)) {
-    CLI::App* made = add_word(*snapshot, chosen, name, what, given, run);
+    CLI::App* made = add_command(*snapshot, chosen, name, what, given, run);
     made->add_option("file", given->file, "the snapshot; - is standard " + stream)->required();
     made->add_option("--passphrase-file", given->passphrase_file,
                      "file whose first line is the passphrase")

@@ -260,8 +260,8 @@ Exit top(const Target& target, bool one_frame) {
 
 void add_top(CLI::App& app, Chosen& chosen) {
   const auto one_frame = std::make_shared<bool>(false);
-  add_word(app, chosen, "top", "Show the load of all nodes, updated live",
-           [one_frame](const Target& target) { return top(target, *one_frame); })
+  add_command(app, chosen, "top", "Show the load of all nodes, updated live",
+              [one_frame](const Target& target) { return top(target, *one_frame); })
       ->add_flag("--once", *one_frame, "print one screen as plain text");
 }
 

@@ -81,11 +81,11 @@ void add_users(CLI::App& app, Chosen& chosen) {
   CLI::App* user = add_group(app, "user", "Manage client certificates for the API");
   const auto from = std::make_shared<UserArguments>();
   CLI::App* made =
-      add_word(*user, chosen, "certificate", "Create a key here and have the cluster sign it",
-               [from](const Target& target) {
-                 const Status done = certify(target, *from);
-                 return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
-               });
+      add_command(*user, chosen, "certificate", "Create a key here and have the cluster sign it",
+                  [from](const Target& target) {
+                    const Status done = certify(target, *from);
+                    return done ? Exit::Done : complain(done.error(), exit_of(done.error().code));
+                  });
   made->add_option("name", from->name, "name of the person or program")->required();
   made->add_option("--role", from->role, "the role of the certificate")
       ->required()
@@ -95,10 +95,10 @@ void add_users(CLI::App& app, Chosen& chosen) {
       ->type_name("FILE")
       ->required();
   made->add_option("--ttl", from->ttl, "validity, such as 24h; default 720h, at most 8760h");
-  add_watch(*add_word(*user, chosen, "list", "List the valid client certificates",
-                      [](const Target& target) {
-                        return print_answer(target, "/v1/users/certificates", certificates_text);
-                      }),
+  add_watch(*add_command(*user, chosen, "list", "List the valid client certificates",
+                         [](const Target& target) {
+                           return print_answer(target, "/v1/users/certificates", certificates_text);
+                         }),
             chosen);
 }
 

@@ -133,29 +133,29 @@ Exit why_workload(const Target& target, const std::string& name) {
 void add_why(CLI::App& app, Chosen& chosen) {
   CLI::App* why = add_group(app, "why", "Explain what happened, with the evidence");
   const auto name = std::make_shared<std::string>();
-  add_word(*why, chosen, "node", "Explain a node's state changes as this agent saw them",
-           [name](const Target& target) { return why_node(target, *name); })
+  add_command(*why, chosen, "node", "Explain a node's state changes as this agent saw them",
+              [name](const Target& target) { return why_node(target, *name); })
       ->add_option("name", *name, "the node")
       ->type_name(kNodeName)
       ->required();
-  add_word(*why, chosen, "workload", "Explain the decisions about a workload, step by step",
-           [name](const Target& target) { return why_workload(target, *name); })
+  add_command(*why, chosen, "workload", "Explain the decisions about a workload, step by step",
+              [name](const Target& target) { return why_workload(target, *name); })
       ->add_option("name", *name, "the workload")
       ->type_name(kWorkloadName)
       ->required();
-  add_word(*why, chosen, "alert", "Explain what led to an alert",
-           [name](const Target& target) {
-             return show(target, "/v1/why/alert/" + percent_encoded(*name), why_alert_text);
-           })
+  add_command(*why, chosen, "alert", "Explain what led to an alert",
+              [name](const Target& target) {
+                return show(target, "/v1/why/alert/" + percent_encoded(*name), why_alert_text);
+              })
       ->add_option("name", *name, "an id of `muster alerts`, or a name such as NodeFailed")
       ->type_name("ALERT")
       ->required();
   const auto instance = std::make_shared<std::uint64_t>();
-  add_word(*why, chosen, "instance", "Explain the history of one instance",
-           [instance](const Target& target) {
-             return show(target, "/v1/why/instance/" + std::to_string(*instance),
-                         [](const json& body) { return why_workload_text(body, ""); });
-           })
+  add_command(*why, chosen, "instance", "Explain the history of one instance",
+              [instance](const Target& target) {
+                return show(target, "/v1/why/instance/" + std::to_string(*instance),
+                            [](const json& body) { return why_workload_text(body, ""); });
+              })
       ->add_option("instance", *instance, "its number")
       ->type_name("INSTANCE")
       ->required();

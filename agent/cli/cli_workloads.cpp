@@ -276,8 +276,8 @@ std::vector<std::string> warn_of_shell_syntax(const std::vector<WorkloadSpec>& s
 void add_workloads(CLI::App& app, Chosen& chosen) {
   const auto name = std::make_shared<std::string>();
   CLI::App* workloads =
-      add_word(app, chosen, "workloads", "List workloads, or the instances of one",
-               [name](const Target& target) { return show_workloads(target, *name); });
+      add_command(app, chosen, "workloads", "List workloads, or the instances of one",
+                  [name](const Target& target) { return show_workloads(target, *name); });
   workloads->add_option("name", *name, "show only this workload, with its instances")
       ->type_name(kWorkloadName);
   add_watch(*workloads, chosen);

@@ -22,7 +22,7 @@ Exit no_workload(const std::string& name) {
 void add_writes(CLI::App& app, Chosen& chosen) {
   const auto name = std::make_shared<std::string>();
   const auto on_workload = [&](const char* verb, const char* what, const auto& ask) {
-    CLI::App* word = add_word(app, chosen, verb, what, [name, ask](const Target& target) {
+    CLI::App* word = add_command(app, chosen, verb, what, [name, ask](const Target& target) {
       if (!valid_name(*name)) return no_workload(*name);
       return say_results(target, ask(AgentClient(target), "/v1/workloads/" + *name));
     });

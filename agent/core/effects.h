@@ -63,7 +63,7 @@ struct RetireMaster {  // this node is no master any more: its log is put aside
   std::string why;
 };
 struct RunRules {    // from now on; answered by a RulesEvaluated for each measurement
-  std::string text;  // alerting::Document::for_nodes
+  std::string text;  // alerting::AlertingConfig::for_nodes
 };
 struct StoreConfigItems {  // for the next agent of this boot; not answered
   ConfigUpdate update;

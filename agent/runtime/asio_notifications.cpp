@@ -75,7 +75,8 @@ void AsioNotifications::act(alerting::Deliver& effect) {
 void AsioNotifications::test(const View& view, const std::string& receiver,
                              std::function<void(ApiResponse)> done) {
   if (!view.master) return done(no_coordinator(view));
-  const alerting::Receiver* found = alerting::find_receiver(*view.master->document, receiver);
+  const alerting::Receiver* found =
+      alerting::find_receiver(*view.master->alerting_config, receiver);
   if (found == nullptr)
     return done(problem(Error{Code::NotFound, "no receiver is called " + in_quotes(receiver)}));
   const std::size_t count = found->integrations.size();

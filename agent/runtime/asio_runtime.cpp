@@ -311,7 +311,7 @@ int start_and_run(const Config& own, ConfigSource source) {
   }
   prepared->options.master.whole_match = alerting::make_whole_match();
   prepared->options.master.render_annotation = alerting::render_annotation;
-  prepared->options.master.read_document = alerting::read_alert_document;
+  prepared->options.master.read_config = alerting::read_alerting_config;
   prepared->options.master.coordinator.read_layers = read_layers;
   prepared->options.master.coordinator.zones = load_zone;
   prepared->recovered.trial = std::move(kept);

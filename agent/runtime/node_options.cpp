@@ -44,23 +44,23 @@ NodeInfo node_info(const Config& config, const Circumstances& here) {
 }
 
 alerting::DeliveryOptions pipeline(const Config& config) {
-  const auto document = std::make_shared<alerting::Document>();
+  const auto alerts = std::make_shared<alerting::AlertingConfig>();
   for (const AlertReceiver& receiver : config.alerts.receivers) {
-    document->route.receivers.push_back(document->receivers.size());
+    alerts->route.receivers.push_back(alerts->receivers.size());
     const alerting::Integration webhook{
         .receiver = receiver.name,
         .name = receiver.name + "/webhook[0]",
         .url = {receiver.url},
         .headers = {receiver.headers.begin(), receiver.headers.end()}};
-    document->receivers.push_back({receiver.name, {webhook}});
+    alerts->receivers.push_back({receiver.name, {webhook}});
   }
-  document->route.group_wait = config.alerts.group_wait;
-  document->route.hurries_checks = config.alerts.group_interval == document->route.group_interval;
-  document->route.group_interval = config.alerts.group_interval;
-  document->route.repeat_interval = config.alerts.repeat_interval;
-  document->nodes.builtin = config.alerts.builtin_rules;
-  if (!config.alerts.builtin_rules) document->for_nodes = R"({"builtin_rules": false})";
-  alerting::DeliveryOptions options{document};
+  alerts->route.group_wait = config.alerts.group_wait;
+  alerts->route.hurries_checks = config.alerts.group_interval == alerts->route.group_interval;
+  alerts->route.group_interval = config.alerts.group_interval;
+  alerts->route.repeat_interval = config.alerts.repeat_interval;
+  alerts->nodes.builtin = config.alerts.builtin_rules;
+  if (!config.alerts.builtin_rules) alerts->for_nodes = R"({"builtin_rules": false})";
+  alerting::DeliveryOptions options{alerts};
   options.external_url = config.page.url.substr(0, config.page.url.find_last_not_of('/') + 1);
   if (options.external_url.empty()) {
     options.external_url =

@@ -103,21 +103,21 @@ std::string why_unreachable(const alerting::Integration& to) {
 }
 
 // Adds the integrations that `route` and its child routes use.
-void add_routed(const alerting::Document& document, const alerting::Route& route,
+void add_routed(const alerting::AlertingConfig& config, const alerting::Route& route,
                 std::map<std::string, const alerting::Integration*>& found) {
   std::vector<std::size_t> receivers = route.receivers;
   for (const alerting::Escalation& step : route.escalate) receivers.push_back(step.receiver);
   for (const std::size_t receiver : receivers) {
-    for (const alerting::Integration& to : document.receivers[receiver].integrations)
+    for (const alerting::Integration& to : config.receivers[receiver].integrations)
       found[to.name] = &to;
   }
-  for (const alerting::Route& child : route.routes) add_routed(document, child, found);
+  for (const alerting::Route& child : route.routes) add_routed(config, child, found);
 }
 
-json receivers_json(const alerting::Document& document) {
+json receivers_json(const alerting::AlertingConfig& config) {
   std::map<std::string, const alerting::Integration*> routed;
-  add_routed(document, document.route, routed);
-  for (const alerting::Integration& to : document.alertmanagers) routed[to.name] = &to;
+  add_routed(config, config.route, routed);
+  for (const alerting::Integration& to : config.alertmanagers) routed[to.name] = &to;
   std::map<std::string, std::future<std::string>> asked;
   for (const auto& [name, to] : routed) {
     if (asked.size() < kReceiversTestedMax)
@@ -154,7 +154,7 @@ json disk_json(const std::string& path) {
 ApiResponse diagnose(const Config& config, const std::vector<Setting>& settings, const View& view,
                      WallTime started) {
   auto receivers = std::async(std::launch::async, [&] {
-    return view.master ? receivers_json(*view.master->document) : json::array();
+    return view.master ? receivers_json(*view.master->alerting_config) : json::array();
   });
   json parts = json::array();
   for (const auto& [name, one] : view.components)

@@ -71,12 +71,12 @@ void PosixRules::load() {
 
 bool PosixRules::use_rules(const std::string& text) {
   text_ = text;
-  const auto document = alerting::read_alert_document(text, {.file = "the rules", .stored = true});
-  if (!document) {
-    say(Level::Error, "this node goes on with the rules that it had: " + document.error().text);
+  const auto config = alerting::read_alerting_config(text, {.file = "the rules", .stored = true});
+  if (!config) {
+    say(Level::Error, "this node goes on with the rules that it had: " + config.error().text);
     return false;
   }
-  nodes_ = (*document)->nodes;
+  nodes_ = (*config)->nodes;
   if (!evaluator_) evaluator_.emplace(options_);
   configure();
   certificates_due_ = save_due_ = {};

@@ -4,7 +4,7 @@
 // causes it.
 #pragma once
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/receivers/yaml_alert_values.h"
 #include "base/io/yaml_reader.h"
 
@@ -15,10 +15,10 @@ namespace muster::alerting {
 
 // yaml_alert_receivers.cpp: `receivers`, `heartbeat`, `alertmanagers`, and the defaults for them in
 // `global`.
-void read_receivers(const YamlNode& root, AlertValues& values, Document& out);
+void read_receivers(const YamlNode& root, AlertValues& values, AlertingConfig& out);
 
 // yaml_alert_rules.cpp: `rules`, `builtin_rules`, `certificates`.
-void read_node_rules(const YamlNode& root, const DocumentReadOptions& reading,
-                     const WholeMatch& whole_match, Document& out);
+void read_node_rules(const YamlNode& root, const ConfigReadOptions& reading,
+                     const WholeMatch& whole_match, AlertingConfig& out);
 
 }  // namespace muster::alerting

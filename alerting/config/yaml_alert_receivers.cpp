@@ -75,7 +75,7 @@ class ReceiverReader {
     read_http_config(global.key("http_config"), values, global_http_);
   }
 
-  void read(const YamlNode& from, Document& out) {
+  void read(const YamlNode& from, AlertingConfig& out) {
     Receiver receiver;
     refuse_other_receivers(from, values_);
     values_.note_new_keys(from, {"discord_configs", "pushover_configs", "opsgenie_configs"});
@@ -148,7 +148,7 @@ Integration read_target(const YamlNode& from, AlertValues& values, Channel chann
 
 }  // namespace
 
-void read_receivers(const YamlNode& root, AlertValues& values, Document& out) {
+void read_receivers(const YamlNode& root, AlertValues& values, AlertingConfig& out) {
   ReceiverReader reader(root.key("global"), values);
   for (const YamlNode& item : root.key("receivers").items(kReceiversMax, "a list of receivers"))
     reader.read(item, out);

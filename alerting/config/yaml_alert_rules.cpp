@@ -214,7 +214,7 @@ void complete_workload_rule(NodeRule& rule) {
 }
 
 struct RuleReader {
-  const DocumentReadOptions& reading;
+  const ConfigReadOptions& reading;
   const WholeMatch& whole_match;
   bool is_on_workload;
 
@@ -372,8 +372,8 @@ struct RuleReader {
 
 }  // namespace
 
-void read_node_rules(const YamlNode& root, const DocumentReadOptions& reading,
-                     const WholeMatch& whole_match, Document& out) {
+void read_node_rules(const YamlNode& root, const ConfigReadOptions& reading,
+                     const WholeMatch& whole_match, AlertingConfig& out) {
   const YamlNode rules = root.key("rules");
   const YamlNode certificates = root.key("certificates");
   std::string node_rules_json;  // the node rules, as JSON

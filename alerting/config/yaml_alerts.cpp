@@ -39,7 +39,7 @@ std::vector<std::string> read_names(const YamlNode& from, bool may_be_all) {
 
 class Reader {
  public:
-  Reader(const DocumentReadOptions& reading, Document& out)
+  Reader(const ConfigReadOptions& reading, AlertingConfig& out)
       : reading_(reading), out_(out), values_(reading, out) {}
 
   void read(const YamlNode& root, const YamlNode& attachment) {
@@ -233,8 +233,8 @@ class Reader {
     }
   }
 
-  const DocumentReadOptions& reading_;
-  Document& out_;
+  const ConfigReadOptions& reading_;
+  AlertingConfig& out_;
   AlertValues values_;
   WholeMatch whole_match_ = make_whole_match();
   // Counts the routes by key and receiver, for Route::twins.
@@ -257,8 +257,8 @@ Matchers read_matcher_list(const YamlNode& from, const WholeMatch& whole_match) 
   return all;
 }
 
-Result<std::shared_ptr<const Document>> read_alert_document(std::string_view text,
-                                                            const DocumentReadOptions& reading) {
+Result<std::shared_ptr<const AlertingConfig>> read_alerting_config(
+    std::string_view text, const ConfigReadOptions& reading) {
   // The size limit does not apply to a stored text: the text for nodes can have more quotes and
   // spaces than the original.
   if (text.size() > kAlertingConfigBytesMax && !reading.stored) {
@@ -278,23 +278,23 @@ Result<std::shared_ptr<const Document>> read_alert_document(std::string_view tex
     root.wrong("with its aliases written out it has more than " +
                std::to_string(kAlertingConfigBytesMax) + " bytes");
   }
-  auto document = std::make_shared<Document>();
-  Reader(reading, *document).read(root, attachment);
+  auto config = std::make_shared<AlertingConfig>();
+  Reader(reading, *config).read(root, attachment);
   if (const std::vector<Error> errors = file->finish(); !errors.empty())
     return tl::unexpected(joined(errors));
-  if (file->is_extended() && document->first_new_feature.empty())
-    document->first_new_feature = "YAML's aliases, merge keys, yes and no";
-  document->shown = root.json();
+  if (file->is_extended() && config->first_new_feature.empty())
+    config->first_new_feature = "YAML's aliases, merge keys, yes and no";
+  config->shown = root.json();
   if (const YamlNode files = attachment.key("template_files");
       files.is_mapping() && root.has("templates"))
-    document->shown.insert(document->shown.size() - 1, R"(, "template_files": )" + files.json());
-  document->secrets = secrets_in(*document);
+    config->shown.insert(config->shown.size() - 1, R"(, "template_files": )" + files.json());
+  config->secrets = secrets_in(*config);
   if (!reading.stored) {
-    auto again = read_alert_document(document->for_nodes,
-                                     {reading.file + ", as nodes get it", reading.over_max, true});
+    auto again = read_alerting_config(config->for_nodes,
+                                      {reading.file + ", as nodes get it", reading.over_max, true});
     if (!again) return again;
   }
-  return document;
+  return config;
 }
 
 }  // namespace muster::alerting

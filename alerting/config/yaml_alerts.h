@@ -8,14 +8,14 @@
 #include <memory>
 #include <string_view>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/error.h"
 
 namespace muster::alerting {
 
-// Implements ReadDocument. It can also parse the text Document::for_nodes, which gives
-// the same Document::nodes again.
-[[nodiscard]] Result<std::shared_ptr<const Document>> read_alert_document(
-    std::string_view text, const DocumentReadOptions& reading);
+// Implements ReadConfig. It can also parse the text AlertingConfig::for_nodes, which gives
+// the same AlertingConfig::nodes again.
+[[nodiscard]] Result<std::shared_ptr<const AlertingConfig>> read_alerting_config(
+    std::string_view text, const ConfigReadOptions& reading);
 
 }  // namespace muster::alerting

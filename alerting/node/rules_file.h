@@ -15,7 +15,7 @@ namespace muster::alerting {
 inline constexpr std::size_t kRulesFileBytesMax = std::size_t{64} << 20;
 
 struct RulesFile {
-  std::string rules;  // Document::for_nodes
+  std::string rules;  // AlertingConfig::for_nodes
   EvaluatorState state;
   bool operator==(const RulesFile&) const = default;
 };

@@ -75,14 +75,14 @@ void add_advice_on_masters(const Situation& situation, ProblemList& list) {
   }
 }
 
-bool has_receiver(const Document& document, const Route& route) {
+bool has_receiver(const AlertingConfig& config, const Route& route) {
   const auto notifies = [&](std::size_t one) {
-    return !document.receivers[one].integrations.empty();
+    return !config.receivers[one].integrations.empty();
   };
   return std::ranges::any_of(route.receivers, notifies) ||
          std::ranges::any_of(route.escalate, notifies, &Escalation::receiver) ||
          std::ranges::any_of(route.routes,
-                             [&](const Route& child) { return has_receiver(document, child); });
+                             [&](const Route& child) { return has_receiver(config, child); });
 }
 
 // Whether the silence mutes critical alerts about any node, workload and check.
@@ -116,10 +116,10 @@ void add_masters(const Situation& situation, ProblemList& list) {
 }
 
 void add_notifications(const Situation& situation, ProblemList& list) {
-  if (situation.document == nullptr) return;
-  const Document& document = *situation.document;
+  if (situation.config == nullptr) return;
+  const AlertingConfig& config = *situation.config;
   for (const auto& [integration, one] :
-       find_failing_receivers(situation.state, document, situation.whole_match)) {
+       find_failing_receivers(situation.state, config, situation.whole_match)) {
     ClusterProblem& problem =
         list.add({"receiver-failing",
                   {"receiver", integration},
@@ -133,7 +133,7 @@ void add_notifications(const Situation& situation, ProblemList& list) {
     problem.disables_muster = true;
     list.explain("receiver", integration, problem);
   }
-  if (document.alertmanagers.empty() && !has_receiver(document, document.route)) {
+  if (config.alertmanagers.empty() && !has_receiver(config, config.route)) {
     list.add({.kind = "receiver-missing",
               .severity = Severity::Advice,
               .title = "no alert reaches anybody",

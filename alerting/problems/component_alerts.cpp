@@ -42,7 +42,7 @@ void ComponentAlerts::add_components(const ClusterState& state, const std::strin
 }
 
 void ComponentAlerts::evaluate(const ClusterState& state, const std::string& cluster,
-                               const Document& document, const WholeMatch& whole_match,
+                               const AlertingConfig& config, const WholeMatch& whole_match,
                                WallTime now, std::vector<Alert>& alerts) {
   state.nodes.changes_since(nodes_, [&](const auto* was, const auto* is) {
     if (was != nullptr) faulty_.erase(was->first);
@@ -52,7 +52,7 @@ void ComponentAlerts::evaluate(const ClusterState& state, const std::string& clu
   add_components(state, cluster, now, alerts);
   if (std::chrono::abs(now - receivers_at_) >= kReceiversReadEvery) {
     receivers_at_ = now;
-    receivers_ = find_failing_receivers(state, document, whole_match);
+    receivers_ = find_failing_receivers(state, config, whole_match);
   }
   for (const auto& [integration, one] : receivers_) {
     if (now < one.since + kRefusingFor) continue;

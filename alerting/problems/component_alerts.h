@@ -15,7 +15,7 @@ namespace muster::alerting {
 class ComponentAlerts {
  public:
   // Appends the firing alerts to `alerts`. Call on every change and once a second.
-  void evaluate(const ClusterState& state, const std::string& cluster, const Document& document,
+  void evaluate(const ClusterState& state, const std::string& cluster, const AlertingConfig& config,
                 const WholeMatch& whole_match, WallTime now, std::vector<Alert>& alerts);
 
  private:

@@ -40,12 +40,12 @@ std::map<std::uint64_t, FailedDeliveries> failed_deliveries(const ClusterState& 
 
 }  // namespace
 
-FailingReceivers find_failing_receivers(const ClusterState& state, const Document& document,
+FailingReceivers find_failing_receivers(const ClusterState& state, const AlertingConfig& config,
                                         const WholeMatch& whole_match) {
   FailingReceivers found;
   for (const auto& [flow, failed] : failed_deliveries(state)) {
     for (const DeliveryPath& path :
-         delivery_paths_of(document, alert_of(*failed.example), whole_match, failed.example)) {
+         delivery_paths_of(config, alert_of(*failed.example), whole_match, failed.example)) {
       if (path.flow != flow) continue;
       FailingReceiver& one = found[path.to->name];
       one = {path.to->receiver, std::string(failed.problem), std::min(one.since, failed.since),

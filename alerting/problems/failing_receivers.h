@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/model/cluster_state.h"
 
 namespace muster::alerting {
@@ -22,7 +22,7 @@ struct FailingReceiver {
 using FailingReceivers = std::map<std::string, FailingReceiver>;  // by Integration::name
 
 [[nodiscard]] FailingReceivers find_failing_receivers(const ClusterState& state,
-                                                      const Document& document,
+                                                      const AlertingConfig& config,
                                                       const WholeMatch& whole_match);
 
 }  // namespace muster::alerting

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "alerting/alert.h"
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/problems/components.h"
 #include "base/model/cluster_state.h"
 
@@ -75,7 +75,7 @@ struct Situation {
   const CowMap<std::string, std::string>* waits = nullptr;  // failover::Plan::waits
   std::map<NodeName, std::string> unreachable{};            // by node: the reason
   std::vector<NodeName> unregistered{};  // alive in gossip for a while, but not in `state`
-  const Document* document = nullptr;
+  const AlertingConfig* config = nullptr;
   WholeMatch whole_match{};
 };
 

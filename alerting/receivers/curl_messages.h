@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/payload.h"
 #include "alerting/receivers/curl_mail.h"
 #include "base/error.h"

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/error.h"
 
 namespace muster::alerting {

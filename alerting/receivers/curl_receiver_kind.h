@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "alerting/alerting_config.h"
 #include "alerting/delivery.h"
-#include "alerting/document.h"
 #include "alerting/receivers/curl_messages.h"
 #include "alerting/receivers/re2_message_texts.h"
 #include "alerting/receivers/redefined_defaults.h"

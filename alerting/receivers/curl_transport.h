@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "base/io/curl_transfers.h"
 
 namespace muster::alerting {

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/gotemplate/templates.h"
 #include "alerting/payload.h"
 #include "alerting/receivers/mustache_templates.h"

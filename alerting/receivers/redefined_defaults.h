@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 
 namespace muster::alerting {
 

@@ -3,7 +3,7 @@
 // Driver (YAML). Each function records an error on the YAML node that causes it.
 #pragma once
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/receivers/yaml_alert_values.h"
 #include "base/io/yaml_reader.h"
 

@@ -107,8 +107,8 @@ void AlertValues::add_template_files(std::span<const DefaultText> defaults, Inte
 }
 
 void AlertValues::note_new_feature(const YamlNode& at, std::string_view what) {
-  if (document_.first_new_feature.empty())
-    document_.first_new_feature = std::string(what) + " (" + at.path() + ")";
+  if (config_.first_new_feature.empty())
+    config_.first_new_feature = std::string(what) + " (" + at.path() + ")";
 }
 
 void AlertValues::note_new_keys(const YamlNode& from, std::initializer_list<const char*> keys) {
@@ -121,7 +121,7 @@ void AlertValues::note_new_keys(const YamlNode& from, std::initializer_list<cons
 
 void AlertValues::warn(const YamlNode& at, std::string_view what) {
   note_new_feature(at, "the value");
-  if (reading_.wants_advice) document_.advice.push_back(at.remark(what));
+  if (reading_.wants_advice) config_.advice.push_back(at.remark(what));
 }
 
 YamlNode AlertValues::given(const YamlNode& from, std::string_view key) {

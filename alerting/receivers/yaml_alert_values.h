@@ -1,8 +1,8 @@
 // Reads the kinds of values that receivers have: secrets, paths, URLs and templates.
 //
 // Driver (YAML, templates), for alerting/config/yaml_alerts.h. As in Alertmanager, an empty value
-// counts as absent. Document::first_new_feature records a feature that a master older than 0.10
-// would refuse. An error message never quotes a secret.
+// counts as absent. AlertingConfig::first_new_feature records a feature that a master older than
+// 0.10 would refuse. An error message never quotes a secret.
 #pragma once
 
 #include <functional>
@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 #include "alerting/gotemplate/templates.h"
 #include "alerting/receivers/redefined_defaults.h"
 #include "base/io/yaml_reader.h"
@@ -26,8 +26,8 @@ class AlertValues {
   using Format = gotemplate::Format;
 
   // Both arguments must outlive this object.
-  AlertValues(const DocumentReadOptions& reading, Document& document)
-      : reading_(reading), document_(document) {}
+  AlertValues(const ConfigReadOptions& reading, AlertingConfig& config)
+      : reading_(reading), config_(config) {}
 
   // Reads the key `templates`, and the attachment that agent/config/posix_alert_attachment.h has
   // added. Call it before reading any path or template.
@@ -64,8 +64,8 @@ class AlertValues {
  private:
   [[nodiscard]] Status examine(const std::string& text, Format format) const;
 
-  const DocumentReadOptions& reading_;
-  Document& document_;
+  const ConfigReadOptions& reading_;
+  AlertingConfig& config_;
   TemplateFiles templates_;
   RedefinedDefaults redefined_;
   std::string directory_;  // directory of the configuration file; empty if unknown

@@ -343,7 +343,7 @@ struct CertifyUser {
 };
 // Coordinator to agents of 0.9: after each registration, and when it changes.
 struct AlertRules {
-  std::string text;  // alerting::Document::for_nodes
+  std::string text;  // alerting::AlertingConfig::for_nodes
   bool operator==(const AlertRules&) const = default;
 };
 // Agent to a coordinator of 0.9: all that fires there, as soon as that is known after a

@@ -20,7 +20,7 @@ Event = collections.namedtuple("Event", "id kind data")
 class Described:
     """Of a test case with self.answer_to(method, path, body, node=, headers=) -> Response."""
 
-    def read_document(self, text):
+    def read_config(self, text):
         self.assertEqual(text, (harness.ROOT / "docs/openapi.yaml").read_text())
         self.document = yaml.safe_load(text)
         self.resolver = jsonschema.RefResolver("", self.document)

@@ -46,25 +46,25 @@ void render_notification(const Integration& to, const Notification& notification
   }
 }
 
-void use(const Document& document) {
+void use(const AlertingConfig& config) {
   Notification notification;
   notification.alerts = {
       {{{{"alertname", "A"}, {"team", "\xff\"<\n"}}, {{"summary", "{{a}}"}}, kNow}, "f"}};
   for (const DeliveryPath& path :
-       delivery_paths_of(document, notification.alerts[0].alert, make_whole_match())) {
-    (void)is_open(document, *path.route, kNow);
+       delivery_paths_of(config, notification.alerts[0].alert, make_whole_match())) {
+    (void)is_open(config, *path.route, kNow);
   }
-  for (const Receiver& receiver : document.receivers) {
+  for (const Receiver& receiver : config.receivers) {
     for (const Integration& to : receiver.integrations) render_notification(to, notification);
   }
-  evaluate(document.nodes.rules, {});
+  evaluate(config.nodes.rules, {});
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string_view text(reinterpret_cast<const char*>(data), size);
-  if (const auto document = read_alert_document(text, {.wants_advice = true})) use(**document);
+  if (const auto config = read_alerting_config(text, {.wants_advice = true})) use(**config);
   if (const auto file = read_rules_file(text)) evaluate(builtin_rules(), file->state);
   std::string problems;
   Notification posted;

@@ -1,6 +1,6 @@
 #include "agent/core/coordinator/alert_rule_feed.h"
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 
 namespace muster::agent {
 

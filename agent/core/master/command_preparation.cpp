@@ -36,10 +36,10 @@ Status check_needs(const ClusterState& state, const std::string& file,
   return {};
 }
 
-Status place_recurring_silence(SilenceRecord& silence, const alerting::Document& document,
+Status place_recurring_silence(SilenceRecord& silence, const alerting::AlertingConfig& config,
                                WallTime now) {
-  const auto interval = document.time_intervals.find(silence.during);
-  if (interval == document.time_intervals.end()) {
+  const auto interval = config.time_intervals.find(silence.during);
+  if (interval == config.time_intervals.end()) {
     return fail(Code::NotFound, "the alerting configuration has no time interval called " +
                                     in_quotes(silence.during));
   }
@@ -51,9 +51,9 @@ Status place_recurring_silence(SilenceRecord& silence, const alerting::Document&
   return {};
 }
 
-Status check_intervals_kept(const ClusterState& state, const alerting::Document& document) {
+Status check_intervals_kept(const ClusterState& state, const alerting::AlertingConfig& config) {
   for (const auto& [id, silence] : state.silences) {
-    if (silence.during.empty() || document.time_intervals.contains(silence.during)) continue;
+    if (silence.during.empty() || config.time_intervals.contains(silence.during)) continue;
     return fail(Code::Conflict, "planned downtime recurs in the time interval " +
                                     in_quotes(silence.during) +
                                     ": keep that, or run `muster silence end " + id + "`");
@@ -98,21 +98,21 @@ Status check_all_nodes_know(const ClusterState& state, std::uint32_t version,
   return {};
 }
 
-using SharedDocument = std::shared_ptr<const alerting::Document>;
+using SharedConfig = std::shared_ptr<const alerting::AlertingConfig>;
 
 // An older agent or master would refuse the whole alerting configuration.
-Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument document) {
+Result<SharedConfig> readable_by_all(const ClusterState& state, SharedConfig config) {
   for (const auto& [name, node] : state.nodes) {  // any node may become a master
-    if (document->first_new_feature.empty() || node.state == NodeState::Left ||
+    if (config->first_new_feature.empty() || node.state == NodeState::Left ||
         node.info.state_version >= kRelease0_10) {
       continue;
     }
-    return fail(Code::Conflict, "node " + name + " is too old for " + document->first_new_feature +
+    return fail(Code::Conflict, "node " + name + " is too old for " + config->first_new_feature +
                                     ": upgrade it first");
   }
   NodeName old;
   for (const auto& [name, node] : state.nodes) {
-    if (!document->workload_rules.empty() && node.state != NodeState::Left &&
+    if (!config->workload_rules.empty() && node.state != NodeState::Left &&
         node.info.state_version < kRelease0_11) {
       return fail(Code::Conflict,
                   "node " + name + " is too old for rules with `workload`: upgrade it first");
@@ -122,13 +122,13 @@ Result<SharedDocument> readable_by_all(const ClusterState& state, SharedDocument
   const auto has_series_matchers = [](const alerting::Condition& condition) {
     return !condition.of.series.empty() && !condition.of.matchers.empty();
   };
-  for (const alerting::NodeRule& rule : document->nodes.rules) {
+  for (const alerting::NodeRule& rule : config->nodes.rules) {
     if (old.empty() || std::ranges::none_of(rule.conditions, has_series_matchers)) continue;
     return fail(Code::Conflict, "rule " + rule.alert +
                                     " has matchers in `series`, for which node " + old +
                                     " is too old: upgrade it first");
   }
-  return document;
+  return config;
 }
 
 }  // namespace
@@ -295,16 +295,15 @@ Status CommandPreparation::prepare_set(PutConfig& put) const {
   if (put.name != kAlertsSet) return {};
   if (put.files.size() != 1)
     return fail(Code::InvalidArgument, "the config set alerts is one file");
-  if (!context_.options.read_document)
+  if (!context_.options.read_config)
     return fail(Code::Internal, "this master cannot read an alerting configuration");
   return context_.options
-      .read_document(put.files.front().bytes, alerting::read_options_for(context_.state))
-      .and_then(
-          [&](SharedDocument read) { return readable_by_all(context_.state, std::move(read)); })
-      .and_then([&](const SharedDocument& document) {
-        put.shown = document->shown;
-        put.secrets = document->secrets;
-        return check_intervals_kept(context_.state, *document);
+      .read_config(put.files.front().bytes, alerting::read_options_for(context_.state))
+      .and_then([&](SharedConfig read) { return readable_by_all(context_.state, std::move(read)); })
+      .and_then([&](const SharedConfig& config) {
+        put.shown = config->shown;
+        put.secrets = config->secrets;
+        return check_intervals_kept(context_.state, *config);
       });
 }
 
@@ -353,12 +352,12 @@ Status CommandPreparation::prepare_alerts(Command& command) const {
   }
   const auto* put = get_if<PutAlertingConfig>(&command.body);
   if (put == nullptr || put->text.empty()) return {};
-  if (!context_.options.read_document)
+  if (!context_.options.read_config)
     return fail(Code::Internal, "this master cannot read an alerting configuration");
   const auto read =
-      context_.options.read_document(put->text, alerting::read_options_for(context_.state))
+      context_.options.read_config(put->text, alerting::read_options_for(context_.state))
           .and_then(
-              [&](SharedDocument one) { return readable_by_all(context_.state, std::move(one)); });
+              [&](SharedConfig one) { return readable_by_all(context_.state, std::move(one)); });
   if (!read) return tl::unexpected(read.error());
   if ((*read)->secrets.empty()) return {};
   return fail(Code::Conflict, "it names secrets, for which a master is too old: upgrade it first");

@@ -19,8 +19,8 @@ class CommandPreparation {
     const MasterOptions& options;
     const ClusterState& state;
     const Electorate& electorate;
-    const alerting::Document& alerting;  // the current alerting configuration
-    std::string lacks_keys;              // "coordinator n1 lacks ..."; empty if it has all keys
+    const alerting::AlertingConfig& alerting;  // the current alerting configuration
+    std::string lacks_keys;  // "coordinator n1 lacks ..."; empty if it has all keys
   };
   explicit CommandPreparation(Context context) : context_(std::move(context)) {}
 

@@ -305,7 +305,7 @@ MasterView Master::view() const {
   view.rotations = rotation_.views();
   view.state = replica_.share();
   view.external_url = alerts_.in_force().external_url;
-  view.document = alerts_.in_force().document;
+  view.alerting_config = alerts_.in_force().config;
   view.whole_match = options_.whole_match;
   view.zones = options_.coordinator.zones;
   return view;

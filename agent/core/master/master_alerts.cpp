@@ -21,13 +21,13 @@ alerting::DeliveryOptions alerting_of(const MasterOptions& options) {
   return own;
 }
 
-std::shared_ptr<const alerting::Document> with_secrets(
+std::shared_ptr<const alerting::AlertingConfig> with_secrets(
     const ClusterState& state, const configuration::Vault& vault,
-    std::shared_ptr<const alerting::Document> document) {
-  if (document->secrets.empty()) return document;
+    std::shared_ptr<const alerting::AlertingConfig> config) {
+  if (config->secrets.empty()) return config;
   const auto& secrets = state.secrets;
-  return std::make_shared<const alerting::Document>(
-      alerting::with_secrets(*document, [&](const std::string& name) -> Result<Blob> {
+  return std::make_shared<const alerting::AlertingConfig>(
+      alerting::with_secrets(*config, [&](const std::string& name) -> Result<Blob> {
         const auto known = secrets.find(name);
         if (known == secrets.end()) return fail(Code::NotFound, "there is no secret " + name);
         return vault.secret(name, known->second.versions.back());
@@ -47,18 +47,18 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
   const StoredAlertingConfig& kept = state.alerting;
   const std::pair which(kept.revision, kept.applied_at);
   if (std::exchange(revision_, which) == which) return false;
-  const std::shared_ptr<const alerting::Document> before = in_force_.document;
-  in_force_.document = configured_.document;
+  const std::shared_ptr<const alerting::AlertingConfig> before = in_force_.config;
+  in_force_.config = configured_.config;
   in_force_.external_url = configured_.external_url;
-  if (!kept.text.empty() && options_.read_document) {
-    const auto read = options_.read_document(kept.text, {.stored = true});
-    in_force_.document = read ? with_secrets(state, options_.coordinator.vault, *read) : before;
+  if (!kept.text.empty() && options_.read_config) {
+    const auto read = options_.read_config(kept.text, {.stored = true});
+    in_force_.config = read ? with_secrets(state, options_.coordinator.vault, *read) : before;
     // The parser's error is not logged, because it may quote a secret.
     if (!read)
       emit_(
           Notice{Level::Error,
                  "this master cannot read the alerting configuration, and keeps the previous one"});
-    for (const std::string& warning : in_force_.document->warnings)
+    for (const std::string& warning : in_force_.config->warnings)
       emit_(Notice{Level::Error, warning});
   }
   quorum_lost_.configure(in_force_);
@@ -70,7 +70,7 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
 }
 
 void MasterAlerts::on_secrets_changed() {
-  if (!in_force_.document->secrets.empty()) revision_.reset();
+  if (!in_force_.config->secrets.empty()) revision_.reset();
 }
 
 void MasterAlerts::on_settings(const alerting::DeliveryOptions& configured,
@@ -128,12 +128,12 @@ void MasterAlerts::evaluate_workloads(const ClusterState& state, Coordinator& co
     return measure.kind == MeasureKind::Traffic ? clients.measure(workload, 0, measure, now)
                                                 : sampling.sum_of(workload, measure);
   };
-  role_->workload_rules->evaluate(in_force_.document->workload_rules, state, read, wall, alerts);
+  role_->workload_rules->evaluate(in_force_.config->workload_rules, state, read, wall, alerts);
   sampling.set_rule_measures(role_->workload_rules->wanted());
 }
 
 void MasterAlerts::update_rule_warnings(const AgentSessions& sessions) {
-  rule_warnings_ = find_idle_rules(sessions, in_force_.document->nodes.rules);
+  rule_warnings_ = find_idle_rules(sessions, in_force_.config->nodes.rules);
   if (!role_) return;
   for (const std::string& text : role_->workload_rules->warnings())
     rule_warnings_.texts.push_back(text);
@@ -148,7 +148,7 @@ void MasterAlerts::evaluate_cluster(const ClusterState& state, Coordinator& coor
   std::vector<alerting::Alert> alerts = alerting::evaluate(state, wall, rules, &role_->notables);
   role_->availability.evaluate(state, wall, rules.cluster, around, alerts);
   role_->checks.evaluate(state, rules.cluster, wall, alerts, coordinator.check_observations());
-  role_->components.evaluate(state, rules.cluster, *in_force_.document, in_force_.whole_match, wall,
+  role_->components.evaluate(state, rules.cluster, *in_force_.config, in_force_.whole_match, wall,
                              alerts);
   evaluate_workloads(state, coordinator, wall, now, alerts);
   role_->incidents.complete(state, role_->availability, around, wall, alerts);

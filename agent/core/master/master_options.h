@@ -24,7 +24,7 @@ struct MasterOptions {
   CoordinatorOptions coordinator;
   // Has the alerting configuration from muster.yaml, which is used until another is applied.
   alerting::DeliveryOptions alerts;
-  alerting::ReadDocument read_document{};  // if unset, no configuration can be parsed
+  alerting::ReadConfig read_config{};  // if unset, no configuration can be parsed
   alerting::RuleOptions rules;
   // The founding masters, including this one. If this master is not listed, it joins an existing
   // cluster that has these masters.

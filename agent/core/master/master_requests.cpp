@@ -51,7 +51,7 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   const CommonVersion common = common_version(state(), electorate_.masters());
   const std::string& lacks = upkeep_.lacks_keys();
   const CommandPreparation preparation(
-      {options_, state(), electorate_, *alerts_.in_force().document,
+      {options_, state(), electorate_, *alerts_.in_force().config,
        lacks.empty() ? "" : "coordinator " + self_.name + " " + lacks});
   if (Status ok = preparation.prepare(command, common, cluster_time(now)); !ok)
     return finish(origin, tl::unexpected(ok.error()));

@@ -76,14 +76,14 @@ void Master::submit_own_commands(Instant now) {
   coordinating_->sessions.on_state(state(), now);
   if (auto over = coordinating_->sessions.take_due(now)) submit_if(OwnExpiry{}, std::move(*over));
   if (!coordinating_ || coordinating_->alerts_await_clocks) return;
-  for (MoveSilence& move : coordinating_->silences.take_due(state(), alerts_.in_force().document,
-                                                            cluster_time(now), now))
+  for (MoveSilence& move :
+       coordinating_->silences.take_due(state(), alerts_.in_force().config, cluster_time(now), now))
     submit_if(OwnExpiry{}, std::move(move));
 }
 
 void Master::follow_alerting() {
   if (!alerts_.follow_configuration(state())) return;
-  coordinator_.set_alert_rules(alerts_.in_force().document->for_nodes);
+  coordinator_.set_alert_rules(alerts_.in_force().config->for_nodes);
   alerts_.update_rule_warnings(coordinator_.sessions());
 }
 

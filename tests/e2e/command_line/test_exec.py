@@ -70,7 +70,7 @@ class Exec(Described, SharedCase):
         self.wait(lambda: not child.exists(), "the child to end")
 
     def test_the_routes_match_the_openapi_document_and_a_request_may_be_repeated(self):
-        self.read_document(self.answer_to("GET", "/v1/openapi.yaml").body.decode())
+        self.read_config(self.answer_to("GET", "/v1/openapi.yaml").body.decode())
 
         def post(route, status=200, headers=None, **body):
             return json.loads(self.check("POST", f"/v1/nodes/{{name}}/{route}", body, status, name="n5",

@@ -12,7 +12,7 @@ from shared import ClusterCase
 class Api(Described, ClusterCase):
     def setUp(self):
         super().setUp()
-        self.read_document(self.ask("GET", "/v1/openapi.yaml").body.decode())
+        self.read_config(self.ask("GET", "/v1/openapi.yaml").body.decode())
 
     def ask(self, method, path, body=None, node=None, headers=None, timeout=15.0):
         address = self.cluster.nodes[node or self.cluster.coordinator()].address

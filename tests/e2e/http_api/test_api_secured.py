@@ -35,7 +35,7 @@ class SecuredApi(Described, SecuredCase):
 
     def setUp(self):
         self.admin = (self.directory / "n1" / "identity" / "admin.token").read_text().strip()
-        self.read_document(self.answer_to("GET", "/v1/openapi.yaml", token=None).body.decode())
+        self.read_config(self.answer_to("GET", "/v1/openapi.yaml", token=None).body.decode())
 
     def connect(self, node="n1", source=None, certificate=None):
         context = ssl.create_default_context(cafile=self.directory / node / "identity" / "ca.pem")

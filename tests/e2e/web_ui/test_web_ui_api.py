@@ -39,7 +39,7 @@ class ApiClient(Described):
 class Live(ApiClient, ClusterCase):
     def setUp(self):
         super().setUp()
-        self.read_document(self.answer_to("GET", "/v1/openapi.yaml").body.decode())
+        self.read_config(self.answer_to("GET", "/v1/openapi.yaml").body.decode())
 
     def test_the_page_is_compressed_has_a_security_policy_and_its_assets_are_cached_for_a_year(self):
         page = self.check("GET", "/")

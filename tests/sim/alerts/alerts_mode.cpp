@@ -1,13 +1,13 @@
 #include "alerts_mode.h"
 
-#include "tests/unit/alerting/documents.h"
+#include "tests/unit/alerting/example_configs.h"
 
 namespace muster::sim {
 namespace {
 
 using namespace std::chrono_literals;
 
-std::shared_ptr<const alerting::Document> document() {
+std::shared_ptr<const alerting::AlertingConfig> config() {
   const auto config = alerting::webhooks_to({"people", "boss"});
   config->route.receivers = {0};
   config->route.group_interval = 1s;
@@ -26,7 +26,7 @@ Alarms::Alarms(World& world, std::uint64_t seed) : world_(world), rng_(seed) {
   for (const NodeName& name : world_.names()) {
     world_.configure(name).info.history_keep = 24h;
     world_.configure(name).info.state_version = kStateVersion;
-    world_.configure(name).master.alerts.document = document();
+    world_.configure(name).master.alerts.config = config();
     world_.configure(name).master.alerts.retry_cap = 3s;
     world_.configure(name).master.alerts.driver_grace = 1s;
   }

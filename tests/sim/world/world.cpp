@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/wire/protobuf_codec.h"
-#include "tests/unit/alerting/documents.h"
+#include "tests/unit/alerting/example_configs.h"
 
 namespace muster::sim {
 namespace {
@@ -45,7 +45,7 @@ agent::NodeOptions options_of(HostId id, const WorldOptions& world) {
     node.master.raft.snapshot_trailing = 5;
     node.master.raft.snapshot_kept_bytes = 0;
   }
-  node.master.alerts.document = alerting::webhooks_to({"people"});
+  node.master.alerts.config = alerting::webhooks_to({"people"});
   return node;
 }
 

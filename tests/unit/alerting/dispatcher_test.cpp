@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "documents.h"
+#include "example_configs.h"
 #include "failover/state/commands.h"
 
 namespace muster::alerting {
@@ -24,12 +24,12 @@ struct DispatcherTest : testing::Test {
            std::chrono::floor<std::chrono::milliseconds>(now - Instant());
   }
   void elect() {
-    dispatcher.emplace(DeliveryOptions{document}, "n1", state, version, now);
+    dispatcher.emplace(DeliveryOptions{config}, "n1", state, version, now);
     dispatcher->of_cluster(cluster);
   }
   void elect_with_alertmanager() {
-    document = webhooks_to({});
-    document->alertmanagers = {{.channel = Channel::Alertmanager}};
+    config = webhooks_to({});
+    config->alertmanagers = {{.channel = Channel::Alertmanager}};
     elect();
   }
   void apply(const CommandBody& body) {
@@ -76,14 +76,14 @@ struct DispatcherTest : testing::Test {
   bool answers = true;  // whether receivers respond
   Duration write_takes{0};
   Duration answer_takes{0};
-  std::shared_ptr<Document> document = webhooks_to({"ops"});
+  std::shared_ptr<AlertingConfig> config = webhooks_to({"ops"});
   std::vector<Alert> cluster;
   std::optional<Dispatcher> dispatcher;
 };
 
 TEST_F(DispatcherTest, ManySilencesAreMatchedInSlicesBeforeAnythingIsSent) {
   std::size_t tried = 0;
-  DeliveryOptions options{document};
+  DeliveryOptions options{config};
   options.whole_match = [&](std::string_view text, const std::string& pattern) {
     ++tried;
     return Result<bool>(pattern == ".*|7" && text != "A");
@@ -124,9 +124,9 @@ TEST_F(DispatcherTest, UsesTheLegacyFormatForAnOldMasterAndRepeatsNothingAfterTh
 
 TEST_F(DispatcherTest, WithAnOldMasterTheNextCoordinatorSendsResolvedToEscalationReceivers) {
   version = 3;
-  document = webhooks_to({"ops", "boss"});
-  document->route.receivers = {0};
-  document->route.escalate = {{5s, 1}};
+  config = webhooks_to({"ops", "boss"});
+  config->route.receivers = {0};
+  config->route.escalate = {{5s, 1}};
   cluster = {{{{"alertname", "NodeFailed"}}, {}, wall()}};
   elect();
   EXPECT_EQ(during(9s), "+NodeFailed+NodeFailed");
@@ -163,7 +163,7 @@ TEST_F(DispatcherTest, AnAlertThatResolvesAndRefiresDuringItsAnnouncementIsAnnou
 }
 
 TEST_F(DispatcherTest, AnAlertThatMayBeInhibitedWaitsUpToTenSecondsForNodeReports) {
-  document->inhibit_rules = {
+  config->inhibit_rules = {
       {{{"alertname", MatchKind::Equal, "Down"}}, {{"alertname", MatchKind::Equal, "Slow"}}, {}}};
   elect();
   node_reports("n1", {"Slow", "Other"});
@@ -264,7 +264,7 @@ TEST(LeaderLeaseTest, AnAnswerThatIsReadAfterAStallNeverCounts) {
 }
 
 TEST_F(DispatcherTest, TheHeartbeatNeedsAnEvaluationAndAWriteEachTime) {
-  document->heartbeat = {.channel = Channel::Heartbeat};
+  config->heartbeat = {.channel = Channel::Heartbeat};
   elect();
   EXPECT_EQ(during(70s), "");
   dispatcher->on_own_rules_evaluated();
@@ -293,7 +293,7 @@ TEST_F(DispatcherTest, AnUndeliveredResolvedAlertIsForwardedAfterAConfigurationC
   node_reports("n2", {});
   EXPECT_EQ(during(1s), "-A");
   ASSERT_TRUE(state.alerts.empty());
-  dispatcher->configure(DeliveryOptions{std::make_shared<Document>(*document)});
+  dispatcher->configure(DeliveryOptions{std::make_shared<AlertingConfig>(*config)});
   EXPECT_EQ(during(1s), "-A");
 }
 

@@ -16,12 +16,12 @@ constexpr WallTime kNow{hours(1000)};
 struct MutingTest : testing::Test {
   [[nodiscard]] Muted of(const Labels& labels, const std::vector<Labels>& firing = {},
                          WallTime at = kNow) const {
-    Muting muting(state, std::make_shared<Document>(document), {}, at);
+    Muting muting(state, std::make_shared<AlertingConfig>(config), {}, at);
     for (const Labels& one : firing) muting.add_firing(fingerprint(one), {one, {}});
     return muting.of({.labels = labels, .annotations = {}, .source = source});
   }
   ClusterState state;
-  Document document;
+  AlertingConfig config;
   AlertSource source = AlertSource::Node;
 };
 
@@ -36,15 +36,15 @@ TEST_F(MutingTest, ASilenceMutesFromItsStartUntilItsEnd) {
   EXPECT_TRUE(of({{"node", "w17"}}, {}, kNow - hours(1)).any());
   EXPECT_FALSE(of({{"node", "w17"}}, {}, kNow - hours(2)).any());
   EXPECT_FALSE(of({{"node", "w17"}}, {}, kNow + hours(1)).any());
-  Muting muting(state, std::make_shared<Document>(), {}, kNow);
+  Muting muting(state, std::make_shared<AlertingConfig>(), {}, kNow);
   EXPECT_TRUE(muting.holds_for(state, kNow + std::chrono::minutes(59)));
   EXPECT_FALSE(muting.holds_for(state, kNow + hours(1)));
 }
 
 TEST_F(MutingTest, ASilencedSourceStillInhibitsTargetsWithEqualLabels) {
-  document.inhibit_rules = {{{{"severity", MatchKind::Equal, "critical"}},
-                             {{"severity", MatchKind::Equal, "warning"}},
-                             {"node"}}};
+  config.inhibit_rules = {{{{"severity", MatchKind::Equal, "critical"}},
+                           {{"severity", MatchKind::Equal, "warning"}},
+                           {"node"}}};
   const Labels bad{{"severity", "critical"}, {"node", "a"}};
   state.silences["s"] = {
       {{"severity", MatchKind::Equal, "critical"}}, kNow, kNow + hours(1), {}, {}};
@@ -57,7 +57,7 @@ TEST_F(MutingTest, ASilencedSourceStillInhibitsTargetsWithEqualLabels) {
 }
 
 TEST_F(MutingTest, TheInstanceLabelOfAMusterAlertDefaultsToItsSubject) {
-  document.inhibit_rules = {
+  config.inhibit_rules = {
       {{{"s", MatchKind::Equal, "1"}}, {{"t", MatchKind::Equal, "1"}}, {"instance"}}};
   const std::vector<Labels> firing{{{"s", "1"}, {"node", "a"}}, {{"s", "1"}, {"workload", "web"}}};
   EXPECT_TRUE(of({{"t", "1"}, {"node", "a"}}, firing).any());
@@ -71,7 +71,7 @@ TEST_F(MutingTest, TheInstanceLabelOfAMusterAlertDefaultsToItsSubject) {
 }
 
 TEST_F(MutingTest, AlertsThatAreBothSourceAndTargetDoNotInhibitEachOther) {
-  document.inhibit_rules = {{{{"s", MatchKind::Equal, "1"}}, {{"t", MatchKind::Equal, "1"}}, {}}};
+  config.inhibit_rules = {{{{"s", MatchKind::Equal, "1"}}, {{"t", MatchKind::Equal, "1"}}, {}}};
   const Labels both{{"s", "1"}, {"t", "1"}};
   const Labels twin{{"s", "1"}, {"t", "1"}, {"x", "1"}};
   EXPECT_FALSE(of(both, {both, twin}).any());
@@ -82,7 +82,7 @@ TEST_F(MutingTest, AlertsThatAreBothSourceAndTargetDoNotInhibitEachOther) {
 TEST_F(MutingTest, TheAlertsOfAFailedNodeAreMutedByItsNodeFailed) {
   const Labels own{{"alertname", "MemoryShort"}, {"cluster", "lab"}, {"node", "n4"}};
   state.nodes["n4"].info.name = "n4";
-  Muting before(state, std::make_shared<Document>(), {}, kNow);
+  Muting before(state, std::make_shared<AlertingConfig>(), {}, kNow);
   EXPECT_FALSE(of(own).any());
   state.nodes["n4"].state = NodeState::Failed;
   EXPECT_FALSE(before.holds_for(state, kNow));

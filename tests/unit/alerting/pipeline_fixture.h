@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "alerting/pipeline.h"
-#include "documents.h"
+#include "example_configs.h"
 
 namespace muster::alerting {
 
@@ -30,16 +30,16 @@ inline std::string id_of(const Alert& alert) { return fingerprint(alert.labels);
 // The test is the driver: time moves, and deliveries end, only when it says so.
 struct PipelineTest : testing::Test {
   explicit PipelineTest(const std::vector<std::string>& names = {"ops"})
-      : document(*webhooks_to(names)) {
+      : config(*webhooks_to(names)) {
     begin_anew();
   }
 
   void begin_anew() {
-    options.document = std::make_shared<Document>(document);
+    options.config = std::make_shared<AlertingConfig>(config);
     pipeline.emplace(options);
   }
   void configure() {
-    options.document = std::make_shared<Document>(document);
+    options.config = std::make_shared<AlertingConfig>(config);
     pipeline->configure(options);
     tick();
   }
@@ -144,7 +144,7 @@ struct PipelineTest : testing::Test {
 
   const Instant begin{seconds(100)};
   Instant now = begin;
-  Document document;
+  AlertingConfig config;
   DeliveryOptions options;
   bool writable = true;
   std::vector<Note> notes;

@@ -6,8 +6,8 @@ namespace {
 
 struct Escalating : PipelineTest {
   Escalating() : PipelineTest({"ops", "boss"}) {
-    document.route.receivers = {0};
-    document.route.escalate = {{minutes(15), 1}};
+    config.route.receivers = {0};
+    config.route.escalate = {{minutes(15), 1}};
     begin_anew();
   }
   // Fires an alert and delivers it to ops. Returns the time of the delivery.
@@ -80,7 +80,7 @@ TEST_F(Escalating, ACorrectedReceiverIsNotPagedForAnAcknowledgedAlert) {
   notify_ops();
   answer(next().id, 404);
   acknowledge(hours(1));
-  document.receivers[1].integrations[0].url = {"http://right/"};
+  config.receivers[1].integrations[0].url = {"http://right/"};
   configure();
   EXPECT_TRUE(quiet_for(minutes(59)));
 }
@@ -88,15 +88,15 @@ TEST_F(Escalating, ACorrectedReceiverIsNotPagedForAnAcknowledgedAlert) {
 TEST_F(Escalating, ChangingTheDelayOfAStepDoesNotPageAgain) {
   notify_ops();
   answer(next().id, 200);
-  document.route.escalate = {{minutes(5), 1}};
+  config.route.escalate = {{minutes(5), 1}};
   configure();
   EXPECT_TRUE(quiet_for(hours(3)));
 }
 
 TEST_F(Escalating, APagerIncidentIsResolvedByTheLastPathWithAFiringAlert) {
-  document.receivers[0].integrations[0].is_pager = true;
-  document.route.groups_by_default = false;
-  document.route.escalate = {{minutes(15), 0}};
+  config.receivers[0].integrations[0].is_pager = true;
+  config.route.groups_by_default = false;
+  config.route.escalate = {{minutes(15), 0}};
   begin_anew();
   notify_ops();
   answer(next().id, 200);  // the escalation step
@@ -133,9 +133,9 @@ TEST_F(Escalating, AFailoverNeitherLosesNorRepeatsAnEscalation) {
 
 TEST_F(PipelineTest, ARouteDelaysNotificationsOutsideItsTimeInterval) {
   // kWall is 22:13:20 UTC.
-  document.time_intervals["office"] = {{.minutes = {{9 * 60, 17 * 60 - 1}}}};
-  document.route.active_during = {"office"};
-  document.route.repeat_interval = hours(100);
+  config.time_intervals["office"] = {{.minutes = {{9 * 60, 17 * 60 - 1}}}};
+  config.route.active_during = {"office"};
+  config.route.repeat_interval = hours(100);
   begin_anew();
   active({node_failed("n1")});
   answer(next(hours(24)).id, 200);
@@ -147,7 +147,7 @@ TEST_F(PipelineTest, ARouteDelaysNotificationsOutsideItsTimeInterval) {
 }
 
 TEST_F(PipelineTest, RetryAfterPausesAllGroupsOfAnIntegration) {
-  document.route.group_by = {"node"};
+  config.route.group_by = {"node"};
   begin_anew();
   active({node_failed("n1")});
   answer(next().id, 429, seconds(60));
@@ -159,15 +159,15 @@ TEST_F(PipelineTest, RetryAfterPausesAllGroupsOfAnIntegration) {
 struct Rerouted : PipelineTest {
   // ops was notified of n1 and n2. Then n1 is rerouted to boss, which is notified too.
   Rerouted() : PipelineTest({"ops", "boss"}) {
-    document.route.receivers = {0};
+    config.route.receivers = {0};
     begin_anew();
     active({node_failed("n1"), node_failed("n2")});
     answer(next().id, 200);
-    Route other = document.route;
+    Route other = config.route;
     other.receivers = {1};
     other.key = "{}/n1";
     other.matchers = {{"node", MatchKind::Equal, "n1"}};
-    document.route.routes.push_back(other);
+    config.route.routes.push_back(other);
     configure();
     answer(next().id, 200);
   }
@@ -206,7 +206,7 @@ TEST_F(Rerouted, TheOldReceiverGetsNoRemindersAndNoNewFiringNotification) {
 }
 
 TEST_F(Rerouted, ARestoredRouteKeepsItsState) {
-  document.route.routes.clear();
+  config.route.routes.clear();
   configure();
   EXPECT_EQ(received_within(minutes(1)), Received{});
   EXPECT_EQ(received_within(hours(5)), (Received{"ops+n1", "ops+n2"}));

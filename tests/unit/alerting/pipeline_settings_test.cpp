@@ -9,7 +9,7 @@ using PipelineSettings = PipelineTest;
 TEST_F(PipelineSettings, OnlyANewReceiverIsNotifiedOfAlertsThatAlreadyFire) {
   active({node_failed("n1")});
   answer(next().id, 200);
-  document = *webhooks_to({"dev", "ops"});
+  config = *webhooks_to({"dev", "ops"});
   configure();
   const Deliver fresh = next(seconds(1));
   EXPECT_EQ(fresh.to->receiver, "dev");
@@ -24,7 +24,7 @@ TEST_F(PipelineSettings, OnlyANewReceiverIsNotifiedOfAlertsThatAlreadyFire) {
 TEST_F(PipelineSettings, ARemovedReceiverGetsNothingAndBlocksNothing) {
   active({node_failed("n1")});
   const Deliver unanswered = next();
-  document = *webhooks_to({"dev"});
+  config = *webhooks_to({"dev"});
   configure();
   const Deliver other = next();
   EXPECT_EQ(other.to->receiver, "dev");
@@ -41,8 +41,8 @@ TEST_F(PipelineSettings, ARemovedReceiverGetsNothingAndBlocksNothing) {
 TEST_F(PipelineSettings, ADeliveryInFlightStillCountsForItsReceiver) {
   active({node_failed("n1")});
   const Deliver sent_before = next();
-  document = *webhooks_to({"dev", "ops"});
-  document.receivers.back().integrations[0].url = {"http://moved/"};
+  config = *webhooks_to({"dev", "ops"});
+  config.receivers.back().integrations[0].url = {"http://moved/"};
   configure();
   answer(sent_before.id, 200);
   EXPECT_NE(accepted_at("n1"), WallTime{});
@@ -55,7 +55,7 @@ TEST_F(PipelineSettings, ADeliveryInFlightStillCountsForItsReceiver) {
 struct Corrected : PipelineTest {
   Corrected() { active({node_failed("n1")}); }
   void correct(const std::string& url = "http://right/") {
-    document.receivers[0].integrations[0].url = {url};
+    config.receivers[0].integrations[0].url = {url};
     configure();
   }
 };
@@ -63,7 +63,7 @@ struct Corrected : PipelineTest {
 TEST_F(Corrected, ARejectedNotificationIsResentOnceWithTheSameKey) {
   const Deliver refused = next();
   answer(refused.id, 404);
-  document.route.repeat_interval = hours(3);
+  config.route.repeat_interval = hours(3);
   configure();
   ASSERT_TRUE(quiet_for(minutes(1))) << "its own settings are the same";
   correct();
@@ -96,7 +96,7 @@ TEST_F(Corrected, ARejectedNotificationDoesNotWaitForTheGroupInterval) {
 }
 
 TEST_F(Corrected, RetryAfterIsClearedEvenIfNothingIsPending) {
-  document.receivers[0].integrations[0].send_resolved = false;
+  config.receivers[0].integrations[0].send_resolved = false;
   configure();
   answer(next().id, 429, minutes(10));
   active({});
@@ -117,12 +117,12 @@ TEST_F(PipelineSettings, NewIntervalsCountFromTheLastNotification) {
   answer(next().id, 200);
   const Instant at = now;
   ASSERT_TRUE(quiet_for(minutes(1)));
-  document.route.repeat_interval = minutes(2);
+  config.route.repeat_interval = minutes(2);
   configure();
   answer(next().id, 200);
   EXPECT_EQ(now, at + minutes(2));
   active({});
-  document.route.group_interval = seconds(10);
+  config.route.group_interval = seconds(10);
   configure();
   EXPECT_EQ(told(next()), Told{"-n1"});
   EXPECT_EQ(now, at + minutes(2) + seconds(10));

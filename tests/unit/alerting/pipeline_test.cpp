@@ -309,7 +309,7 @@ TEST_F(PipelineTest, EachNotificationSaysWhyItComes) {
 }
 
 TEST_F(PipelineTest, WhoWantsNoEndsHearsNone) {
-  document.receivers[0].integrations[0].send_resolved = false;
+  config.receivers[0].integrations[0].send_resolved = false;
   begin_anew();
   active({node_failed("n1")});
   answer(next().id, 200);
@@ -393,7 +393,7 @@ TEST_F(TwoReceiversTest, WhatAnOlderCoordinatorToldAllIsNotToldAgain) {
 
 TEST_F(TwoReceiversTest, DeliveriesTowardsOneReceiverAreBounded) {
   options.deliveries_max = 2;
-  document.route.group_by = {"node"};
+  config.route.group_by = {"node"};
   begin_anew();
   active({node_failed("n1"), node_failed("n2"), node_failed("n3")});
   advance(seconds(1));
@@ -406,7 +406,7 @@ TEST_F(TwoReceiversTest, DeliveriesTowardsOneReceiverAreBounded) {
 }
 
 TEST_F(PipelineTest, WithoutReceiversNothingIsTracked) {
-  document.route.receivers.clear();
+  config.route.receivers.clear();
   begin_anew();
   active({node_failed("n1")});
   EXPECT_EQ(pipeline->deadline(), kNever);

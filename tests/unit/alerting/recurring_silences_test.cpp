@@ -36,9 +36,9 @@ TEST(NextOccurrence, ExaminesEachDayOnce) {
 }
 
 TEST(RecurringSilences, ASilenceIsMovedWhenItIsOverAndAgainIfTheMoveWasLost) {
-  Document document;
-  document.time_intervals["nights"] = sunday_night();
-  const auto shared = std::make_shared<const Document>(std::move(document));
+  AlertingConfig config;
+  config.time_intervals["nights"] = sunday_night();
+  const auto shared = std::make_shared<const AlertingConfig>(std::move(config));
   ClusterState state;
   state.silences["s"] = {.matchers = {},
                          .starts = kSunday + 2h,

@@ -12,14 +12,14 @@ std::string with_receiver(const std::string& keys) {
 }
 
 std::string new_feature_in(const std::string& text) {
-  const auto document = read_alert_document(text, {});
-  EXPECT_TRUE(document) << text << document.error().text;
-  return document ? (*document)->first_new_feature : "";
+  const auto config = read_alerting_config(text, {});
+  EXPECT_TRUE(config) << text << config.error().text;
+  return config ? (*config)->first_new_feature : "";
 }
 
 std::string error_in(const std::string& text) {
-  const auto document = read_alert_document(text, {});
-  return document ? "" : document.error().text;
+  const auto config = read_alerting_config(text, {});
+  return config ? "" : config.error().text;
 }
 
 TEST(YamlAlerts, FeaturesThatStateVersion10ReadsAreNotMarkedAsNew) {
@@ -61,26 +61,26 @@ TEST(YamlAlerts, FeaturesThatStateVersion10RefusesAreMarkedAsNew) {
 }
 
 TEST(YamlAlerts, APasswordIsNeverSentUnencrypted) {
-  const auto document = read_alert_document(
+  const auto config = read_alerting_config(
       with_receiver("email_configs: [{to: a@b, from: a@b, smarthost: 'b:25', require_tls: false, "
                     "auth_username: u, auth_password: p}]"),
       {.wants_advice = true});
-  ASSERT_TRUE(document);
-  EXPECT_TRUE((*document)->receivers.at(0).integrations.at(0).require_tls);
-  EXPECT_EQ((*document)->advice.size(), 1U);
+  ASSERT_TRUE(config);
+  EXPECT_TRUE((*config)->receivers.at(0).integrations.at(0).require_tls);
+  EXPECT_EQ((*config)->advice.size(), 1U);
 }
 
 TEST(YamlAlerts, ExplicitKeysOverrideMergedKeysAndEarlierMergesOverrideLaterOnes) {
-  const auto document = read_alert_document(
+  const auto config = read_alerting_config(
       with_receiver("webhook_configs: [&a {url: 'http://a'}, &b {url: 'http://b', max_alerts: 2}, "
                     "{<<: [*a, *b]}, {url: 'http://c', <<: *b}]"),
       {});
-  ASSERT_TRUE(document);
-  const auto& all = (*document)->receivers.at(0).integrations;
+  ASSERT_TRUE(config);
+  const auto& all = (*config)->receivers.at(0).integrations;
   EXPECT_EQ(all.at(2).url.text, "http://a");
   EXPECT_EQ(all.at(2).max_alerts, 2U);
   EXPECT_EQ(all.at(3).url.text, "http://c");
-  EXPECT_EQ((*document)->shown.find("http://"), std::string::npos);
+  EXPECT_EQ((*config)->shown.find("http://"), std::string::npos);
 }
 
 TEST(YamlAlerts, AliasesAreBounded) {

@@ -10,7 +10,7 @@
 #include "alerting/quorum_alert_sender.h"
 #include "alerting/receivers/curl_transport.h"
 #include "tests/driver/posix_http_fixture.h"
-#include "tests/unit/alerting/documents.h"
+#include "tests/unit/alerting/example_configs.h"
 
 namespace muster::alerting {
 namespace {
@@ -22,10 +22,10 @@ constexpr WallTime kWall{seconds(1'700'000'000)};
 
 struct CurlNotifierTest : testing::Test {
   void make(const std::string& url) {
-    const auto document = webhooks_to({"ops"});
-    document->receivers[0].integrations[0].url = {url};
-    document->receivers[0].integrations[0].headers = {{"Authorization", "Bearer abc"}};
-    pipeline.emplace(DeliveryOptions{document});
+    const auto config = webhooks_to({"ops"});
+    config->receivers[0].integrations[0].url = {url};
+    config->receivers[0].integrations[0].headers = {{"Authorization", "Bearer abc"}};
+    pipeline.emplace(DeliveryOptions{config});
     pipeline->set(Alert{{{"alertname", "NodeFailed"}, {"node", "n1"}}, {}, kWall}, {}, kWall, now);
     EXPECT_TRUE(pipeline->tick(kWall, now).empty());
   }

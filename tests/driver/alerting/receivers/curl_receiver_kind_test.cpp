@@ -32,14 +32,14 @@ TEST(ReceiverKinds, EachListedKindHasKeysAndAMessage) {
 }
 
 TEST(ReceiverKinds, IntegrationsStartWithTheDefaultsOfTheirKind) {
-  const auto document = read_alert_document(R"(
+  const auto config = read_alerting_config(R"(
 global: {opsgenie_api_key: key, slack_api_url: 'http://127.0.0.1/slack'}
 route: {receiver: a}
 receivers: [{name: a, opsgenie_configs: [{}], pagerduty_configs: [{routing_key: r}], slack_configs: [{}]}]
 )",
-                                            {});
-  ASSERT_TRUE(document) << document.error().text;
-  const std::vector<Integration>& all = (*document)->receivers.at(0).integrations;
+                                           {});
+  ASSERT_TRUE(config) << config.error().text;
+  const std::vector<Integration>& all = (*config)->receivers.at(0).integrations;
   ASSERT_EQ(all.size(), 3U);
   EXPECT_EQ(all[0].name, "a/slack[0]");
   EXPECT_EQ(all[0].url.text, "http://127.0.0.1/slack");

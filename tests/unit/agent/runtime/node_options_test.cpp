@@ -91,18 +91,18 @@ TEST(NodeOptions, TimesReachTheCoresThatTheyAreFor) {
   EXPECT_EQ(options.master.raft.election_timeout, 900ms);
   EXPECT_EQ(options.master.raft.heartbeat_interval, 90ms);
   EXPECT_EQ(options.master.quorum_patience, 4500ms);
-  EXPECT_EQ(options.master.alerts.document->route.group_wait, 3s);
-  EXPECT_EQ(options.master.alerts.document->route.group_interval, 4s);
-  EXPECT_EQ(options.master.alerts.document->route.repeat_interval, 5h);
+  EXPECT_EQ(options.master.alerts.config->route.group_wait, 3s);
+  EXPECT_EQ(options.master.alerts.config->route.group_interval, 4s);
+  EXPECT_EQ(options.master.alerts.config->route.repeat_interval, 5h);
 }
 
 TEST(NodeOptions, ReceiversKeepTheirHeaders) {
   Config config = sample();
   config.alerts.receivers = {{"ops", "http://127.0.0.1:1/", {{"Authorization", "Bearer x"}}}};
   const NodeOptions options = node_options(config, kHere);
-  ASSERT_EQ(options.master.alerts.document->receivers.size(), 1U);
-  EXPECT_EQ(options.master.alerts.document->receivers[0].name, "ops");
-  EXPECT_EQ(options.master.alerts.document->receivers[0].integrations.at(0).headers.size(), 1U);
+  ASSERT_EQ(options.master.alerts.config->receivers.size(), 1U);
+  EXPECT_EQ(options.master.alerts.config->receivers[0].name, "ops");
+  EXPECT_EQ(options.master.alerts.config->receivers[0].integrations.at(0).headers.size(), 1U);
   EXPECT_EQ(options.master.alerts.external_url, "http://127.0.0.1:7948");
 }
 

@@ -3,7 +3,7 @@
 
 #include "agent/core/master/command_preparation.h"
 #include "agent/core/master/master.h"
-#include "tests/unit/alerting/documents.h"
+#include "tests/unit/alerting/example_configs.h"
 
 namespace muster::agent {
 namespace {
@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 struct MasterClassesTest : testing::Test {
   MasterClassesTest() {
     options.masters = {{"n1", {"10.0.0.1", 1}}, {"n2", {"10.0.0.2", 1}}, {"n3", {"10.0.0.3", 1}}};
-    options.alerts.document = alerting::webhooks_to({"hook"});
+    options.alerts.config = alerting::webhooks_to({"hook"});
   }
   static rpc::HelloReply blank() {
     rpc::HelloReply reply;
@@ -135,20 +135,20 @@ TEST_F(MasterClassesTest, ATokenExpiresByTheCoordinatorsClock) {
   PutToken put;
   put.token.expires = wall + 1h;
   Command command{put, wall};
-  const CommandPreparation preparation({options, state, electorate, *options.alerts.document, ""});
+  const CommandPreparation preparation({options, state, electorate, *options.alerts.config, ""});
   ASSERT_TRUE(preparation.prepare(command, {}, wall + 5min));
   EXPECT_EQ(get<PutToken>(command.body).token.expires, wall + 65min);
 }
 
 TEST_F(MasterClassesTest, NoOlderNodeIsHandedAnAlertingConfigurationThatItCannotRead) {
-  const auto document = std::make_shared<alerting::Document>();
-  options.read_document = [&](std::string_view /*text*/,
-                              const alerting::DocumentReadOptions& /*reading*/) {
-    return Result<std::shared_ptr<const alerting::Document>>(document);
+  const auto config = std::make_shared<alerting::AlertingConfig>();
+  options.read_config = [&](std::string_view /*text*/,
+                            const alerting::ConfigReadOptions& /*reading*/) {
+    return Result<std::shared_ptr<const alerting::AlertingConfig>>(config);
   };
   options.sha256 = [](std::string_view bytes) { return std::string(bytes); };
   const Electorate electorate(options.masters, "n1");
-  const CommandPreparation preparation({options, state, electorate, *options.alerts.document, ""});
+  const CommandPreparation preparation({options, state, electorate, *options.alerts.config, ""});
   const auto refusal = [&] {
     Command command{PutAlertingConfig{"text"}, wall};
     const Status prepared = preparation.prepare(command, {}, wall);
@@ -156,7 +156,7 @@ TEST_F(MasterClassesTest, NoOlderNodeIsHandedAnAlertingConfigurationThatItCannot
   };
   state.nodes["n2"].info.state_version = kRelease0_9;
   EXPECT_EQ(refusal(), "");
-  document->first_new_feature = "a Go template (text)";
+  config->first_new_feature = "a Go template (text)";
   EXPECT_EQ(refusal(), "node n2 is too old for a Go template (text): upgrade it first");
   state.nodes["n2"].info.state_version = kRelease0_10;
   EXPECT_EQ(refusal(), "");

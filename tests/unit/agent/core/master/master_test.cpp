@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "agent/runtime/history_families.h"
-#include "tests/unit/alerting/documents.h"
+#include "tests/unit/alerting/example_configs.h"
 
 namespace muster::agent {
 namespace {
@@ -20,7 +20,7 @@ struct LonelyMaster : testing::Test {
     MasterOptions options;
     options.masters = {{"n1", {"10.0.0.1", 1}}, {"n2", {"10.0.0.2", 1}}, {"n3", {"10.0.0.3", 1}}};
     options.rules.cluster = "lab";
-    options.alerts.document = alerting::webhooks_to({"hook"});
+    options.alerts.config = alerting::webhooks_to({"hook"});
     options.leaderless = before;
     NodeInfo self;
     self.name = "n3";

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 
 namespace muster::alerting {
 
@@ -19,13 +19,13 @@ inline Receiver webhook_called(const std::string& name) {
 
 // Returns a configuration in which every receiver gets every alert, like the receivers of
 // muster.yaml.
-inline std::shared_ptr<Document> webhooks_to(const std::vector<std::string>& names) {
-  auto document = std::make_shared<Document>();
+inline std::shared_ptr<AlertingConfig> webhooks_to(const std::vector<std::string>& names) {
+  auto config = std::make_shared<AlertingConfig>();
   for (const std::string& name : names) {
-    document->route.receivers.push_back(document->receivers.size());
-    document->receivers.push_back(webhook_called(name));
+    config->route.receivers.push_back(config->receivers.size());
+    config->receivers.push_back(webhook_called(name));
   }
-  return document;
+  return config;
 }
 
 }  // namespace muster::alerting

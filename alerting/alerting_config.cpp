@@ -1,4 +1,4 @@
-#include "alerting/document.h"
+#include "alerting/alerting_config.h"
 
 #include <set>
 
@@ -12,7 +12,7 @@ namespace muster::alerting {
 namespace {
 
 // Calls visit(name, text) for each reference to a cluster secret.
-void each_secret(Document& document,
+void each_secret(AlertingConfig& config,
                  const std::function<void(const std::string&, std::string&)>& visit) {
   const auto of = [&](Integration& integration) {
     for (Secret* one : secrets_of(integration)) {
@@ -23,11 +23,11 @@ void each_secret(Document& document,
       if (named != integration.secret_headers.end()) visit(named->second, value);
     }
   };
-  for (Receiver& receiver : document.receivers) {
+  for (Receiver& receiver : config.receivers) {
     for (Integration& integration : receiver.integrations) of(integration);
   }
-  for (Integration& integration : document.alertmanagers) of(integration);
-  if (document.heartbeat) of(*document.heartbeat);
+  for (Integration& integration : config.alertmanagers) of(integration);
+  if (config.heartbeat) of(*config.heartbeat);
 }
 
 }  // namespace
@@ -51,24 +51,23 @@ std::vector<Secret*> secrets_of(Integration& integration) {
   return all;
 }
 
-std::vector<std::string> secrets_in(Document& document) {
+std::vector<std::string> secrets_in(AlertingConfig& config) {
   std::set<std::string> names;
-  each_secret(document,
-              [&](const std::string& name, std::string& /*text*/) { names.insert(name); });
+  each_secret(config, [&](const std::string& name, std::string& /*text*/) { names.insert(name); });
   return {names.begin(), names.end()};
 }
 
-Document with_secrets(Document document,
-                      const std::function<Result<Blob>(const std::string&)>& open) {
-  each_secret(document, [&](const std::string& name, std::string& text) {
+AlertingConfig with_secrets(AlertingConfig config,
+                            const std::function<Result<Blob>(const std::string&)>& open) {
+  each_secret(config, [&](const std::string& name, std::string& text) {
     const Result<Blob> value = open(name);
     if (value) text = trim_end(**value, "\r\n");
     if (value && one_line_text(text)) return;
     text.clear();
-    document.warnings.push_back("a receiver of alerts goes without secret " + name + ": " +
-                                (value ? "it is not one line of text" : value.error().text));
+    config.warnings.push_back("a receiver of alerts goes without secret " + name + ": " +
+                              (value ? "it is not one line of text" : value.error().text));
   });
-  return document;
+  return config;
 }
 
 std::string with_node_labels(std::string for_nodes,

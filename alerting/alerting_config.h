@@ -1,5 +1,5 @@
-// Defines the alerting configuration (`Document`): routes, receivers, rules and everything else in
-// docs/ALERTING.md.
+// Defines the alerting configuration (`AlertingConfig`): routes, receivers, rules and everything
+// else in docs/ALERTING.md.
 //
 // Plain values, validated and with all defaults filled in. alerting/config/yaml_alerts.h parses the
 // configuration. A Document is shared and never modified.
@@ -139,14 +139,14 @@ struct Receiver {
 
 struct Escalation {
   Duration after{};          // counted from the first attempt to notify the route's receiver
-  std::size_t receiver = 0;  // an index into Document::receivers
+  std::size_t receiver = 0;  // an index into AlertingConfig::receivers
 };
 
 struct Route {
   std::string key = "{}";           // as in Alertmanager: the matchers from the root to this route
   std::size_t duplicate_index = 0;  // the number of earlier routes with the same key and receiver
   Matchers matchers{};
-  // Indexes into Document::receivers. Only muster.yaml can give a route several receivers.
+  // Indexes into AlertingConfig::receivers. Only muster.yaml can give a route several receivers.
   std::vector<std::size_t> receivers{};
   std::vector<std::string> group_by{"alertname"};
   bool group_by_all = false;
@@ -160,7 +160,7 @@ struct Route {
   Duration repeat_interval = std::chrono::hours(4);  // the time between reminders of firing alerts
   std::vector<Escalation> escalate{};
   bool continues = false;  // `continue`: the following sibling routes are also tried
-  std::vector<std::string> mute_during{};  // names in Document::time_intervals
+  std::vector<std::string> mute_during{};  // names in AlertingConfig::time_intervals
   std::vector<std::string> active_during{};
   std::vector<Route> routes{};
 };
@@ -171,7 +171,7 @@ struct InhibitRule {
   std::vector<std::string> equal;
 };
 
-struct Document {
+struct AlertingConfig {
   Route route;
   std::vector<Receiver> receivers;
   std::vector<InhibitRule> inhibit_rules;
@@ -186,7 +186,7 @@ struct Document {
   std::string shown = "{}";              // the configuration as written, in JSON, without secrets
   std::vector<std::string> warnings;     // what the configuration needs and this machine lacks
   std::vector<std::string> secrets;      // every Secret::name, sorted
-  // Likely mistakes and their locations. Filled only with DocumentReadOptions::wants_advice.
+  // Likely mistakes and their locations. Filled only with ConfigReadOptions::wants_advice.
   std::vector<std::string> advice;
   // The first feature used that masters older than 0.10 cannot read; empty if none.
   std::string first_new_feature;
@@ -194,14 +194,14 @@ struct Document {
 
 [[nodiscard]] std::vector<Secret*> secrets_of(Integration& integration);
 
-// Returns the names that belong in Document::secrets.
-[[nodiscard]] std::vector<std::string> secrets_in(Document& document);
+// Returns the names that belong in AlertingConfig::secrets.
+[[nodiscard]] std::vector<std::string> secrets_in(AlertingConfig& config);
 // Fills in the values of cluster secrets, without trailing line breaks. A secret that cannot be
 // read, or is not one line of text, adds a warning.
-[[nodiscard]] Document with_secrets(Document document,
-                                    const std::function<Result<Blob>(const std::string&)>& open);
+[[nodiscard]] AlertingConfig with_secrets(
+    AlertingConfig config, const std::function<Result<Blob>(const std::string&)>& open);
 
-struct DocumentReadOptions {
+struct ConfigReadOptions {
   std::string file = "alerts";  // the prefix of error messages
   Duration over_max = std::chrono::hours(24 * 31);
   // The configuration was accepted earlier, so it is not rejected for what this machine lacks.
@@ -211,10 +211,10 @@ struct DocumentReadOptions {
 };
 // Parses an alerting configuration. An InvalidArgument error lists every problem with its location,
 // one per line. The function is injected, because cores cannot parse YAML.
-using ReadDocument = std::function<Result<std::shared_ptr<const Document>>(
-    std::string_view text, const DocumentReadOptions&)>;
+using ReadConfig = std::function<Result<std::shared_ptr<const AlertingConfig>>(
+    std::string_view text, const ConfigReadOptions&)>;
 
-// Adds NodeRules::node_labels to the text of Document::for_nodes.
+// Adds NodeRules::node_labels to the text of AlertingConfig::for_nodes.
 [[nodiscard]] std::string with_node_labels(std::string for_nodes,
                                            const std::map<std::string, std::string>& labels);
 

@@ -31,9 +31,9 @@ namespace {
 
 using nlohmann::json;
 
-constexpr const char* kDocumentPath = "/v1/alerts/document";
+constexpr const char* kAlertingConfigPath = "/v1/alerts/document";
 
-struct DocumentArguments {
+struct AlertingConfigArguments {
   std::string file;
   bool dry = false;
   std::vector<std::string> labels;
@@ -54,9 +54,9 @@ json by_names(const json& value) {
 }
 
 Exit show_difference(const Target& target, const json& current,
-                     const alerting::Document& document) {
+                     const alerting::AlertingConfig& config) {
   const std::vector<Difference> all =
-      differences(write_json(by_names(current)), write_json(by_names(read_json(document.shown))));
+      differences(write_json(by_names(current)), write_json(by_names(read_json(config.shown))));
   const char* what = current.is_null() ? "would be created"
                      : all.empty()     ? "would stay as it is; its secrets were not compared"
                                        : "would change";
@@ -67,13 +67,13 @@ Exit show_difference(const Target& target, const json& current,
   return Exit::Done;
 }
 
-std::size_t count_rules(const alerting::Document& document) {
-  return document.nodes.rules.size() + document.workload_rules.size();
+std::size_t count_rules(const alerting::AlertingConfig& config) {
+  return config.nodes.rules.size() + config.workload_rules.size();
 }
 
-std::set<std::string> impossible_rules(const alerting::Document& document) {
+std::set<std::string> impossible_rules(const alerting::AlertingConfig& config) {
   std::set<std::string> warnings;
-  for (const auto* rules : {&document.nodes.rules, &document.workload_rules}) {
+  for (const auto* rules : {&config.nodes.rules, &config.workload_rules}) {
     for (const alerting::NodeRule& rule : *rules) {
       if (const std::string why = alerting::why_impossible(rule); !why.empty())
         warnings.insert(alerting::cannot_fire_text(rule, why));
@@ -90,7 +90,7 @@ std::set<std::string> idle_rules(const Target& target) {
   json body;
   do {
     if (!body.is_null()) std::this_thread::sleep_for(kPause);
-    body = read_json(AgentClient(target).get(kDocumentPath).value_or("{}"));
+    body = read_json(AgentClient(target).get(kAlertingConfigPath).value_or("{}"));
   } while (yes(body, "warnings_pending") && std::chrono::steady_clock::now() < until);
   std::set<std::string> warnings;
   for (const json& one : field(body, "warnings")) {
@@ -104,42 +104,42 @@ void print_warnings(const Texts& warnings) {
   for (const std::string& one : warnings) complain({Code::Conflict, "warning: " + one}, Exit::Done);
 }
 
-Exit apply(const Target& target, const DocumentArguments& from) {
+Exit apply(const Target& target, const AlertingConfigArguments& from) {
   auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
   print_warnings(file->advice);
-  if (file->document->receivers.empty() && file->document->alertmanagers.empty()) {
+  if (file->config->receivers.empty() && file->config->alertmanagers.empty()) {
     complain({Code::Conflict,
               "warning: it has no receiver, and those in muster.yaml no longer apply: no "
               "notification is sent"},
              Exit::Done);
   }
-  const auto answer = AgentClient(target).get(kDocumentPath);
+  const auto answer = AgentClient(target).get(kAlertingConfigPath);
   if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const json current = read_json(*answer);
   const auto fits = parse_duration(text(current, "over_max")).and_then([&](Duration longest) {
-    return alerting::read_alert_document(file->text,
-                                         {.file = input_name(from.file), .over_max = longest});
+    return alerting::read_alerting_config(file->text,
+                                          {.file = input_name(from.file), .over_max = longest});
   });
   if (!fits) return complain(fits.error(), Exit::BadConfiguration);
-  std::set<std::string> warnings = impossible_rules(*file->document);
+  std::set<std::string> warnings = impossible_rules(*file->config);
   if (from.dry) print_warnings(warnings);
-  if (from.dry) return show_difference(target, field(current, "document"), *file->document);
-  const auto put = AgentClient(target).put(kDocumentPath, std::move(file->text), {});
-  if (put && count_rules(*file->document) != 0) warnings.merge(idle_rules(target));
+  if (from.dry) return show_difference(target, field(current, "document"), *file->config);
+  const auto put = AgentClient(target).put(kAlertingConfigPath, std::move(file->text), {});
+  if (put && count_rules(*file->config) != 0) warnings.merge(idle_rules(target));
   print_warnings(warnings);
   // a master rejected the file
   const bool in_file = !put && put.error().code == Code::InvalidArgument;
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
 }
 
-Exit check(const Target& target, const DocumentArguments& from) {
+Exit check(const Target& target, const AlertingConfigArguments& from) {
   const auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
-  const std::size_t receivers = file->document->receivers.size();
-  const std::size_t rules = count_rules(*file->document);
+  const std::size_t receivers = file->config->receivers.size();
+  const std::size_t rules = count_rules(*file->config);
   std::vector<std::string> warnings = file->advice;
-  for (const std::string& one : impossible_rules(*file->document)) warnings.push_back(one);
+  for (const std::string& one : impossible_rules(*file->config)) warnings.push_back(one);
   print_warnings(warnings);
   const auto count = [](std::size_t n, const std::string& what) {
     return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
@@ -155,8 +155,8 @@ Exit check(const Target& target, const DocumentArguments& from) {
                          count(receivers, "receiver") + ", " + count(rules, "rule") + "\n");
 }
 
-Exit document(const Target& target, const DocumentArguments& /*from*/) {
-  return show(target, kDocumentPath, [](const json& body) {
+Exit show_config(const Target& target, const AlertingConfigArguments& /*from*/) {
+  return show(target, kAlertingConfigPath, [](const json& body) {
     if (field(body, "document").is_null())
       return stale_line(body) +
              "none is applied: `alerts` in the coordinator's muster.yaml is used\n";
@@ -165,8 +165,8 @@ Exit document(const Target& target, const DocumentArguments& /*from*/) {
   });
 }
 
-Exit withdraw(const Target& target, const DocumentArguments& /*from*/) {
-  return say_field(target, AgentClient(target).remove(kDocumentPath), "result");
+Exit withdraw(const Target& target, const AlertingConfigArguments& /*from*/) {
+  return say_field(target, AgentClient(target).remove(kAlertingConfigPath), "result");
 }
 
 std::string routes_text(const json& body) {
@@ -183,7 +183,7 @@ std::string routes_text(const json& body) {
   return table.text();
 }
 
-Exit routes(const Target& target, const DocumentArguments& from) {
+Exit routes(const Target& target, const AlertingConfigArguments& from) {
   const auto labels = labels_in(from.labels);
   if (!labels) return complain(labels.error(), Exit::Usage);
   if (from.file.empty()) {
@@ -194,7 +194,7 @@ Exit routes(const Target& target, const DocumentArguments& from) {
   }
   const auto file = read_alert_file(from.file);
   if (!file) return complain(file.error(), Exit::BadConfiguration);
-  const json body = routes_json(*file->document, *labels, alerting::make_whole_match(), wall_now());
+  const json body = routes_json(*file->config, *labels, alerting::make_whole_match(), wall_now());
   std::fputs((target.json() ? write_json(body) + "\n" : routes_text(body)).c_str(), stdout);
   return Exit::Done;
 }
@@ -205,19 +205,19 @@ Result<AlertFile> read_alert_file(const std::string& path) {
   auto text = read_input(path);
   if (!text) return tl::unexpected(text.error());
   AttachedAlertText whole = with_attachment(std::move(*text), input_name(path), path);
-  auto document =
-      alerting::read_alert_document(whole.text, {.file = input_name(path), .wants_advice = true});
-  if (!document) whole.problems.push_back(document.error());
+  auto config =
+      alerting::read_alerting_config(whole.text, {.file = input_name(path), .wants_advice = true});
+  if (!config) whole.problems.push_back(config.error());
   if (!whole.problems.empty()) return tl::unexpected(joined(whole.problems));
-  whole.advice.insert(whole.advice.end(), (*document)->advice.begin(), (*document)->advice.end());
-  return AlertFile{std::move(whole.text), std::move(*document), std::move(whole.advice)};
+  whole.advice.insert(whole.advice.end(), (*config)->advice.begin(), (*config)->advice.end());
+  return AlertFile{std::move(whole.text), std::move(*config), std::move(whole.advice)};
 }
 
-void add_alert_document(CLI::App& alerts, Chosen& chosen) {
-  const auto from = std::make_shared<DocumentArguments>();
+void add_alerting_config_commands(CLI::App& alerts, Chosen& chosen) {
+  const auto from = std::make_shared<AlertingConfigArguments>();
   CLI::App* command =
-      add_word(alerts, chosen, "apply",
-               "Apply an alerting configuration: routes, receivers and rules", from, apply);
+      add_command(alerts, chosen, "apply",
+                  "Apply an alerting configuration: routes, receivers and rules", from, apply);
   command->add_option("-f,--file", from->file, "YAML; - is standard input")
       ->type_name("FILE")
       ->required();
@@ -227,12 +227,12 @@ void add_alert_document(CLI::App& alerts, Chosen& chosen) {
       ->add_option("file,-f", from->file, "- is standard input")
       ->type_name("FILE")
       ->required();
-  add_word(alerts, chosen, "document", "Print the current alerting configuration, without secrets",
-           from, document);
-  add_word(alerts, chosen, "withdraw",
-           "Remove the alerting configuration; muster.yaml applies again", from, withdraw);
-  command = add_word(alerts, chosen, "routes",
-                     "Show the routes and receivers that an alert would reach", from, routes);
+  add_command(alerts, chosen, "document",
+              "Print the current alerting configuration, without secrets", from, show_config);
+  add_command(alerts, chosen, "withdraw",
+              "Remove the alerting configuration; muster.yaml applies again", from, withdraw);
+  command = add_command(alerts, chosen, "routes",
+                        "Show the routes and receivers that an alert would reach", from, routes);
   command->add_option("label", from->labels, "such as severity=critical");
   command->add_option("-f,--file", from->file, "use this file instead of the current configuration")
       ->type_name("FILE");

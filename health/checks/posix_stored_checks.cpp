@@ -67,7 +67,9 @@ Status save_checks(const CheckFiles& files, const SavedChecks& checks) {
   std::string in_memory;
   for (const auto& [name, saved] : checks) {
     if (!saved.order->secrets.empty()) append_record(in_memory, {*saved.order});
-    append_record(on_disk, {{saved.order->spec, saved.order->stamp}, saved.attempts});
+    StoredCheck without_secrets{*saved.order, saved.attempts};
+    without_secrets.order.secrets.clear();
+    append_record(on_disk, without_secrets);
   }
   const Status secrets_saved = write_records(files.in_memory, in_memory);
   return write_records(files.on_disk, on_disk).and_then([&] { return secrets_saved; });

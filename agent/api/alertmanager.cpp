@@ -218,7 +218,7 @@ ApiResponse am_metrics(const ViewRead& /*read*/) {
 }
 
 ApiResponse am_receivers(const ViewRead& read) {
-  return ok_json(receivers_json(*read.master().config));
+  return ok_json(receivers_json(*read.master().alerting_config));
 }
 
 ApiResponse am_alerts(const ViewRead& read) {

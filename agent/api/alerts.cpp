@@ -212,7 +212,7 @@ ApiResponse one_alert(const ViewRead& read) {
 ApiResponse get_alerting_config(const ViewRead& read) {
   const StoredAlertingConfig& stored = read.state().alerting;
   return ok_json(
-      {{"document", stored.text.empty() ? json() : read_json(read.master().config->shown)},
+      {{"document", stored.text.empty() ? json() : read_json(read.master().alerting_config->shown)},
        {"revision", stored.revision},
        {"applied_at", time_json(stored.applied_at)},
        {"applied_by", stored.applied_by},
@@ -260,8 +260,8 @@ json routes_json(const alerting::AlertingConfig& config, const alerting::Labels&
 ApiResponse alert_routes(const ViewRead& read) {
   const auto labels = labels_in(read.query.all("label[]"));
   if (!labels) return problem(labels.error());
-  return ok_json(
-      routes_json(*read.master().config, *labels, read.master().whole_match, read.view.now));
+  return ok_json(routes_json(*read.master().alerting_config, *labels, read.master().whole_match,
+                             read.view.now));
 }
 
 ApiResponse test_receiver(Request& request) {

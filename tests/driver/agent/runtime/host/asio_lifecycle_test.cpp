@@ -1,6 +1,5 @@
 #include "agent/runtime/host/asio_lifecycle.h"
 
-#include <chrono>
 #include <csignal>
 
 #include <asio/io_context.hpp>
@@ -16,7 +15,7 @@ class AsioLifecycleTest : public ::testing::Test {
   // Sends a signal to this thread, and runs its handler.
   void send(int number) {
     ASSERT_EQ(std::raise(number), 0);
-    ASSERT_EQ(io_.run_one_for(std::chrono::seconds(5)), 1U);
+    ASSERT_GT(io_.poll(), 0U);
   }
 
   bool has_file_ = true;

@@ -50,7 +50,8 @@ void AlertOutbox::release_unwritten(Instant now) {
   write_at_ = now + kWriteAgain;
 }
 
-// A write ends with the first full note. The held flows wait for the write that empties the queue.
+// A write ends after the first RecordNotification that has kNotedAtOnceMax alerts. The held flows
+// wait for the write that empties the queue.
 std::vector<CommandBody> AlertOutbox::start_write(Instant now) {
   if (empty()) return {};
   const auto end = std::next(std::find_if(queue_.begin(), std::prev(queue_.end()), is_full_note));

@@ -1,8 +1,10 @@
-// Queues the commands of alerting, and holds each notification until its commands are written.
+// Queues alerting's commands for the replicated state, and holds each notification until its
+// commands are written.
 //
 // A core; owned by Dispatcher. One write is in progress at a time, and a failed write is repeated.
-// A flow (alerting/pipeline.h) is held until all commands that were queued with it are written. It
-// is then ready to send.
+// A flow is the series of notifications from one alert group to one integration, identified by
+// DeliveryPath::flow. A flow is held until all commands that were queued with it are written. It is
+// then ready to send.
 #pragma once
 
 #include <cstddef>
@@ -21,15 +23,16 @@ namespace muster::alerting {
 class AlertOutbox {
  public:
   static constexpr Duration kWriteAgain = std::chrono::milliseconds(100);
-  // The maximum number of alerts in one RecordNotification. Applying one reallocates each of its
-  // alert records while views still hold the old ones. With small writes, the next write can reuse
-  // that memory, and the masters' event loops get time for other work.
+  // The maximum number of alerts in one RecordNotification. Applying the command reallocates each
+  // of its alert records while readers of the previous state still hold the old records. With small
+  // writes, the next write can reuse that memory, and the masters' event loops get time for other
+  // work.
   static constexpr std::size_t kNotedAtOnceMax = 1'000;
 
   void add(CommandBody command) { queue_.push_back(std::move(command)); }
   void add_changes(std::vector<ChangeAlerts> changes);
   void add_in_parts(RecordNotification note);
-  // Both count the commands of the write in progress.
+  // empty() and size() include the commands of the write in progress.
   [[nodiscard]] bool empty() const { return queue_.empty(); }
   [[nodiscard]] std::size_t size() const { return queue_.size(); }
   // Whether a command is queued behind the write in progress.

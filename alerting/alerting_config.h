@@ -2,7 +2,7 @@
 // else in docs/ALERTING.md.
 //
 // Plain values, validated and with all defaults filled in. alerting/config/yaml_alerts.h parses the
-// configuration. A Document is shared and never modified.
+// configuration. A parsed AlertingConfig is shared and never modified.
 #pragma once
 
 #include <cstddef>
@@ -100,7 +100,8 @@ struct Integration {
   std::string name{};
   Secret url{};  // Email: the smarthost, as host:port
   bool send_resolved = true;
-  // A pager keeps one incident per group, and notifies people only when an incident is opened.
+  // A pager (PagerDuty, Opsgenie) keeps one incident per alert group, and notifies people only when
+  // an incident is opened.
   bool is_pager = false;
   // Webhook: the signing key. Email: the CRAM-MD5 secret. Others: the service's key or token.
   Secret key{};

@@ -244,7 +244,8 @@ void Dispatcher::drain(const ClusterState& state) {
                      if (note.what == NotificationStep::Started) outbox_.hold(note.flow);
                      const bool repeats =
                          note.what == NotificationStep::Started && note.fingerprints.empty();
-                     // Any queued command proves leadership.
+                     // A repeated notification needs a write only to prove that this master still
+                     // leads. Any command that is already queued proves that too.
                      if (repeats && outbox_.has_unproposed()) return;
                      if (!legacy_) return outbox_.add_in_parts(std::move(note));
                      for (const std::string& id : note.fingerprints) write_legacy_record(id);
@@ -260,9 +261,10 @@ void Dispatcher::drain(const ClusterState& state) {
   outbox_.release_if_empty();
 }
 
-// An alert that was never notified is removed from the state when it resolves. A Note applied at
-// that moment finds no record, and the alert may fire again before the write completes. Such an
-// alert must be announced again.
+// Sends the notifications of the ready flows. An alert must be announced (recorded by a Note)
+// before it is sent. But an alert that was never notified is removed from the state when it
+// resolves. A Note applied at that moment finds no record, and the alert may fire again before the
+// write completes. Such an alert must be announced again.
 void Dispatcher::send_noted(const ClusterState& state, WallTime wall, Instant now) {
   leader_lease_.on_used();
   for (const std::uint64_t flow : outbox_.take_ready()) {

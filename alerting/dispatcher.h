@@ -92,7 +92,7 @@ class Dispatcher {
   // The alerts that pipeline_ knows. Not updated while legacy_ is set.
   CowMap<std::string, AlertRecord> followed_;
   std::optional<std::vector<Alert>> cluster_;  // the last of_cluster() input, until it is processed
-  WallTime expires_{};                         // no posted alert expires before this time
+  WallTime expires_{};  // no alert posted through the API expires before this time
   Muting muting_;
   bool muting_stale_ = true;
   Instant muted_at_{};
@@ -104,7 +104,7 @@ class Dispatcher {
   std::set<NodeName> awaited_;
   Instant awaited_until_;
   AlertOutbox outbox_;
-  LeaderLease leader_lease_;  // the flows that outbox_ has ready send only while it holds
+  LeaderLease leader_lease_;  // the ready flows of outbox_ send only while this lease holds
   bool unwritten_ = false;    // set by continue_without_writes() until a write succeeds
   HeartbeatSchedule heartbeat_;
   std::vector<Deliver> deliveries_;

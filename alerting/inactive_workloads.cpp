@@ -23,7 +23,7 @@ std::map<std::string, WallTime> first_member_changes(const ClusterState& state) 
 
 std::map<std::string, WallTime> inactive_workloads(const ClusterState& state,
                                                    const RuleCandidates& candidates) {
-  std::map<std::string, WallTime> inactive;  // inactive since; zero means use the events
+  std::map<std::string, WallTime> inactive;  // by workload: inactive since; zero if not known yet
   for (const auto& [name, record] : candidates.workloads()) {
     if (has_active(record->spec) && record->replicas() > 0 && !record->unmanaged) inactive[name];
   }

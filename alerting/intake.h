@@ -32,7 +32,7 @@ class Intake {
   // Resolves the alerts of nodes that were forgotten, or whose agents are too old to evaluate
   // rules.
   void follow_nodes(const ClusterState& state);
-  void expired(const std::string& id) { expired_.insert(id); }  // for a posted alert
+  void expired(const std::string& id) { expired_.insert(id); }  // for an alert posted to the API
   void forget(const std::string& id) { forgotten_.insert(id); }
 
   [[nodiscard]] bool has_changes() const {

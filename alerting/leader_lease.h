@@ -18,8 +18,10 @@ class LeaderLease {
  public:
   // Too short for a successor to be elected, record a resolved alert and send its notification.
   static constexpr Duration kLasts = std::chrono::milliseconds(500);
-  // Masters that are always slow must still notify. After this many late answers, the last one is
-  // accepted, unless it took much longer than the previous one.
+  // An answer that takes longer than kLasts arrives with the lease already expired, but masters
+  // that are always this slow must still notify. After this many answers without a use of the
+  // lease, the lease therefore starts at the answer instead of the query, unless that answer took
+  // more than twice as long as the previous one.
   static constexpr int kLateAnswersMax = 8;
   static constexpr Duration kAskAgain = std::chrono::milliseconds(100);  // after a refusal
 

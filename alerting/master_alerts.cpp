@@ -34,8 +34,8 @@ Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime s
                   {"node", master}};
   alert.annotations = {
       {"summary", "master " + master + " reaches no quorum"},
-      // The name includes the time, because an earlier incident may still be open if the master
-      // that opened it was restarted.
+      // The incident's name includes the time, because an earlier incident may still be open if the
+      // master that opened it was restarted.
       {kIncident, "no quorum at " + utc_text(std::chrono::floor<std::chrono::minutes>(since))},
       {"description", "no coordinator can act: " + stop + (stop.empty() ? "" : "other ") +
                           "workloads run on as they are, nothing is moved or changed until a "

@@ -248,7 +248,7 @@ std::uint64_t cost_of(const Matcher& matcher) {
       const std::size_t end = std::min(pattern.find('}', i), pattern.size());
       const std::string_view counts = pattern.substr(i + 1, end - i - 1);
       const std::size_t from = counts.ends_with(',') ? 0 : counts.find(',') + 1;  // npos + 1 is 0
-      std::uint16_t times = 0;  // stays 0 for \p{Greek}, after which `last` is still valid
+      std::uint16_t times = 0;  // stays 0 if the braces hold no count, as in \p{Greek}
       std::from_chars(counts.data() + from, counts.data() + counts.size(), times);
       open.back() += std::min(last * times, kCap) + counts.size();
       i = end;
@@ -269,7 +269,8 @@ std::string_view required_prefix(const Matcher& matcher) {
   const auto plain = [](char c) { return in_identifier(c) || c == '-' || c == '/' || c == ':'; };
   auto length =
       static_cast<std::size_t>(std::find_if_not(value.begin(), value.end(), plain) - value.begin());
-  // The last character may be optional, even if flags separate it from its repetition operator.
+  // Drop the last literal character, because a following operator such as ? or * may make it
+  // optional, even with flags such as (?i) in between.
   if (length != 0 && length != value.size() && value[length] != '.' && value[length] != '[')
     --length;
   return value.substr(0, length);

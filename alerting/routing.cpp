@@ -8,8 +8,8 @@
 namespace muster::alerting {
 namespace {
 
-// Larger than the number of routes in any configuration. A route has fewer than 16 escalation
-// steps.
+// The distance between the flow ids of two escalation steps. It is larger than the number of routes
+// in any configuration, and a route has fewer than 16 escalation steps.
 constexpr std::uint64_t kStepsApart = kFlowsAlikeSpan / 16;
 
 // Pre: `route` matches.

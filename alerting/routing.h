@@ -14,7 +14,7 @@
 namespace muster::alerting {
 
 // Returns the matching routes in configuration order; never empty. Here and below, pointers to
-// routes, receivers and integrations point into `document`.
+// routes, receivers and integrations point into `config`.
 [[nodiscard]] std::vector<const Route*> routes_of(const AlertingConfig& config,
                                                   const Labels& labels,
                                                   const WholeMatch& whole_match);
@@ -22,8 +22,8 @@ namespace muster::alerting {
 // Whether the route's time intervals allow notifications at `at`.
 [[nodiscard]] bool is_open(const AlertingConfig& config, const Route& route, WallTime at);
 
-// Flow ids with the same group key and integration differ by less than this. Such flows come from
-// duplicate routes and from escalation steps.
+// A flow id is a DeliveryPath::flow. Ids with the same group key and integration differ by less
+// than this. Such flows come from duplicate routes and from escalation steps.
 inline constexpr std::uint64_t kFlowsAlikeSpan = 1 << 16;
 
 // The path from one alert group of a route to one integration.

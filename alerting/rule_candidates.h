@@ -19,7 +19,8 @@ class RuleCandidates {
  public:
   void follow(const ClusterState& state);
 
-  // Workloads with setbacks, an active member or a paused rollout. Valid until the next follow().
+  // Workloads that have a Setback, a spec with an active instance, or a paused rollout. Valid until
+  // the next follow().
   [[nodiscard]] const std::map<std::string, const WorkloadRecord*>& workloads() const {
     return candidate_workloads_;
   }

@@ -101,7 +101,7 @@ Result<Span> span_in(std::string_view text, const char* expected, const Read& re
     return fail(Code::InvalidArgument,
                 std::string("expected ") + expected + ", found " + in_quotes(text));
   }
-  // Days count from either end of the month.
+  // A negative day counts from the end of the month, so it is treated as later than a positive one.
   if ((*first < 0) == (*last < 0) ? *first > *last : *first < 0) {
     return fail(Code::InvalidArgument,
                 in_quotes(text) + " ends before it begins: write two ranges");

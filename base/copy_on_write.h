@@ -12,8 +12,9 @@ namespace muster {
 
 // Whether the object has another owner.
 //
-// Taking a reference first makes the count reliable. shared_ptr counts with acquire and release, so
-// when the count shows no other owner, the last one has finished reading.
+// The temporary copy makes the count reliable across threads. shared_ptr changes its count with
+// acquire and release ordering, so if the count shows no other owner, all former owners have
+// finished reading.
 template <class Part>
 [[nodiscard]] bool is_shared(const std::shared_ptr<Part>& part) {
   return std::shared_ptr<Part>(part).use_count() > 2;

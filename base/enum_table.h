@@ -26,8 +26,8 @@ template <class Enum>
 inline constexpr std::size_t kEnumeratorCount =
     count_enumerators<Enum>(std::make_index_sequence<32>());
 
-// Whether the members `kind` of the rows are all values of their enum, in order. A value is then
-// the index of its row.
+// Whether the rows' `kind` members list every value of their enum, in order. An enum value can then
+// be used as the index of its row.
 template <class Row, std::size_t size>
 consteval bool has_row_for_each_kind(const std::array<Row, size>& rows) {
   for (std::size_t i = 0; i < size; ++i) {

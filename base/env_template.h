@@ -1,5 +1,5 @@
-// Templates for environment variables that contain secrets, such as postgres://shop:{{secret db |
-// url}}@db.
+// Templates for environment variables that contain secrets, such as:
+//   postgres://shop:{{secret db | url}}@db
 //
 // Pure functions. A tag is {{secret NAME}}, or {{secret NAME | url}} for percent-encoding. No error
 // message contains the value of a secret.

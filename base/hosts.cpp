@@ -34,7 +34,8 @@ std::string normalized_host(std::string_view host) {
 
 bool is_wildcard_host(std::string_view host) { return host == "0.0.0.0" || host == "::"; }
 
-// 127.0.0.1 is in every certificate, and also works on machines where ::1 is disabled.
+// A wildcard becomes 127.0.0.1, even for ::. That address is in every certificate, and also works
+// on machines where ::1 is disabled.
 std::string local_connect_host(std::string_view host) {
   return std::string(is_wildcard_host(host) ? "127.0.0.1" : host);
 }

@@ -6,7 +6,8 @@
 namespace muster {
 namespace {
 
-// A crash loop is one outage, although each process serves for a moment.
+// Outages that are less than this far apart are merged. A crash loop is then one outage, although
+// each process serves for a moment.
 constexpr std::chrono::seconds kJoinedWithin{1};
 
 }  // namespace

@@ -1,8 +1,9 @@
 // Leaves a pause between two pieces of work, so that the control thread can handle its other
 // events.
 //
-// A core. It cannot measure how long the work takes, so the pause starts at the first later time
-// that is passed to is_due(). This works on a machine of any speed.
+// A core, so it has no clock and cannot measure how long the work takes. The pause starts at the
+// first call of is_due() with a time later than the start of the work. The pause therefore has its
+// full length on a machine of any speed.
 #pragma once
 
 #include <chrono>

@@ -1,8 +1,7 @@
-// A wrapper that proves that this node's gate (agent/runtime/workloads/gate.h) has allowed an
-// order.
+// A wrapper that proves that this node's settings allow an order, such as starting a program.
 //
-// Plain values. Only the gate can create a Permitted, so a driver that requires a Permitted cannot
-// be called without applying the node's settings.
+// Plain values. Only agent::Gate (agent/runtime/workloads/gate.h), which applies those settings,
+// can create a Permitted. A driver that requires a Permitted therefore cannot be called unchecked.
 #pragma once
 
 #include <string>

@@ -9,9 +9,9 @@
 
 namespace muster {
 
-// Replaces these parts of a secret with <secret>: each line, each word of four bytes or more, any
-// eight consecutive bytes, and a prefix at the end of a truncated `text`. A password is therefore
-// also hidden if a program prints it without the rest of its URL, or with escapes.
+// Replaces these parts of a secret with <secret>: the whole secret, each line or word of four bytes
+// or more, any eight consecutive bytes, and a prefix at the end of a truncated `text`. A password
+// is therefore also hidden if a program prints it without the rest of its URL, or with escapes.
 [[nodiscard]] std::string hide_secrets(const std::string& text,
                                        std::span<const std::string_view> secrets);
 

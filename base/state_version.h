@@ -15,7 +15,7 @@ inline constexpr std::uint32_t kRelease0_11 = 12;
 
 inline constexpr std::uint32_t kStateVersion = kRelease0_11;  // of this program
 
-// The version of each command that needs no newer one, so that older masters can read it.
+// The Command::version of commands that use no newer feature, so that older masters can read them.
 inline constexpr std::uint32_t kCommandVersion = 2;
 
 }  // namespace muster

@@ -12,7 +12,8 @@ const ConfigItem* find_item(const ConfigCache& cache, const std::string& name) {
 
 Blob bytes_of(const ConfigItem* item) { return item != nullptr ? item->bytes : nullptr; }
 
-// One thread renders the files of all instances, and the files are stored in memory.
+// Limits the template input and output of one instance, because one thread renders the files of all
+// instances, and the files are stored in memory.
 constexpr std::size_t kTemplatesBytesMax = 4 * kRenderedBytesMax;
 
 // `spent` counts the input and output bytes of this instance's templates so far.
@@ -66,7 +67,7 @@ const ConfigItem* pinned_item(const ConfigCache& cache, const Pins& pins, FileSo
 }
 
 std::uint64_t stamp_of(const ConfigCache& cache, const Pins& pins) {
-  // The names and modes in a directory can change while the contents stay the same.
+  // Hash the pins too: file names and modes can change while the contents stay the same.
   std::uint64_t stamp = digest_of(pins);
   const auto add = [&](std::uint64_t one) { stamp = fnv1a64(std::to_string(one) + " ", stamp); };
   for (const Pin& pin : pins) {

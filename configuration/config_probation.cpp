@@ -52,7 +52,7 @@ void ConfigProbation::on_wanted(const AgentsConfig& wanted) {
   requested_ = wanted;
   ends_at_ = kNever;
   kept_.report = {wanted.attempt, wanted.version};
-  // Even a version that is known to be good may crash this agent.
+  // Record Trying even for a version that is known to be good, because it may crash this agent.
   record_verdict(Verdict::Trying);
   effects_.emplace_back(UseAgentsConfig{wanted});
 }

@@ -1,9 +1,9 @@
 // Decides whether this agent keeps a new version of the config set `agents`, or returns to the last
 // good version.
 //
-// Core; owned by Node. A version is good once it has been in use for kProbationPeriod. It is
-// recorded as good at that moment, not at a restart. The agent rolls back without outside help,
-// after a crash or when it has no coordinator.
+// Core; owned by Node. A new version is on probation until it has been in use for kProbationPeriod.
+// It is recorded as good at that moment, not at a restart. The agent rolls back without outside
+// help, after a crash or when it has no coordinator.
 #pragma once
 
 #include <chrono>
@@ -22,8 +22,9 @@ inline constexpr Duration kProbationPeriod = std::chrono::seconds(30);
 // The longest time without a coordinator during a probation. It allows for several elections.
 inline constexpr Duration kNoCoordinatorMax = std::chrono::seconds(10);
 
-// Must be durable before any later effect; has no reply. An agent that shuts down cleanly deletes a
-// report with the verdict Trying. If the next start finds such a report, the agent has crashed.
+// Stores the last good version and the report on disk. The write must be durable before any later
+// effect, and has no reply. An agent that shuts down cleanly deletes a report with the verdict
+// Trying. If the next start finds such a report, the agent has crashed.
 struct SaveProbation {
   AgentsConfig good;
   AgentsReport report;

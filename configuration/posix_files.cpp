@@ -182,7 +182,7 @@ WriteResult PosixFiles::write(InstanceId instance, const std::string& user,
   if ((!done || held) && before) names = *before;
   for (std::size_t i = 0; i < changing.size(); ++i) {
     const std::string path = home + "/" + changing[i]->name;
-    std::error_code ignored;  // the rename reports it
+    std::error_code ignored;  // if the removal fails, the rename below reports an error
     if (done && fs::is_directory(fs::symlink_status(path, ignored))) fs::remove_all(path, ignored);
     if (done) done = make_path(directory_of(path), 0755);
     if (done) done = put_in_place(temporary(i), path);

@@ -17,8 +17,8 @@ struct Vault {
   // The ids of the keys; the first key encrypts. Empty if this master does not encrypt.
   std::vector<std::string> keys{};
   std::string trouble{};  // why there are no keys, although a keyring is configured
-  // `owner` names the owner of the value, and decryption fails with any other name. Both functions
-  // are set only if there are keys.
+  // `owner` says what the value belongs to, such as "secret db". Decryption fails with any other
+  // `owner`. Both functions are set only if there are keys.
   std::function<Result<Blob>(const std::string& owner, const std::string& plaintext)>
       encrypt_bytes{};
   std::function<Result<Blob>(const std::string& owner, const EncryptedValue&)> decrypt_bytes{};

@@ -127,7 +127,9 @@ void Directory::on_member(const MemberUpdate& update, WallTime wall, Instant now
     for (const auto& [node, at] : failed_) set_down(node, std::nullopt, wall);
     return;
   }
-  // In a cluster of two members, neither can distinguish the other's failure from a network cut.
+  // If this agent hears no member at all, the fault may be its own, so ignore the failure. A
+  // cluster of two is exempt: neither member can ever distinguish the other's failure from a
+  // network cut.
   const bool alone = update.live + failed_.size() <= 2;
   if (update.in_silence && !alone) return;
   const Duration wait = return_within(update.node);

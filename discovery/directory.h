@@ -66,7 +66,7 @@ class Directory {
   void touch(const NodeName& node);  // marks the node and its services as changed
   void forget_failures(Instant now);
   void set_down(const NodeName& node, std::optional<gossip::MemberState> state, WallTime wall);
-  // 0 if its agent has announced no restart
+  // The time within which the node's agent has announced to be back; 0 if it announced no restart.
   [[nodiscard]] Duration return_within(const NodeName& node) const;
   [[nodiscard]] std::uint64_t next_index(WallTime wall) const;
 

@@ -12,8 +12,8 @@
 namespace muster::discovery {
 namespace {
 
-// A workload is not listed if it took the name of the load balancers' service before that name was
-// reserved.
+// Returns the name of the workload's service. Empty (not listed) if the workload took the name of
+// the load balancers' service before that name was reserved.
 std::string listed_as(const WorkloadSpec& spec) {
   return service_of(spec) == kRouterService ? "" : std::string(service_of(spec));
 }

@@ -33,7 +33,7 @@ class Listing {
   void follow_registered(const NodeName& node, const std::set<std::string>& owners,
                          const ClusterState& state, std::set<std::string>& services,
                          std::set<InstanceId>& instances);
-  // a check of the node itself is critical
+  // True if a check that is registered for the node itself, and not for a service, is critical.
   [[nodiscard]] bool is_critical(const NodeName& node) const;
   void update_terms(const std::string& service, const ClusterState& state);
   void put(const std::string& service, EndpointId id, Endpoint endpoint);

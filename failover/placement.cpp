@@ -29,8 +29,9 @@ class PlanningRound {
   [[nodiscard]] std::size_t instances_read() const { return instances_read_; }
 
  private:
-  // The planning order: by priority, then a workload that has just made room for its own next
-  // instance, because another workload would otherwise take that room.
+  // The planning order: higher priorities first. Within a priority, a workload that has just made
+  // room for its own next instance comes first, because another workload would otherwise take that
+  // room.
   using Turn = std::tuple<std::uint32_t, bool, std::string_view>;
   [[nodiscard]] Turn turn_of(const WorkloadRecord& record) const;
   void reopen(const std::string& workload);  // one of its instances has changed
@@ -54,7 +55,7 @@ class PlanningRound {
   std::size_t instances_read_ = 0;
   std::map<Turn, const WorkloadRecord*> reopened_;  // not planned yet
   std::set<std::string>
-      made_room_;  // Workloads of which an instance of an earlier revision has just stopped.
+      made_room_;  // Workloads in which an instance of an earlier revision has just stopped.
 };
 
 Plan PlanningRound::run() {
@@ -90,8 +91,10 @@ Plan PlanningRound::run() {
   return std::move(draft_.plan());
 }
 
-// A large deployment in one plan would stall the coordinator for longer than its term and the
-// leases last. Workloads that have instances may need a failover, so they are postponed later.
+// Whether the workload waits for the next plan, because this plan is full. A large deployment in
+// one plan would stall the coordinator until it lost its leadership and the leases expired.
+// Workloads that have instances may need a failover, so they have a higher limit, and no limit if
+// they have a lease.
 bool PlanningRound::postpones(const WorkloadRecord& record) {
   const std::string& workload = record.spec.name;
   const bool runs = !draft_.occupancy().instances_of(workload).empty();
@@ -130,8 +133,8 @@ void PlanningRound::plan_for(const WorkloadRecord& record) {
   record.spec.job ? JobPlanner(draft_, holds_, placer_).run_job(record) : plan_service(record);
 }
 
-// A lost member is replaced before another is made active, so that its loss counts as one Setback
-// and not as two.
+// A lost member is replaced before another member is made active, so that its loss counts once
+// against the flap budget (as one Setback) and not twice.
 void PlanningRound::plan_service(const WorkloadRecord& record) {
   const RolloutLimits limits(draft_.state(), record);
   RolloutJudge judge(draft_, limits);
@@ -164,8 +167,8 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
 }
 
-// An unreachable active instance may stay active through the promise of a standby that has
-// returned, so no standby is surplus yet.
+// Whether an unreachable instance may still be active. It may stay active through the promise of a
+// standby that has returned, so no standby is surplus yet.
 bool PlanningRound::is_holder_away(const WorkloadRecord& record) {
   if (!has_active(record.spec) || record.replicas() == 0) return false;
   const Placements& placements = draft_.occupancy().instances_of(record.spec.name);
@@ -210,13 +213,14 @@ void PlanningRound::forget_ended() {
       const auto record = draft_.state().workloads.find(placement.workload);
       if (record == draft_.state().workloads.end()) continue;
       if (record->second.revision != placement.revision) made_room_.insert(placement.workload);
-      // If several instances preceded an exclusive one, it is chance which of them stopped last.
+      // If several instances preceded an exclusive one, the last to stop is arbitrary, so its node
+      // is not preferred.
       const bool one_of_many = record->second.spec.exclusive && !placement.exclusive;
       if (placement.lease != Duration{0} && !one_of_many)
         placer_.on_lease_ended(placement.workload, placement.node);
     }
   }
-  // Their position in the planning order is known only now.
+  // Reopened last, because their position in the planning order depends on made_room_.
   for (const std::string& workload : changed) reopen(workload);
 }
 

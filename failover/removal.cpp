@@ -22,8 +22,8 @@ bool is_drained(const ClusterState& state, const NodeName& node) {
   });
 }
 
-// A lease holder that needed a promise from this node gets one lease period to report, counted from
-// NodeRecord::since.
+// Returns until when the record of a node that has left must be kept. A lease holder that needed a
+// promise from this node gets one lease period to report, counted from NodeRecord::since.
 WallTime needed_until(const ClusterState& state, const NodeName& name, const NodeRecord& node) {
   WallTime until{};
   for (const auto& [id, holder] : state.placements) {

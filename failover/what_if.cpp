@@ -21,8 +21,8 @@ using std::chrono::milliseconds;
 // Agents answer only at multiples of this tick, so ten thousand starts take a few rounds and not
 // one each.
 constexpr Duration kForecastTick = milliseconds(100);
-// An instance that became ready later than this after its placement was not just starting
-// meanwhile.
+// A longer time from placement to ready is not counted as a start time: something else delayed the
+// instance.
 constexpr Duration kLongestStart = std::chrono::minutes(10);
 // The forecast waits at most this long for timed changes, in addition to a drain's deadline.
 constexpr Duration kForecastHorizon = std::chrono::hours(1);
@@ -41,7 +41,7 @@ Duration start_by_probes(const WorkloadSpec& spec) {
 
 // Returns, by workload, the median time that its instances took from placement to ready.
 std::map<std::string, Duration> measured_starts(const ClusterState& state) {
-  // by event subject; the status has only the last time
+  // By event subject. An instance's status has only the last time that it became ready.
   std::map<std::string, WallTime> first_ready;
   for (const EventRecord& event : state.events) {
     if (event.kind == "instance-ready") first_ready.emplace(event.subject, event.at);
@@ -243,7 +243,8 @@ class ForecastSimulation {
     return found == lease_free_.end() ? clock_ : std::max(clock_, found->second);
   }
 
-  // Starts and stops that began before the event complete too. Overdue starts stay as they are.
+  // Starts and stops that began before the event complete too, except starts that are more than a
+  // minute overdue.
   void expect_those_under_way() {
     for (const auto& [id, placement] : state().placements) {
       const InstanceStatus& status = placement.status;
@@ -305,7 +306,7 @@ class ForecastSimulation {
   bool decide(const CommandBody& command) {
     if (const auto* place = get_if<PlaceInstance>(&command)) return decide(*place);
     if (const auto* activate = get_if<Activate>(&command)) return decide(*activate);
-    // The rollback of a failed rollout would hide what does not fit.
+    // A rollout never fails in a forecast, because the rollback would hide what does not fit.
     const auto* step = get_if<StepRollout>(&command);
     if (step != nullptr && step->step == RolloutStep::Fail) return false;
     if (!carry_out(command)) return false;

@@ -38,7 +38,7 @@ std::optional<RecordCertificate> record_presented_certificate(const ClusterState
                            peer.expires, peer.authority, peer.dns_names};
   const auto known = state.certificates.find(peer.name);
   if (known == state.certificates.end()) return record;
-  // A certificate's times are whole seconds.
+  // Round down, because a certificate's times are whole seconds.
   if (peer.issued < std::chrono::floor<std::chrono::seconds>(known->second.issued))
     return std::nullopt;
   record.replaces = known->second.serial;

@@ -113,7 +113,7 @@ json receivers_json(const alerting::AlertingConfig& config) {
 
 struct ListedAlert {
   json alert;
-  // those that match the query
+  // The routes and receivers of the alert that match the query's `receiver` parameter.
   std::vector<std::pair<const alerting::Route*, std::string>> receivers;
   alerting::Alert identity;  // only the labels and the source
 };
@@ -200,7 +200,8 @@ ApiResponse am_status(const ViewRead& read) {
   return ok_json(
       {{"cluster",
         {{"name", read.view.self.name}, {"status", "ready"}, {"peers", std::move(peers)}}},
-       {"config", {{"original", write_json(config)}}},  // read as YAML, which has no surrogates
+       // Unescaped UTF-8, because clients parse this text as YAML, which has no surrogate escapes.
+       {"config", {{"original", write_json(config)}}},
        {"uptime", rfc3339(own == read.state().nodes.end() ? read.view.now : own->second.since)},
        {"versionInfo",
         {{"version", kApiOfVersion},
@@ -232,7 +233,7 @@ ApiResponse am_alerts(const ViewRead& read) {
 ApiResponse am_groups(const ViewRead& read) {
   const auto all = listed_alerts(read);
   if (!all) return problem(all.error());
-  // Keyed by group key, receiver and Route::twins.
+  // Keyed by group key, receiver and Route::duplicate_index.
   std::map<std::tuple<std::string, std::string, std::size_t>, json> groups;
   for (const ListedAlert& one : *all) {
     for (const auto& [route, name] : one.receivers) {

@@ -154,7 +154,7 @@ Result<WallTime> am_time(std::string_view text) {
   const auto at = alerting::from_iso8601(text);
   if (!at) return fail(Code::InvalidArgument, "expected a time such as 2030-01-31T12:00:00Z");
   using namespace std::chrono;
-  // the latest time that the log can store
+  // Clamp to the times that the Raft log can store.
   return std::clamp<WallTime>(*at, {}, sys_days(year(9999) / December / 31));
 }
 

@@ -115,7 +115,7 @@ std::vector<ShownAlert> alerts_now(const View& view) {
   }
   for (const auto& [id, record] : state.alerts) {
     const std::string_view name = text_in(record.labels, "alertname");
-    const bool by_record =  // cannot be derived from the state
+    const bool by_record =  // known only from its record, not from evaluate()
         record.source == AlertSource::Cluster &&
         (name == "PlannerSuspended" || std::ranges::count(alerting::kAlertNames, name) == 0 ||
          (!record.over && !found.contains(&record) && alerting::awaits_recovery(state, record)));

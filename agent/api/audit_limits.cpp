@@ -12,7 +12,8 @@ constexpr Duration kAuditAllowance = kRefillPerByte * (512 << 10);
 constexpr std::size_t kAuditLineBytes = 200;  // overhead per line, without its strings
 constexpr std::size_t kAuditCallersMax = 8192;
 
-// After a 504 the outcome is unknown. The Consul API reports an unknown outcome as 500.
+// A status of 500 or 504 may have changed something: after a 504 the outcome is unknown, and the
+// Consul API reports an unknown outcome as 500.
 bool changed_nothing(const AuditRecord& record) {
   const bool is_unknown = record.status == 500 || record.status == 504;
   return (record.status >= 400 && !is_unknown) || record.by.role == to_text(Role::Viewer);

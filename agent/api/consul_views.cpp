@@ -22,12 +22,13 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kConsulListBytesMax = std::size_t{48} << 20;  // must fit into one frame
+constexpr std::size_t kConsulListBytesMax = std::size_t{48} << 20;  // must fit into one RPC frame
 
 std::uint64_t last_key_change(const ClusterState& state) {
   return state.kv_changes.empty() ? state.kv_changes_from : state.kv_changes.rbegin()->index;
 }
 
+// Returns the index of the last change to a key below `prefix`. `empty`: no such key exists now.
 // The index never decreases, even after a deletion has been dropped from the change history.
 std::uint64_t last_change_below(const ClusterState& state, const std::string& prefix, bool empty) {
   for (auto change = state.kv_changes.rbegin(); change != state.kv_changes.rend(); ++change) {

@@ -12,7 +12,7 @@ namespace muster::agent {
 
 inline constexpr std::string_view kConsulKeysPath = "/v1/consul/kv";
 inline constexpr std::string_view kConsulSessionsPath = "/v1/consul/sessions";
-// Has the index at which the result last changed.
+// The response header with the index at which the result last changed.
 inline constexpr std::string_view kConsulIndexHeader = "X-Consul-Index";
 
 [[nodiscard]] ApiResponse consul_key(const ViewRead& read);

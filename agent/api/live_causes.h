@@ -23,7 +23,8 @@ namespace muster::agent {
 [[nodiscard]] nlohmann::json nodes_lost(const Placements& placed);
 
 [[nodiscard]] std::string check_row(const CheckRecord& record, WallTime now);
-// One row for each integration that did not accept its last notification.
+// One row for each integration (one delivery method of a receiver) that did not accept its last
+// notification.
 [[nodiscard]] LiveBoard::Rows failing_receivers(const MasterView& master);
 
 }  // namespace muster::agent

@@ -23,8 +23,9 @@ using nlohmann::json;
 // Silences and acknowledgements expire, so alerts are examined at this interval, plus one
 // millisecond per alert.
 constexpr std::chrono::seconds kAlertRefreshInterval{1};
-constexpr std::size_t kRecordsPerMillisecond = 50;  // per extra millisecond of that interval
-constexpr std::size_t kReasonsShown = 3;            // there may be one for each node
+// That interval also grows by one millisecond per this many nodes, instances and checks.
+constexpr std::size_t kRecordsPerMillisecond = 50;
+constexpr std::size_t kReasonsShown = 3;  // a workload may have one reason for each node
 constexpr std::size_t kSummaryBytesShown = 1024;
 constexpr std::size_t kRunbookBytesMax = 512;
 
@@ -215,7 +216,8 @@ void LiveRows::follow_events(const ClusterState& state) {
   board_.replace(LiveTopic::Events, std::move(rows));
 }
 
-// Uptime changes as time passes: quickly while a check fails, and slowly while it passes.
+// Uptime changes as time passes, so the row of a check is also rebuilt every minute while the check
+// is not passing, and every hour otherwise.
 void LiveRows::follow_checks(const ClusterState& state, WallTime now) {
   using std::chrono::floor;
   std::set<std::string> names;

@@ -16,7 +16,8 @@ namespace {
 
 using nlohmann::json;
 
-// Limits the steps and the reasons separately, because a response must fit into one frame.
+// The most steps, and separately the most reasons, in a response, which must fit into one RPC
+// frame.
 constexpr std::size_t kForecastLinesMax = 20'000;
 
 json seconds_json(Duration time) {

@@ -1,4 +1,5 @@
-// GET /v1/problems: the list of alerting/problems/problem.h, as this agent sees the cluster.
+// Handles GET /v1/problems, which lists the cluster's problems (alerting/problems/problem.h) as
+// this agent sees them.
 //
 // Pure. It reads the whole state, so it must not run on the control thread.
 #pragma once

@@ -32,8 +32,9 @@ struct ViewRead {
   [[nodiscard]] const ClusterState& state() const { return *view.master->state; }
 };
 
-// Any other request. It occupies a server thread until it is answered. The blocking methods wait at
-// most for the server's timeout, and their error then states what may have happened.
+// A request that cannot be answered from a View alone. It occupies a server thread until it is
+// answered. The blocking methods wait at most for the server's timeout, and their error then states
+// what may have happened.
 struct Request {
   Request(const HttpPorts& agent_of, const Route& its_route) : agent(agent_of), route(its_route) {}
   virtual ~Request() = default;
@@ -62,7 +63,7 @@ struct Request {
   Result<Outcome> propose(CommandBody command) { return propose(std::move(command), id); }
   // Reads the cluster state, and blocks until the response arrives.
   virtual ApiResponse read(ReadRequest asked) = 0;
-  // Blocks for a state that includes every change acknowledged so far.
+  // Blocks until it can return a state that includes every change acknowledged so far.
   virtual Result<ReadAnswer> newest_state() = 0;
   // Sends the task to the coordinator, and blocks until the response arrives.
   virtual ApiResponse operate(Task task) = 0;
@@ -70,7 +71,7 @@ struct Request {
   // response.
   virtual ApiResponse follow(LiveTopics topics) = 0;
 
-  // The following methods need a library.
+  // The following methods are virtual because they need libraries that only drivers may use.
   //
   // Parses the workloads and checks in the body. Fails with an InvalidArgument that lists every
   // problem.

@@ -82,7 +82,7 @@ PublicItem item_of(const ClusterState& state, const WorkloadRecord& record, Wall
   PublicItem item{record.spec.public_name, DisplayState::NoData, history_of(state, record, now)};
   const auto log = state.outages.find(record.spec.name);
   const bool is_wanted = alerting::is_wanted(state, record);
-  if (log == state.outages.end()) {  // the workload has never been served
+  if (log == state.outages.end()) {  // the workload has never been up
     if (is_wanted && !alerting::is_served(state, record)) item.state = DisplayState::Outage;
     return item;
   }

@@ -21,7 +21,8 @@ using nlohmann::json;
 constexpr std::size_t kCausesMax = 4;  // per alert
 
 // Adds to each step the time since its predecessor. The predecessor is the last step with the same
-// subject since the workload was changed, or else the last step of all.
+// subject since the workload was changed. If there is none, and for the events `activated` and
+// `instance-stopping`, it is the previous step in the list.
 json timed(const std::vector<const Decision*>& steps) {
   std::map<std::string, WallTime> last;
   std::optional<WallTime> newest;
@@ -55,7 +56,7 @@ json workload_steps(const ClusterState& state, const std::string& workload,
         return owner == workload || event.subject.starts_with("node/") ||
                event.kind.starts_with("brake-");
       });
-  std::map<std::string, std::string> nodes;  // node of each existing instance, both as subjects
+  std::map<std::string, std::string> nodes;  // "instance/ID" to "node/NAME", until it stops
   std::map<std::string, const Decision*> suspicions;
   std::vector<const Decision*> steps;
   for (const Decision& decision : all) {
@@ -99,7 +100,7 @@ json alert_steps(const ClusterState& state, const std::string& name, const std::
         return event.subject == "alert/" + name || event.kind.starts_with("brake-") ||
                (about.contains(key_of(event, owner)) && event.kind != "committed");
       });
-  std::map<std::string, std::deque<const Decision*>> causes;  // not listed yet
+  std::map<std::string, std::deque<const Decision*>> causes;  // by subject; not yet in `steps`
   std::vector<const Decision*> steps;
   for (const Decision& decision : all) {
     if (decision.event.subject != "alert/" + name) {

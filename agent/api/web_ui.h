@@ -12,8 +12,9 @@
 namespace muster::agent {
 
 struct PageOptions {
-  std::string mode = "read";  // off, read, or full (allows the changes of the viewer's role)
-  std::string url;            // the public URL of the web UI; empty means this agent's address
+  // off, read, or full (users may make the changes that their role allows)
+  std::string mode = "read";
+  std::string url;  // the public URL of the web UI; empty means this agent's address
 };
 
 // Serves a compressed file of agent/api/embedded.h, or 404 if no file has this path.

@@ -128,7 +128,7 @@ Exit apply(const Target& target, const AlertingConfigArguments& from) {
   const auto put = AgentClient(target).put(kAlertingConfigPath, std::move(file->text), {});
   if (put && count_rules(*file->config) != 0) warnings.merge(idle_rules(target));
   print_warnings(warnings);
-  // a master rejected the file
+  // InvalidArgument means that a master rejected the file.
   const bool in_file = !put && put.error().code == Code::InvalidArgument;
   return in_file ? complain(put.error(), Exit::BadConfiguration) : say_field(target, put, "result");
 }

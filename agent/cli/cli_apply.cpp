@@ -118,7 +118,8 @@ Result<std::vector<Plan>> plans_to_prune(const AgentClient& client, const PruneL
   std::vector<Plan> plans;
   for (const json& one : objects(read_json(*answer), list.c_str())) {
     const std::string name = text(one, "name");
-    const bool has_owner = !valid_name(name);  // belongs to an endpoint or a registered service
+    // An invalid name marks a check that belongs to an endpoint or to a registered service.
+    const bool has_owner = !valid_name(name);
     if (text(field(one, "labels"), label.name.c_str()) == label.value && !has_owner &&
         !kept.contains(name))
       plans.push_back({.name = name, .outcome = "would be deleted", .kind = kind, .changes = true});
@@ -191,7 +192,8 @@ std::map<std::string, std::int64_t> find_earlier_rollbacks(const AgentClient& cl
   return revisions;
 }
 
-// With one or two masters, the loss of a single master makes every lease expire.
+// Warns of floating IPs that need a quorum if there are only one or two masters. The loss of a
+// single master then makes every lease expire.
 void warn_of_single_master(const AgentClient& client, const std::vector<WorkloadSpec>& specs) {
   const auto depends = [](const WorkloadSpec& spec) {
     return spec.floating_address && spec.without_quorum != WithoutQuorum::Takeover;
@@ -234,7 +236,8 @@ void warn_after_apply(const Target& target, const std::vector<WorkloadSpec>& spe
   warn_of_failures(AgentClient(target), names);
 }
 
-// Refuses to prune on suspicious input. A failed generator or a wrong file must not delete a stack.
+// Refuses to prune if a file is empty, or if nothing in the files has the label. A failed generator
+// or a wrong file must not delete everything that has the label.
 Status check_prunable(const workloads::Manifest& manifest, const PruneLabel& label) {
   if (!manifest.empty_files.empty())
     return fail(Code::InvalidArgument,

@@ -70,7 +70,7 @@ Result<WorkloadContext> context_of_local_agent(const Target& target,
   context.offline = true;
   const Result<Config> config =
       load_config(config_file.empty() ? target.config : config_file, context);
-  if (config) {  // an agent that does not run as root owns its data directory
+  if (config) {  // Run as the agent's user, which is the owner of the data directory.
     if (const Status same = workloads::become_owner_of(config->data_dir); !same)
       warn_of_difference(same.error().text + "; use sudo");
     return context_for_check_try(*config);

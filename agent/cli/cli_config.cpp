@@ -70,7 +70,7 @@ std::string put_body(const SetArguments& from, const std::vector<PutFile>& files
   return write_json(body);
 }
 
-// Releases before 0.10 refuse a file that has a mode.
+// Whether the agent stores the modes of files. Releases before 0.10 refuse a file that has a mode.
 bool stores_modes(const Target& target) {
   const json status = read_json(AgentClient(target).get("/v1/status").value_or("{}"));
   const std::string version = text(status, "version");

@@ -20,7 +20,8 @@ using nlohmann::json;
 using Clock = std::chrono::steady_clock;
 
 constexpr auto kDrainPollInterval = std::chrono::milliseconds(250);
-constexpr auto kDrainOverrun = std::chrono::minutes(5);  // for instances stopped at the deadline
+// How long to wait beyond the drain's deadline, for the instances that are stopped only then.
+constexpr auto kDrainOverrun = std::chrono::minutes(5);
 
 // Whether `node` is the coordinator and another master could take over.
 bool must_hand_over(const json& nodes, const std::string& node, const std::string& coordinator) {
@@ -36,7 +37,8 @@ bool must_hand_over(const json& nodes, const std::string& node, const std::strin
 void DrainWait::examine_workload(const json& workload, Progress& progress) {
   const std::string name = text(workload, "name");
   const bool job = yes(workload, "job");
-  const bool stays = yes(workload, "on_every_node") && !job;  // but its active role must move
+  // The instance of an every-node workload stays on the node, but its active role must move.
+  const bool stays = yes(workload, "on_every_node") && !job;
   bool is_on_node = false;
   bool lost = false;
   for (const json& instance : objects(workload, "instances")) {
@@ -80,7 +82,8 @@ void DrainWait::examine_moved(const json& workload, const Baseline& before,
   }
 }
 
-// The active member of a group may need a standby to accept writes.
+// Whether the workload still works with a standby missing. The active member of a group may need a
+// ready standby to accept writes.
 bool DrainWait::can_spare_standby(const json& workload) const {
   if (number(workload, "ready") > 1) return true;
   const auto whole = AgentClient(target_).get("/v1/workloads/" + text(workload, "name"));

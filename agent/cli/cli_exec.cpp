@@ -28,8 +28,10 @@ using nlohmann::json;
 
 constexpr auto kOutageMax = std::chrono::seconds(25);  // shorter than the node's session timeout
 constexpr int kInputRetryMs = 10;
-constexpr int kKeepAliveMs = 5000;  // no output is requested while a pager blocks stdout
-constexpr char kEndOfInput = 4;     // Ctrl-D
+// Input is sent at least this often, even if it is empty. This keeps the session open while a pager
+// blocks stdout and no output is requested.
+constexpr int kKeepAliveMs = 5000;
+constexpr char kEndOfInput = 4;  // Ctrl-D
 constexpr int kAfterSignal = 128;
 
 struct ExecArguments {

@@ -228,7 +228,8 @@ void add_examples(CLI::App& parent, const std::string& inherited) {
   }
 }
 
-// Returns the index of the first argument that is neither a global option nor its value.
+// Returns the index of the command: the first argument that is neither a global option nor its
+// value. Skips `help` before the command.
 std::size_t command_position(const CLI::App& app, const std::vector<std::string>& arguments) {
   std::size_t at = 0;
   for (; at < arguments.size() && arguments[at].starts_with('-'); ++at) {

@@ -23,8 +23,8 @@ Exit serve_page(const Target& target, std::uint16_t port) {
     return complain({Code::NotFound, "this muster was built without the web UI (MUSTER_PAGE=OFF)"},
                     Exit::Failed);
   }
-  // Reports here the errors that the browser would get: missing read permission, or an agent
-  // without the web UI.
+  // Test the agent first, so that the terminal shows the errors that the browser would get: missing
+  // read permission, or an agent without the web UI.
   const auto ask = [&](const char* path) {
     return AgentClient(target).download(path, std::size_t{1} << 20, std::chrono::seconds(8));
   };

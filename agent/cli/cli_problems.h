@@ -1,4 +1,4 @@
-// Prints the list of problems and the uptime of workloads and checks, for several commands.
+// Formats the list of problems and the uptime of workloads and checks, for several commands.
 //
 // A driver (an agent's API).
 #pragma once

@@ -114,8 +114,8 @@ Files files_of(const Target& target, const WorkloadSpec& spec) {
   for (const auto& [name, file] : spec.files) {
     if (file.directory().empty()) continue;
     const std::string set(set_of(file.from));
-    const auto answer =
-        AgentClient(target).get("/v1/config/" + set);  // reading the file reports an error
+    // An error is ignored: the directory then stays in the list, and reading it reports the error.
+    const auto answer = AgentClient(target).get("/v1/config/" + set);
     for (const json& one : objects(answer ? read_json(*answer) : json(), "files"))
       pins.insert({file.source, set + "/" + text(one, "name"), 1});
   }

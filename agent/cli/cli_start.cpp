@@ -219,8 +219,9 @@ Exit validate_manifest(const Target& target, const Result<workloads::Manifest>& 
                          (warnings.empty() ? "nothing wrong\n" : "valid, with warnings\n"));
 }
 
-// Validates an agent configuration or a workload file. Prints each problem as one line on stderr,
-// or a single line on stdout if there is none. The path `-` is standard input.
+// Validates an agent configuration, a workload file, a directory of workload files, or Consul
+// definitions. Prints each problem as one line on stderr, or a single line on stdout if there is
+// none. The path `-` is standard input.
 Exit validate_file(const Target& target, const std::string& path) {
   if (std::error_code unknown; path != "-" && fs::is_directory(path, unknown)) {
     const auto parse = [](const auto& files) { return workloads::parse_manifest(files); };

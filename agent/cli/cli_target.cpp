@@ -28,7 +28,8 @@ bool is_file(const std::string& path) {
   return std::filesystem::is_regular_file(path, error);
 }
 
-// libcurl would report an unreadable file as a failed connection.
+// Checks a file before libcurl uses it, because libcurl would report an unreadable file as a failed
+// connection.
 Status check_readable(const std::string& path, const char* option) {
   if (!is_file(path)) {
     return fail(Code::PermissionDenied, std::string(option) + ": there is no file " + path);
@@ -110,7 +111,8 @@ void apply_local_config(Target& target) {
     target.unread = config.error().text.substr(0, config.error().text.find('\n'));
     return;
   }
-  // A secured configuration whose identity is missing cannot start an agent.
+  // A secured configuration counts only if its identity exists, because otherwise its agent cannot
+  // start.
   const bool secured = config->secured() && is_file(config->identity.dir + "/ca.pem");
   if (secured) target.identity_dir = config->identity.dir;
   if (target.address_given) return;
@@ -160,8 +162,8 @@ Result<HttpRequest> request_to(const Target& target, const char* method, const s
   request.url = (tls ? "https://" : "http://") + target.address + path;
   request.timeout = kAgentRequestTimeout;
   request.body_bytes_max = kAnswerBytesMax;
-  // Every node has a certificate from the cluster's CA, so the certificate must also match this
-  // address.
+  // Every node has a certificate from the cluster's CA, so the CA alone does not identify the
+  // agent. The agent's certificate must also match this address.
   request.ca_file = ca;
   if (!ca.empty()) {
     if (Status read = check_readable(ca, "--ca"); !read) return tl::unexpected<Error>(read.error());

@@ -35,7 +35,7 @@ bool is_rolled_out_except_skipped(const json& workload) {
          });
 }
 
-// Returns why instances cannot be placed, and why each instance that is not ready is not.
+// Returns why instances cannot be placed, and the reason for each instance that is not ready.
 std::string reasons_for(const json& workload) {
   std::string out = reasons_of(workload);
   for (const json& instance : objects(workload, "instances")) {

@@ -132,7 +132,8 @@ std::string workload_text(const Target& target, const json& body) {
   if (!progress.empty()) head.insert(head.end() - 1, "REVISION");
   std::map<std::int64_t, json> requests;
   for (json& one : objects(field(body, "traffic"), "instances")) {
-    if (!target.watch) requests[number(one, "instance")] = one;  // --watch would reprint every line
+    // With --watch, the ever-changing request rates would cause every line to be printed again.
+    if (!target.watch) requests[number(one, "instance")] = one;
   }
   TextTable table(head);
   for (const json& one : field(body, "instances")) {
@@ -156,7 +157,8 @@ std::string workload_text(const Target& target, const json& body) {
     table.add(std::move(row));
   }
   table.drop_unused({"REQUESTS", "FAILED", "TIME", "STANDING", "ADDRESS"});
-  if (target.watch) table.drop_unused({"CPU", "MEMORY"});  // --watch would reprint every line
+  // The usage is omitted with --watch for the same reason.
+  if (target.watch) table.drop_unused({"CPU", "MEMORY"});
   std::string out = stale_line(body) + workload_status_line(body) + "\n" + table.text() +
                     traffic_text(field(body, "traffic")) + unmanaged_line(body) + reasons_of(body);
   for (const json& one : objects(body, "setbacks")) {

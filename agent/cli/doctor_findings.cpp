@@ -95,7 +95,9 @@ class Examination {
     }
     for (const auto& [port, failed] : closed) {
       const auto& [node, number, protocol, purpose] = port;
-      if (failed.first.contains(node)) continue;  // the program itself does not accept TCP there
+      // If the node cannot reach its own port, the program does not accept TCP there, and no
+      // firewall is to blame.
+      if (failed.first.contains(node)) continue;
       const std::string named = "port " + std::to_string(number) + " " + protocol;
       add("port",
           (named + " of ").append(node).append(" (").append(purpose) + ") cannot be reached from " +
@@ -117,7 +119,8 @@ class Examination {
   }
 
   void disks(const std::string& node, const json& diagnosis) {
-    std::set<std::int64_t> sizes;  // two paths may be on one disk
+    // Identifies each disk by its size, because two paths may be on one disk.
+    std::set<std::int64_t> sizes;
     for (const json& disk : part(diagnosis, "disks")) {
       const std::int64_t free = integer_at(disk, "available_bytes");
       const auto used = static_cast<double>(integer_at(disk, "used_bytes"));

@@ -17,8 +17,9 @@ struct ReloadedConfig {
   std::vector<std::string> restarts;  // changes that need a restart
 };
 
-// Returns `running`, with those settings of `read` that can change without a restart. Pre: both are
-// valid, that is, problems() is empty. The result is then valid too.
+// Returns `running`, updated with the settings of the newly read configuration `read` that can
+// change without a restart. Pre: both are valid, that is, problems() is empty. The result is then
+// valid too.
 [[nodiscard]] ReloadedConfig reload_config(const Config& running, Config read);
 
 }  // namespace muster::agent

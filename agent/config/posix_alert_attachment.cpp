@@ -20,7 +20,7 @@ bool has_relative_path(const nlohmann::json& value, bool is_path) {
   if (!value.is_structured()) return false;
   for (auto one = value.begin(); one != value.end(); ++one) {
     const std::string key = value.is_object() ? one.key() : "";
-    // The user chooses the keys below these, so they say nothing about paths.
+    // Skip these subtrees: the user chooses their keys, so a key such as "files" is no path there.
     if (key == "rules" || key == "payload" || key == "details" || key == "headers" ||
         key.find("match") != key.npos) {
       continue;

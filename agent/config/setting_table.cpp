@@ -5,8 +5,8 @@
 
 #include "health/membership/swim_profile.h"
 
-// Each function takes its struct apart with a structured binding, so that a new member does not
-// compile until it is listed here.
+// Each function below lists the members of its struct in a structured binding. A new member
+// therefore causes a compile error here, as a reminder to add its row.
 namespace muster::agent::setting_table {
 namespace {
 

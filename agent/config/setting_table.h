@@ -77,13 +77,13 @@ struct Receivers {
 };
 struct Seeds {
   std::vector<Address>* member;
-  const ListenConfig* listen;  // has the default port, so its rows must come first
+  const ListenConfig* listen;  // has the default port, so `listen` must be read first
 };
 struct Masters {
   std::vector<MasterConfig>* member;
   const ListenConfig* listen;  // as in Seeds
 };
-struct Profile {  // reading it resets `swim` to the profile's values
+struct Profile {  // reading the profile resets `swim` to the profile's values
   std::string* member;
   health::SwimOptions* swim;
 };
@@ -101,8 +101,8 @@ using Format =
 
 enum class Reload { Live, Restart };
 
-// Whether the masters may distribute a setting. The values other than Shared differ only in the
-// advice that a user gets who tries it.
+// Whether the masters may distribute a setting in the config set `agents`. Only Shared settings may
+// be distributed. The other values select the advice for a user who puts the setting there.
 enum class Scope {
   Shared,  // must be Live and in one of kSharedSections, and is never a port or a path
   PerNode,

@@ -17,7 +17,8 @@
 
 namespace muster::agent {
 
-// Returns Config::written for a node's own file.
+// Returns the sections of a node's own file that have shared settings, as JSON. Config::written
+// stores the result.
 [[nodiscard]] std::string shared_sections_json(const YamlNode& root);
 
 // Implements configuration::ReadLayers.

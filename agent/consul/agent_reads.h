@@ -1,7 +1,8 @@
 // The Consul API's reads of this agent's own services, checks and health.
 //
-// Pure. Each handles a route of agent/consul/catalog_routes.cpp. A check that runs on this node
-// is shown with its latest result. The catalog gets a result only when the state changes.
+// Pure. Each function handles a route of agent/consul/catalog_routes.cpp. A check that runs on this
+// node is shown with its latest result, whereas the catalog is updated only when the check's state
+// changes.
 #pragma once
 
 #include "agent/consul/routes.h"

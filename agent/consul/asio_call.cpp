@@ -18,7 +18,8 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kConsulStepTimeout = std::chrono::seconds(6);
-// Consul's clients rely on their agent to retry during an election.
+// How long a step is retried while there is no coordinator. Consul's clients rely on their agent to
+// retry during an election.
 constexpr Duration kConsulRetryFor = std::chrono::seconds(4);
 // Without a coordinator, a read is retried until this long after the last contact with one. A lock
 // holder thus survives a short outage, and learns of a long outage before its session ends
@@ -97,7 +98,7 @@ bool AsioConsulCall::admit(const HttpHead& head) {
 
 std::optional<ApiResponse> AsioConsulCall::refusal_of(const HttpHead& head) {
   auto parsed = parse_consul_query(raw_query_);
-  // The parser's error quotes a part of the query, which may be a token.
+  // The parser's error is not returned, because it quotes the query, which may hold a token.
   if (!parsed) return consul_refusal(400, "the query is malformed, or has a parameter twice");
   query = std::move(*parsed);
   authorization_ = consul_authorization(head, query);
@@ -265,7 +266,7 @@ void AsioConsulCall::end_hold() {
   const auto self = shared_from_this();
   should_resume_ = nullptr;
   const auto then = std::exchange(after_hold_, nullptr);
-  // The token may have been deleted meanwhile.
+  // Authorize again, because the token may have been deleted during the wait.
   if (const Status known = authorize(); !known) return answer(consul_error(known.error()));
   then();
 }

@@ -35,12 +35,12 @@ class ConsulContext {
   const HttpPorts agent;
   const bool write;  // consul.write
   std::shared_ptr<const View> view;
-  // Responses built from `view`, by request target. Each lives while it is being sent to some
-  // client.
+  // Cache of the responses built from `view`, by request target. An entry is valid while its
+  // response is being sent to some client.
   std::map<std::string, std::weak_ptr<const std::string>> answers;
   identity::Attempts attempts;
   std::random_device random;
-  std::atomic<std::size_t> bytes_in_use{0};  // reserved by all existing calls
+  std::atomic<std::size_t> bytes_in_use{0};  // memory reserved by all existing calls
 
  private:
   std::mutex mutex_;
@@ -66,7 +66,7 @@ class AsioConsulCall final : public ConsulCall,
 
   // Called before the body is read. On false, an error response has already been sent.
   [[nodiscard]] bool admit(const HttpHead& head);
-  [[nodiscard]] bool add_to_body(std::string_view bytes);  // false as for admit()
+  [[nodiscard]] bool add_to_body(std::string_view bytes);  // returns false as admit() does
   void start() { route_.handle(shared_from_this()); }
   [[nodiscard]] bool writes() const { return route_.writes(); }
   void on_view();

@@ -22,8 +22,8 @@ namespace {
 constexpr std::chrono::milliseconds kConsulIdleMax = std::chrono::minutes(2);
 constexpr Duration kConsulBodyTimeout = std::chrono::seconds(30);
 
-// Guards against DNS rebinding: a web page can point its own host name at this address, and then
-// read the responses.
+// Whether the Host header is a name other than localhost. Such requests are refused to prevent DNS
+// rebinding: a web page could point its own host name at this address, and read the responses.
 bool has_foreign_host_name(const HttpHead& head) {
   for (const auto& [name, value] : head.fields) {
     if (!equal_ignoring_case(name, "host")) continue;
@@ -116,7 +116,7 @@ class ConsulServer::Client final : public HttpConnection, private AsioConsulCall
         std::make_shared<AsioConsulCall>(context_, route, connection, head, client_->peer().host);
     call_ = call;
     const bool admitted = call->admit(head);
-    if (!admitted && last_) return;  // linger() has taken over in_
+    if (!admitted && last_) return;  // the connection is closing; linger() now owns in_
     const bool prompts = admitted && head.wants_continue && !body_.done();
     in_.erase(0, head.bytes);
     if (!admitted) return;
@@ -244,8 +244,9 @@ void ConsulServer::published(std::shared_ptr<const View> view) {
   });
 }
 
-// Yields to the sockets after a few megabytes. Only then is it known which clients are reading, and
-// only then is the memory of the other clients freed.
+// Answers the blocked reads in batches of a few megabytes, and lets the sockets send between
+// batches. Only sending shows which clients are reading, so that the memory for the others can be
+// freed.
 void ConsulServer::answer_waiting(std::vector<std::shared_ptr<Client>> clients) {
   std::set<std::shared_ptr<const std::string>> responses;  // kept alive for reuse by later clients
   for (std::size_t bytes = 0; !clients.empty() && bytes <= AnswerBudget::kBytesMax / 8;

@@ -18,7 +18,8 @@ using nlohmann::json;
 
 constexpr std::string_view kSerfHealth = "serfHealth";
 constexpr std::string_view kReadinessCheck = "readiness";
-// Neither of these two checks has a probe, and Consul gives such checks no type.
+// The kind of the two checks above. Neither has a probe, and Consul gives such checks no type.
+// Process serves as the marker for that.
 constexpr ProbeKind kNoType = ProbeKind::Process;
 
 void visit_service(const View& view, const std::string& name, const Service& service,
@@ -158,7 +159,8 @@ std::vector<ListedCheck> own_checks(const View& view, const CatalogEntry& entry)
   std::vector<ListedCheck> checks;
   if (entry.endpoint.registered) {
     checks = entry.endpoint.registered->checks;
-    // Without the node list, only a readiness check can show that the node is the cause.
+    // A registered service needs no readiness check, with one exception: it is not ready although
+    // its own checks pass, and there is no node list whose checks would show the cause.
     const auto passes = [](const ListedCheck& one) { return one.health == Health::Passing; };
     if (state == EndpointState::Ready || !view.services.nodes.empty() ||
         !std::ranges::all_of(checks, passes))

@@ -38,11 +38,11 @@ void each_entry_at(const View& view, std::string_view node, const VisitEntry& vi
 // checks.
 [[nodiscard]] std::vector<NodeName> catalog_nodes(const View& view);
 [[nodiscard]] bool is_catalog_node(const View& view, const NodeName& node);
-// in the format of unpack_pairs()
+// Returns the node's labels and zone, in the format of unpack_pairs().
 [[nodiscard]] std::string_view node_meta(const View& view, const NodeName& node);
 [[nodiscard]] std::string node_uuid(const View& view, const NodeName& node);
 
-// registered_node_checks() plus serfHealth
+// Returns registered_node_checks() plus serfHealth, Consul's check that the node is alive.
 [[nodiscard]] std::vector<ListedCheck> node_checks(const View& view, const NodeName& node);
 [[nodiscard]] std::vector<ListedCheck> own_checks(const View& view, const CatalogEntry& entry);
 

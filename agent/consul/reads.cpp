@@ -121,7 +121,8 @@ void add_health_entry(const View& view, const CatalogEntry& entry, bool only_pas
                  {"Checks", std::move(checks)}});
 }
 
-// `near` sorts one node first. muster does not know the distances to the other nodes.
+// Returns the node that the parameter `near` names. Only that node is sorted first, because muster
+// does not know the distances between nodes.
 NodeName near_node(const ConsulRead& read, const View& view) {
   const std::string near = lower_case(read.query.text("near"));
   return near == "_agent" ? view.self.name : near;
@@ -299,7 +300,7 @@ Result<ConsulRead> parse_consul_read(std::string_view target) {
   });
   if (known == kConsulPaths.end()) return fail(Code::NotFound, "this is not a catalog route");
   auto query = parse_consul_query(target.substr(std::min(target.size(), path.size() + 1)));
-  // The parser's error quotes a part of the query, which may be a token.
+  // The parser's error is not returned, because it quotes the query, which may hold a token.
   if (!query)
     return fail(Code::InvalidArgument, "the query is malformed, or has a parameter twice");
   const auto name = percent_decoded(path.substr(known->first.size()));

@@ -16,7 +16,8 @@
 namespace muster::agent {
 namespace {
 
-// Services start together with their agent, which may have no coordinator yet.
+// How long a write waits for a coordinator. Services often register right after boot, when their
+// agent may have no coordinator yet.
 constexpr Duration kAwaitCoordinator = std::chrono::seconds(5);
 constexpr Duration kAwaitListing = std::chrono::seconds(4);
 
@@ -177,7 +178,8 @@ void set_maintenance(const ConsulCallPtr& call, const std::string& service_id) {
       404);
 }
 
-// New output is visible on this agent immediately. Only a state change goes to the masters.
+// Whether `view` reflects the TTL update. New output is visible on this agent immediately, but a
+// new state must also have come back from the masters in the lists.
 bool shows_update(const View& view, const health::TtlUpdated& update,
                   const CheckRegistration& own) {
   const auto run = view.checks.find(update.check);
@@ -211,7 +213,8 @@ void set_ttl_state(const ConsulCallPtr& call, CheckState state, std::string outp
   std::ranges::replace(output, '\n', ' ');
   const health::TtlUpdated update{registered_check_name(call->view().self.name, call->name), state,
                                   health::check_message(output)};
-  // A node that returns after a failure gets its checks again, so wait for this check.
+  // If the check is listed but not running yet, wait for it. This happens when a node returns after
+  // a failure and gets its checks again.
   const bool is_expected = running_check(call->view(), update.check) == nullptr &&
                            owner_of_check(call->view(), call->name);
   call->hold(

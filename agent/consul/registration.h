@@ -1,8 +1,9 @@
 // The Consul API's writes to an agent: services, checks, TTL updates and maintenance.
 //
-// Pure. Each handles a route of agent/consul/catalog_routes.cpp. A request that would change
-// nothing is answered from this agent's lists, without the masters. Any other response waits until
-// the lists show the change, so that the client can read its own writes.
+// Pure. Each function handles a route of agent/consul/catalog_routes.cpp. A request that would
+// change nothing is answered from this agent's lists of services and nodes, without the masters.
+// Any other response waits until the lists show the change, so that the client can read its own
+// writes.
 #pragma once
 
 #include "agent/consul/routes.h"

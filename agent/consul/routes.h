@@ -1,8 +1,8 @@
 // The routes of Consul's HTTP API, and the interface between their handlers and the agent.
 //
-// Pure. Each subject has its own route table. A request that is in no table is tried as a read of
-// agent/consul/reads.h. Everything else gets 501, because Consul's clients interpret 404 as "does
-// not exist".
+// Pure. There is one route table for services and checks, and one for keys and sessions. A request
+// that is in neither is tried as a read of agent/consul/reads.h. Everything else gets 501, because
+// Consul's clients interpret 404 as "does not exist".
 #pragma once
 
 #include <cstddef>
@@ -38,7 +38,7 @@ class ConsulCall {
   Query query;
   std::string body;         // at most ConsulRoute::body_bytes
   Caller caller;            // unnamed if the route requires no role
-  std::string id;           // 32 random hexadecimal digits
+  std::string id;           // 32 random hexadecimal digits; empty for a read
   std::string subject;      // AuditRecord::subject; set by the handler
   bool is_routine = false;  // the request repeats a known state, so a success is not audited
 

@@ -37,8 +37,8 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
 
   void ask() {
     const View& view = call_->view();
-    // Forward if this master has not caught up since its start: it could lack keys that it had
-    // before.
+    // A master answers `stale` itself only if it has had contact with a coordinator since its
+    // start. Until then it could lack keys that it had before the restart.
     const auto contact = call_->since_leader();
     stale_ = call_->query.has("stale") && view.master && contact;
     if (!stale_) return forward(read_.query, false);
@@ -60,12 +60,14 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
     const bool over = call_->now() >= until_;
     read_.watched.index = std::max(read_.watched.index, index_in(answer, kIndexHeader));
     if (answer.status == 304) return over ? ask() : wait();
-    // A client whose index is from another cluster is still woken by the next change.
+    // Any change since the first answer also counts. Otherwise a client whose index is too high,
+    // because it comes from another cluster, would not be woken.
     const bool changed = index > known_ || (first_index_ != 0 && index != first_index_);
     if (changed || over) return finish(std::move(answer));
     first_index_ = index;
     if (!waited) return wait();
-    // The coordinator holds too many reads and has answered immediately. Pause before retrying.
+    // The read came back unchanged instead of blocking, because the coordinator holds too many
+    // reads. Pause before retrying.
     call_->hold(
         std::min(kConsulPollPause, until_ - call_->now()), [](const View&) { return false; },
         [self = shared_from_this()] { self->wait(); });
@@ -87,7 +89,8 @@ class StateReader : public std::enable_shared_from_this<StateReader> {
             true);
   }
 
-  // A master that has lost the coordinator ends the wait, so that a lock holder notices the loss.
+  // Whether to read again: the watched data has changed, or this master has lost the coordinator.
+  // The second case lets a lock holder notice the loss.
   bool should_resume(const View& view) {
     if (!view.master || (!stale_ && !view.master->has_leader)) return true;
     const ClusterState& state = *view.master->state;

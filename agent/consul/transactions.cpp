@@ -114,7 +114,8 @@ ApiResponse transaction_response(int status, const std::string& list, bool write
   return std::move(response).with("X-Consul-KnownLeader", "true").with("X-Consul-LastContact", "0");
 }
 
-// After a coordinator change, the masters remember only the start of a long result.
+// Builds the response to a transaction. If the command was repeated after a coordinator change, a
+// long result is truncated, because the masters remember only its start. The response is then 500.
 ApiResponse outcome_response(const Result<Outcome>& done, bool writes) {
   if (!done && !done.error().precondition_failed) return consul_error(done.error());
   const std::string& list = done ? done->text : done.error().text;

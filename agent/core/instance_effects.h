@@ -83,7 +83,7 @@ struct RunProbe {  // answered by ProbeEnded; an answer after the timeout does n
 };
 // LateRelease is onRelease after the lease was lost. It cannot open IP sockets.
 enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release, LateRelease };
-[[nodiscard]] std::string_view to_text(Hook hook);  // the key: "postStart", "promote", ...
+[[nodiscard]] std::string_view to_text(Hook hook);  // the YAML key, such as "postStart"
 // Empty if the workload has no such hook.
 [[nodiscard]] const std::vector<std::string>& command_of(const WorkloadSpec& spec, Hook hook);
 struct RunHook {  // runs a program alongside the instance; answered by HookEnded
@@ -120,7 +120,7 @@ struct FilesStatusChanged {  // status.files has changed
   InstanceStatus status;
   std::string workload;
   FilesStatus before;
-  Code failure = Code::Internal;  // the error code for status.files.kept
+  Code failure = Code::Internal;  // the error code of the failure in status.files.kept
   WallTime caused_at{};           // time of the event that changed the files; 0 if unknown
 };
 struct StatusChanged {

@@ -107,8 +107,8 @@ bool HttpConnection::claim_answer(const void* identity, std::size_t bytes) {
   static AnswerBudget budget;
   release_answer();
   if (bytes <= AnswerBudget::kFreeBytes) return true;
-  // Otherwise the kernel would buffer megabytes, and hide for a long time that the client is
-  // reading.
+  // Keep the kernel's send buffer small. Otherwise it would hold megabytes, and a client that is
+  // reading would look stalled for a long time.
   keep_little_unsent(client_->socket.native_handle());
   const auto evict = [&io = server_.io(), weak = weak_from_this()] {
     asio::post(io, [weak] {

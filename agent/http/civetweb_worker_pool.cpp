@@ -110,7 +110,7 @@ Status CivetwebWorkerPool::start() {
   callbacks.init_connection = &on_opened;
   callbacks.connection_closed = &on_closed;
   std::array<char, 256> text{};
-  mg_error_data error{};  // civetweb 1.16 has one more field
+  mg_error_data error{};  // not positional, because civetweb 1.16 has one more field
   error.text = text.data();
   error.text_buffer_size = text.size();
   mg_init_data init{&callbacks, this, options.data()};

@@ -30,8 +30,8 @@ class CivetwebWorkerPool {
   CivetwebWorkerPool(const CivetwebWorkerPool&) = delete;
   CivetwebWorkerPool& operator=(const CivetwebWorkerPool&) = delete;
 
-  // A thread stays busy until it notices that its client has disconnected. A stream notices that
-  // late.
+  // True if a thread is free. A thread stays busy until it notices that its client has
+  // disconnected, which takes a while for a streamed response.
   [[nodiscard]] bool has_room(Instant now);
   Address expect(Instant now);  // reserves a thread; returns the address to connect to
   [[nodiscard]] Duration unused_for(Instant now);

@@ -35,13 +35,15 @@ struct ProxyBackend {
   Duration shortcut_timeout{};  // after this time the response is composed anyway
 
   // Returns true if the server is short of slots for blocking reads. Called several times a second
-  // while connections are in use. Only then is a client that has closed its sending side treated as
-  // disconnected, because some clients wait that way. Optional.
+  // while connections are in use. A client that has closed its sending side is treated as
+  // disconnected only while this is true, because some clients do that and still wait for the
+  // response. Optional.
   std::function<bool()> is_overloaded{};
   // Called after each is_overloaded(), with the proxy's local ports of the connections whose
   // clients have disconnected.
   std::function<void(std::set<std::uint16_t>)> abandoned{};
-  // HttpPorts::is_transferring. While it is true, a shortcut waits longer. Optional.
+  // True while a large transfer between agents may slow down responses. A shortcut then waits
+  // longer. Optional.
   std::function<bool()> is_transferring{};
 };
 

@@ -93,7 +93,7 @@ void Subscription::poll_for_all(std::unique_lock<std::mutex>& lock, const Ask& a
     current_at_ = wall_now();
     source_ = view->coordinator;
   } else if (view->master && (view->master->quorum_lost || source_.empty()) &&
-             agent_.since_leader() &&  // otherwise it has applied nothing since its start
+             agent_.since_leader() &&  // this master has known a leader, so its state is loaded
              take(unlocked(false, true)).empty()) {
     current_at_ = view->master->leaderless_since;
     source_ = view->self.name;

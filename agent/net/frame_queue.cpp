@@ -9,8 +9,8 @@ namespace muster::agent {
 namespace {
 
 constexpr std::size_t kFillBytes = 2 * kPieceBytesMax;
-// Only an older frame is overtaken. So on a fast link, the files of an instance arrive before its
-// assignment.
+// A large frame is overtaken by other lanes than Control only after it has waited this long. So on
+// a fast link, the files of an instance arrive before its assignment.
 constexpr Duration kOvertakenAfter = std::chrono::milliseconds(250);
 
 }  // namespace

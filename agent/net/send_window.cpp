@@ -9,8 +9,8 @@ constexpr Duration kQueueDelayMax = std::chrono::milliseconds(20);
 // All transfers together may queue this many bytes on the path, however long the queue is.
 constexpr std::size_t kQueuedBytesAllowed = std::size_t{32} << 10;
 constexpr std::size_t kWindowBytesMax = std::size_t{8} << 20;
-// A transfer cannot distinguish a longer path from a queue. It attributes at most this much extra
-// delay to the path.
+// A transfer cannot distinguish a longer path from a queue. At most this much delay above the
+// kernel's minimum round-trip time is attributed to the path.
 constexpr Duration kLongerPathMax = std::chrono::milliseconds(50);
 // An idle window is reset after this time, because the path may have changed.
 constexpr Duration kWindowKeptFor = std::chrono::seconds(1);

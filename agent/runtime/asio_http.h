@@ -129,7 +129,7 @@ class AsioHttp {
   int gathering_ = 0;
   bool is_scheduled_ = false;
   std::uint64_t last_request_ = 0;
-  std::atomic<Instant> leader_contact_{Instant::min()};  // mirrors Node's; min() means none
+  std::atomic<Instant> leader_contact_{Instant::min()};  // Node::leader_contact(); min() if none
 };
 
 }  // namespace muster::agent

@@ -1,8 +1,9 @@
 // Answers the long polls that other agents send to a master for GET /v1/live.
 //
-// A driver (Asio). Lives on the control thread. Rows are built on a worker thread, only while a
-// request waits, and are discarded a minute after the last request. A request is held until there
-// is an update for it or its wait time is over.
+// A driver (Asio). Lives on the control thread. A request (a follower) is held until there is an
+// update for it or its wait time is over. In each round, a worker thread updates the rows
+// (LiveRows) from the latest view and answers the followers that it can. Rounds run only while a
+// request waits, and the rows are discarded a minute after the last request.
 #pragma once
 
 #include <chrono>

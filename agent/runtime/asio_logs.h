@@ -1,4 +1,5 @@
-// Reads the output of instances for the HTTP API, and regularly records its position for `since`.
+// Reads the output of instances for the HTTP API. It regularly records how far each output file has
+// grown, so that LogQuery::since can be mapped to a position in the file.
 //
 // A driver (Asio, files). Created on the control thread, which it never blocks: positions are
 // recorded on `disk`. Any thread may call read(), which blocks.

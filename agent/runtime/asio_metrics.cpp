@@ -113,7 +113,7 @@ void AsioMetrics::act(RunRules& effect) {
 
 void AsioMetrics::published(const View& view) {
   instances_->publish(instances_of(view));
-  // After a restart, a master takes the leader's status from its history, so record a change
+  // A restarted master learns from its history whether it had a leader, so record a change
   // promptly.
   std::optional<std::pair<WallTime, bool>> leaderless;
   if (view.master && view.master->leaderless_since) {

@@ -83,8 +83,8 @@ class AsioMetrics {
       std::make_shared<const collector::PosixWatchedHost>(host_fs_);
   Published<Collecting> collecting_;
   Measures measures_{instruments_};  // updated when a scrape needs it
-  // Always this machine, even if the collectors show another one. Used by scrapes and by the
-  // history thread.
+  // Reads the agent's own /proc and files, even if the collectors are configured with other root
+  // paths. Used by scrapes and by the history thread.
   std::shared_ptr<const collector::PosixHostFs> own_fs_ =
       std::make_shared<const collector::PosixHostFs>();
   collector::OwnProcess own_process_{own_fs_};

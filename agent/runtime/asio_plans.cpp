@@ -53,7 +53,8 @@ void AsioPlans::answer(std::string query, std::shared_ptr<const View> view,
   if (worker_.full()) return done(busy_with_plans());
   const health::SwimOptions& swim = config_.membership.swim;
   failover::ForecastOptions premises;
-  // Failures are detected by gossip in a small cluster, and by witnesses in a larger one.
+  // The time that gossip needs to detect a failure in a small cluster. In a larger one, the
+  // coordinator asks other agents directly (agent/core/coordinator/witnesses.h).
   premises.detection = swim.probe_interval * (1 + swim.suspicion_mult);
   premises.election = config_.consensus.election_timeout;
   premises.should_abort = [this, until = std::chrono::steady_clock::now() + kPlanTimeout] {

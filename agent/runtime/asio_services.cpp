@@ -87,7 +87,8 @@ std::shared_ptr<PosixDnsAnswers> AsioServices::dns_answers() const {
       std::random_device{}(), config_.services.dns.allow);
 }
 
-// Queries from the gateway's address come from the node itself, so they are not forwarded.
+// Only queries from containers are forwarded to the node's resolvers. A query from the gateway's
+// address comes from the node itself, so it is not forwarded.
 discovery::PosixDnsServer::Ports AsioServices::dns_ports(bool for_containers_only) {
   const auto answers = dns_answers();
   const auto is_on_bridge = [this](const IpAddress& from) {
@@ -131,7 +132,8 @@ Status AsioServices::open_dns() {
   return {};
 }
 
-// A round is answered when every traffic path (load balancer, service IPs) has reported on it.
+// Adds a watch for one traffic path (load balancer or service IPs). An InspectDrains round is
+// answered when all paths have reported on that round.
 DrainWatch AsioServices::watch_drains(bool Drain::*path) {
   const auto on_checked = [this, own = drains_checked_.size()](DrainsInspected checked) {
     DrainsInspected all{checked.round};

@@ -32,8 +32,8 @@ class AsioServices {
   AsioServices(const Config& config, asio::io_context& io, collector::Instruments& instruments,
                const Published<View>& views, TrafficHost host, Happened happened);
 
-  // Binds the ports and starts the threads. `agent` serves the Consul API. Pre: a view is
-  // published.
+  // Binds the ports and starts the threads. The Consul API and the status page call into the agent
+  // through `agent`. Pre: a view is published.
   Status open(const HttpPorts& agent);
   void published(const std::shared_ptr<const View>& view);
   [[nodiscard]] std::uint64_t index() const { return seen_.first; }  // of the published list

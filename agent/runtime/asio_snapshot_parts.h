@@ -30,7 +30,7 @@ class AsioSnapshotParts {
   };
   [[nodiscard]] ApiResponse part_of(const std::string& index, std::size_t offset);
 
-  std::map<std::string, Kept> kept_;  // by index
+  std::map<std::string, Kept> kept_;  // by the log index of the snapshot
   AsioApiWorker encoder_;
 };
 

@@ -77,7 +77,8 @@ void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
   }
   test_started_at_ = now;
   if (may_trim_) disk_.run([this] { regular_trim_.run_if_due(); });
-  // Only the files of processes that write to them directly can exceed the limit.
+  // The output relay rotates its own files. This catches processes that write to their files
+  // directly, without the relay.
   disk_.run([view, logs = logs_] {
     for (const auto& [id, instance] : view->instances) {
       if (instance.log_path.empty()) continue;
@@ -136,7 +137,8 @@ void AsioStorage::act(EncodeSnapshot& effect) {
   encoder_.run([this] { after_encoding(); });
 }
 
-// Each snapshot is verified by decoding it, which needs as much memory as the state itself.
+// Trims the heap, because each snapshot is verified by decoding it, which needs as much memory as
+// the state itself.
 void AsioStorage::after_encoding() {
   if (may_trim_) encoder_trim_.run_if_due();
 }

@@ -60,7 +60,8 @@ class AsioStorage {
   LogsConfig logs_;
   std::string trouble_;               // the last reported problem of the state directory
   Instant test_started_at_ = kNever;  // start of the directory test that is pending on disk_
-  // A heap trim locks the heap. With a large state, the control thread would wait for 0.1 s.
+  // False while the cluster state is large: a trim locks the heap, and the control thread would
+  // then wait for 0.1 s.
   std::atomic<bool> may_trim_ = false;
   PosixHeapTrim regular_trim_;  // on disk_
   PosixHeapTrim encoder_trim_;  // on encoder_

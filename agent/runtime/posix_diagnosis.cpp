@@ -91,7 +91,7 @@ json connections_json(const Config& config, const View& view) {
 std::string why_unreachable(const alerting::Integration& to) {
   const alerting::Transport& transport = to.transport;
   if (!to.config_error.empty()) return to.config_error;
-  // not contacted directly
+  // A server behind a proxy is not tested, because this node does not connect to it directly.
   if (transport.proxy.given() || transport.proxy_from_environment) return {};
   const std::string url = to.url.text.find("{{") == std::string::npos ? to.url.text : "";
   HttpRequest request;

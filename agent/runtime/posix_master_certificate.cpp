@@ -11,7 +11,8 @@
 namespace muster::agent {
 namespace {
 
-// During a CA rotation, all other masters trust the CA of the current certificate.
+// Prefers the CA that signed the current certificate, because all other masters trust that CA even
+// during a CA rotation.
 Result<AuthorityRecord> signing_ca_for(const ClusterState& state, const CertificateRecord& own) {
   const auto former = state.authorities.find(own.authority);
   return former != state.authorities.end() ? former->second : identity::signing(state);
@@ -49,7 +50,8 @@ Result<std::optional<OwnCertificate>> renew_as_master(const Config& config,
                                   std::move(hosts),
                                   now,
                                   config.identity.certificate_life};
-  // The node may have been revoked while it was down.
+  // Keep the serial number, so that a revocation made while this node was down also covers the new
+  // certificate.
   const auto stored = identity::sign_again(order, present.serial).and_then([&](const auto& made) {
     return own.store(made.certificate, request->key, now);
   });

@@ -22,8 +22,8 @@ namespace {
 
 constexpr Duration kCertificatesEvery = std::chrono::minutes(1);
 constexpr std::size_t kCertificatesMax = 1000;
-// A crash loses at most the first interval of a pending alert's time. If no alert is pending, it
-// loses at most the second interval of the rules' windows.
+// How often the state is saved while an alert is in progress (busy), and otherwise (idle). A crash
+// loses at most that much of an alert's pending time, or of the rules' windows.
 constexpr Duration kSaveBusyEvery = std::chrono::minutes(1);
 constexpr Duration kSaveIdleEvery = std::chrono::minutes(10);
 

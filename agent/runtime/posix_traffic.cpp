@@ -25,7 +25,8 @@ namespace {
 constexpr auto kNatSyncInterval = std::chrono::seconds(1);
 constexpr const char* kEndingFlows = "ending connections to service IPs";
 
-// Each directory exists for as long as the load balancer or the link may exist.
+// Each directory exists for as long as the load balancer or the link may exist. The link is
+// muster's network interface (discovery/traffic/posix_link.h).
 std::string router_directory(const Config& config) { return config.data_dir + "/router"; }
 std::string link_directory(const Config& config) { return config.data_dir + "/link"; }
 
@@ -240,8 +241,8 @@ void PosixServiceIpTraffic::follow_addresses(const View& view, discovery::StaleP
           rebuilt ? source_for(config_).and_then(route) : tl::unexpected(rebuilt.error()));
 }
 
-// If the kernel query fails, the failure is reported, and the drain does not delay any stop in the
-// cluster.
+// If the kernel query fails, the failure is reported and the connections count as closed, so that
+// this node does not delay the stop of instances in the whole cluster.
 std::set<std::uint64_t> PosixServiceIpTraffic::open_drains(const std::vector<Drain>& drains,
                                                            const discovery::ServiceList& list) {
   std::set<std::uint64_t> open;

@@ -237,7 +237,7 @@ class Reader {
   AlertingConfig& out_;
   AlertValues values_;
   WholeMatch whole_match_ = make_whole_match();
-  // Counts the routes by key and receiver, for Route::twins.
+  // Counts the routes by key and receiver, for Route::duplicate_index.
   std::map<std::pair<std::string, std::vector<std::size_t>>, std::size_t> seen_;
   std::size_t routes_ = 0;
 };

@@ -14,9 +14,13 @@ namespace muster::alerting::gotemplate {
 namespace {
 
 constexpr std::size_t kStepsPerSearch = 4;
-constexpr std::size_t kRegexWorkPerStep = 64;  // bytes times instructions
-constexpr std::size_t kGroupsPerUnit = 16;  // each instruction may copy the positions of all groups
-constexpr std::size_t kRescanDiscount = 8;  // a search seldom reads far beyond its match
+constexpr std::size_t kRegexWorkPerStep = 64;  // text bytes times pattern instructions
+// This many capture groups cost as much as one more pass over the text, because each instruction
+// may copy the positions of all groups.
+constexpr std::size_t kGroupsPerUnit = 16;
+// Divides the cost of searching the rest of the text again after a match, because a search seldom
+// reads far beyond its match.
+constexpr std::size_t kRescanDiscount = 8;
 
 std::size_t search_steps(const Regex& regex, std::size_t bytes) {
   return bytes * regex.size * (1 + regex.group_names.size() / kGroupsPerUnit) / kRegexWorkPerStep;

@@ -91,7 +91,8 @@ class ValueWriter {
     const bool braces = kind == Kind::Struct || directive_.go_syntax;
     if (directive_.go_syntax) out_.add(name_of(value.type()));
     out_.add(braces ? "{" : kind == Kind::Map ? "map[" : "[");
-    // The Alertmanager of Debian 12 has no NotificationReason, which is the last field.
+    // Omit the last field of Data, NotificationReason, because the Alertmanager of Debian 12 does
+    // not have it.
     const auto items =
         value.items().first(value.items().size() - (value.type() == Type::Data ? 1 : 0));
     for (std::size_t i = 0; i < items.size() && out_.ok(); ++i) {

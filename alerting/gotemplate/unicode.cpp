@@ -9,7 +9,8 @@
 namespace muster::alerting::gotemplate {
 namespace {
 
-// Has no upper case of one letter. libutf8proc maps it to U+1E9E, but Unicode and Go do not.
+// The German sharp s has no one-letter upper case in Unicode and Go, but libutf8proc maps it to
+// U+1E9E.
 constexpr char32_t kSharpS = 0xdf;
 
 utf8proc_category_t general_category(char32_t point) {
@@ -48,7 +49,7 @@ bool joins_words(char32_t point) {
 
 }  // namespace
 
-// The categories are numbered in this order: letters, marks, numbers, punctuation, symbols.
+// libutf8proc numbers the categories in this order: letters, marks, numbers, punctuation, symbols.
 bool is_printable(char32_t point) {
   const utf8proc_category_t category = general_category(point);
   return point == ' ' || (category >= UTF8PROC_CATEGORY_LU && category <= UTF8PROC_CATEGORY_SO);

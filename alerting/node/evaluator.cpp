@@ -105,7 +105,7 @@ bool Evaluator::advance(const NodeRule& rule, RuleState& progress, Observation s
   if (!has_value && rule.missing == Missing::Keep) return progress.holds || progress.firing;
   if (!has_value && seen.awaited) {
     if (has_evaluated_ && !progress.firing)
-      progress.holds = false;  // a window may take hours to fill
+      progress.holds = false;  // do not stay pending while a window fills, which may take hours
     return true;
   }
   const bool holds = seen.holds.value_or(rule.missing == Missing::Fire);

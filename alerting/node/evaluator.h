@@ -1,7 +1,8 @@
 // Evaluates a node's alert rules and tracks which alerts are pending or firing.
 //
 // Core; runs on each agent and in `muster alerts preview`. It takes one measurement at a time. Only
-// observed time counts, so neither a restart nor a clock jump shortens a rule's `for` duration.
+// observed time counts, so neither a restart nor a clock jump shortens a rule's `for` duration. A
+// "device" here is any subject that has its own labels and its own alert, such as a disk or a unit.
 #pragma once
 
 #include <cstdint>
@@ -94,7 +95,8 @@ class Evaluator {
   struct KeyedRule {
     std::uint64_t key = 0;
     NodeRule rule;
-    std::optional<std::size_t> own{};  // the index in idle_, if idleness depends on the measurement
+    // The index in idle_. Set only for a user rule that can fire at all.
+    std::optional<std::size_t> own{};
   };
   struct Observation {          // The current result of one rule for one device.
     std::optional<bool> holds;  // nullopt if a value is missing

@@ -115,7 +115,8 @@ const MountFacts* Points::mount_of(const Measure& measure, const Point& point) {
   return found == mounts_->end() ? nullptr : &found->second;
 }
 
-// The trend of a full file system is flat, and would predict that it never fills up.
+// Forces the trend of a full file system beyond its capacity. The real trend is flat, and would
+// predict that the file system never fills up.
 void Points::keep_trend_of_full_mount(const Measure& measure, Point& point) {
   const MountFacts* mount = mount_of(measure, point);
   if (mount == nullptr) return;

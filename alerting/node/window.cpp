@@ -69,7 +69,8 @@ void Window::add(const Measure& measure, WallTime at, double value, Duration ste
   const double before = std::exchange(last, value);
   parts.erase(parts.begin(), parts.end() - std::ssize(recent(parts, measure, at)));
   if (of_changes(measure.take)) {
-    // The gap between two measurements may be longer than a short window.
+    // Skip the change across a gap longer than the window. Up to two steps are always allowed,
+    // because a short window may be shorter than the normal gap between two measurements.
     if (before_at == WallTime{} || at - before_at > std::max(measure.over, 2 * step)) return;
     value = counter && value < before ? value : value - before;
     step = at - before_at;

@@ -25,11 +25,12 @@ std::map<std::uint64_t, FailedDeliveries> failed_deliveries(const ClusterState& 
   std::map<std::uint64_t, FailedDeliveries> failed;
   for (const auto& [id, record] : state.alerts) {
     for (const NotificationRecord& delivery : record.notifications) {
-      // A rejection stays in the record even if the receiver has accepted other alerts since.
+      // Ignore a rejection if the receiver has accepted other alerts since. The record still shows
+      // it.
       const bool outdated =
           delivery.accepted_at != WallTime{} && delivery.accepted_at < accepted[delivery.flow];
       if (delivery.problem.empty() || outdated) continue;
-      // Otherwise ReceiverFailing would keep itself firing.
+      // Ignore failed deliveries of ReceiverFailing, or that alert would keep itself firing.
       if (text_in(record.labels, "alertname") == "ReceiverFailing") continue;
       FailedDeliveries& one = failed[delivery.flow];
       one = {&record, delivery.problem, std::min(one.since, delivery.since), one.alerts + 1};

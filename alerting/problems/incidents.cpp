@@ -63,14 +63,17 @@ bool is_served_again(const ClusterState& state, const Labels& labels) {
   return workload != nullptr && is_served(state, *workload);
 }
 
-// `muster unmanage` does not count as recovery.
+// Whether the alert's workload is unmanaged and still down. `muster unmanage` does not count as
+// recovery.
 bool is_left_down(const ClusterState& state, const Labels& labels) {
   const WorkloadRecord* workload = subject_in(state.workloads, labels, "workload");
   return workload != nullptr && workload->unmanaged && !workload->spec.job &&
          !is_served(state, *workload);
 }
 
-// A check's alert with different labels or a different severity replaces the previous alert.
+// Returns the key by which a new alert is matched with a recorded one. For a check, the key has
+// only the alert name, check and node, so that an alert whose other labels or severity have changed
+// replaces the previous alert.
 std::string identity_of(const Labels& labels) {
   if (!is_among(labels, kOfCheck)) return fingerprint(labels);
   std::string identity;
@@ -126,7 +129,8 @@ NodeName failed_member(const ClusterState& state, const Alert& alert) {
   return {};
 }
 
-// An outage is a separate incident, even while an earlier alert about the workload is firing.
+// Sets the incident annotation of an alert about a workload that is down. An outage is a separate
+// incident, even while an earlier alert about the workload is firing.
 void name_outage(const ClusterState& state, const WorkloadCause& cause, Alert& alert) {
   const AlertRecord* record = record_firing(state, alert);
   if (record != nullptr && record->annotations.contains(kIncident)) {

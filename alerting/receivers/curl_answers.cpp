@@ -61,7 +61,7 @@ std::string problem_of(const HttpOutcome& outcome, const Integration& to) {
 
 }  // namespace
 
-// A receiver's response may quote the request.
+// Secrets must be hidden because a receiver's response may quote the request.
 std::string without_secrets(std::string text, const Integration& to) {
   const Url url = split_url(to.url.text);
   const std::string_view whole = to.url.text;

@@ -16,7 +16,7 @@
 namespace muster::alerting {
 namespace {
 
-// Only the first line of a response is used.
+// Only the first line of a response, or a short JSON body, is used.
 constexpr std::size_t kAnswerBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kSecretBytesMax = 16384;
 constexpr auto kDeferralMax = std::chrono::minutes(15);

@@ -37,7 +37,9 @@ MessageTexts::MessageTexts(const Integration& to, const Notification& notificati
 
 Result<std::string> MessageTexts::render_go(const std::string& name, const std::string& text,
                                             gotemplate::Format format) {
-  constexpr int kExhaustedMax = 3;  // each one is slow, and an integration may have hundreds
+  // Give up after this many templates have exceeded a limit. Each such template is slow, and an
+  // integration may have hundreds.
+  constexpr int kExhaustedMax = 3;
   if (exhausted_ >= kExhaustedMax) return fail(Code::Exhausted, "other templates took too long");
   if (!data_) {
     const std::size_t most = alerts_max(to_, std::numeric_limits<std::size_t>::max());

@@ -29,10 +29,12 @@ class AlertValues {
   AlertValues(const ConfigReadOptions& reading, AlertingConfig& config)
       : reading_(reading), config_(config) {}
 
-  // Reads the key `templates`, and the attachment that agent/config/posix_alert_attachment.h has
-  // added. Call it before reading any path or template.
+  // Reads the key `templates`, and the attachment: a second YAML document with the template files
+  // and the configuration's directory (agent/config/posix_alert_attachment.h). Call this function
+  // before reading any path or template.
   void read_attachment(const YamlNode& templates, const YamlNode& attachment);
-  // Call it after reading the integration's own templates.
+  // Gives `to` the template files, and the default texts that they redefine. Call this function
+  // after reading the integration's own templates.
   void add_template_files(std::span<const DefaultText> defaults, Integration& to) const;
 
   void note_new_feature(const YamlNode& at, std::string_view what);

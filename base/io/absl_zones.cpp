@@ -14,7 +14,8 @@ Result<Zone> load_zone(const std::string& name) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '/' ||
            c == '_' || c == '+' || c == '-';
   };
-  // Abseil would also accept a path, and "localtime", which can be a different zone on each master.
+  // Accept only IANA names. Abseil would also accept a path, and "localtime", which can be a
+  // different zone on each master.
   const bool is_name = !name.empty() && name.size() <= kBytesMax && name[0] >= 'A' &&
                        name[0] <= 'Z' && std::all_of(name.begin(), name.end(), fits);
   absl::TimeZone zone;

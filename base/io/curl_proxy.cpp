@@ -32,8 +32,9 @@ std::pair<std::string_view, std::string_view> host_and_port(std::string_view url
   return {url.substr(0, colon), url.substr(colon == url.npos ? url.size() : colon + 1)};
 }
 
-// Overrides two defaults of libcurl. It would use port 1080 for an HTTP proxy. With a SOCKS proxy
-// it would resolve names locally, which often fails on a machine behind a proxy.
+// Rewrites a proxy URL to override two defaults of libcurl. An HTTP proxy without a port gets port
+// 80 instead of 1080. A SOCKS proxy resolves names itself, because local resolution often fails on
+// a machine behind a proxy.
 std::string proxy_for_curl(std::string proxy) {
   if (proxy.starts_with("socks5:")) return proxy.insert(proxy.find(':'), "h");
   const bool is_http = proxy.starts_with("http://") || proxy.find("://") == proxy.npos;
@@ -49,8 +50,9 @@ bool is_in_network(std::string_view host, const std::string& network) {
   return prefix && ip && network_has(*prefix, *ip);
 }
 
-// Go also accepts *.DOMAIN, HOST:PORT and * within a list. libcurl would never match those, and
-// some of its versions do not match IPv6 networks.
+// Translates a NO_PROXY list in Go's syntax for libcurl, for a request to `url`. Go also accepts
+// *.DOMAIN, HOST:PORT and * within a list. libcurl would never match those, and some of its
+// versions do not match IPv6 networks.
 std::string no_proxy_for_curl(const std::string& list, const std::string& url) {
   std::string_view port = host_and_port(url).second;
   if (port.empty()) port = is_https(url) ? "443" : "80";

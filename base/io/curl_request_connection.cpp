@@ -14,7 +14,7 @@ constexpr long kCaCacheSeconds = 60;
 }  // namespace
 
 long curl_tls_versions(int least, int most) {
-  constexpr int kMaxShift = 16;  // CURL_SSLVERSION_MAX_TLSv1_0 and the following
+  constexpr int kMaxShift = 16;  // converts a version to CURL_SSLVERSION_MAX_*
   const auto number = [](int version) {
     return version == 0 ? 0L : static_cast<long>(CURL_SSLVERSION_TLSv1_0) + (version - 10);
   };

@@ -34,7 +34,8 @@ int ask_netlink(int family, std::uint16_t type, int flags, const std::string& bo
                 const EachMessage& each) {
   const Descriptor kernel(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, family));
   if (!kernel.good()) return errno;
-  // Limits a dump to one interface. If the option is not supported, the caller filters the dump.
+  // Strict checking makes the kernel apply the request's filter, such as one interface, to a dump.
+  // If the option is not supported, the caller filters the dump.
   const int on = 1;
   ::setsockopt(kernel.get(), SOL_NETLINK, NETLINK_GET_STRICT_CHK, &on, sizeof on);
   const nlmsghdr ask{static_cast<std::uint32_t>(NLMSG_LENGTH(body.size())), type,

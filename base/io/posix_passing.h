@@ -26,7 +26,7 @@ struct Parcel {
   std::string bytes;
   Descriptor descriptor;
 };
-// The longest command and environment that a workload may have need half of this limit.
+// The largest command and environment that a workload may have take half of this limit.
 inline constexpr std::size_t kParcelBytesMax = std::size_t{32} << 20;
 [[nodiscard]] bool send_parcel(int socket, std::string_view bytes, int descriptor = -1);
 [[nodiscard]] std::optional<Parcel> receive_parcel(int socket);

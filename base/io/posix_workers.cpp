@@ -35,7 +35,7 @@ std::size_t PosixWorkers::busy() {
 }
 
 void PosixWorkers::serve(std::list<Worker>::iterator self) {
-  std::list<Worker> before;  // joined after the lock is released
+  std::list<Worker> before;  // the previously retired thread; joined after the lock is released
   std::unique_lock lock(mutex_);
   while (self->woken.wait_for(lock, kept_for_, [&] { return ending_ || self->work; })) {
     lock.unlock();

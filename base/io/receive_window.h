@@ -1,8 +1,8 @@
-// Computes the TCP receive window for a download.
+// Computes a TCP receive window that keeps a download from delaying this node's heartbeats.
 //
-// A core. A server's TCP sends until a queue on the path overflows, and this node's heartbeats wait
-// in that queue. The window is a little larger than the measured rate needs, so it grows until the
-// link is full and no further.
+// A core. Without a limit, the server sends until a queue on the network path overflows, and the
+// heartbeats wait in that queue. The window is a little larger than the measured rate needs, so it
+// grows until the link is full and no further.
 #pragma once
 
 #include <algorithm>

@@ -20,7 +20,7 @@ constexpr const char* kBus = "org.freedesktop.DBus";
 constexpr const char* kBusPath = "/org/freedesktop/DBus";
 constexpr const char* kName = "org.freedesktop.systemd1";
 constexpr const char* kUnitPath = "/org/freedesktop/systemd1/unit";
-// The bus allows 128 pending calls per connection, and refuses more.
+// The most calls that are pending at once. The bus refuses more than 128 per connection.
 constexpr std::size_t kAskedMax = 64;
 
 std::string system_text(int error) { return std::generic_category().message(-error); }

@@ -56,7 +56,8 @@ class SdbusSystemd {
   [[nodiscard]] int descriptor() const;
   [[nodiscard]] int events() const;  // for poll(2)
   [[nodiscard]] std::optional<std::chrono::steady_clock::time_point> deadline() const;
-  void wait(std::chrono::microseconds most);  // Waits for these, for callers without an event loop.
+  // Blocks until process() has work, for at most `most`. For callers without an event loop.
+  void wait(std::chrono::microseconds most);
 
  private:
   struct Waiting {

@@ -20,8 +20,8 @@ struct BadByte {
 [[nodiscard]] std::optional<BadByte> first_bad_byte(std::string_view text);
 
 [[nodiscard]] std::map<int, YamlTree::Odd> odd_lines(std::string_view text);
-// Describes a suspicious character just before this line, to be appended to an error message. Empty
-// if there is none.
+// Describes a suspicious character in the two lines before `line`, to be appended to an error
+// message. Empty if there is none.
 [[nodiscard]] std::string cause_before(const std::map<int, YamlTree::Odd>& odd, int line);
 
 inline constexpr int kListIndent = 2;

@@ -60,7 +60,7 @@ struct PostAlerts {
 };
 enum class NotificationStep {
   Started,   // the receiver may get the alerts from now on; stored before anything is sent
-  Accepted,  // the receiver knows that the alerts fire; with `why`: it has rejected them
+  Accepted,  // the receiver has accepted the firing alerts, or rejected them if `why` is set
   Finished,  // the receiver needs no further notification of these alerts
   Failed,    // an attempt failed; this adds an event, and delivery is retried
 };
@@ -76,7 +76,7 @@ struct RecordNotification {  // updates AlertRecord::notifications
   WallTime at{};
   bool operator==(const RecordNotification&) const = default;
 };
-struct AcknowledgeAlert {  // NotFound unless a firing alert has such a fingerprint
+struct AcknowledgeAlert {  // NotFound unless `id` matches a firing alert
   static constexpr CommandKind kKind{.field = 59,
                                      .name = "acknowledge-alert",
                                      .role = Role::Operator,

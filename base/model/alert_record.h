@@ -36,7 +36,7 @@ enum class AlertSource {
 
 // Records that a notification of an alert may have been sent to one receiver, by one route.
 struct NotificationRecord {
-  std::uint64_t flow = 0;  // see alerting::DeliveryPath::flow
+  std::uint64_t flow = 0;  // identifies the route and receiver: alerting::DeliveryPath::flow
   WallTime since{};        // time of the first attempt
   // When the receiver last accepted a firing notification; 0 if that is not certain.
   WallTime accepted_at{};

@@ -64,7 +64,7 @@ class AlertTexts {
   [[nodiscard]] std::map<std::string, std::string> to_map() const;
 
   [[nodiscard]] std::size_t size() const { return head().first; }
-  // The size of the texts, plus 8 bytes for each entry.
+  // The size of the block: the texts, 8 bytes for each entry, and 8 for the header. 0 if empty.
   [[nodiscard]] std::size_t bytes() const { return head().second; }
   [[nodiscard]] bool empty() const { return !bytes_; }
   [[nodiscard]] const_iterator begin() const {

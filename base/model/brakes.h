@@ -18,8 +18,8 @@ struct Brakes {
   std::uint32_t nodes = 3;
   Duration within = std::chrono::seconds(60);
   std::uint32_t moves_per_minute = 1000;  // instance moves in the whole cluster; 0: no limit
-  // The flap budget: the number of Setbacks that a workload or a node may have within
-  // `flaps_within`; 0: no limit.
+  // The flap budget: the number of Setbacks (failures of a node, or moves that a failure forced on
+  // a workload) that each may have within `flaps_within`; 0: no limit.
   std::uint32_t flaps = 20;  // at most kSetbacksMax
   Duration flaps_within = std::chrono::minutes(10);
   bool operator==(const Brakes&) const = default;

@@ -13,7 +13,7 @@ namespace {
 using Millis = WallTime::duration;
 
 constexpr long kDigits = 64;
-constexpr double kLevelsPerE = 180;  // the highest level represents two hours
+constexpr double kLevelsPerE = 180;  // resolution of the logarithm; the highest level is two hours
 
 std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
   const Result<Permit> permit = permit_for(action, rights);

@@ -64,7 +64,7 @@ struct CheckSpec {
   std::vector<Constraint> constraints{};
   std::string severity = "critical";
   std::map<std::string, std::string> labels{};
-  std::string user{};  // runs programs and opens files and sockets; empty: the agent's user
+  std::string user{};  // the user that the check runs as; empty: the agent's user
   SharedOptional<CheckAction> on_failure{};
   // If set, the check probes an external endpoint of this workload, and the coordinator maintains
   // the check.
@@ -84,7 +84,7 @@ struct CheckSpec {
   return spec.probe.kind == ProbeKind::Heartbeat && !spec.registered;
 }
 [[nodiscard]] CheckSpec registered_check(CheckRegistration registration, ProbeSpec probe);
-// The first state version that reads all of the check.
+// The lowest state version (base/state_version.h) that supports all settings of the check.
 [[nodiscard]] std::uint32_t read_since(const CheckSpec& spec);
 // True if the check has a separate state on each node. Otherwise the nodes vote on one state.
 [[nodiscard]] bool is_per_node(const CheckSpec& spec);
@@ -93,8 +93,8 @@ struct CheckSpec {
 [[nodiscard]] std::optional<std::uint32_t> checkers_wanted(const CheckSpec& spec);
 // How many of the `checkers` nodes must agree.
 [[nodiscard]] std::size_t quorum_of(const CheckSpec& spec, std::size_t checkers);
-// The node settings that restrict programs. The next two functions explain why they forbid a check
-// or its action, and return an empty string if it is allowed.
+// The node settings that restrict programs. The next two functions return the reason why these
+// settings forbid a check or its action, or an empty string if it is allowed.
 struct ProgramRights {
   bool programs = true;  // allow_workloads
   bool as_root = true;   // allow_root_workloads
@@ -135,7 +135,7 @@ struct CheckRecord {
   std::vector<Downtime> days{};
   WallTime pinged_at{};
   // These four exist since 0.11.
-  WallTime started_at{};    // start of a heartbeat's running job; 0: no job is running
+  WallTime started_at{};    // when the job behind a heartbeat check started; 0: not running
   bool job_failed = false;  // the last ping reported a failure
   TimeSpans outages{};      // the most recent outages that have ended
   TimeSpans planned{};      // planned downtime, past and future
@@ -172,7 +172,7 @@ struct CheckOrder {
   TimeSpans planned{};                           // planned downtime; since 0.11
   bool operator==(const CheckOrder&) const = default;
 };
-struct CheckOrders {  // coordinator to agent: all checks after a registration, then changes
+struct CheckOrders {  // coordinator to agent: all checks when the agent registers, then changes
   std::vector<CheckOrder> run{};
   std::vector<std::string> stop{};
   bool operator==(const CheckOrders&) const = default;
@@ -198,9 +198,12 @@ struct ReachOrders {
 };
 inline constexpr std::uint32_t kProbesInSeries = 30;
 inline constexpr Duration kSeriesProbeEvery = std::chrono::milliseconds(150);
-// Expires before TCP sends a second SYN.
+// The timeout of one probe. It expires before TCP resends its SYN, so a lost packet counts as a
+// miss.
 inline constexpr Duration kReachTimeout = std::chrono::milliseconds(900);
-struct ReachSeries {  // coordinator to agent: measure the connection loss to these targets now
+// Coordinator to agent: measure now how many connections to these targets fail, with a series of
+// kProbesInSeries probes.
+struct ReachSeries {
   std::uint64_t series = 0;
   std::vector<ReachId> targets{};
   // A host to which the first target could move. The target's port is also probed there. May be

@@ -32,7 +32,7 @@ struct PingCheck {  // also allowed with a ping token for this check
   // These three exist since 0.11.
   JobEvent event = JobEvent::Succeeded;
   std::string message{};
-  Duration age{0};  // how long an agent has held the ping
+  Duration age{0};  // how long an agent held the ping before forwarding it
   bool operator==(const PingCheck&) const = default;
 };
 

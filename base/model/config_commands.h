@@ -88,8 +88,9 @@ struct Reencrypt {
   bool operator==(const Reencrypt&) const = default;
 };
 
-// Gives an instance its turn to update its files. If the instance runs the workload's current
-// revision, it gets that revision's file versions. It may then restart for changed files.
+// Lets one instance update its files; the instances of a workload take turns. If the instance runs
+// the workload's current revision, it gets that revision's file versions. It may then restart for
+// changed files.
 struct GrantTurn {
   static constexpr CommandKind kKind{.field = 65, .name = "grant-turn", .since = kRelease0_9};
   InstanceId instance = 0;

@@ -24,7 +24,8 @@ struct ConfigItem {
     return stamp == other.stamp && same_bytes(bytes, other.bytes) && names == other.names;
   }
 };
-using ConfigItems = CowMap<std::string, ConfigItem>;  // keyed by the names below
+// keyed by the results of the next two functions
+using ConfigItems = CowMap<std::string, ConfigItem>;
 
 [[nodiscard]] inline std::string config_item_name(const Pin& pin) {
   if (pin.source != FileSource::Secret) return "file/" + pin.sha256;
@@ -56,7 +57,7 @@ struct ConfigUpdate {
 
 // The version of kAgentsSet that an agent must use.
 struct AgentsConfig {
-  std::uint64_t attempt = 0;  // Rollout::attempt; 0: a known good version that needs no probation
+  std::uint64_t attempt = 0;  // Rollout::attempt; 0: the version is known to be good
   std::uint64_t version = 0;  // 0: none
   std::map<std::string, std::string> files{};
   WallTime at{};  // time of the rollout step

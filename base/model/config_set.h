@@ -32,9 +32,10 @@ inline constexpr std::size_t kFilesMax = 256;           // per config set, and p
 inline constexpr std::size_t kInstanceFilesMax = 1024;  // including the files in directories
 inline constexpr std::uint32_t kDefaultFileMode = 0644;
 inline constexpr std::size_t kFileNameBytesMax = 255;
-inline constexpr std::size_t kSetsMax = 4096;          // also the limit for secrets
-inline constexpr std::size_t kVersionsKept = 10;       // in addition to the versions in use
-inline constexpr std::size_t kTemplateNamesMax = 256;  // each for keys, secrets and services
+inline constexpr std::size_t kSetsMax = 4096;     // also the limit for secrets
+inline constexpr std::size_t kVersionsKept = 10;  // in addition to the versions in use
+// per template, for each list in TemplateNames
+inline constexpr std::size_t kTemplateNamesMax = 256;
 
 // The config sets that muster reads itself. Only admins may change them.
 inline constexpr std::string_view kAgentsSet = "agents";
@@ -77,8 +78,8 @@ struct SetVersion {
   std::string by{};
   std::string comment{};
   std::map<std::string, std::string> files{};  // file name -> SHA-256 of the content, in hex
-  // Only for kAlertsSet: the text that readers get instead of the file, and the secrets that the
-  // file names.
+  // Only for kAlertsSet: the configuration without its secrets, which readers get instead of the
+  // file, and the names of the secrets that the file refers to.
   std::string shown{};
   std::vector<std::string> secrets{};
   std::vector<FileMode> modes{};  // only files with a non-default mode; sorted by name

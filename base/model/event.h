@@ -28,8 +28,7 @@ struct EventRecord {
   WallTime at{};
   std::string kind;     // "node-failed", "placed", ...: docs/reference/events.md lists them
   std::string subject;  // "node/n3", "workload/web", "instance/17", "cluster"
-  // Only one of these two is stored: the sentence before 0.10, and the fields from
-  // then on.
+  // Only one of these two is stored: the sentence before 0.10, and the fields since 0.10.
   std::string stored_text{};
   EventFields stored_fields{};
 

@@ -11,7 +11,8 @@
 
 namespace muster {
 
-// The node's first condition with this consequence, or null if there is none.
+// The node's first condition whose traits have the flag `consequence` set, or null if there is
+// none.
 [[nodiscard]] const NodeCondition* condition_that(const NodeRecord& node,
                                                   bool ConditionTraits::*consequence);
 // Whether the node has a condition that affects every workload.
@@ -48,8 +49,8 @@ inline constexpr std::size_t kLostWorkUntilAvoided = 2;
 [[nodiscard]] UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record,
                                        WallTime now);
 
-// An instance without a probe is ready as soon as it runs, but only counts as ready after this
-// time.
+// An instance without a probe enters Phase::Ready as soon as it runs, but counts_as_ready() is true
+// only after this time.
 inline constexpr std::chrono::seconds kUnprobedCountsAfter{3};
 // The time from which the instance counts as ready. Pre: its phase is Ready, and it runs `spec`.
 [[nodiscard]] WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& placement);

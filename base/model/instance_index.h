@@ -1,9 +1,9 @@
 // The index of instances by workload and by node.
 //
-// Core. A placement never changes its workload or its node, and a new placement has a higher number
-// than all earlier ones. ClusterState::instance_index may therefore lag behind: lookups read the
-// missing entries from the end of the placements. The results are also correct for a state that was
-// just decoded.
+// Core. A placement (the record of an instance) never changes its workload or its node, and a new
+// placement has a higher number than all earlier ones. ClusterState::instance_index may therefore
+// lag behind: lookups find the placements that are not indexed yet at the end of
+// `state.placements`. The results are also correct for a state that was just decoded.
 #pragma once
 
 #include <string>
@@ -20,7 +20,7 @@ using Placements = std::vector<const Placement*>;  // ordered by instance
 [[nodiscard]] Placements placements_on(const ClusterState& state, const NodeName& node);
 
 // Calls `change` for each of `placements` for which `concerns` returns true. The other placements
-// stay shared.
+// are not copied, so they stay shared with earlier versions of the state.
 template <class Concerns, class Change>
 void edit_placements(ClusterState& state, const Placements& placements, const Concerns& concerns,
                      const Change& change) {

@@ -1,9 +1,9 @@
 // The sentences that released versions store or compare, and the only code that parses sentences.
 //
-// Pure. Before 0.10, the masters store each event as a sentence and parse facts out of
-// it. Such events are still in snapshots, and are still created while an older master is in the
-// cluster. No string in this file may be reworded, because the golden log's hashes and older agents
-// rely on them.
+// Pure. Before 0.10, the masters store each event as a sentence and parse facts out of it. Such
+// events are still in snapshots, and are still created while an older master is in the cluster. No
+// string here or in legacy_texts.cpp may be reworded, because older agents rely on them, and so do
+// the state hashes in the replay test's golden log.
 #pragma once
 
 #include <span>

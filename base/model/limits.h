@@ -13,7 +13,7 @@ namespace muster {
 inline constexpr std::size_t kClusterNodesMax = 20'000;
 inline constexpr std::size_t kClusterWorkloadsMax = 100'000;
 inline constexpr std::uint64_t kClusterReplicasMax = 1'000'000;  // all workloads together
-// Lost and stopping instances stay on record beside their replacements.
+// Twice the replicas, because lost and stopping instances stay on record beside their replacements.
 inline constexpr std::size_t kPlacementRecordsMax = 2 * kClusterReplicasMax;
 
 // What a master older than 0.10 can load.

@@ -1,7 +1,7 @@
 // Decides which actions a node may perform on an operator's behalf, and with which rights.
 //
-// Pure. This is the only place that defines the rule. The gate of each node enforces it, and the
-// coordinator uses it to choose the nodes for a check.
+// Pure. This is the only place that defines the rule. Each node enforces it in
+// agent/runtime/workloads/gate.h, and the coordinator uses it to choose the nodes for a check.
 #pragma once
 
 #include <string>

@@ -31,10 +31,11 @@ enum class ConditionKind {
 struct ConditionTraits {
   ConditionKind kind;
   std::string_view name;  // in the API and in metrics
-  std::uint32_t since;    // the first kStateVersion that reads it
+  std::uint32_t since;    // the lowest state version that supports the kind
   // The node gets new instances only if no other node can take them, and an alert fires.
   bool affects_every_workload;
-  // A rollout on every node skips the node, once the new revision is healthy elsewhere.
+  // The rollout of a workload that runs on every node skips this node, once the new revision is
+  // healthy elsewhere.
   bool may_fail_starts;
   // A standby that needs a promotion moves to another node.
   bool blocks_promotion;
@@ -111,9 +112,10 @@ inline constexpr std::chrono::minutes kStartFailureLifetime{5};
 
 // Records that a second instance was placed because the first was not ready in time.
 struct SecondTry {
-  enum class Outcome { Open, Won, Failed };  // Won becomes Failed if the winner soon fails too
-  // What had been ready before: nothing, the revision, or the first instance itself. Tries of
-  // different kinds seldom have the same cause.
+  // Won: the second instance replaced the first. Won becomes Failed if the second soon fails too.
+  enum class Outcome { Open, Won, Failed };
+  // What had been ready before the try: nothing, some instance of the revision, or the first
+  // instance itself. Tries of different kinds seldom have the same cause.
   enum class Kind { Nothing, Revision, Instance };
   InstanceId first = 0;
   std::string workload;

@@ -36,7 +36,7 @@ struct ProbeTraits {
   ProbeKind kind;
   std::string_view name;  // "http", "tcp", "exec", ...
   std::string_view key;   // in YAML: "httpGet", "tcpSocket", "exec", ...
-  std::uint32_t since;    // the first state version that reads it
+  std::uint32_t since;    // the lowest state version that supports the kind
   ProbeSubject subject;
   std::string (*target)(const ProbeSpec&);  // see target_of()
 };
@@ -125,7 +125,7 @@ struct ProbeSpec {
 
 [[nodiscard]] const ProbeOptions& options_of(const ProbeSpec& probe);
 [[nodiscard]] std::set<std::string> secrets_of(const ProbeSpec& probe);
-// The first state version that reads the probe's kind and all of its settings.
+// The lowest state version (base/state_version.h) that supports the probe's kind and settings.
 [[nodiscard]] std::uint32_t read_since(const ProbeSpec& probe);
 // Whether the probe examines the body of an HTTP response.
 [[nodiscard]] bool reads_body(const ProbeOptions& options);
@@ -134,7 +134,7 @@ struct ProbeSpec {
 // Whether the probe connects to a port of a host.
 [[nodiscard]] bool needs_port(const ProbeSpec& probe);
 
-// The URL omits the port if it is the scheme's default.
+// The URL of an HTTP probe. It omits the port if that is the scheme's default.
 [[nodiscard]] std::string url_of(const ProbeSpec& probe);
 // The probe's target, for display and as a label: a URL, host:port, a path, a unit or a program.
 [[nodiscard]] std::string target_of(const ProbeSpec& probe);

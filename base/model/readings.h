@@ -16,7 +16,7 @@
 namespace muster {
 
 inline constexpr Duration kSampleEvery = std::chrono::seconds(5);
-// an older reading counts as missing
+// An older reading counts as missing.
 inline constexpr Duration kReadingLifetime = 3 * kSampleEvery;
 
 struct SampleRequest {

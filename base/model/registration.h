@@ -25,8 +25,8 @@ inline constexpr std::size_t kRegisteredNotesBytesMax = 1024;
 inline constexpr std::size_t kServiceTagsMax = 128;
 inline constexpr std::size_t kServiceTagBytesMax = 2048;
 inline constexpr std::size_t kRegistrationBytesMax = 32 << 10;  // all texts together
-// Consul's minimum. Clients rely on it: they request a shorter time, but take longer than that to
-// start.
+// The minimum of CheckRegistration::deregister_after, as in Consul. Some clients rely on it: they
+// request a shorter time than their service needs to start.
 inline constexpr Duration kDeregisterAfterMin = std::chrono::minutes(1);
 
 inline constexpr std::string_view kNodeMaintenanceCheck = "_node_maintenance";
@@ -105,7 +105,7 @@ struct ListedRegistration {
 
 struct ListedNode {
   std::string host;
-  std::string meta{};  // the node's labels and zone, packed
+  std::string meta{};  // the node's labels and zone, packed (base/text_list.h)
   bool alive = true;
   std::vector<ListedCheck> checks{};  // the checks of the node itself
   bool operator==(const ListedNode&) const = default;

@@ -17,12 +17,13 @@ enum class GivenUp {
   Everywhere,  // the instance is not retried until the workload is applied again or restarted
 };
 
-// How often an instance is moved after it is given up on a node: restart.moves. A unit whose
-// workload sets neither restart.attempts nor restart.moves is moved twice, because systemd's start
-// limit serves as the first step.
+// How often an instance is moved after it is given up on a node: restart.moves. A systemd unit
+// whose workload sets neither restart.attempts nor restart.moves is moved twice, because systemd's
+// own start limit ends the restarts in place.
 [[nodiscard]] std::uint32_t moves_of(const WorkloadSpec& spec);
 
-// An instance of an earlier revision is not moved. An instance of the current revision replaces it.
+// Returns No for an instance of an earlier revision, because an instance of the current revision
+// replaces it anyway.
 [[nodiscard]] GivenUp given_up(const WorkloadRecord& workload, const Placement& placement);
 // The same, but returns No if the workload no longer exists.
 [[nodiscard]] GivenUp given_up(const ClusterState& state, const Placement& placement);

@@ -30,12 +30,12 @@ struct WorkloadRollout {
   // None if there were no instances to replace. Otherwise Canary, All or Done.
   Stage stage = Stage::None;
   Pause pause = Pause::No;
-  // While the rollout is open: the last revision that was fully healthy; 0: none. While the new
-  // revision may not have more instances, missing instances are placed with this revision.
+  // While the rollout is open: the last revision that was fully healthy; 0: none. Missing instances
+  // are placed with that revision while the new one is held back (see free()).
   std::uint64_t stable = 0;
   std::uint64_t rollback_to = 0;  // in a rollback, the revision that is restored; otherwise 0
   WallTime progress_at{};         // the progress deadline counts from this time
-  // A node that refused the revision and is skipped. A second such node fails the rollout.
+  // A node that could not start the revision, and is skipped. A second such node fails the rollout.
   NodeName refused_on{};
   std::string why{};  // the reason for the pause or the rollback
   std::string by{};
@@ -43,7 +43,7 @@ struct WorkloadRollout {
   bool awaits_promotion = false;  // the canaries were healthy, and an operator must promote
 
   [[nodiscard]] bool open() const { return stage == Stage::Canary || stage == Stage::All; }
-  // Whether nothing holds the new revision back.
+  // Whether the new revision may have all instances: no canary stage or pause holds it back.
   [[nodiscard]] bool free() const { return !open() || (stage == Stage::All && pause == Pause::No); }
   bool operator==(const WorkloadRollout&) const = default;
 };
@@ -83,7 +83,7 @@ struct Revision {  // a past revision
 void pack(const Revision& revision, Packer& out);  // both in base/wire/packed_values.cpp
 void unpack(Unpacker& in, Revision& revision);
 
-// including the newest, as in a Kubernetes Deployment
+// Per workload, including the newest, as in a Kubernetes Deployment.
 inline constexpr std::size_t kRevisionsKept = 10;
 struct Revisions {
   PackedList<Revision> past;  // oldest first

@@ -66,7 +66,8 @@ struct ApplyManifest {
 
 // --- rollouts ---
 //
-// The coordinator's commands fail with Conflict unless their revision is being rolled out.
+// The commands that the coordinator proposes fail with Conflict unless their `revision` is being
+// rolled out.
 
 struct NoteHealthy {  // sets RolloutHealth::Healthy
   static constexpr CommandKind kKind{.field = 68, .name = "note-healthy", .since = kRelease0_9};

@@ -109,7 +109,7 @@ struct ServiceSpec {
 enum class EndpointState { Ready, Starting, NotReady, Backoff, Stopping, Standby, NodeFailed };
 [[nodiscard]] std::string_view to_text(EndpointState state);  // "ready", "not-ready", ...
 
-// The InstanceId for an instance. For any other endpoint, a hash with the highest bit set.
+// For an instance, its InstanceId. For any other endpoint, a hash with the highest bit set.
 using EndpointId = std::uint64_t;
 inline constexpr EndpointId kNotAnInstance = EndpointId{1} << 63;
 
@@ -172,8 +172,8 @@ struct Service {
 };
 using Services = CowMap<std::string, Service>;
 
-// The tags of a workload's endpoint start with the workload's name. The views point into the
-// arguments.
+// Returns the endpoint's tags. For an endpoint of a workload, the first tag is the workload's name.
+// The views point into the arguments.
 [[nodiscard]] std::vector<std::string_view> tags_of(const ServiceSettings& terms,
                                                     const Endpoint& endpoint);
 [[nodiscard]] bool has_tag(const ServiceSettings& terms, const Endpoint& endpoint,
@@ -190,8 +190,8 @@ struct GoneEndpoint {
   EndpointId id = 0;
   bool operator==(const GoneEndpoint&) const = default;
 };
-// Sent by the coordinator to agents of 0.9 or later: one update after each registration,
-// then the changes.
+// Sent by the coordinator to agents of 0.9 or later: one update when the agent registers, then the
+// changes.
 struct ServiceUpdate {
   bool whole = false;  // the list is complete, so anything not in it has been removed
   Services changed{};  // each with all its settings, but only with new or changed endpoints

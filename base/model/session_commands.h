@@ -107,8 +107,8 @@ struct DestroySession {
 
 struct SessionExpiry {
   std::string id;
-  // The session's `renewed` when its TTL expired. A session that was renewed since is kept.
-  // 0: a check of the session has failed.
+  // The value of SessionRecord::renewed when the TTL expired. A session that was renewed since is
+  // kept. 0 means that the session ends because one of its checks has failed.
   std::uint64_t renewed = 0;
   bool operator==(const SessionExpiry&) const = default;
 };

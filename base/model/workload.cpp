@@ -282,7 +282,8 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                public_name] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
   const std::uint32_t probes = probes_since(spec);
-  // An agent before 0.11 never restarts an instance immediately.
+  // Only `immediate: true` needs 0.11. An older agent never restarts an instance immediately, so it
+  // already behaves as `false` demands.
   if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
       routers_since(spec) == kRelease0_11 || !public_name.empty() || immediate == Switch::On ||
       !elsewhere || needs_traffic_version(spec)) {

@@ -59,7 +59,7 @@ std::uint64_t bits_of(std::string_view item, const CronField& field) {
   const auto step =
       slash == item.npos ? 1 : value_in(item.substr(slash + 1), {"", 1, field.last + 1, ""});
   if (!first || !last || !step || (slash != item.npos && !all && dash == range.npos)) return 0;
-  if (field.last == 7 && *last == 0 && *first != 0) last = 7;  // sat-sun
+  if (field.last == 7 && *last == 0 && *first != 0) last = 7;  // in sat-sun, Sunday is 7
   std::uint64_t bits = 0;
   for (unsigned value = *first; value <= *last; value += *step) bits |= std::uint64_t{1} << value;
   return bits;
@@ -166,8 +166,8 @@ Result<Crontab> parse_crontab(std::string_view text) {
 
 WallTime next_time(const Crontab& line, const Zone& zone, WallTime after) {
   if (!zone) return next_on_the_clock(line, after);
-  // Clocks change at most once a day. If a zone always skips the scheduled time, the search stops
-  // after 100 years.
+  // The search looks for a change of the UTC offset in steps of one day, because clocks change at
+  // most once a day. If a zone always skips the scheduled time, the search stops after 100 years.
   constexpr chrono::hours kHop{24};
   for (WallTime from = after;;) {
     const chrono::seconds offset = zone(from + chrono::milliseconds(1));

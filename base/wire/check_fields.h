@@ -11,7 +11,7 @@ namespace muster::protobuf {
 
 inline constexpr Text kCheckName{kCheckNameBytesMax};
 inline constexpr Text kCheckMessage{kTextBytesMax};
-// leaves room for later versions to store more
+// Higher than needed, so that later versions can store more.
 inline constexpr std::uint32_t kDowntimesMax = 1000;
 
 ENUMERATORS(CheckState, Passing, Warning, Unknown, Failing);

@@ -11,7 +11,7 @@
 namespace muster::protobuf {
 
 inline constexpr Text kLabel{kLabelBytesMax};
-inline constexpr Text kFile{2 * kSmallFileBytesMax};  // also fits the encrypted or JSON form
+inline constexpr Text kFile{2 * kSmallFileBytesMax};  // a small file, also encrypted or as JSON
 inline constexpr Text kContent{kFileBytesMax};
 
 ENUMERATORS(Stage, None, Canary, Tenth, All, Done, Reverted);

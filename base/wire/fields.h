@@ -28,7 +28,7 @@ namespace muster::protobuf {
 
 // The longest strings that are accepted, in bytes.
 inline constexpr std::size_t kHostBytesMax = 255;
-inline constexpr std::size_t kMetaBytesMax = 255;         // strings that must fit into a datagram
+inline constexpr std::size_t kMetaBytesMax = 255;         // gossip metadata, sent in datagrams
 inline constexpr std::size_t kLabelBytesMax = 1024;       // zones, versions, IDs, label keys
 inline constexpr std::size_t kTextBytesMax = 65536;       // explanations, paths, label values
 inline constexpr std::size_t kArgumentBytesMax = 131072;  // Linux's own limit for one argument

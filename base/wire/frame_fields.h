@@ -14,7 +14,8 @@ namespace muster::protobuf {
 // The format version of an agent's stored data. This muster writes it, and reads no newer version.
 inline constexpr std::uint32_t kFormatVersion = 1;
 inline constexpr std::size_t kBundleBytesMax = std::size_t{1} << 20;
-// The maximum exceeds any uptime, and is low enough that adding a lease duration cannot overflow.
+// Nanoseconds since boot. The maximum exceeds any uptime, and is low enough that adding a lease
+// duration cannot overflow.
 inline constexpr Range kBootNs{0, std::numeric_limits<std::int64_t>::max() / 2};
 
 ENUMERATORS(rpc::Purpose, Agent, Master);
@@ -160,7 +161,8 @@ MESSAGE(rpc::Assignment,
         field(19, "address", &T::address, Text{kHostBytesMax}),
         field(20, "stopped_serving_at_ms", &T::stopped_serving_at));
 
-struct StoredAssignment {};  // its key is the format version
+// An assignment as an agent stores it. The format version is passed in place of a key (kKey).
+struct StoredAssignment {};
 MESSAGE(StoredAssignment,
         "stored_assignment",
         field(1, "version", kKey, Version{kFormatVersion}),

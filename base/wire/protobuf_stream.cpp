@@ -10,7 +10,8 @@ namespace {
 // All lists of one message together may have this many elements, plus one for every 16 bytes.
 constexpr std::size_t kElementsFree = 200'000;
 constexpr std::size_t kBytesPerElement = 16;
-// A cluster state is the sum of many commands, and each may have had only the shortest elements.
+// A cluster state may have one element for every 2 bytes instead. It accumulates many commands, and
+// each of them may have had only the shortest elements.
 constexpr std::size_t kBytesPerElementOfState = 2;
 
 class ElementCounter {

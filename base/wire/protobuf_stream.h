@@ -205,7 +205,7 @@ class FieldWriter {
   using Out = google::protobuf::io::CodedOutputStream;
   enum class Step { Append, Measure, Write };
 
-  // for numbers below 2048
+  // Pre: the field number is below 2048.
   static std::size_t tag_bytes(int number) { return number < 16 ? 1 : 2; }
   static std::size_t prefix_bytes(int number, std::size_t length) {
     return tag_bytes(number) + Out::VarintSize64(length);

@@ -16,10 +16,10 @@ namespace muster::protobuf {
 
 inline constexpr std::uint32_t kAlertsMax = 100'000;          // in one command
 inline constexpr std::uint32_t kDecodedRecordsMax = 100'000;  // for most other collections
-// leaves room for later versions to store more
+// These three limits are higher than needed, so that later versions can store more.
 inline constexpr std::uint32_t kDecodedEventsMax = 16 * kEventsMax;
-inline constexpr std::uint32_t kDecodedRequestsMax = 2 * kRequestsInBurst;  // likewise
-inline constexpr std::uint32_t kDecodedKeysMax = 4 * kKeysMax;              // likewise
+inline constexpr std::uint32_t kDecodedRequestsMax = 2 * kRequestsInBurst;
+inline constexpr std::uint32_t kDecodedKeysMax = 4 * kKeysMax;
 inline constexpr Range kPid{0, std::numeric_limits<std::int32_t>::max()};
 
 ENUMERATORS(NodeState, Alive, Failed, Left);
@@ -393,7 +393,7 @@ struct StoredRequests {
   std::vector<char> texts{};  // during encoding, the storage for the string views above
 };
 
-// The key of this message is the state's StoredRequests.
+// The state's StoredRequests are passed in place of a key, so that fields can refer to them.
 MESSAGE(ClusterState,
         "cluster_state",
         field(1, "version", &T::version, Version{kStateVersion}),

@@ -276,7 +276,7 @@ const std::vector<Declaration> kDeclarations{
      "muster_connections_ended_total",
      {},
      "Connections to failed nodes that this agent has ended."},
-    // Configuration.
+    // Rollouts, autoscaling, jobs and config sets.
     {Gauge,
      "muster_rollout_state",
      {"workload"},

@@ -118,9 +118,11 @@ void Sampler::on_sample(const SampleRequest& request, const Result<Sampled>& sam
   if (!millionths_of(value))
     return failed(value < 0 ? "its value is negative" : "its value is not a number");
   if (sample->counter) {
-    if (series.counted && now - series.counted->first < kSampleEvery / 2) return;  // mostly noise
+    // Ignore a sample that comes too soon: a rate over so short a time is mostly noise.
+    if (series.counted && now - series.counted->first < kSampleEvery / 2) return;
     const auto before = std::exchange(series.counted, {{now, value}});
-    if (!before || value < before->second) return series.reading.reset();  // counter reset
+    // There is no rate for the first sample, or after a counter reset.
+    if (!before || value < before->second) return series.reading.reset();
     value = (value - before->second) / seconds(now - before->first);
   }
   const MeasureKind kind = request.measure.kind;

@@ -5,8 +5,8 @@ import { Signal } from "./signal";
 // Stored for this tab only. A cookie would be sent to all ports of the host, including the ports of workloads.
 export const token = new StoredValue("sessionStorage", "muster-token");
 export const viaPageCommand = new StoredValue("sessionStorage", "muster-page");  // the token is a session key of `muster page`
-// Why the user must sign in, or null if no sign-in is needed. No requests are sent until then, because the agent
-// throttles a client address after ten failures.
+// Why the user must sign in, or null if no sign-in is needed. No requests are sent until the user has signed in,
+// because the agent throttles a client address after ten failures.
 export const signInReason = new Signal<string | null>(null);
 
 export class ApiError extends Error {

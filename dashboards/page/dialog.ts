@@ -66,7 +66,7 @@ function openDialog(): HTMLDialogElement {
   dialog.addEventListener("close", () => {
     removeEventListener("hashchange", leave);
     dialog.remove();
-    // The action's button may disappear.
+    // Move the focus to the view, because the action's button may disappear.
     if (outcome.value) document.querySelector("main")?.focus({ preventScroll: true });
   });
   return dialog;

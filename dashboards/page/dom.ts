@@ -95,7 +95,8 @@ export function show(parent: Element, ...children: Child[]): void {
   fill(parent, gather(children, []));
 }
 
-// The fast path: most elements are new, or have the same children as before.
+// Updates the children in place, or appends them, while they match the existing nodes in order. This is the usual case;
+// rearrange() handles the rest.
 function fill(parent: Element, children: VNode[]): void {
   let node = parent.firstChild;
   let done = 0;

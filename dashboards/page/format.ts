@@ -7,7 +7,7 @@ import { memoized } from "./signal";
 
 const PROSE_MAX = 500; // characters
 
-// Each tone has its own colour and shape. The worst comes first.
+// A tone is the severity of a state. Each tone has its own colour and shape. The worst comes first.
 export const TONES = ["bad", "warn", "good", "off"] as const;
 export type Tone = typeof TONES[number];
 export type State = readonly [word: string, tone: Tone];
@@ -16,7 +16,7 @@ export function mark([word, tone]: State): VNode {
   return h("span", { class: `state ${tone}` }, word);
 }
 
-// For current states: stale data is never shown as healthy.
+// Turns a healthy state into "was ..." while the data is stale, so that stale data is never shown as healthy.
 export function ifKnown(state: State): State {
   return state[1] === "good" && isStale() ? [`was ${state[0]}`, "off"] : state;
 }
@@ -30,7 +30,8 @@ export function nodeState(node: Node): State {
   return node.conditions?.length ? ["unhealthy", "warn"] : ["alive", "good"];
 }
 
-// A crashing instance is ready between two crashes. The alert keeps firing until the instance stays ready.
+// The workloads with a WorkloadFailing alert. A crashing instance is ready between two crashes, but the alert keeps
+// firing until the instance stays ready.
 const failing = memoized((all: readonly Alert[]) =>
   new Set(all.filter(({ labels }) => labels.alertname === "WorkloadFailing").map(({ labels }) => labels.workload)));
 

@@ -64,7 +64,8 @@ export function matching<T>(all: readonly T[], textOf: (one: T) => string): read
   });
 }
 
-// `share` is the column's width in percent in a windowed table. A column without it gets the remaining width.
+// `share` is the column's width in percent in a windowed table, which renders only its visible rows. A column without
+// `share` gets the remaining width.
 export type Column<T> = readonly [title: string, cell: (row: T) => Child, kind?: "number" | "prose" | "", share?: number];
 
 const WHOLE_MAX = 100;  // up to this many rows are rendered even if they are not visible

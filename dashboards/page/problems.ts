@@ -33,7 +33,8 @@ export function currentProblems(): ProblemList | undefined {
 export const toneOf = ({ severity }: Problem): Tone => TONES[severity] ?? "off";
 export const subjectsOf = (problem: Problem): Subject[] => [problem.subject, ...problem.affected];
 
-// Several subjects with the same cause are one problem, which lists them all as affected.
+// True if the problem combines several subjects with the same cause. Such a problem lists them all as affected,
+// including its own subject.
 export const isShared = ({ subject, affected }: Problem): boolean => affected.some((one) => one.kind === subject.kind && one.name === subject.name);
 
 export function linkOf({ kind, name }: Subject): string | undefined {

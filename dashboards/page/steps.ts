@@ -3,7 +3,9 @@ import { Child, h } from "./dom";
 import { table } from "./parts";
 import { prose, time, timeText, withPeople } from "./format";
 
-const FOLDED_WITHIN = 8;  // rows, because a crash loop repeats a cycle of several events
+// An event is folded into an equal one up to this many rows away, because a crash loop repeats a cycle of several
+// events.
+const FOLDED_WITHIN = 8;
 
 export interface Step {
   sequence: number;

@@ -1,8 +1,8 @@
 // Passes DNS queries on to the node's own resolvers, which /etc/resolv.conf names.
 //
 // A driver (UDP and TCP), for the thread of PosixDnsServer, which it never blocks. Each attempt has
-// its own socket, and so a random source port. A resolver that fails, refuses or is silent for a
-// second is followed by the next one. Nothing is cached.
+// its own socket, and so a random source port. If a resolver fails, refuses or is silent for a
+// second, the next resolver is asked. Nothing is cached.
 #pragma once
 
 #include <chrono>

@@ -1,4 +1,5 @@
-// Decides whether this node still sends traffic to an instance that is draining.
+// Decides whether this node still sends traffic to an instance that is about to stop (connection
+// draining).
 //
 // Pure functions. A drain always waits for an open HTTP request. A plain TCP connection shows no
 // requests and may be idle, so a drain waits for it only while another instance serves new clients.

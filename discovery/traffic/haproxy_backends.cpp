@@ -123,7 +123,8 @@ Pool http_pool(const std::string& service, const std::string& port, HttpVersion 
     pool.text += "  timeout connect " + in_milliseconds(kTlsConnectTimeout) + "\n  retries " +
                  std::to_string(kTlsRetries) + "\n";
   }
-  // A server that is added at runtime can only use CAs that were loaded at startup.
+  // This disabled server exists only to load the CA: a server that is added at runtime can only use
+  // CAs that were loaded at startup.
   if (terms.tls && terms.tls->verify)
     pool.text += "  server ca 127.0.0.1:1 disabled" + tls_server_options(*terms.tls) + "\n";
   return pool;

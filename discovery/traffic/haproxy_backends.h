@@ -16,8 +16,9 @@ namespace muster::discovery {
 // HAProxy counts the TLS handshake as part of connecting, and a busy instance is slow to complete
 // it.
 inline constexpr Duration kTlsConnectTimeout = std::chrono::seconds(5);
-// With that timeout HAProxy pauses for a second before it tries the same instance again, so each
-// retry delays the 503 of a service whose only instance has a wrong certificate.
+// TLS backends get fewer retries. With kTlsConnectTimeout, HAProxy pauses for a second before it
+// tries the same instance again, so each retry delays the 503 of a service whose only instance has
+// a wrong certificate.
 inline constexpr int kTlsRetries = 5;
 
 // One HAProxy backend. A change to any field needs a reload.

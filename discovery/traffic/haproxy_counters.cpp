@@ -11,7 +11,8 @@ namespace {
 // HAProxy's `rtime` is the plain mean of a server's first 512 responses. After that it is a moving
 // average in which each new response has the weight 1/512.
 constexpr double kTimedResponses = 512;
-constexpr int kReadingsAfterUse = 3;  // until everything that was open has been counted
+// An idle backend is read this many more times, so that everything that was open gets counted.
+constexpr int kReadingsAfterUse = 3;
 
 // The columns of `show stat`. HAProxy only ever appends new ones.
 constexpr std::size_t kBackend = 0;

@@ -59,8 +59,8 @@ NatRules::Chain NatRules::chain_of(const ServiceList& list, const Containers& co
   const std::vector<std::size_t> turns = turns_of(std::move(weights));
   const std::string family = family_of(address->six);
   const std::string modulo = " mod " + std::to_string(turns.size());
-  // The rule changes the port only if necessary. nft then requires a set of protocols, and each set
-  // makes all later updates slower.
+  // The rule changes the port only if necessary, because nft requires a set of protocols for a port
+  // change, and each set makes all later updates slower.
   std::string rule = ports ? "meta l4proto { tcp, udp } dnat " + family + " to " : "dnat to ";
   rule += service->terms.balance == Balance::IpHash
               ? "jhash " + family + " saddr" + modulo + " seed 0x1"
@@ -94,7 +94,7 @@ std::string NatRules::whole(const ServiceList& list, const Containers& container
                              bound + " ct state new reject";
   add("nat", "output", "-100", choose);
   add("nat", "prerouting", "-100", choose);  // traffic from containers
-  // Without this, a container's reply would go directly to its neighbour on the bridge.
+  // Masquerade, or a container's reply would go directly to its neighbour on the bridge.
   add("nat", "postrouting", "100", "ct original " + bound + " fib saddr type != local masquerade");
   add("filter", "output", "0", refuse);
   add("filter", "forward", "0", refuse);

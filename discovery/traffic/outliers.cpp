@@ -34,7 +34,8 @@ ServiceList Outliers::applied_to(const ServiceList& list) {
       if (weight == 0) endpoint.state = EndpointState::NotReady;
       if (weight != 0) endpoint.weight = weight;
     }
-    applied.changed.put(name, version_);  // differs from every real index, which is far higher
+    // Marks the service as changed. version_ never equals a real index, which is far higher.
+    applied.changed.put(name, version_);
   }
   return applied;
 }

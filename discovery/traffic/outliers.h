@@ -1,5 +1,6 @@
 // Tracks the outliers of all services for one load balancer, and adjusts the service list by which
-// the load balancer routes.
+// the load balancer routes. An outlier is an endpoint that fails or is slow much more than the
+// other endpoints of its service (sibling_comparison.h).
 //
 // A core. A service without requests costs nothing.
 #pragma once
@@ -19,7 +20,8 @@ class Outliers {
   // Evaluates the counts since the last call. Pre: `list` has all endpoints in `counts`.
   [[nodiscard]] TrafficReport on_counts(const ServiceList& list, CountsByService counts,
                                         Instant now);
-  // Returns `list` with a reduced weight, or none, for suspects and outliers.
+  // Returns `list` with reduced weights for the endpoints that are suspected or on probation.
+  // Endpoints that are taken out of rotation are marked as not ready.
   [[nodiscard]] ServiceList applied_to(const ServiceList& list);
 
  private:

@@ -93,8 +93,8 @@ Status PosixHaproxy::start() {
   launch.timeout = kExitTimeout;
   if (Status cut = workloads::rotate_if_larger(launch.start.output_path, 0, 1); !cut) return cut;
   auto launched = launcher_->launch(launch);
-  // The agent's cleanup of empty control groups may have removed the new one before the process
-  // entered it.
+  // Try again: the agent's cleanup of empty control groups may have removed the new group before
+  // the process entered it.
   if (!launched) launched = launcher_->launch(launch);
   if (!launched) return tl::unexpected(launched.error());
   master_ = launched->process;
@@ -113,7 +113,8 @@ Status PosixHaproxy::reload() {
   return await_worker(*before);
 }
 
-// An HAProxy that an older agent has started writes its access log into its other log.
+// Also rotates haproxy.log, because an HAProxy that an older agent has started writes its access
+// log there.
 Status PosixHaproxy::rotate_access_log() {
   const std::string path = directory_ + "/" + kAccessLog;
   std::error_code missing;
@@ -143,7 +144,7 @@ void PosixHaproxy::stop_gracefully() { ::kill(static_cast<pid_t>(master_->pid), 
 
 void PosixHaproxy::kill_if_hung() {
   constexpr int kUnansweredMax = 5;
-  // An external reload gives HAProxy a different worker.
+  // Also try the current worker, because a reload by another program replaces worker_.
   const auto answers = [this](const Workers& now) { return worker_answers(now.present); };
   unanswered_ =
       worker_answers(worker_) || workers().map(answers).value_or(false) ? 0 : unanswered_ + 1;
@@ -212,8 +213,11 @@ Result<std::string> PosixHaproxy::ask(const std::string& line) const {
               "haproxy does not answer: " + std::generic_category().message(errno));
 }
 
-// The output looks like: "7 master 2 [failed: 0] 0d00h01m 2.6", "# workers", "9 worker 0 ...", "#
-// old workers", ...
+// The output of `show proc` has lines such as:
+//   7 master 2 [failed: 0] 0d00h01m 2.6
+//   # workers
+//   9 worker 0 ...
+//   # old workers
 Result<PosixHaproxy::Workers> PosixHaproxy::workers() const {
   const auto table = ask("show proc");
   if (!table) return tl::unexpected(table.error());

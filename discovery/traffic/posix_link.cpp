@@ -155,7 +155,7 @@ Status check_range_is_free(const IpPrefix& range) {
   const auto routes = read_routes(range.ip.six, false);
   if (!routes) return tl::unexpected(routes.error());
   for (const IpPrefix& to : *routes) {
-    // Tunnels split their default route into two halves.
+    // Ignore /0 and /1: tunnels split their default route into two halves.
     if (to.length > 1 && (network_has(range, to.ip) || network_has(to, range.ip))) {
       return refuse("route to " + to.text());
     }

@@ -52,7 +52,8 @@ bool all_succeeded(const Result<std::string>& answers) {
   return true;
 }
 
-// A client that asks for an IP address sends no name, and gets the default certificate.
+// Returns the hosts that each secret's certificate must cover. IP addresses are left out: a client
+// that connects to one sends no server name (SNI), and gets the default certificate.
 OpensslCertificates::Hosts certified_hosts_in(const ServiceList& list) {
   OpensslCertificates::Hosts hosts;
   for (const auto& [name, service] : list.services) {

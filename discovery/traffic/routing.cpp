@@ -62,7 +62,8 @@ Routing::Files Routing::load(const ServiceList& list,
       files.backends += pool.text;
       services_[pool.name] = name;
       if (pool.tls) tls_pools_.insert(pool.name);
-      // HAProxy refuses a duplicate ID at runtime. That causes a reload, which resolves it here.
+      // Make the IDs unique. At runtime HAProxy refuses a duplicate ID, which causes a reload and
+      // so leads here.
       std::set<std::uint64_t> numbers;
       for (const Backend& one : servers_of(list, name, pool)) {
         std::uint64_t number = number_of(one);

@@ -101,7 +101,7 @@ void SiblingComparison::follow(const ServiceList& list, const Service& service) 
                                     ? EndpointState::Stopping
                                     : list.state_of(endpoint->second);
     member.is_ready = state == EndpointState::Ready;
-    // The coordinator marks an outlier as not ready if it stays bad.
+    // Remember an outlier that is not ready: the coordinator marks it so if it stays bad.
     const bool stays = member.is_ready || (state == EndpointState::NotReady && member.times != 0);
     entry = stays ? std::next(entry) : members_.erase(entry);
   }
@@ -122,7 +122,7 @@ void SiblingComparison::count(CountsByEndpoint& counts, Duration interval, Insta
     const std::chrono::duration<double> slow(kSlowFactor * usual.mean_seconds());
     timeout_ = std::clamp(std::chrono::ceil<Duration>(slow), kTimeoutMin, kTimeoutMax);
   }
-  // By Little's law.
+  // The mean number of requests that wait for one endpoint, by Little's law.
   const double usual_waiting = answered_.per_second(now).seconds /
                                static_cast<double>(std::max<std::size_t>(members_.size(), 1));
   for (auto& [id, member] : members_) {
@@ -155,7 +155,7 @@ SiblingComparison::Totals SiblingComparison::totals(const CountsByEndpoint& coun
     all.recent += evidence.recent;
     all.usual += evidence.usual;
     all.first_seen = std::min(all.first_seen, member.first_seen);
-    // An instance that only answers with errors is often the fastest.
+    // Leave out endpoints that mostly fail: one that only answers with errors is often the fastest.
     if (evidence.usual.answers >= 1 && evidence.recent.failure_share() < 0.5)
       times.push_back(std::max(evidence.usual.mean_seconds(), evidence.recent.mean_seconds()));
   }
@@ -331,8 +331,8 @@ std::map<EndpointId, std::uint32_t> SiblingComparison::weights(const Service& se
     if (member.stage != Stage::Suspect) {
       weights[id] = member.stage == Stage::Out ? 0 : std::max(usual / 10, 1U);
     } else if (service.terms.balance == Balance::RoundRobin) {
-      // If every third request is a bad one, round robin gives them all to one of three instances.
-      // A weight that keeps changing spreads them.
+      // Keep changing the suspect's weight. If every third request is faulty, round robin with
+      // fixed weights would send all faulty requests to the same one of three instances.
       weights[id] = std::max(usual * static_cast<std::uint32_t>(7 + intervals_ % 2) / 10, 1U);
     }
   }

@@ -1,5 +1,5 @@
-// Compares the endpoints of one service by the requests of one load balancer, and takes out those
-// that are much worse than their siblings.
+// Compares the endpoints of one service by the requests of one load balancer, and takes those out
+// of rotation that are much worse than their siblings (the service's other endpoints).
 //
 // A core. An endpoint is first suspected, and taken out only if new requests confirm the suspicion.
 // After a growing delay it is put on probation with a small weight. docs/reference/traffic.md has

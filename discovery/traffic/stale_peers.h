@@ -31,7 +31,8 @@ struct Flow {  // a connection, as its socket sees it
 using Containers = std::map<Peer, Peer>;
 
 struct StalePeers {
-  // Endpoints that were demoted, or whose nodes have failed. Their open connections are closed.
+  // Endpoints on failed nodes, and members of a group that are no longer the active one. Their open
+  // connections are closed.
   std::set<Peer> dead;
   // Endpoints behind a service IP that have left the list. The kernel would keep sending them
   // traffic that has no connection to close: datagrams and SYN retries.
@@ -50,7 +51,8 @@ struct Detour {
   std::vector<Peer> to;  // never empty
 };
 using Detours = std::map<Peer, Detour>;  // by service IP and port
-// Examines every endpoint of every service that has a service IP.
+// Returns the detours around the `suspects` nodes. It examines every endpoint of every service that
+// has a service IP.
 [[nodiscard]] Detours detours_around(const std::set<NodeName>& suspects, const ServiceList& list,
                                      const Naming& naming, const Containers& containers);
 
@@ -71,7 +73,7 @@ class StalePeerTracker {
   NodeName self_;
   Naming naming_;
   ServiceList before_;
-  // by service; only services with standbys
+  // The endpoints that have been the active member, by service. Only for services with standbys.
   std::map<std::string, std::set<EndpointId>> were_active_;
 };
 

@@ -1,7 +1,7 @@
 // Computes how many instances a workload needs from its measured load.
 //
 // Core; the coordinator has one for each workload with `scale`. The rules are those of Kubernetes'
-// HorizontalPodAutoscaler with its default behaviour; docs/ROLLOUTS.md lists them.
+// HorizontalPodAutoscaler with its default behaviour; docs/reference/rollouts.md lists them.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // Decides which instances are measured, and runs the autoscalers on the readings.
 //
 // Core; the coordinator has one for each term. It costs nothing unless a workload has an
-// autoscaler, has an open rollout with gates, or is read by an alert rule.
+// autoscaler, has an open rollout with gates (limits on a metric), or is read by an alert rule.
 #pragma once
 
 #include <functional>

@@ -6,7 +6,8 @@ namespace muster::failover {
 namespace {
 
 constexpr std::size_t kRepeatedBytesMax = std::size_t{16} << 10;
-// small, because the entries may be refused
+// The limit while the end of the follower's log is unknown. Small, because the entries may be
+// refused.
 constexpr std::size_t kSearchBytesMax = std::size_t{64} << 10;
 
 }  // namespace

@@ -31,8 +31,8 @@ void RaftEngine::submit_pieces() {
   }
 }
 
-// They fail with Code::Unknown, so that they are proposed to the next leader, like commands that
-// may have been committed.
+// The commands fail with Code::Unknown, like commands that may have been committed, so that they
+// are proposed again to the next leader.
 void RaftEngine::fail_unfinished_commands() {
   for (const std::uint64_t id : std::exchange(leading_->splitter, {}).unfinished()) {
     effects_.emplace_back(ProposalFailed{

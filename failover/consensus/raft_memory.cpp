@@ -6,7 +6,8 @@
 namespace muster::failover {
 namespace {
 
-// Elections are rare, and a forgotten term only means that it cannot serve as proof.
+// The number of terms that are remembered. Elections are rare, and forgetting a term only means
+// that a report about it proves nothing.
 constexpr std::size_t kTermsMax = 1024;
 
 }  // namespace

@@ -24,8 +24,8 @@ class RaftMemory {
   void reach(raft::Term term, raft::Index last);
   // True if `reported`, another master's report about this one, proves that this disk was set back.
   // The term on a disk never decreases. Entries that a follower has confirmed in a term, or that
-  // its leader has stored, do not disappear before a later term begins. From before startup only
-  // the disk's own term is known, so a report about an earlier term proves nothing.
+  // its leader has stored, do not disappear before a later term begins. A report about a term
+  // before the one on the disk at startup proves nothing, because nothing is known of those terms.
   [[nodiscard]] bool is_set_back(const raft::Reached& reported) const;
 
   // --- the other masters ---

@@ -25,7 +25,8 @@ std::vector<InstanceId> instances_that(const Placements& all, const Test& test) 
   return found;
 }
 
-// For an exclusive second instance, returns when the trouble of the first instance began.
+// Returns since when the instance has been unready. For an exclusive second instance, the time goes
+// back to the first of the unsuccessful tries that led to it.
 WallTime trouble_began(const CowMap<InstanceId, SecondTry>& tries, const Placement& placement) {
   WallTime began = unready_since(placement);
   for (auto one = tries.find(placement.instance);
@@ -130,8 +131,9 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   if (serves(second)) finish_won(*first, second, spares_standbys);
 }
 
-// If the cause has ended for both instances, the first one notices that only with its next probe.
-// The second instance serves meanwhile.
+// Keeps the second instance, which is ready, and stops the first. A first instance that has been
+// ready gets time to recover: the fault may have ended for both, and only its next probe would show
+// that. The second instance serves meanwhile.
 void Healer::finish_won(const Placement& first, const Placement& second, bool spares_standbys) {
   if (first.was_ready) {
     const WallTime until = draft_.since(second.ready_at) + in_ms(recovery_time_of(record_.spec));
@@ -147,8 +149,8 @@ void Healer::finish_won(const Placement& first, const Placement& second, bool sp
 
 // --- new second instances ---
 
-// Returns 0 if the rollout replaces the instance. An instance that waits for its turn to get new
-// files still has those of the stable revision.
+// Returns 0 if the rollout replaces the instance anyway. An instance that waits for its turn to get
+// new files still has those of the stable (last healthy) revision.
 std::uint64_t Healer::revision_for(const Placement& first) const {
   const WorkloadRollout& roll = record_.roll;
   if (first.revision == record_.revision)
@@ -172,8 +174,9 @@ bool Healer::is_candidate(const Placement& placement) {
   return record_.roll.pause == Pause::No && !(placement.exclusive && may_be_slow);
 }
 
-// A dependency that is also down on `node` is not awaited: that node, or this workload, may be the
-// cause.
+// Returns since when the dependency `workload` has been up; nullopt if it is down and must be
+// awaited. A dependency that is down and has an instance on `node` is not awaited, because that
+// node, or this workload, may be the cause.
 std::optional<WallTime> Healer::up_since(const std::string& workload, const NodeName& node) const {
   const auto found = draft_.state().workloads.find(workload);
   if (found == draft_.state().workloads.end() || workload == record_.spec.name) return WallTime{};

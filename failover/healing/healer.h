@@ -1,9 +1,10 @@
-// Starts a second instance on another node for an instance that is not ready in time, whatever the
-// cause. Whichever of the two becomes ready first stays. An exclusive instance is stopped for its
-// second instance instead.
+// Heals an instance that is not ready in time, whatever the cause, by starting a second instance on
+// another node. Whichever of the two becomes ready first stays. An exclusive instance cannot run
+// beside its second instance, so it is stopped first.
 //
 // Core; lives while its workload is planned. The other planners do not see a second instance until
-// it is kept. rules.h has the time limits and the limits on retries.
+// it is kept. Placing a second instance is called a try. rules.h has the time limits, and the
+// limits on repeated tries.
 #pragma once
 
 #include <optional>
@@ -21,7 +22,8 @@ class Healer {
       : draft_(draft), holds_(holds), placer_(placer), record_(record) {}
 
   // Keeps or stops the second instances whose outcome is known. Call before the other planners.
-  // `spares_standbys`: an unreachable active instance may need the promises of its standbys.
+  // With `spares_standbys`, no first instance is stopped, because an unreachable active instance
+  // may need the promises of its standbys (failover/leases/failsafe.h).
   void settle(bool spares_standbys);
   void place_seconds();  // call after the other planners
 

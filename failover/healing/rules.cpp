@@ -83,7 +83,7 @@ Duration least_bound_of_second(std::uint32_t failed) {
   return std::min(kFirstDelay * (1U << std::min(failed, 8U)), kDelayMax);
 }
 
-// During the same time, a second instance without a probe shows that it does not exit too.
+// Without a readiness probe, this time also shows whether the second instance exits like the first.
 Duration recovery_time_of(const WorkloadSpec& spec) {
   const Duration probing = spec.readiness
                                ? spec.readiness->period * spec.readiness->success_threshold

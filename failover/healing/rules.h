@@ -1,4 +1,5 @@
-// Defines when an instance is late, and how often second instances may be tried.
+// Defines when an instance is late (unready for too long), and how often second instances may be
+// tried (healer.h).
 //
 // Pure functions. docs/reference/failover.md explains the figures.
 #pragma once
@@ -44,8 +45,8 @@ struct TryCount {
   WallTime last{};  // when the newest second instance was placed
   void add(const SecondTry& one);
 };
-// Return when the next second instance may be placed, judged by the tries of the same workload and
-// by those of all workloads.
+// These two return when the next second instance may be placed: the first by the tries of the same
+// workload, the second by the tries of all workloads.
 [[nodiscard]] WallTime next_try_of_workload(const TryCount& tries);
 [[nodiscard]] WallTime next_try_of_cluster(const TryCount& tries);
 

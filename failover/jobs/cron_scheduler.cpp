@@ -10,7 +10,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr std::size_t kTimesAtOnce = 1000;  // per plan; the next plan follows immediately
+// limits the scheduled times that one plan handles; the next plan follows immediately
+constexpr std::size_t kTimesAtOnce = 1000;
 constexpr milliseconds kAskAgain{250};
 // A clock that goes back by more than this was wrong, as in cron(8), so the scheduled times repeat.
 constexpr std::chrono::hours kCorrection{3};

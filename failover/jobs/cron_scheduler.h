@@ -1,8 +1,9 @@
 // Decides which scheduled jobs are due.
 //
-// Core; owned by the coordinator. Each plan costs only as much as has changed or is due. If several
-// scheduled times have passed, the latest starts a run unless the job's starting deadline is over,
-// and the others are missed. While a running run forbids another, the latest time waits.
+// Core; owned by the coordinator. The cost of a plan is proportional to the jobs that have changed
+// or are due. If several scheduled times have passed, the latest starts a run unless the job's
+// starting deadline is over, and the others are missed. If the job's `overlap` forbids another run,
+// the run for the latest time waits until an earlier run has ended.
 #pragma once
 
 #include <map>
@@ -18,7 +19,7 @@
 
 namespace muster::failover {
 
-// higher counts are capped at this value
+// The number of missed runs is counted only up to this value.
 inline constexpr std::uint32_t kMissedCountedMax = 10'000;
 
 class CronScheduler {

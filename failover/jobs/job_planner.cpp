@@ -54,7 +54,8 @@ bool JobPlanner::has_another_node(const WorkloadRecord& record, const RunTask& t
   return !other.node.empty() && !other.last_resort;
 }
 
-// The attempt may still be running on the failed node, and be further along than a new attempt.
+// Whether the job waits for the failed node before it repeats the lost attempt. The attempt may
+// still be running there, and be further along than a new attempt.
 bool JobPlanner::waits_for_node(const WorkloadRecord& record, const Placement& lost) {
   const auto node = draft_.state().nodes.find(lost.node);
   if (node == draft_.state().nodes.end() || node->second.state != NodeState::Failed) return false;
@@ -136,7 +137,7 @@ std::optional<TaskResult> JobPlanner::result_of(const WorkloadRecord& record, co
   if (why.empty()) return std::nullopt;
   why = instance_text(placement) + " " + why;
   if (!task.node.empty() && !unknown) return make_result(TaskEnd::Abandoned, std::move(why));
-  // The job itself may be what takes its node down or restarts its agent.
+  // Repeats are limited, because the job itself may take its node down or restart its agent.
   if ((unknown || placement.lost) && task.losses >= kUnknownEndsMax)
     return make_result(TaskEnd::Abandoned, why + ", for the third time");
   if (unknown && draft_.state().version < kRelease0_10 &&

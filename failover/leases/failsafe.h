@@ -44,7 +44,8 @@ class Failsafe {
   [[nodiscard]] std::vector<SendLeaseMessage> request(bool active, const WorkloadLease& lease,
                                                       Instant now);
   void on_promise(const gossip::LeaseMessage& promise, WorkloadLease& lease, Instant now);
-  // The new InstanceStatus::newest_peer of a promoted instance that has last reported `before`.
+  // Returns the new InstanceStatus::newest_peer of a promoted instance. `before` is the value that
+  // the instance last reported.
   [[nodiscard]] InstanceId newest_peer(InstanceId before, const WorkloadLease& lease) const;
   // The same for InstanceStatus::peer_list.
   [[nodiscard]] std::uint64_t peer_list(std::uint64_t before, const WorkloadLease& lease) const {
@@ -55,8 +56,8 @@ class Failsafe {
  private:
   InstanceId instance_;
   LeaseTimes times_;
-  // No promise is given before this time, so that a lease that an earlier agent's promises kept
-  // alive expires.
+  // No promise is given before this time. A lease that the promises of an earlier agent kept alive
+  // has expired by then.
   Instant quiet_until_;
   Instant promised_until_;
   std::uint64_t follows_ = 0;

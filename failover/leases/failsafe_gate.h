@@ -2,8 +2,9 @@
 // in failsafe mode.
 //
 // A core; owned by LeaseTable. The earlier holder needs the promises of all instances on its list
-// (failover/leases/promisers.h). So one of them must stop promising, and its last promise must
-// expire. A successor that is on the list ensures this itself.
+// (failover/leases/promisers.h). So one of those instances must stop promising, and its last
+// promise must expire. A successor that is on the list ensures this itself, by withholding its own
+// promise.
 #pragma once
 
 #include <map>

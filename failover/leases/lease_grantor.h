@@ -32,8 +32,8 @@ class LeaseGrantor {
   void on_heard(const NodeName& node, Instant now);  // the node's agent has registered
   void on_closed(StreamId stream);
   void on_state(const ClusterState& state);
-  // A node that needs its first lease from now on may not have been asked to register quickly. Its
-  // silence before `time` does not count.
+  // A node that gets its first leased instance from now on may not have been asked to register
+  // quickly. Its silence before `time` therefore does not count towards take_lapsed().
   void expect_others_by(Instant time) { others_by_ = time; }
 
   using Answers = std::vector<std::pair<StreamId, rpc::HeartbeatAck>>;

@@ -117,8 +117,8 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Requester& 
   const bool free = now >= grant.until;
   const bool another = !free && grant.instance != 0 && grant.instance != placement.instance;
   if (another) {
-    // An unproven grant ends no other lease: the ARP probe keeps its instance from taking the
-    // address.
+    // An unproven grant (see rpc::LeaseAnswer) ends no lease that is still held: the ARP probe
+    // keeps the newly granted instance from taking the address.
     return {ask.instance,
             "instance " + std::to_string(grant.instance) + " on " + grant.holder.node + " has it",
             !grant.unproven || !ask.held};

@@ -3,9 +3,9 @@
 //
 // Core; owned by the coordinator for one term; control thread. This table alone keeps two exclusive
 // instances, or two active ones, from acting at once; safety does not depend on the planner. The
-// table times a lease from the heartbeat's arrival, and the holder from before it was sent
-// (failover/leases/lease.h). The table is not replicated: a new coordinator assumes that every
-// lease was just granted, to an instance that it does not know yet.
+// table times a lease from the heartbeat's arrival. The holder times it from before the heartbeat
+// was sent (failover/leases/lease.h). The table is not replicated: a new coordinator assumes that
+// every lease was just granted, to an instance that it does not know yet.
 #pragma once
 
 #include <map>
@@ -46,7 +46,8 @@ class LeaseTable {
   void follow(const Placement* was, const Placement* is) { failsafe_.follow(was, is); }
 
   // After a restore, the time by which all nodes that may hold a lease have registered, or their
-  // extensions have expired. A lease whose holder is unknown becomes free one lease later.
+  // lease extensions (see extended_until()) have expired. A lease whose holder is unknown becomes
+  // free one lease period later.
   [[nodiscard]] Instant reports_by() const { return reports_by_; }
   void on_registered(const NodeName& node, Instant now);
 

@@ -37,7 +37,8 @@ bool can_promise(const ClusterState& state, const Placement* peer) {
          !is_out_of_reach(state, *peer) && !is_older(state, peer->node, kRelease0_10);
 }
 
-// An older agent confirms its list by the newest instance ID, so that list must have no gaps.
+// An agent older than 0.11 confirms its list by the newest instance ID, so its list must contain
+// every instance.
 bool belongs_on_list(const ClusterState& state, const Placement& holder, const Placement* peer) {
   return is_older(state, holder.node, kRelease0_11) ? peer != nullptr : can_promise(state, peer);
 }
@@ -57,8 +58,9 @@ bool has_confirmed(const ClusterState& state, const Placement& holder, const Pro
       list.members, [&](const Promiser& one) { return one.instance <= holder.status.newest_peer; });
 }
 
-// An instance leaves the list only if another one can promise in its place. Until then it is the
-// only way to fence a holder that is out of reach.
+// Updates `members` after the holder has confirmed the list. An instance leaves the list only if
+// another instance can promise in its place. Until then, the listed instance is the only way to
+// fence a holder that is out of reach.
 void take_confirmation(const ClusterState& state, const Placement& holder, const Placements& all,
                        std::vector<Promiser>& members) {
   std::erase_if(members, [](const Promiser& one) { return one.instance == 0; });
@@ -97,8 +99,9 @@ void follow_instances(const ClusterState& state, const Placement& holder, const 
   }
 }
 
-// After a restore the list is only a guess, because the holder may have dropped an instance from it
-// since. The holder cannot have dropped an instance that has kept running.
+// Whether it is uncertain that the holder still needs the promise of `peer`. After a restore, the
+// holder may have dropped an instance from its list since the snapshot, but not an instance that
+// has kept running.
 bool is_only_assumed(const ClusterState& state, const Placement& holder, const Placement* peer) {
   const auto record = state.workloads.find(holder.workload);
   return record != state.workloads.end() && record->second.holder_unknown &&

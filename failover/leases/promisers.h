@@ -1,5 +1,5 @@
-// Maintains the list of instances that must promise an active instance not to take over, and
-// derives from it how that holder can be fenced.
+// Maintains the list of instances that must promise an active instance (the holder) not to take
+// over, and derives from that list how the holder can be fenced. failsafe.h explains promises.
 //
 // Pure. The list is part of the holder's own record, so it outlives the records of the instances on
 // it. docs/reference/leases.md has the proof (rule 7).

@@ -21,12 +21,12 @@ struct Succession {
   WallTime again{};                    // as in Plan::again
 };
 
-// While no instance is active, the choice waits for a better candidate until this long after its
-// placement, so that a race does not decide the first active instance. It waits for the instance on
-// the preferred node as long as that is starting.
+// While no instance is active, the choice waits for a better candidate that is still starting,
+// until this long after that candidate was placed. Otherwise a race would decide the first active
+// instance. The choice waits for the instance on the preferred node for as long as it is starting.
 inline constexpr std::chrono::seconds kFirstInLineFor{10};
-// Within this time after the active instance's files have changed, the standbys have reported the
-// change of their own files.
+// After the active instance's files have changed, a handover waits this long, so that the standbys
+// can report the change of their own files.
 inline constexpr std::chrono::milliseconds kOthersChangeWithin{500};
 
 // A candidate is a ready standby. The active instance stays active while it is ready, or while

@@ -94,7 +94,8 @@ void WorkloadLease::renew_alone(Instant now) {
 
 bool WorkloadLease::pause(Duration limit, Instant now) {
   if (token_ == 0 || !renewed_ || limit == Duration{0} || now >= ends() + limit) return false;
-  // An answer to an earlier heartbeat does not say whether the lease was another's meanwhile.
+  // An answer to a heartbeat from before the pause cannot show whether another instance has had the
+  // lease since.
   if (!std::exchange(paused_until_, ends() + limit)) void_until_ = now - Duration(1);
   return true;
 }

@@ -42,7 +42,7 @@ struct Guard {
   Duration pause{};         // how long the instance stays frozen after `until` before it is killed
   bool paused = false;      // frozen now; a later Guard without this flag thaws it
   std::uint64_t token = 0;  // the fencing token of its lease
-  bool stays_frozen = false;  // it holds its lease again, but is not thawed yet
+  bool stays_frozen = false;  // the lease is held again, but the instance stays frozen
 };
 struct PauseFailed {  // the instance could not be frozen, and is still running
   InstanceId instance = 0;
@@ -61,8 +61,8 @@ struct Unguard {  // Cancels a Guard, because nothing is left to fence. There is
 struct HoldAddress {
   enum class Detection {  // the effect of duplicate address detection, if another host answers
     Delays,   // the address is added after a bounded delay: no former holder can have it
-    Decides,  // the address is not added
-    Only,     // it is never added; reports Free once no host seems to have it
+    Decides,  // the address is not added while the other host answers
+    Only,     // only detects: never adds the address, and reports Free if no host has it
   };
   InstanceId instance = 0;  // as in Guard
   FloatingAddress address;
@@ -108,8 +108,8 @@ class WorkloadLease {
   // extended for a restart.
   void end_extension(Instant now);
 
-  // For processes under the lease that do not exit when they are stopped. With true, nothing renews
-  // the lease. It expires as if the node were cut off, and is released only then.
+  // Call this with true if processes under the lease do not exit when they are stopped. Nothing
+  // renews the lease then. It expires as if the node were cut off, and is released only after that.
   void let_lapse(bool lapses) { lapses_ = lapses; }
 
   // --- without a coordinator ---
@@ -152,8 +152,8 @@ class WorkloadLease {
                                                Instant now);
 
   [[nodiscard]] bool held(Instant now) const { return now < ends(); }
-  // The time of the pause or of SIGTERM; kill_at() is that of SIGKILL. Both are in the past if the
-  // lease was never held.
+  // The time at which the instance is paused or gets SIGTERM. kill_at() is the time of SIGKILL.
+  // Both are in the past if the lease was never held.
   [[nodiscard]] Instant ends() const {
     return renewed_ ? *renewed_ + times_.terminate() : Instant::min();
   }

@@ -24,8 +24,8 @@ class Agenda {
   // Pre: `occupancy` indexes `state`. `version` is PlanContext::version.
   void follow(const ClusterState& state, const Occupancy& occupancy, std::uint32_t version);
   // Removes the workloads from the agenda and returns them, sorted by name. They point into the
-  // last followed state. Of the workloads without an instance, it returns at most `most` changed
-  // ones and at most `most` parked ones.
+  // state of the last follow(). Of the workloads without an instance, it returns at most `most`
+  // changed ones and at most `most` parked ones.
   [[nodiscard]] std::vector<const WorkloadRecord*> take(const Occupancy& occupancy,
                                                         std::size_t most);
   void keep(const std::string& workload) { names_.push_back(workload); }  // for the next plan

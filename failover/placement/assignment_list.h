@@ -1,4 +1,5 @@
-// Packs a node's assignments into one frame: each spec once, and never more than a frame holds.
+// Packs a node's assignments into one RPC frame. Instances of the same revision share one spec, and
+// the result never exceeds the frame's size limit.
 //
 // Pure functions. The planner uses assignment_fits() to keep a node within the limits of
 // base/model/limits.h. A state that is older than those limits may exceed them, so

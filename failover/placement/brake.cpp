@@ -13,7 +13,7 @@ constexpr const char* kEngaged =
     "too many nodes have failed at once, and the brake is engaged: `muster brake release` moves "
     "their work";
 
-// While at most one node in this many has failed, replacements do not wait for doubtful nodes.
+// While at most one node in this many has failed, replacements do not wait for doubtful_nodes().
 // After an election in a large cluster, most agents are silent for several seconds.
 constexpr std::size_t kMovedUnheldOneIn = 500;
 
@@ -65,7 +65,7 @@ std::size_t doubtful_nodes(const ClusterState& state, const PlanContext& context
 }
 
 // With an engaged brake, all failures since it engaged count, however old. Otherwise only recent
-// failures count. Times that a wrong clock has put far ahead are not recent, and release nothing.
+// failures count. A failure time or release time that a wrong clock has put far ahead is ignored.
 FailureCount count_failures(const ClusterState& state, const Occupancy& occupancy, WallTime at,
                             const PlanContext& context, const std::optional<Brake>& brake) {
   const auto within = std::chrono::ceil<std::chrono::milliseconds>(context.brakes.within);

@@ -31,9 +31,9 @@ struct BrakeDecision {
   }
 };
 
-// The nodes behind one dead switch are declared failed over some time. So the brake already holds,
-// without being engaged, while the failure of the suspected nodes would engage it. Pre: `occupancy`
-// indexes `state`.
+// The nodes behind one dead switch are declared failed one after another. So if the failure of the
+// suspected nodes would engage the brake, replacements already wait, although the brake is not
+// engaged yet. Pre: `occupancy` indexes `state`.
 [[nodiscard]] BrakeDecision decide_brake(const ClusterState& state, const Occupancy& occupancy,
                                          WallTime at, const PlanContext& context);
 

@@ -12,7 +12,8 @@ constexpr std::chrono::minutes kMinute{1};
 
 }  // namespace
 
-// Lost instances stay in the state after they are replaced, so only as many count as are missing.
+// Lost instances stay in the state after they are replaced, so at most as many lost instances are
+// counted as the workload is missing.
 PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record,
                                                const InstanceSets& instances) {
   Held held;
@@ -32,7 +33,8 @@ PlacementHolds::Held PlacementHolds::held_back(const WorkloadRecord& record,
   return held;
 }
 
-// No successor could start before the lease expires, and the holder may return until then.
+// Whether the replacement of a lost instance waits for its lease. No successor could start before
+// the lease expires, and the holder may return until then.
 bool PlacementHolds::is_lease_honoured(const Placement& placement) {
   const auto& lease_ends = draft_.context().lease_ends;
   if (!lease_ends || !placement.leased() || !draft_.nodes().has_lost(placement) || done(placement))
@@ -77,7 +79,8 @@ std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record,
          record.spec.name + "`";
 }
 
-// The partition that has cut off `node` may have cut off the lease holder too.
+// Whether `node` has reported less than `wait` ago. The partition that cut off `node` may have cut
+// off the lease holder too, which may then report soon.
 bool PlacementHolds::has_only_just_reported(const NodeName& node, Duration wait) {
   const auto& registered_at = draft_.context().registered_at;
   if (!registered_at) return false;

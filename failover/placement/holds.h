@@ -57,7 +57,7 @@ class PlacementHolds {
   WallTime first_move_ = WallTime::max();  // the earliest of those moves
 };
 
-// Returns why a member of a group is not stopped yet.
+// Returns why a member of a group is not stopped yet; empty if it may be stopped.
 [[nodiscard]] std::string why_spared(const WorkloadRecord& record, const InstanceSets& instances,
                                      const Placement& placement);
 

@@ -11,7 +11,8 @@
 namespace muster::failover {
 namespace {
 
-// Returns the oldest first. Ready instances are added, because the record does not list them yet.
+// Returns the nodes on which each index has been ready, oldest first. The nodes of instances that
+// are ready now are added, because the record does not list them yet.
 std::vector<IndexHome> homes_of(const WorkloadRecord& record, const Placements& placed) {
   if (!keeps_data(record.spec)) return {};
   std::vector<IndexHome> homes = record.homes;

@@ -26,7 +26,9 @@ namespace muster::failover {
          placement.status.phase == Phase::Ready;
 }
 
-// The few live nodes, and the instances, that the planners must treat specially.
+// The few live nodes, and the instances, that the planners must treat specially. A node is
+// "vacated" if it is draining or leaving, and "cut off" if its agent is not registered with the
+// coordinator.
 struct SpecialCases {
   std::set<NodeName> vacated;
   std::set<NodeName> cut_off;
@@ -35,7 +37,8 @@ struct SpecialCases {
   // Instances that must leave a node that is not vacated, with the reason.
   std::map<InstanceId, std::string> displaced;
   NodeName returns_to;  // a draining node to go back to, if no other can start the instance
-  std::map<InstanceId, InstanceId> seconds;  // second instance that is set aside -> first instance
+  // each hidden second instance -> its first (see Healer)
+  std::map<InstanceId, InstanceId> seconds;
   // Whether the instance must move. An exclusive instance that has returned to a draining node
   // first gets a chance to start there.
   [[nodiscard]] bool moves(const Placement& placement) const {
@@ -55,7 +58,7 @@ struct InstanceSets {
   Placements current;   // of the wanted revision
   Placements old;       // of an earlier revision, or about to move
   Placements stopping;  // still stopping, on a node that can report when they have stopped
-  Placements moving;    // given up by their node, to be placed elsewhere
+  Placements moving;    // given up on their node, to be placed elsewhere
   Placements lost;      // lost, but neither done nor ordered to stop
   std::set<InstanceId> replaced;  // instances whose work others have taken over
   [[nodiscard]] static std::uint32_t ready(const Placements& instances);
@@ -97,8 +100,8 @@ struct Tally {
                                                const Placement& placement) {
   return record.roll.open() && placement.placed_at < record.applied_at;
 }
-// Whether the instance has the stable revision, was placed during the rollout, and is ready or
-// starting.
+// Whether the instance is a stand-in: it has the stable (last healthy) revision, was placed during
+// the rollout, and is ready or starting.
 [[nodiscard]] bool stands_in(const WorkloadRecord& record, const Placement& placement);
 
 // Returns the instance of `among` to stop first: one that is failing, then one of `yielding`, then

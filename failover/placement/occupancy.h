@@ -1,8 +1,9 @@
 // Tracks what each node runs, and chooses the node for the next instance.
 //
 // Core; failover/placement.h has the rules. This is an index of a state for callers that choose
-// many times. Updating it costs only as much as has changed. Nodes are sorted by load, overall and
-// in each zone, so a choice examines few nodes unless constraints or ports rule out most.
+// many times. The cost of an update is proportional to the changes. Nodes are sorted by load,
+// overall and in each zone, so a choice examines few nodes unless constraints or ports rule out
+// most. A node is "open" if it accepts new instances, and "closed" otherwise.
 #pragma once
 
 #include <cstdint>
@@ -32,8 +33,8 @@ struct Rejection {
 
 // The inputs for placing one instance, apart from its spec.
 struct PlacementRequest {
-  // Nodes that gave the instance up. They are the last choice, and the least often listed is
-  // preferred.
+  // Nodes on which the instance was given up. They are the last choice, and among them the least
+  // often listed node is preferred.
   std::vector<NodeName> given_up_on{};
   NodeName gone{};  // treat this node as failed
   // The node of the previous instance. It is preferred among nodes that differ only in load.
@@ -43,7 +44,8 @@ struct PlacementRequest {
   bool after_loss = false;     // replaces an instance of a failed node: see distrust_silent()
   std::vector<NodeName> excluded{};
   bool forgets_no_failure = false;  // a StartFailure counts regardless of its age
-  // Nodes with data: true if it belongs to an index that is needed now, false if only to others.
+  // Nodes that have data of the workload: true if the data belongs to an instance index that is
+  // needed now, false if only to other indexes.
   std::map<NodeName, bool> homes{};
   bool only_at_home = false;  // choose only a node that has the needed data
 };
@@ -81,8 +83,8 @@ class Occupancy {
 
   // The following changes are tentative, and last until the next follow().
   //
-  // Adds a placement, or replaces the one with the same instance ID. The replaced placement keeps
-  // its address in memory.
+  // Adds a placement, or replaces the one with the same instance ID. Pointers to the replaced
+  // placement stay valid.
   void suppose(Placement placement);
   void suppose_gone(const Placement& placement);
   // Reserves room for a future instance, so that nothing else is placed there.
@@ -203,7 +205,7 @@ class Occupancy {
     mutable bool silent = false;
     // The ports of its instances, so that a choice need not read the instances.
     std::vector<std::uint16_t> ports{};
-    // one bit for each of constraints_ that it is known to violate
+    // One bit for each constraint in constraints_ that the node is known to violate.
     mutable std::uint64_t unmet = 0;
     Ranking::iterator place{};               // valid while the node is open
     Zone* zone = nullptr;                    // valid while the node is open

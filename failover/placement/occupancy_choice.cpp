@@ -20,7 +20,8 @@ constexpr std::size_t kExaminedFirst = 8;
 // The number of instances in a node's zone, and on the node.
 using Neighbours = std::pair<std::uint32_t, std::uint32_t>;
 
-// The criteria that rank above the load, by which the nodes are already sorted. Lower is better.
+// The criteria that take precedence over a node's load. The nodes are already sorted by load. Lower
+// is better.
 struct Score {
   bool last_resort = false;  // see Choice::last_resort
   bool silent = false;
@@ -143,7 +144,8 @@ class Occupancy::Choosing {
     return found || examined == nodes_.open_.size();
   }
 
-  // The emptiest nodes may all be in zones that have more instances, or that constraints rule out.
+  // Searches zone by zone, because the emptiest nodes may all be in zones that have more instances,
+  // or that constraints rule out.
   void search_zones() {
     std::vector<std::pair<Score, const Zone*>> zones;
     for (const auto& [name, zone] : nodes_.zones_) {
@@ -375,8 +377,8 @@ class Occupancy::Choosing {
       nullptr;  // the workload's record, if it has start failures
   const Load* gone_ = nullptr;
   std::vector<std::string> downloads_;  // the download_key() of each file the node should have
-  // The node that was chosen before the search, as the preferred or the last node; nullopt until
-  // the search begins.
+  // The node that was chosen before the search, as the preferred or the last node. It wins ties.
+  // Null if there is none, and nullopt until the search begins.
   std::optional<const Load*> wins_ties_;
   const Load* chosen_ = nullptr;
   Score best_;  // the score of chosen_

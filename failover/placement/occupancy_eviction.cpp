@@ -58,8 +58,8 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::s
     return failure != nullptr || link_condition(node, spec) != nullptr ||
            std::ranges::count(excluded, node.info.name) != 0;
   };
-  // Whether the node is sick, the highest preempted priority plus 1, the number of victims, the
-  // number of victims with a lease, and whether the node flaps.
+  // Whether the node is unhealthy, the highest preempted priority plus 1, the number of victims,
+  // the number of victims with a lease, and whether the node flaps. Lower is better.
   using Harm = std::tuple<bool, std::uint64_t, std::size_t, std::size_t, bool>;
   std::optional<Eviction> best;
   Harm least;

@@ -386,7 +386,7 @@ const Placement* Placer::on_preferred(const WorkloadRecord& record, const Instan
   return nullptr;
 }
 
-// An active instance that is the only instance has no standby to hand over to.
+// Stops `placement` if it may stop. A sole active instance may: it has no standby to wait for.
 void Placer::make_room(const WorkloadRecord& record, const Placement& placement) {
   if (placement.wanted == Wanted::Run) {
     const InstanceSets& instances = draft_.instances_of(record);
@@ -418,7 +418,8 @@ bool Placer::moves_first(const Placement& victim) {
          record.spec.after.empty();
 }
 
-// Every plan reserves the room again until it is free, so that no victim gets a part of it back.
+// Stops or moves lower-priority instances to make room. Returns false if that cannot help. Every
+// plan reserves the room again until it is free, so that no victim gets a part of it back.
 bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
   const WorkloadSpec& spec = record.spec;
   if (spec.priority == 0) return false;

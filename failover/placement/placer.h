@@ -31,7 +31,8 @@ class Placer {
   enum class Step { Taken, Waits, NoRoom };
   [[nodiscard]] Step add_instance(const WorkloadRecord& record, const Placement* replaces,
                                   bool rolls);
-  // `is_short`: an instance is missing, although unready new instances make up the number.
+  // Set `is_short` if an instance is missing, although the count is reached by including new
+  // instances that are not ready.
   [[nodiscard]] const Placement* unreplaced(const WorkloadRecord& record,
                                             const InstanceSets& instances, bool is_short = false);
   [[nodiscard]] PlacementRequest request_for(const WorkloadRecord& record,
@@ -57,7 +58,7 @@ class Placer {
   [[nodiscard]] std::optional<Choice> choose_prepared(const WorkloadRecord& record,
                                                       const Placements& before,
                                                       const Placement* replaces);
-  // The last healthy revision of an exclusive workload, if one is being rolled out.
+  // Returns the last healthy revision of an exclusive workload during a rollout; otherwise nullopt.
   [[nodiscard]] std::optional<Revision> former_revision(const WorkloadRecord& record) const;
   void repair_with_former(const WorkloadRecord& record, const Placements& before,
                           const Placement* replaces);

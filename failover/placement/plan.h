@@ -58,7 +58,7 @@ struct PlanContext {
   bool clock_set = false;
   std::set<NodeName> unheard{};  // nodes whose agents are not registered with the coordinator
   const ReadingTable* readings = nullptr;  // for gates; if null, gates pass
-  // The other masters do not confirm the clock, so no run and no drain times out.
+  // The other masters do not confirm the coordinator's clock, so no job run and no drain times out.
   bool clock_doubted = false;
   // Nodes with overdue heartbeats: the last choice for replacing a lost instance.
   std::set<NodeName> silent{};
@@ -73,8 +73,8 @@ struct PlanContext {
   // every node can start everything.
   std::function<std::optional<rpc::PreflightResult>(const NodeName&, const WorkloadRecord&)>
       preflight{};
-  // Returns why the new revision fails more requests than the old one. If empty or unset, it does
-  // not.
+  // Returns the evidence that the new revision fails more requests than the old one. If the
+  // function is unset or its result is empty, there is no such evidence.
   std::function<std::string(const WorkloadRecord&)> why_canary_failed{};
   // How many workloads without an instance one plan examines; see Agenda::take().
   std::size_t idle_max = SIZE_MAX;

@@ -65,12 +65,12 @@ class PlanDraft {
   const InstanceSets& instances_of(const WorkloadRecord& record);  // valid until the next decision
   // Records why the workload is not as wanted yet. Only the first reason is kept.
   void wait(const WorkloadRecord& record, std::string why);
-  // Waits for an instance that is starting or stopping, if there is one.
+  // If an instance is starting or stopping, records that as the reason why the workload waits.
   void watch(const WorkloadRecord& record);
   void replan_at(WallTime at);
   void keep_on_agenda() { unsettled_ = true; }
   [[nodiscard]] bool is_unsettled() const { return unsettled_; }
-  // Whether nothing was decided for the workload, and time alone changes nothing.
+  // Whether nothing was decided for the workload, and no new plan was requested for a later time.
   [[nodiscard]] bool only_waits() const { return only_waits_; }
   // Records that an instance is missing, and that nothing in progress will provide it.
   void set_stuck() { stuck_ = true; }

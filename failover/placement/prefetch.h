@@ -20,8 +20,9 @@ struct Prefetches {
   bool operator==(const Prefetches&) const = default;
 };
 
-// A node prefetches for each workload of which it would get an instance if a node of that workload
-// failed now. It downloads the artifacts, and the image if the workload has `prefetch`, each once.
+// A node prefetches for a workload if it would get one of the workload's instances when that
+// instance's node fails. It downloads the artifacts, and the image if the workload has `prefetch`,
+// each once.
 class Prefetcher {
  public:
   // The most nodes of one workload that are considered. The instances of further nodes would mostly

@@ -27,7 +27,8 @@ struct Preparation {
 [[nodiscard]] std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record,
                                            const Placement& old);
 
-// Returns the revision that repairs use while a rollout holds back the new one; nullopt if none.
+// Returns the revision that replaces missing instances while a rollout holds back the new revision;
+// nullopt if there is none.
 [[nodiscard]] std::optional<Revision> fallback_of(const ClusterState& state,
                                                   const WorkloadRecord& record);
 

@@ -140,7 +140,8 @@ void Relocation::move_unstartable(const Placement& placement) {
   draft_.displace(placement, "its node cannot start it: " + placement.status.why);
 }
 
-// With a floating IP or a group, two unhindered instances are enough: the active one and a standby.
+// Moves instances off nodes that cannot start them or that have a hindrance(). With a floating IP
+// or a group, two instances without a hindrance are enough: the active one and a standby.
 void Relocation::leave_faulty_nodes() {
   // During a rollout the new revision may be at fault, and the old instances are then the remedy.
   const std::size_t enough = record_.roll.open() ? 1 : std::min(record_.replicas(), 2U);
@@ -170,7 +171,8 @@ void Relocation::leave_faulty_nodes() {
   }
 }
 
-// Make before break: a preempted workload gets its room back if its successor only crashes.
+// Stops an instance that keeps failing to start, if a workload of a lower priority is down and
+// needs its room.
 void Relocation::give_room_back() {
   if (record_.spec.priority == 0 || record_.start_failures.empty()) return;
   for (const Placement* placement : all_) {

@@ -1,4 +1,4 @@
-// Finds the instances that must leave a node that is not vacated.
+// Finds the instances that must leave their node although it is neither draining nor leaving.
 //
 // Core; internal to the planner. Such instances are marked in SpecialCases::displaced, and are then
 // replaced and stopped as in a drain. An instance must leave because of a label, a taint, a

@@ -15,7 +15,8 @@ std::string instance_count_text(std::size_t count) {
   return std::to_string(count) + (count == 1 ? " instance" : " instances");
 }
 
-// `status.at` is reset when the agent restarts, although the process keeps running.
+// Returns since when the process has been running. `status.at` alone would be wrong: it is reset
+// when the agent restarts, although the process keeps running.
 WallTime runs_since(const Placement& placement) {
   return placement.status.restarts == 0 ? placement.placed_at
                                         : std::max(placement.placed_at, placement.status.at);
@@ -55,7 +56,9 @@ void Trimmer::vacate(const WorkloadRecord& record) {
   }
 }
 
-// Whether the active member serves elsewhere. It may also need another standby to accept writes.
+// Whether the workload can do without this standby: the active member serves elsewhere. In a group
+// with `promote`, another standby must remain too, because the active member may need a standby to
+// accept writes.
 bool Trimmer::is_spare_standby(const WorkloadRecord& record, const Placement& placement) {
   if (!has_active(record.spec) || placement.active) return false;
   bool served = false;
@@ -140,8 +143,8 @@ void Trimmer::trim(const WorkloadRecord& record) {
   }
 }
 
-// The count is right, so another index is missing. No node has room for it until the duplicate
-// stops.
+// Stops an instance whose index is a duplicate. The instance count is right, so another index is
+// missing, and no node has room for that index until the duplicate stops.
 void Trimmer::free_shared_index(const WorkloadRecord& record) {
   const Placement* twin = with_duplicate_index(draft_, record);
   if (twin != nullptr) draft_.stop(*twin, "another instance has the same index");

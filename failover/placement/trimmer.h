@@ -1,4 +1,4 @@
-// Stops instances that are on vacated nodes, have an earlier revision, or are surplus.
+// Stops instances that are on draining or leaving nodes, have an earlier revision, or are surplus.
 //
 // Core; lives for one plan.
 #pragma once

@@ -19,7 +19,8 @@ Placements by_node(Placements instances) {
 
 }  // namespace
 
-// Returns why an instance of an earlier revision stays although it is due; empty if it may stop.
+// Returns why an instance of an earlier revision stays although it is due to be replaced; empty if
+// it may stop.
 std::string EveryNodePlanner::why_kept(const WorkloadRecord& record, const InstanceSets& all,
                                        const Placement& old) {
   const auto is_maintained = [&](const Placement& placement) {

@@ -19,8 +19,8 @@ constexpr std::chrono::seconds kElectedWithin{5};
 // A rate needs two samples, and one sample may be lost.
 constexpr Duration kGateDataTimeout = 4 * kSampleEvery;
 
-// Returns ": exit 3" from the events, because the instance's status already describes the next
-// start.
+// Returns why the instance last exited, such as ": exit 3". The reason comes from the events,
+// because the instance's status already describes the next start.
 std::string last_end(const ClusterState& state, const Placement& placement) {
   const std::string subject = "instance/" + std::to_string(placement.instance);
   for (auto event = state.events.rbegin(); event != state.events.rend(); ++event) {
@@ -112,7 +112,8 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
   return step(record, RolloutStep::Fail, std::move(why));
 }
 
-// The instance's node may be at fault, until the revision has also failed on a second node.
+// Blames a failed instance on its node or on the revision. The node may be at fault, until the
+// revision has also failed on a second node.
 bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& placement,
                          std::string why) {
   const bool was_tried = std::ranges::any_of(draft_.second_tries(), [&](const auto& one) {
@@ -163,8 +164,8 @@ bool RolloutJudge::judge_instances(const WorkloadRecord& record, const Placement
   const NodeName& passed = record.roll.refused_on;
   for (const Placement* placement : fresh) {
     const InstanceStatus& status = placement->status;
-    // No other instance may get rejected files. In a rollback the files were good, so a key is at
-    // fault.
+    // Files that validateFiles rejected must not reach other instances. In a rollback the files
+    // were good before, so a secret key is at fault instead.
     if (record.roll.rollback_to == 0 && status.files.rejected != 0 &&
         status.files.rejected == digest_of(placement->pins))
       return step(record, RolloutStep::Fail, instance_text(*placement) + ": " + status.files.kept);
@@ -216,7 +217,8 @@ bool RolloutJudge::judge_requests(const WorkloadRecord& record) {
   return !why.empty() && step(record, RolloutStep::Fail, std::move(why));
 }
 
-// A member that is ready may still be unable to take over.
+// Fails the rollout if the new members of a group cannot be promoted. A member that is ready may
+// still be unable to take over.
 bool RolloutJudge::judge_members(const WorkloadRecord& record, const Placements& fresh) {
   std::string nodes;
   std::uint32_t failed = 0;
@@ -304,7 +306,7 @@ bool RolloutJudge::note_healthy(const WorkloadRecord& record, const Placements& 
     // The node may have failed without having been declared failed yet.
     if (draft_.context().silent.contains(placement->node)) continue;
     WallTime due = draft_.since(placement->ready_at) + in_ms(min_ready);
-    // The previous coordinator should have noted this. Its clock differed, or nobody was watching.
+    // If this was due well before the election (other clock, or no coordinator), wait again.
     if (due + kElectedWithin < draft_.context().began)
       due = draft_.context().began + in_ms(min_ready);
     if (draft_.now() < due && !done(*placement)) {

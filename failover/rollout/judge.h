@@ -24,7 +24,8 @@ class RolloutJudge {
   void conclude(const WorkloadRecord& record);  // call after judge_refusal()
 
  private:
-  // Handles that `node` cannot start the revision. An empty `node` means that no node can.
+  // Skips `node`, which cannot start the revision, or fails the rollout if a node was skipped
+  // before or no other node is left. An empty `node` means that no node can start the revision.
   bool refuse(const WorkloadRecord& record, const NodeName& node, std::string why);
   bool blame(const WorkloadRecord& record, const Placement& placement, std::string why);
   [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const NodeName& node) const;

@@ -28,7 +28,8 @@ bool RolloutLimits::may_add(std::uint32_t fresh) const {
   return roll.free() || (roll.pause == Pause::No && fresh < budget_.canaries);
 }
 
-// A node whose instance was already unready is no evidence against the new revision.
+// Besides nodes that cannot take the revision, a node whose instance was already unready is set
+// aside, because it is no evidence against the new revision.
 bool RolloutLimits::is_set_aside(const Placement& placement, bool any_good) const {
   const WorkloadRollout& roll = record_.roll;
   const auto node = state_.nodes.find(placement.node);

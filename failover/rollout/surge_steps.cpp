@@ -3,7 +3,8 @@
 namespace muster::failover {
 namespace {
 
-// After promotion only the node that was passed over gets the stable revision back.
+// Whether repairs are allowed. After promotion they are allowed only for the node that has refused
+// the new revision, or while repairs_after_promotion() holds.
 bool uses_stable(const SurgeTally& tally) {
   return tally.has_fallback &&
          (!tally.is_promoted || tally.passed_over || repairs_after_promotion(tally));

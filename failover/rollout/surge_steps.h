@@ -1,7 +1,8 @@
 // The rules of a rollout with surge: which instance is placed next, and which old one may stop.
 //
 // Pure functions from counts to a named step. SurgePlanner collects the counts and takes the steps.
-// A "repair" replaces a missing instance with one of the stable (last healthy) revision.
+// A "repair" replaces a missing instance with one of the stable (last healthy) revision. A rollout
+// is "promoted" when it is past its canaries and not paused.
 #pragma once
 
 #include <cstddef>
@@ -31,8 +32,8 @@ enum class SurgeStep {
   Wait,
   PlaceNew,
   PlaceNewElseRepair,   // an instance is missing: repair only if no new instance can be placed
-  RepairElsePlaceNew,   // an instance is missing, and the new revision has had its chance
-  RepairWithStable,     // the new revision may have no more instances yet
+  RepairElsePlaceNew,   // an instance is missing: place a new one only if no repair is possible
+  RepairWithStable,     // only repair: no further new instance is allowed yet
   MakeRoom,             // the budget is used up: stop an instance to allow a repair
   WaitForRoom,          // the budget allows a new instance once an old one has stopped
   WaitForHeldInstance,  // lost instances that may not be replaced yet use up the budget

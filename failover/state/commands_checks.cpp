@@ -116,8 +116,8 @@ void store_check(Applying& applying, const CheckSpec& spec) {
   if (is_new || becomes_heartbeat) record.since = applying.at();
   if (!is_pinged(spec)) record.pinged_at = record.started_at = {};
   record.job_failed = record.job_failed && is_pinged(spec);
-  // Other changes keep the time, or each would postpone the failure of a heartbeat check that was
-  // never pinged.
+  // Other changes keep `applied_at`. Otherwise each change would postpone the failure of a
+  // heartbeat check that was never pinged.
   if (becomes_heartbeat || is_rescheduled || !is_pinged(spec)) record.applied_at = applying.at();
   record.spec = spec;
   record.version = applying.index();

@@ -30,8 +30,8 @@ bool is_of(const Pin& pin, const std::string& name, bool secret) {
   return (pin.source == FileSource::Secret) == secret && set_of(pin.name) == name;
 }
 
-// A certificate that is stored before its key is rolled back. It is tried again when the key is
-// stored.
+// Whether this secret was recently rolled back, and is tried again with the next changed secret.
+// For example, a new certificate fails until its private key is stored too.
 bool awaits_paired_secret(const ClusterState& state, const WorkloadRecord& record, const Pin& pin,
                           WallTime at) {
   constexpr auto kPairWithin = std::chrono::hours(1);

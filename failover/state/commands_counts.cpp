@@ -1,5 +1,5 @@
-// Applies the commands that set a workload's instance count apart from its spec: manual scaling and
-// autoscaling.
+// Applies the commands that set a workload's instance count independently of its spec: manual
+// scaling and autoscaling.
 #include "failover/state/commands_counts.h"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// Sets a workload's instance count apart from its spec.
+// Sets a workload's instance count independently of its spec.
 //
 // Core; internal to failover/state.
 #pragma once

@@ -33,7 +33,7 @@ Result<std::string> activate_member(Applying& applying, InstanceId instance,
       [](Placement& other) { other.active = false; });
   chosen.active = true;
   chosen.token = state.next_token++;
-  if (chosen.promisers) {  // It has stayed active, and the evidence applied to its previous token.
+  if (chosen.promisers) {  // Promises were withheld only from its previous token.
     for (Promiser& one : chosen.promisers->members) {
       if (one.state == Promiser::State::Withheld) one.state = Promiser::State::Leaving;
     }

@@ -1,4 +1,5 @@
-// Records setbacks, and hands the work of one instance over to another.
+// Records setbacks (the failures that flap budgets count), and hands the work of one instance over
+// to another.
 //
 // Core; internal to failover/state.
 #pragma once
@@ -17,7 +18,8 @@ void count_move(Applying& applying, const Placement& placement);
 
 // Stops all instances of the workload but this exclusive one.
 void stop_other_instances(Applying& applying, const Placement& placement);
-// Called when the instance is promoted under this fencing token.
+// Records that earlier holders can no longer be active in failsafe mode. Called when the instance
+// is promoted under this fencing token.
 void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_t token);
 
 }  // namespace muster::failover

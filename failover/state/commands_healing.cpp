@@ -186,7 +186,8 @@ Applying::Said Applying::operator()(const KeepSecond& c) {
   const InstanceId original = first == state.placements.end() ? 0 : first->second.replaces;
   Placement& second = state_.placements[c.instance];
   second.is_second = false;
-  // The first instance is about to stop, and the instance that it replaced may come back.
+  // The first instance is about to stop. Take over its `replaces`, because the instance that it
+  // replaced may come back.
   if (c.won && !second.exclusive && state.placements.contains(original)) second.replaces = original;
   if (!c.won) state_.second_tries.erase(c.instance);
   SecondTry* tried = state_.second_tries.edit(c.instance);

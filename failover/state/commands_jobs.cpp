@@ -16,7 +16,7 @@ namespace {
 
 // The first delay before a failed attempt is retried. It doubles each time, as for Kubernetes Jobs.
 constexpr std::chrono::seconds kRetryFirst{10};
-// limits the text about the nodes on which a run has not succeeded
+// Limits JobRun::why, which lists the nodes on which a run has not succeeded.
 constexpr std::size_t kRunReasonBytesMax = 1000;
 
 void prune_runs(JobRecord& job) {

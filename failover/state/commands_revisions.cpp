@@ -113,7 +113,8 @@ Result<std::string> revert_workload(Applying& applying, const std::string& name,
   WorkloadRecord& record = state.workloads[name];
   assign_service_ip(state, record, change.spec);
   revise(applying, record, change);
-  // The revision has run before, so the failed migration of a later release does not block it.
+  // The revision has run before, so it does not wait for `after` again. The failed migration job of
+  // a later release must not block it.
   if (state.version >= kRelease0_11 && back->outcome == RevisionOutcome::Done &&
       !record.spec.after.empty())
     record.after_met = true;
@@ -127,7 +128,7 @@ Applying::Said Applying::operator()(const NoteHealthy& c) {
   const auto found = std::as_const(state_).placements.find(c.instance);
   if (found == state_.placements.end()) return gone(c.instance);
   // A new spec may have been applied in the meantime. The instance is marked healthy anyway,
-  // because the old instance that is stopped with this command relies on that.
+  // because the same plan may stop an old instance on the strength of that.
   if (!record && found->second.revision != c.revision) return tl::unexpected(record.error());
   Placement* placement = state_.placements.edit(c.instance);
   if (std::exchange(placement->rollout_health, RolloutHealth::Healthy) == RolloutHealth::None &&

@@ -1,5 +1,5 @@
-// Applies the commands that advance the rollout of a version of the agents' configuration, and
-// roll it back.
+// Applies the commands that advance or roll back the rollout of a new version of the agents'
+// configuration.
 #include <utility>
 
 #include "failover/state/applying.h"

@@ -57,7 +57,7 @@ Applying::Said Applying::operator()(const PutSecret& c) {
                              {{"version", std::to_string(current + 1)}});
     changed.push_back(one.name);
   }
-  // Secrets that were stored and rolled back one by one may work when they are used together.
+  // Unchanged secrets are included: secrets that were rolled back one by one may work together.
   if (all.size() > 1) text += repin(*this, {names.begin(), names.end()}, true);
   if (all.size() == 1 && !changed.empty()) text += repin(*this, changed, true);
   for (const std::string& name : changed) {

@@ -1,7 +1,9 @@
-// Maintains the records that the healing rule reads: which instances and revisions have been ready,
-// on which nodes, how long they took to start, and the outcome of second instances.
+// Maintains the records that Healer (failover/healing/healer.h) reads: which instances and
+// revisions have been ready, on which nodes, how long they took to start, and the outcome of second
+// instances.
 //
-// Pure; called by the commands in Applying. It changes nothing before 0.11.
+// Pure; called by the commands in Applying. It changes nothing while the state's version is below
+// 0.11.
 #pragma once
 
 #include <vector>

@@ -18,7 +18,7 @@ constexpr bool reports_probes(std::uint32_t version) { return version >= 4; }
 constexpr bool reports_outcomes(std::uint32_t version) { return version >= 5; }
 constexpr bool counts_setbacks(std::uint32_t version) { return version >= 6; }
 constexpr bool records_decisions(std::uint32_t version) { return version >= 6; }
-// The state has the alerts of nodes and other senders too, in the format of 0.9.
+// The state also stores the alerts of nodes and other senders, in the format of 0.9.
 constexpr bool stores_all_alerts(std::uint32_t version) { return version >= 7; }
 constexpr bool checks_services(std::uint32_t version) { return version >= 8; }
 

@@ -9,9 +9,9 @@
 namespace muster::failover {
 namespace {
 
-// A decoder limits the number of elements relative to their size in bytes
-// (base/wire/protobuf_stream.cpp), and each instance has its own pins. With this placeholder, no
-// pin is too short.
+// The placeholder for a pin without a digest. The decoder limits the number of elements relative to
+// their size in bytes (base/wire/protobuf_stream.cpp), and each instance has its own pins. The
+// placeholder keeps every pin long enough for that limit.
 constexpr const char* kNoDigest = "no digest";
 
 Pin newest(const ClusterState& state, FileSource source, const std::string& name) {

@@ -38,7 +38,8 @@ std::string resume_rollout(Applying& applying, WorkloadRecord& record);
 // Forgets the former specs that no instance runs any more.
 void prune_former(ClusterState& state, const std::string& workload);
 
-// Like runs_the_same(), but a master before 0.10 also restarts instances for a changed label.
+// Like runs_the_same(), but labels must be equal too while the state's version is below 0.10,
+// because older masters restart instances for a changed label.
 [[nodiscard]] bool runs_alike(const ClusterState& state, const WorkloadSpec& one,
                               const WorkloadSpec& other);
 

@@ -73,7 +73,8 @@ std::uint32_t allocate_ip(ClusterState& state, const std::string& service) {
   count_highest_ip(state);
   if (state.highest_service_ip < in_range && freed.size() < kFreedServiceIpsMax)
     return ++state.highest_service_ip;
-  // An address in a gap was freed by an earlier version, so it is older than every recorded one.
+  // An unrecorded address below the highest one was freed by an earlier version, so it has been
+  // free for longer than every recorded address.
   const std::uint32_t unknown = lowest_unknown_ip(state);
   if (unknown <= std::min(state.highest_service_ip, in_range)) return unknown;
   if (const std::uint32_t oldest = take_oldest_freed_ip(state, in_range)) return oldest;

@@ -79,7 +79,8 @@ class ReachJudge::Conclusion {
       return id.instance != instance.instance && !id.is_floating && is_reached(id);
     });
   }
-  // The other host may be one of the observers, and its firewall does not stop its own probe.
+  // Whether another node's port could be reached. One dissenting vote is disregarded: the other
+  // host may be one of the observers, and its firewall does not stop its own probe.
   [[nodiscard]] bool would_move_help(ReachId id) const {
     const std::vector<Vote>& votes = measurement_.votes.at(id);
     const auto dropped = std::ranges::count(votes, true, &Vote::is_dropped_elsewhere);

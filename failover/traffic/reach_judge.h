@@ -60,9 +60,9 @@ class ReachJudge {
   struct Workload {
     // The revisions that have been reached, each with ReachId::is_floating.
     std::set<std::pair<std::uint64_t, bool>> reached;
-    std::set<ReachId> reached_targets;  // an in-place change gives these another revision
-    // By ReachId::is_floating: how many instances were excluded without a reachable sibling as
-    // evidence, since an instance was last reached.
+    std::set<ReachId> reached_targets;  // kept because an in-place update changes their revision
+    // By ReachId::is_floating: how many instances were excluded from traffic although no reachable
+    // sibling showed that they were at fault. Reset when an instance is reached.
     std::map<bool, std::uint32_t> unaided_exclusions;
     std::set<ReachId> suspects;
     ReachId measured_last{};

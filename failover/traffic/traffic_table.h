@@ -32,7 +32,8 @@ class TrafficTable {
   [[nodiscard]] const std::map<std::string, FailedCanary>& failed_canaries() const {
     return failed_canaries_;
   }
-  // The instances that have failed their probation at the load balancers that carry most requests.
+  // The outliers that have failed their probation (in which they get a few requests again) at the
+  // load balancers that carry most requests, each with the reason.
   [[nodiscard]] const std::map<InstanceId, std::string>& lasting_outliers() const {
     return lasting_outliers_;
   }

@@ -24,17 +24,21 @@ constexpr Duration kLostAfter = std::chrono::seconds(2);  // counted from the en
 constexpr std::uint32_t kOverlappingRunsMax = 8;
 constexpr std::size_t kUnspreadChecksMax = 16;
 constexpr Duration kQuickRunMax = std::chrono::seconds(1);
-// A check may have been deleted, or the node cordoned, while the agent was down.
+// Restored checks wait this long for a coordinator before they run, because a check may have been
+// deleted, or the node cordoned, while the agent was down.
 constexpr Duration kAwaitCoordinator = std::chrono::seconds(3);
-// a new coordinator sends them in batches
+// A restored check is dropped if no order for it arrives this long after the registration. A new
+// coordinator sends its orders in batches.
 constexpr Duration kAwaitOrders = std::chrono::minutes(1);
-// All checks are saved at once. The delay grows with their number, so that the cost does not.
+// The delay before a save. Each save writes all checks, so the delay grows with their number, which
+// keeps the cost per second bounded.
 constexpr Duration kSaveAfter = milliseconds(100);
 constexpr Duration kSaveDelayPerCheck = std::chrono::microseconds(500);
 
 std::size_t rank_of(CheckState state) { return static_cast<std::size_t>(state); }
 
-// A timeout that is longer than the period must not slow a network check down.
+// Runs of a network check may overlap, so that a timeout longer than the period does not slow it
+// down.
 std::uint32_t runs_at_once(const ProbeSpec& probe) {
   return is_local(probe.kind) ? 1 : kOverlappingRunsMax;
 }
@@ -161,7 +165,8 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   save_soon(now);
   last_runs_.erase(order.spec.name);
   if (is_ttl(order.spec)) return schedule(check, now + probe.period);
-  // Programs run for seconds, so the gap between first runs is too short to spread them.
+  // Programs run for seconds, so kBetweenFirstRuns is too short to spread them. Each exec check
+  // gets its own offset in the period.
   if (probe.kind == ProbeKind::Exec) check.advance = offset_in_period(checks_.size(), probe.period);
   next_first_run_ = std::max(next_first_run_ + kBetweenFirstRuns, now);
   schedule(check, now + probe.initial_delay + (next_first_run_ - now) % probe.period);

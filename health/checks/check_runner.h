@@ -97,7 +97,7 @@ class CheckRunner {
   void on(const TtlUpdated& event, Instant now);
   void tick(Instant now);
 
-  // `connected`: reports can be sent.
+  // `connected` is true if there is a coordinator, so that reports can be sent.
   [[nodiscard]] Instant deadline(bool connected) const;
   [[nodiscard]] std::vector<CheckEffect> take_effects() { return std::exchange(effects_, {}); }
   [[nodiscard]] std::vector<CheckReports> take_reports(Instant now);

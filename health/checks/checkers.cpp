@@ -53,7 +53,8 @@ std::vector<Checker> CheckerChoice::choose(const CheckSpec& spec) const {
   for (const auto& entry : candidates_) {
     const auto& [name, node] = entry;
     if (!suits(name, node, spec)) continue;
-    // The check's action would restart a program that an operator has stopped.
+    // A check with an action pauses during maintenance, because the action could restart a program
+    // that an operator has stopped.
     const bool is_paused = spec.on_failure && node.in_maintenance;
     if (!wanted) chosen.push_back({name, !node.present || is_paused});
     if (wanted && node.present) ranked.emplace_back(mix_bits(seed ^ node.hash), &entry);

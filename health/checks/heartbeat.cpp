@@ -7,7 +7,8 @@
 namespace muster::health {
 namespace {
 
-// The job's machine may have started a run slightly before the scheduled time.
+// A ping this long before a scheduled time counts for that run, because the clock of the job's
+// machine may be ahead.
 constexpr std::chrono::seconds kClockTolerance{5};
 
 WallTime::duration whole_ms(Duration time) { return std::chrono::ceil<WallTime::duration>(time); }

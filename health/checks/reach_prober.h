@@ -38,7 +38,8 @@ class ReachProber {
     ReachResult series{};               // the newest series of probes
     std::uint32_t probes_to_start = 0;  // probes of the series that have not started
     std::uint32_t probes_to_finish = 0;
-    // probes ReachSeries::other_host alongside the first probes of the series; may be null
+    // The probe of ReachSeries::other_host, which runs with the first probes of the series; may be
+    // null.
     SharedOrder elsewhere{};
   };
   struct Run {

@@ -1,4 +1,5 @@
-// A node's statistics on the past runs of one check, other than the counts of consecutive results.
+// Keeps statistics on a node's past runs of one check: intermittent failures, and the number of
+// runs in the last day.
 //
 // Pure.
 #pragma once

@@ -82,8 +82,7 @@ std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckCh
   }
   std::erase_if(change.votes,
                 [](const CheckVote& vote) { return vote.state == CheckState::Passing; });
-  // A change in the set of nodes must not make the check pass either: all remaining nodes may still
-  // lack a result.
+  // A check must not pass just because it has moved to other nodes, none of which has a result yet.
   const bool was_passing = record.has_result() && record.state == CheckState::Passing;
   if (change.votes.empty() && !was_passing && !is_complete && poll.pending.size() == nodes)
     return std::nullopt;

@@ -67,7 +67,8 @@ void Swim::belong_to(std::uint64_t cluster_id, Instant now) {
   next_join_ = now;
 }
 
-// This needs no new incarnation, because every packet from the member carries the ID.
+// Records the member's cluster ID. This needs no new incarnation, because every packet from the
+// member carries the ID.
 void Swim::note_cluster(Member& member, std::uint64_t cluster_id) {
   if (cluster_id == 0 || member.meta().cluster_id == cluster_id) return;
   gossip::Card card = *member.card;

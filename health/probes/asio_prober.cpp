@@ -100,7 +100,8 @@ void AsioProber::run(const Permitted<ProbeOrder>& permitted, Done done) {
   const std::string& path = options_of(probe).ca_file;
   if (path.empty() || permitted.permit().may_be_root)
     return start(permitted.order(), permitted.permit(), std::move(done));
-  // libcurl and OpenSSL open the file themselves, with the agent's rights.
+  // libcurl and OpenSSL would open the CA file with the agent's privileges, so first test that an
+  // unprivileged user can read it.
   const auto try_reading = [path, open_as = open_as_](const ProbeDeadline& deadline) {
     const Result<Opened> file = open_as({"", false}, OpenFor::Read, path, deadline.stop());
     if (file && file->error == 0) return ProbeResult{CheckState::Passing};

@@ -3,7 +3,8 @@
 namespace muster::health {
 namespace {
 
-// The control loop has priority over other work. If it waits this long, other work waits longer.
+// The machine counts as busy if the control loop is this late. That loop has priority, so other
+// work waits even longer.
 constexpr Duration kLate = std::chrono::milliseconds(100);
 // After a busy period, programs need time to reload evicted pages and to work off their queues.
 constexpr Duration kRecovery = std::chrono::seconds(5);
@@ -15,7 +16,8 @@ std::string_view BusyDetector::cause_of(const Pressure& pressure) const {
   const double most = percent_ / 100.0;
   if (pressure.memory >= most) return "this machine is short of memory";
   if (pressure.io >= most) return "this machine waits for its disks";
-  // The kernel also reports pressure for a task that waits at its own limit while CPUs are idle.
+  // The CPUs must be busy too, because the kernel also reports pressure for a task that is
+  // throttled by its own CPU limit while CPUs are idle.
   if (pressure.cpu >= most && 1 - pressure.idle >= most) return "this machine is short of CPU time";
   return pressure.loop_lag >= kLate ? "this agent is late itself" : "";
 }

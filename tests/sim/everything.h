@@ -1,9 +1,9 @@
 // The mode `everything`: combines all kinds of workloads, an operator who uses every command, and
 // unhealthy nodes.
 //
-// When the faults of the network and the masters are over, the operator stops too. Rollouts stay
-// paused, nodes stay drained and brakes stay engaged. Unhealthy nodes stay unhealthy, and more
-// nodes may become unhealthy or die.
+// When the faults of the network and the masters are over, the operator stops too, and undoes
+// nothing. Rollouts stay paused, nodes stay drained and the mass-failure brake stays engaged.
+// Unhealthy nodes stay unhealthy, and more nodes may become unhealthy or die.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""Does the simulator notice when a rule is broken? mutants.py BUILD SEEDS MODE
+"""Mutation tests: checks that the simulator notices when a rule is broken. Usage: mutants.py BUILD SEEDS MODE
 
-Each mutant is one source with one change, linked ahead of what muster-sim is made of.
+Each mutant is one source file with one change. It is linked before the objects of muster-sim, and so overrides
+them.
 """
 import pathlib
 import shlex
@@ -53,7 +54,9 @@ MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (R
 
 
 def with_its_batch(build, file, text):
-    """The other sources of its batch may have inlined its functions, so they are compiled again too."""
+    """Returns the compilation batch that includes `file`, with `text` in its place. The other sources of the batch
+    may have inlined the file's functions, so they are compiled again too.
+    """
     line = f'#include "{file}"'
     batches = (batch.read_text() for batch in build.glob("batches/*/batch_*.cpp"))
     return next((batch.replace(line, text) for batch in batches if line in batch), text)

@@ -62,7 +62,8 @@ class Week {
     act("partition", [&] { cut_off(last(plan_.nodes / 10)); });
     world_.run_for(kRestAfterReturns);
     lose("30 % lost", last(plan_.nodes * 30 / 100));
-    // Those 30 % have come back empty, and nodes without instances do not engage the brake.
+    // Lose other nodes now: those 30 % have come back empty, and nodes without instances do not
+    // engage the brake.
     std::vector<NodeName> busy = last(plan_.nodes * 75 / 100);
     busy.resize(plan_.nodes * 45 / 100);
     brake(busy);

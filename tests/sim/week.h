@@ -1,8 +1,9 @@
-// Measures what a typical week of operations costs complete agents in a cluster of N nodes.
+// Measures the cost of a typical week of operations for complete agents in a cluster of N nodes.
 //
-// This is `muster-sim --mode week`. It plays a series of acts under World's checkers, each until
-// the cluster has converged. The results are deterministic, except for CPU time and memory. Those
-// cover only the cores in this process: no sockets, TLS, frame encoding or views.
+// This is `muster-sim --mode week`. It plays a series of acts, such as a deployment or the loss of
+// a node, under World's checkers. Each act lasts until the cluster has converged. The results are
+// deterministic, except for CPU time and memory. Those two cover only the agents' decision logic
+// (the cores): no sockets, TLS, frame encoding or views.
 #pragma once
 
 #include <cstddef>
@@ -25,7 +26,7 @@ struct ActFigures {
   // workers.
   double master_cpu_seconds = 0;
   double master_events = 0;
-  double longest_turn_seconds = 0;  // the maximum over all masters
+  double longest_turn_seconds = 0;  // the CPU time of the slowest event on any master
   double agent_cpu_seconds = 0;
   double agent_events = 0;
 };

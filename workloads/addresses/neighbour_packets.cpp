@@ -11,7 +11,8 @@ namespace {
 using Octets = std::span<const std::uint8_t>;
 
 constexpr Mac kEveryHost{0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
-constexpr std::array<std::uint8_t, 7> kArpHead{0, 1, 8, 0, 6, 4, 0};  // up to the operation
+// The fixed start of an ARP packet, up to the low byte of the operation code.
+constexpr std::array<std::uint8_t, 7> kArpHead{0, 1, 8, 0, 6, 4, 0};
 constexpr std::uint8_t kArpRequest = 1;
 constexpr std::uint8_t kArpReply = 2;
 constexpr std::size_t kArpBytes = 28;

@@ -21,7 +21,8 @@ namespace {
 // The metric of the route to a floating IP's network, so that any other route wins. The address
 // carries this metric too, which marks it as a floating IP.
 constexpr std::uint32_t kFloatingMetric = 65535;
-constexpr std::chrono::seconds kExpiresSoon{30};  // DHCP renews earlier
+// An address that expires within this time counts as floating. DHCP renews its addresses earlier.
+constexpr std::chrono::seconds kExpiresSoon{30};
 constexpr int kLoopbackIndex = 1;
 constexpr unsigned kHasCarrier = 1U << 16;  // IFF_LOWER_UP, which <net/if.h> lacks
 
@@ -55,7 +56,7 @@ int delete_address(const PresentAddress& address, const std::vector<PresentAddre
       std::any_of(present.begin(), present.end(), [&](const PresentAddress& other) {
         return other.secondary && same_network(other.prefix, address.prefix);
       });
-  if (is_primary) promote_secondaries(address.interface);  // remove it even if this fails
+  if (is_primary) promote_secondaries(address.interface);  // delete the address even if this fails
   const int error =
       ask_rtnetlink(RTM_DELADDR, 0, address_message(address.interface, address.prefix));
   return error == EADDRNOTAVAIL || error == ENODEV || error == ENXIO ? 0 : error;
@@ -180,8 +181,8 @@ Status put_address(const Interface& interface, const IpPrefix& address,
   if (existing != nullptr && !existing->floats)
     return fail(Code::Conflict, what + ": it has it for good");
   int error = 0;
-  // The first address of an IPv4 network is the source address. The node's own address may have
-  // been added again after the floating IP.
+  // The first address of an IPv4 network is the source address. If the node's own address was added
+  // after the floating IP, delete the floating IP and add it again, so that it comes later.
   const bool is_primary = existing != nullptr && !six && !existing->secondary && siblings.joined;
   if (is_primary || (existing != nullptr && existing->prefix.length != address.length)) {
     error = delete_address(*existing, present);

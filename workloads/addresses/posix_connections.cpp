@@ -58,7 +58,7 @@ Result<std::size_t> end_tcp_connections(const std::function<bool(const TcpConnec
     const auto each = [&](std::string_view message) {
       if (!should_end(connection_in(message))) return;
       inet_diag_req_v2 one = query;
-      one.id = netlink_value<inet_diag_msg>(message).id;  // its cookie excludes a later socket
+      one.id = netlink_value<inet_diag_msg>(message).id;  // includes the socket's unique cookie
       requests.emplace_back(netlink_bytes(one));
     };
     int error = ask_netlink(NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, NLM_F_DUMP,

@@ -28,7 +28,8 @@ class DuplicateDetection {
 
   [[nodiscard]] bool is_free() const { return free_; }
   [[nodiscard]] bool is_answered() const { return unanswered_ <= 1 && !rival_.empty(); }
-  [[nodiscard]] const std::string& rival() const { return rival_; }  // a message; empty if none
+  // Describes the other host that claims the address, for messages. Empty if there is none.
+  [[nodiscard]] const std::string& rival() const { return rival_; }
   // kNever without a rival
   [[nodiscard]] Instant contested_since() const { return contested_since_; }
 

@@ -39,13 +39,15 @@ sockaddr_ll link_address(const Interface& interface, bool six) {
   return at;
 }
 
-// A BPF filter that keeps client lookups and other traffic from crowding out an answer.
+// A BPF filter that passes only packets that may claim `ip`, so that client lookups and other
+// traffic cannot fill the socket's buffer and crowd out an answer.
 std::vector<sock_filter> packets_about(const IpAddress& ip) {
   std::uint32_t last = 0;
   for (std::size_t i = ip.size() - 4; i < ip.size(); ++i) last = last << 8 | ip.bytes[i];
   constexpr std::uint16_t kWord = BPF_LD | BPF_W | BPF_ABS;
   constexpr std::uint16_t kByte = BPF_LD | BPF_B | BPF_ABS;
-  constexpr std::uint16_t kIs = BPF_JMP | BPF_JEQ | BPF_K;  // operands: skips if equal, if not
+  // The operands of kIs: instructions to skip if equal, instructions to skip if not, the value.
+  constexpr std::uint16_t kIs = BPF_JMP | BPF_JEQ | BPF_K;
   constexpr sock_filter kKeep{BPF_RET | BPF_K, 0, 0, kPacketBytesMax};
   constexpr sock_filter kDrop{BPF_RET | BPF_K, 0, 0, 0};
   if (!ip.six) {
@@ -104,7 +106,7 @@ Result<Descriptor> listen_to_neighbours(const Interface& interface, const IpAddr
 
 std::optional<Rival> read_rival(const Descriptor& listener, const Interface& interface,
                                 const IpAddress& ip) {
-  std::optional<Rival> first;  // independent of the order in which hosts answer
+  std::optional<Rival> first;  // the lowest (claim, MAC), in whatever order hosts answer
   std::array<std::uint8_t, kPacketBytesMax> packet{};
   for (int read = 0; read < kPacketsReadMax; ++read) {
     sockaddr_ll from{};

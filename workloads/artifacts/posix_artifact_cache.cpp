@@ -230,7 +230,7 @@ Status ArtifactCache::fetch(const Artifacts& artifacts, const DownloadSecrets& s
   before_download();
   std::unique_lock lock(mutex_);
   load();
-  const bool is_back = is_cached(key);  // an eviction was undone
+  const bool is_back = is_cached(key);  // remove_oldest() may have undone an eviction
   lock.unlock();
   if (is_back) return verify_urls(key, artifacts, secrets, [] {});
   const std::string draft_key = key + "." + std::to_string(++drafts_);

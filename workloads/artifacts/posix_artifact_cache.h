@@ -45,7 +45,8 @@ class ArtifactCache {
 
   // The next three functions do not wait for the disk.
   [[nodiscard]] std::string directory_of(const Artifacts& artifacts) const;
-  // Keys in `in_use` are never evicted. Keys in `ahead` are not evicted for Need::Ahead.
+  // Keys in `in_use` are never evicted. `ahead` has the keys of prefetched artifacts. These are
+  // evicted only to make room for a Need::Now fetch.
   void keep(std::set<std::string> in_use, std::set<std::string> ahead);
   void cancel() { cancelled_ = true; }  // cancels all current and future fetches
 

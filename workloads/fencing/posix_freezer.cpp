@@ -29,8 +29,8 @@ bool is_group_of(const GuardedInstance& guard, const std::string& name) {
   return name.starts_with("libpod-") && !name.starts_with("libpod-conmon-");
 }
 
-// Returns the environment values that only a started program and its descendants have. Empty if the
-// process lacks them.
+// Returns the environment values that identify an instance's main process and its descendants, as
+// one string. Empty if the process lacks them.
 std::string mark_of(std::int64_t pid) {
   std::string leader;
   std::string instance;

@@ -123,7 +123,8 @@ void GuardTable::clear(Slot slot) const { (void)write_text(slot, ""); }
 
 void GuardTable::note_ended(Slot slot, std::uint64_t sum) const {
   const off_t at = offset_of_slot(slot) + static_cast<off_t>(kAgentsBytes);
-  if (::pwrite(file_.get(), &sum, kSumBytes, at) < 0) return;  // the guard is enforced again
+  // If the write fails, the guard is enforced again.
+  if (::pwrite(file_.get(), &sum, kSumBytes, at) < 0) return;
 }
 
 std::string guarded_text(const GuardedInstance& guard) {

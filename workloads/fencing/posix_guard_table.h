@@ -29,7 +29,7 @@ struct GuardedInstance {
   InstanceId instance = 0;
   Instant until{};
   std::string driver{};  // WorkloadSpec::driver; empty: only remove the address
-  Process leader{};      // pid 0 if unknown
+  Process leader{};      // the main process; pid 0 if unknown
   std::string group{};   // name of the control group; for a unit, the unit's name
   // The values of the environment variables that identify the instance, as in Lineage.
   std::string agent{};
@@ -42,7 +42,7 @@ struct GuardedInstance {
   // True if the agent has frozen the instance. `until` then includes the pause, so that an older
   // keeper that does not know pauses does not kill the instance early.
   bool paused = false;
-  std::uint64_t token = 0;           // Guard::token
+  std::uint64_t token = 0;           // the fencing token of the lease
   std::string address_hook_group{};  // like hook_group, for onAcquire or onRelease
   std::vector<FloatingAddress> more_addresses{};
 

@@ -35,8 +35,8 @@ constexpr Duration kKeeperIdleTick = std::chrono::seconds(5);
 // applies.
 constexpr Duration kKillPollTick = std::chrono::milliseconds(10);
 constexpr Duration kKillPollFor = std::chrono::seconds(1);
-// Bounds of systemd's watchdog timeout. The maximum limits how late a guard is enforced that this
-// keeper has never read.
+// Bounds of systemd's watchdog timeout. If this keeper hangs before it has read a new guard, the
+// maximum limits how late that guard is enforced.
 constexpr Duration kUnitWatchdogMin = std::chrono::milliseconds(100);
 constexpr Duration kUnitWatchdogMax = std::chrono::seconds(1);
 constexpr Duration kUnitRestartTime = std::chrono::milliseconds(600);  // RestartSec= plus slack
@@ -64,13 +64,13 @@ class LeaseKeeper {
   int run() {
     if (!timer_.good()) return 1;
     for (;;) {
-      poll_agents();  // first: an agent writes the table before it signals or disconnects
+      poll_agents();  // before the read: an agent writes the table, then signals or disconnects
       GuardTable::Contents all = table_.read();
       const Instant next = enforce(all);
       if (all.whole && is_done(all)) break;
       sleep_until(next);
     }
-    if (device_.armed()) disarm();  // the next keeper may be unable to open it
+    if (device_.armed()) disarm();  // the next keeper may be unable to open the device
     return 0;
   }
 

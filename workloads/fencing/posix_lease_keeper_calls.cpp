@@ -35,7 +35,8 @@ bool at_socket_in(const std::string& directory, const char* name, int socket, Ca
   return call(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
 }
 
-// On a full disk the socket cannot be bound. The next agent then kills the instances that it finds.
+// On a full disk the socket cannot be bound. The next agent then cannot reach this keeper, and
+// kills the leased instances that it finds.
 Descriptor open_keeper_listener(const std::string& directory) {
   Descriptor listener(::socket(AF_UNIX, kKeeperSocketType, 0));
   ::unlink((directory + "/" + kLeaseKeeperSocket).c_str());

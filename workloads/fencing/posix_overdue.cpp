@@ -33,7 +33,8 @@ MembersByGroup::iterator group_around(std::string_view path, MembersByGroup& wan
   return wanted.end();
 }
 
-// Searches /proc, because only the process that created the groups knows their directories.
+// Returns the running processes of each group that `group_of` names. Searches /proc, because only
+// the process that created the groups knows their directories.
 MembersByGroup members_by_group(const OverdueInstances::Due& due,
                                 std::string GuardedInstance::*group_of) {
   MembersByGroup wanted;
@@ -107,8 +108,8 @@ bool OverdueInstances::kill(const GuardedInstance& guard, std::vector<ProcStat> 
   return !members.empty();
 }
 
-// The successor may already be running, so no process of this instance may run again, not even one
-// that Restart= starts.
+// Ends a paused instance without letting it run again, because its replacement may already be
+// running. A unit is frozen permanently instead of killed, so that Restart= starts no new process.
 void OverdueInstances::end_pause(const GuardedInstance& guard, KillProgress& progress,
                                  Instant now) {
   const Result<std::string> group = freezer_of(guard);

@@ -1,9 +1,9 @@
 // Kills instances whose guard has expired, without the help of their agent.
 //
 // A driver (Linux: signals, control groups, /proc, rtnetlink), for a lease keeper; one thread. It
-// waits only for the kernel. It finds an instance by names that were known before the start, so the
-// pid need not be recorded. If the leader's pid is known, its process group is stopped before /proc
-// is searched.
+// waits only for the kernel. It finds an instance by its control group name or environment
+// variables, which are known before the start, so the pid need not be recorded. If the pid of the
+// main process is known, its process group is stopped before /proc is searched.
 #pragma once
 
 #include <cstdint>

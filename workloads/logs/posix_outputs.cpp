@@ -124,7 +124,7 @@ void PosixOutputs::reconnect_pipes(const std::vector<InstanceId>& running) {
   std::set<InstanceId> read = std::exchange(relayed_, {});
   if (!control_.good() || ::poll(&relay, 1, 0) != 0) read.clear();
   for (const InstanceId instance : running) relayed_.insert(read.extract(instance));
-  for (const InstanceId instance : running) {  // any hand-over may find the relay gone
+  for (const InstanceId instance : running) {  // a separate loop, as hand_over() may clear relayed_
     if (relayed_.contains(instance)) continue;
     const Descriptor pipe = open_if_unread(path(instance, ".pipe"));
     // retried by the next call
@@ -151,13 +151,14 @@ Status PosixOutputs::hand_over(InstanceId instance, OutputForm form, const Descr
       return output_error("cannot reach the process that writes output down");
     }
   }
-  // The relay closes a pipe without writers, and conmon may open its pipe later.
+  // Leave conmon's pipes out of relayed_, so that reconnect_pipes() keeps checking them. The relay
+  // closes a pipe without writers, and conmon may open its pipe later.
   if (form == OutputForm::Plain) relayed_.insert(instance);
   return {};
 }
 
 Status PosixOutputs::start_relay() {
-  if (relay_ > 0) ::waitpid(relay_, nullptr, WNOHANG);  // it has exited, or will on its own
+  if (relay_ > 0) ::waitpid(relay_, nullptr, WNOHANG);  // the old relay has exited, or will soon
   std::array<int, 2> ends{-1, -1};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return output_error("cannot make a socket");

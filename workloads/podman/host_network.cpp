@@ -19,8 +19,9 @@ std::uint32_t hex_after_colon(std::string_view field) {
   return value;
 }
 
-// Errs towards true, so that a working firewall is not reported. A rule does not count if it
-// applies only to replies, to another interface or to another network.
+// True if the rule may accept a new connection to a container. Errs towards true, so that a working
+// firewall is not reported. A rule does not count if it applies only to replies, to another
+// interface or to another network.
 bool may_accept_new(const std::string& rule, const ContainerNetwork& network) {
   const Words words = split_nonempty(rule, " \t,{}\"");
   const auto has = [&](std::string_view word) { return std::ranges::count(words, word) != 0; };

@@ -27,8 +27,8 @@ constexpr std::uint64_t kPeriodMicros = 100'000;  // the kernel's default CPU qu
 constexpr std::size_t kErrorBytesMax = 400;
 constexpr std::size_t kTailBytes = 4096;
 constexpr std::size_t kHeadBytes = 8;
-// At log_size_max of containers.conf, conmon would replace the pipe with a file. Only an explicit
-// size overrides that setting.
+// A log size that is never reached. When a log reaches log_size_max of containers.conf, conmon
+// replaces the pipe with a file. Only an explicit size overrides that setting.
 constexpr std::int64_t kEndlessBytes = std::int64_t{1} << 62;
 constexpr int kSignalled = 128;
 constexpr int kSignalMax = 64;
@@ -90,7 +90,8 @@ json ports_of(const WorkloadSpec& spec) {
   return out;
 }
 
-// The files of an instance may be scripts, also where /run is mounted noexec.
+// The directory with the instance's files is mounted with `exec`, because the files may be scripts
+// and /run may be mounted noexec.
 json mounts_of(const WorkloadSpec& spec, const std::map<std::string, std::string>& env) {
   const auto files = env.find("MUSTER_FILES");
   json out = json::array();

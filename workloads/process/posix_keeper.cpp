@@ -81,7 +81,8 @@ void relay(const Descriptor& probe, const Descriptor& server) {
 void open_for_agent(Descriptor agent, const Launch& order) {
   const ProcessStart& start = order.start;
   Result<Opened> opened = open_as({start.user, start.as_root}, order.opens, start.command[0]);
-  // A server with SO_PASSCRED sees the sender, and the sandboxed agent cannot send as another user.
+  // Relay a connection that was opened as another user. A server with SO_PASSCRED sees who sends
+  // the data, and the sandboxed agent cannot send as another user.
   struct stat owner {};
   Descriptor server;
   Descriptor probe;
@@ -117,7 +118,7 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
     return open_for_agent(std::move(agent), *launch);
   const bool is_instance = launch && !launch->workload.empty();
   const ControlGroups here = is_instance ? groups_for_instance(*launch, launchers) : launchers;
-  if (is_instance && launch->start.command.empty()) {  // Launcher::prepare()
+  if (is_instance && launch->start.command.empty()) {  // prepared; await the real launch
     order = receive_parcel(agent.get());
     if (!order) return;
     launch = decode_launch(order->bytes);
@@ -132,7 +133,8 @@ void run_keeper(Descriptor agent, const ControlGroups& launchers) {
   const bool reported = send_parcel(agent.get(), encode_launched(launched));
   agent.reset();
   if (!launched || launched->process.pid == 0) return;
-  // An unreported instance may have started after the next agent searched, and would run twice.
+  // Kill an instance that was not reported. It may have started after the next agent searched for
+  // running instances, and would then run twice.
   if (!reported || !await_release(launched->process)) {
     Lineage lineage;
     lineage.leader = launched->process;

@@ -31,7 +31,8 @@ bool set_launcher_timeouts(const Descriptor& socket) {
   return limit(SO_RCVTIMEO) && limit(SO_SNDTIMEO);
 }
 
-// When we shut down our side of the socket, the keeper kills its command and then replies.
+// Waits for the keeper's reply. If `stop` becomes readable first, this side of the socket is shut
+// down, which makes the keeper kill its command and then reply.
 std::optional<Parcel> await_answer(const Descriptor& keeper, int stop) {
   std::array<pollfd, 2> both{{{keeper.get(), POLLIN, 0}, {stop, POLLIN, 0}}};
   while (::poll(both.data(), both.size(), -1) < 0) {

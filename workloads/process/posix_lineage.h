@@ -17,7 +17,7 @@
 namespace muster::workloads {
 
 struct Lineage {
-  Process leader;             // from start_process(); pid 0 if unknown
+  Process leader;             // the main process, from start_process(); pid 0 if unknown
   std::string control_group;  // directory; empty if there is none
   // Environment variables that the leader passes to its descendants. A matching process has all of
   // `marks`, and no different value for any variable in either map. It may lack those of `owner`,

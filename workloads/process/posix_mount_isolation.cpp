@@ -117,8 +117,9 @@ int IsolatedView::unshare_bases() noexcept {
   return 0;
 }
 
-// Shares the bases with the node again, while the covers stay private. This fails for a base that
-// is itself hidden, or that the node does not share.
+// Shares the mounts in bases_ with the node again, while the empty directories that cover the
+// hidden ones stay private. This fails for a base that is itself hidden, or that the node does not
+// share.
 void IsolatedView::rejoin_bases() noexcept {
   constexpr unsigned kFromDescriptor = 0x4;  // MOVE_MOUNT_F_EMPTY_PATH
   constexpr unsigned kSetGroup = 0x100;      // MOVE_MOUNT_SET_GROUP
@@ -147,7 +148,7 @@ void IsolatedView::show(const std::string& path) {
 }
 
 int IsolatedView::enter() noexcept {
-  // If this is not permitted, no program of this agent can mount anything either.
+  // A failure is ignored: then no program of this agent may mount anything either.
   if (shares_root_) ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
   if (hidden_.empty()) return 0;
   if (const int error = bases_.empty() ? unshare_mounts() : unshare_bases(); error != 0)
@@ -174,7 +175,7 @@ int IsolatedView::enter() noexcept {
             nullptr);
   }
   rejoin_bases();
-  // As systemd does, so that containers that the program starts get its mounts.
+  // Make all mounts shared, as systemd does, so that containers that the program starts get them.
   ::mount(nullptr, "/", nullptr, MS_REC | MS_SHARED, nullptr);
   return 0;
 }

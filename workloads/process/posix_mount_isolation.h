@@ -2,9 +2,9 @@
 //
 // A driver (Linux: mount_namespaces(7)). The program gets its own view of the file system (a mount
 // namespace), in which empty directories cover the hidden ones. The node's later mounts appear in
-// the view. The program's own mounts stay private, unless it acts for the node. This protects the
-// hidden files against mistakes, against programs that pass on what they find, and against users
-// other than root. docs/SECURITY.md lists the ways in which root can bypass it.
+// the view. The program's own mounts stay private, except with MountSharing::Both. This protects
+// the hidden files against mistakes, against programs that pass on what they find, and against
+// users other than root. docs/SECURITY.md lists the ways in which root can bypass it.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,8 @@ enum class MountSharing {
 struct MountIsolation {
   std::vector<std::string> hidden;  // absolute directories without links; missing ones are ignored
   std::vector<std::string> shown;   // paths below them that stay visible, with their contents
-  // Path prefixes below the hidden directories that are never shown merely because the program or
-  // its working directory is there.
+  // Prefixes of muster's own paths below the hidden directories. Such a path stays hidden even if
+  // the program or its working directory is in it, unless it is in `shown`.
   std::vector<std::string> kept;
   MountSharing sharing = MountSharing::AsNodeHas;
 };

@@ -123,8 +123,8 @@ std::optional<ProcStat> read_stat(std::int64_t pid) {
     return std::nullopt;
   }
   stat.state = fields[0][0];
-  // The process is being reaped. The kernel reads the state first, so the group can be -1 in any
-  // state.
+  // The process is being reaped. The kernel then reports group -1, possibly with an earlier state,
+  // because it reads the state first.
   if (stat.state == 'X' || stat.group < 0) return std::nullopt;
   return stat;
 }
@@ -172,7 +172,7 @@ bool is_dying(std::int64_t pid) {
                       16);
     if ((pending & kKillBit) != 0) return true;
   }
-  // The process's only thread has released its memory.
+  // An exiting process has one thread left, and has released its memory.
   return status->find("\nThreads:\t1\n") != std::string::npos &&
          status->find("\nVmSize:") == std::string::npos;
 }

@@ -13,9 +13,11 @@ namespace muster::workloads {
 // since.
 inline constexpr Duration kExecGracePeriod = std::chrono::seconds(5);
 
-// Called in the child; async-signal-safe. `deadline` is on CLOCK_BOOTTIME.
+// Sets a timer that kills the calling process unless it has called execve(2) by `deadline`, which
+// is on CLOCK_BOOTTIME. Called in the child; async-signal-safe.
 void kill_unless_executed_by(Duration deadline) noexcept;
-// Called in the parent, for a child that it has not reaped.
+// True if the child has not completed an execve(2). Called in the parent, before it reaps the
+// child.
 [[nodiscard]] bool has_not_executed(std::int64_t pid);
 
 }  // namespace muster::workloads

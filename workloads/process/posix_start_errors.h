@@ -1,4 +1,5 @@
-// Builds the errors for a process that could not be started. The code decides whether to retry.
+// Builds the errors for a process that could not be started. The caller decides from the error code
+// whether to retry.
 #pragma once
 
 #include <string>

@@ -35,7 +35,8 @@ std::string shell_syntax_in(const std::vector<std::string>& command) {
   return found == command.end() ? "" : *found;
 }
 
-// A gRPC probe of the main port makes HTTP/2 the default of all routes.
+// A gRPC probe of the main port makes HTTP/2 the default of all routes. Returns a route to another
+// port that gets HTTP/2 only through this default, or null.
 const HttpRoute* route_that_may_not_speak_grpc(const WorkloadSpec& spec) {
   const auto is_grpc = [](const auto& probe) { return probe && probe->kind == ProbeKind::Grpc; };
   if (!spec.service || spec.service->protocol != HttpVersion::Http2 || spec.named_ports.empty() ||

@@ -14,10 +14,10 @@
 
 namespace muster::workloads {
 
-// the lifetime of an address is set in whole seconds
+// The shortest lease. The lifetime of a floating IP is set in whole seconds.
 inline constexpr Duration kLeaseMin = std::chrono::seconds(1);
 inline constexpr Duration kLeaseMax = std::chrono::minutes(10);
-// as many as fit into a slot of the lease keeper
+// As many as fit into one slot of the GuardTable (workloads/fencing/posix_guard_table.h).
 inline constexpr std::size_t kFloatingAddressesMax = 8;
 inline constexpr std::uint32_t kPriorityMax = 1000;
 

@@ -17,7 +17,7 @@ namespace muster::workloads {
 // The signals that onFileChange and stopSignal accept.
 inline constexpr std::array<std::string_view, 8> kSignalNames{
     "SIGHUP", "SIGINT", "SIGQUIT", "SIGUSR1", "SIGUSR2", "SIGALRM", "SIGTERM", "SIGWINCH"};
-// empty if `name` is in kSignalNames
+// Returns an error message, or "" if `name` is in kSignalNames.
 [[nodiscard]] std::string signal_problem(const std::string& name);
 
 [[nodiscard]] std::vector<Problem> file_problems(const WorkloadSpec& spec);

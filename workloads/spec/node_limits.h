@@ -25,7 +25,7 @@ inline constexpr const char* kLimitNames[] = {"cpu", "memory", "pids"};
 [[nodiscard]] std::vector<std::string> limits_text(
     const std::map<std::string, std::string>& unenforced);
 
-// Why the node does not enforce this limit, for people. Nothing if the node enforces it.
+// A message that says why the node does not enforce this limit. Nothing if the node enforces it.
 [[nodiscard]] std::optional<std::string> why_unenforced(const NodeInfo& node,
                                                         std::string_view name);
 

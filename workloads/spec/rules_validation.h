@@ -18,7 +18,7 @@ inline constexpr std::size_t kTolerationsMax = 32;
 
 [[nodiscard]] std::vector<Problem> rule_problems(const WorkloadSpec& spec);
 
-// What is wrong with the toleration, for people; empty if it is valid.
+// Returns an error message, or "" if the toleration is valid.
 [[nodiscard]] std::string toleration_problem(const Toleration& toleration);
 
 }  // namespace muster::workloads

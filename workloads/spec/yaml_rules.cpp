@@ -117,7 +117,7 @@ void read_portion(const YamlNode& from, Portion& out) {
 void read_threshold(const YamlNode& from, Threshold& out) {
   std::string text;
   if (!from.read(text)) return;
-  out.is_off = text == "off" || text == "false";  // YAML 1.1 programs write off as false
+  out.is_off = text == "off" || text == "false";  // YAML 1.1 tools convert off to false
   if (out.is_off) return;
   const char* const last = text.data() + text.size();
   const auto [end, error] = std::from_chars(text.data(), last, out.percent);

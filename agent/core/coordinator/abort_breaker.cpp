@@ -8,8 +8,9 @@
 namespace muster::agent {
 namespace {
 
-// Keys, leases and posted alerts do not count, because they are written all the time. Silences do
-// not count, because silencing the alert changes no plan.
+// True if a user made the command and it can change the plan. Keys, leases and posted alerts do not
+// count, because they are written all the time. Silences do not count, because silencing the alert
+// changes no plan.
 bool is_operators_change(const Command& command) {
   const CommandKind& kind = kind_of(command.body);
   return command.by.somebody() && kind.role && !kind.leaves_plan &&
@@ -50,7 +51,8 @@ bool AbortBreaker::on_snapshot(std::uint64_t index, Instant now) {
   return suspended_ && resume_after(index, now);
 }
 
-// After this, one more abort suspends the planner again, but a plain restart does not.
+// Ends the suspension if `index` is later than the last abort. One more abort then suspends the
+// planner again, but a plain restart does not.
 bool AbortBreaker::resume_after(std::uint64_t index, Instant now) {
   if (index <= history_.index) return false;  // the log is being replayed
   suspended_ = false;

@@ -180,7 +180,8 @@ void AgentSessions::refuse_contenders(const AgentSession& holder, Instant now) {
   }
 }
 
-// Registers each contender whose rival is gone, or is not the agent that membership sees.
+// Registers each agent that waits for a name, if the name is now free or membership sees the
+// waiting agent under that name.
 void AgentSessions::accept_contenders(Instant now) {
   for (const StreamId stream : std::set<StreamId>(contenders_)) {
     const auto found = agents_.find(stream);
@@ -225,7 +226,8 @@ void AgentSessions::accept(StreamId stream, AgentSession& agent, const rpc::Regi
   if (!merge_statuses(agent.reported, registration.instances)) close_over_limit(stream);
 }
 
-// An agent is not admitted while membership sees another agent with the same name.
+// Like matches_sighting(), but also true if membership does not know the node's RPC address. This
+// keeps an agent from being admitted while membership sees another agent with the same name.
 bool AgentSessions::may_match_sighting(const NodeName& node, const Address& rpc) const {
   const Sighting* seen = seen_alive(sightings_, node);
   return seen != nullptr && (seen->rpc == Address{} || seen->rpc == rpc);

@@ -43,7 +43,7 @@ struct AgentSession {
   // The instance statuses from the registration, kept up to date by later reports.
   std::map<InstanceId, InstanceStatus> reported;
   std::optional<rpc::FactsInstalled> installed;
-  std::uint64_t facts_sent = 0;      // revision of the facts sent in reply to the registration
+  std::uint64_t facts_sent = 0;      // revision of the rpc::Facts sent at registration
   rpc::Heartbeat beat;               // the latest heartbeat
   Instant beat_at = Instant::min();  // when `beat` arrived
   AgentsReport config;
@@ -53,7 +53,7 @@ struct AgentSession {
   // The masters have stored the shutdown notice, and the agent was sent the confirmation.
   bool shutdown_confirmed = false;
   bool registered = false;
-  bool admitted = false;  // the admitting batch is done, so the assignments are authoritative
+  bool admitted = false;  // its admission is committed, so its assignments may be sent
   bool given_up = false;  // the node has failed or left, and the stream was silent since
   bool dismissed = false;
 
@@ -106,7 +106,8 @@ class AgentSessions {
   // --- for each step of the coordinator ---
   void tick(Instant now);
   [[nodiscard]] Instant deadline() const { return silence_check_; }
-  // add_registrations() returns the streams that batch `id` admits. Agents beyond this limit wait
+  // add_registrations() admits registered agents: it records their nodes and instances in the
+  // replicated state, and returns the streams that batch `id` admits. Agents beyond this limit wait
   // for the next batch.
   static constexpr std::size_t kAdmittedPerBatch = 200;
   std::vector<StreamId> add_registrations(CommandBatch& batch, std::uint64_t id);
@@ -115,7 +116,7 @@ class AgentSessions {
   void on_batch_done(std::uint64_t id, bool failed);
   void confirm_shutdown_notices(const ClusterState& state);
   // Drops the agent's reports of instances that are no longer in the state, except for instances
-  // that may still give failsafe promises.
+  // that may still promise not to take over (failover/leases/failsafe.h).
   void prune_reports(StreamId stream, const ClusterState& state);
 
   [[nodiscard]] InputDelay& input_delay() { return input_delay_; }
@@ -144,8 +145,8 @@ class AgentSessions {
   Agents::iterator forget(Agents::iterator agent);
   void accept(StreamId stream, AgentSession& agent, const rpc::Register& registration, Instant now);
   [[nodiscard]] Agents::iterator registered_as(const NodeName& name, StreamId except);
-  // A host that loses power does not reset its connections. Its stream stays open, but must not
-  // keep the name.
+  // True unless the agent's node has failed or left. A host that loses power does not reset its
+  // connections, so its stream stays open, but that stream must not keep the name.
   [[nodiscard]] static bool holds_name(const AgentSession& agent) { return !agent.given_up; }
   void refuse_name(Agents::iterator agent, const Address& holder);
   void refuse_contenders(const AgentSession& holder, Instant now);

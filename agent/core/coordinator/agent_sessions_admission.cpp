@@ -9,7 +9,8 @@ namespace muster::agent {
 
 void AgentSessions::note_admissible(const CommandBatch& batch) {
   const ClusterState& state = batch.scratch();
-  // apply() reads the size of a node's services.range, and an older master would not store it.
+  // NodeInfo::service_ips (the size of services.range) is written only once all masters can store
+  // it, because apply() reads it and an older master would drop it.
   const bool stores = std::max(batch.written_for(), state.version) >= kRelease0_10;
   if (std::exchange(stores_service_ips_, stores) != stores) admitted_nodes_ = {};
   state.nodes.changes_since(admitted_nodes_, [&](const auto* was, const auto* is) {
@@ -29,14 +30,16 @@ AgentSessions::Admission AgentSessions::admission_of(const AgentSession& agent,
   // again, with the instances that it currently runs.
   const bool down =
       record == nullptr ? agent.admitted && !agent.dismissed : record->state != NodeState::Alive;
-  // The last old master was upgraded after this agent was admitted.
+  // The record lacks NodeInfo::service_ips if the last old master was upgraded after this agent was
+  // admitted.
   const bool outdated =
       record != nullptr && !record->shutdown_notice && record->info.service_ips < service_ips;
   if (agent.admitting != 0 && !down && !(agent.admitted && outdated))
     return agent.admitted ? Admission::Done : Admission::Later;
   if (agent.node != self_ && !may_match_sighting(agent.node, agent.info.rpc))
     return Admission::Later;
-  // Reports from before the node lost power do not describe what runs there.
+  // Wait until the agent is heard again. Its earlier reports may predate a loss of power, and then
+  // do not describe what runs on the node.
   if (down) return agent.given_up ? Admission::Later : Admission::Now;
   // A node that is back from an announced restart stays marked as restarting until it has refuted
   // the suspicion, because a failure verdict may be on its way.

@@ -45,7 +45,8 @@ class AgentUpdates {
 
   // Sends assignments and settings to the agents that are admitted.
   void push_assignments(const ClusterState& state);
-  // Continues with the prefetches that push_assignments() has left over.
+  // Continues the work on prefetches (downloads for instances that a node may have to take over)
+  // that push_assignments() has left over.
   void push_prefetches(const ClusterState& state, Instant now);
   void push_services(const ClusterState& state, Instant now) {
     services_.push(state, now);

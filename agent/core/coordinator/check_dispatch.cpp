@@ -14,7 +14,8 @@ constexpr std::size_t kPairsPerCheck = 50;  // fixed cost of a check, in additio
 constexpr std::size_t kJudgedAtOnce = 4 * kChecksAtOnceMax;
 constexpr std::size_t kVotesAtOnce = 5'000;
 constexpr std::size_t kDeregisteredAtOnce = 64;
-// The time that agents need to find a new coordinator and deliver the pings that they have kept.
+// The time that agents need to find a new coordinator and deliver the pings of heartbeat checks
+// that arrived while there was none.
 constexpr Duration kAwaitKeptPings = std::chrono::seconds(15);
 constexpr std::chrono::seconds kRewordedEvery{10};
 constexpr std::chrono::milliseconds kRewordedEveryEach{10};  // for each (check, node) pair
@@ -102,7 +103,8 @@ CheckOrder CheckDispatch::order_of(const CheckSpec& spec) const {
 
 CheckOrders& CheckDispatch::outbox_of(StreamId stream) {
   CheckOrders& orders = outbox_[stream];
-  // An order may have 2,000 list elements and 2 MiB of secrets. A frame holds 200,000 and 64 MiB.
+  // The limit makes the orders fit into one frame. An order may have 2,000 list elements and 2 MiB
+  // of secrets, and a frame holds 200,000 list elements and 64 MiB.
   constexpr std::size_t kOrdersAtOnce = 24;
   if (orders.run.size() == kOrdersAtOnce || orders.stop.size() == kChecksAtOnceMax)
     effects_.emplace_back(SendFrame{stream, std::exchange(orders, {})});
@@ -138,8 +140,9 @@ void CheckDispatch::assign(const std::string& name) {
     const StreamId stream = checker_stream(sessions_, node);
     if (stream == 0 || observations_.at(key).ordered_on == stream) continue;
     observations_.edit(key)->ordered_on = stream;
-    // A registered check is not stopped on an absent node: a TTL check would lose its last update,
-    // and its client may not send another for a long time.
+    // A check that a client has registered keeps running on a node that is down. If it were
+    // stopped, a TTL check would lose its last update, and its client may not send another for a
+    // long time.
     absent && !spec.registered ? outbox_of(stream).stop.push_back(name)
                                : outbox_of(stream).run.push_back(order_of(spec));
   }

@@ -29,7 +29,7 @@ class CheckDispatch {
   void on_reports(StreamId stream, const NodeName& node, const CheckReports& reports);
   void on_batch_failed();
 
-  // Follows the applied state and sends orders.
+  // Follows the applied state, and sends agents the orders to start or stop checks.
   void step(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] bool may_have_changes() const {
     return !to_judge_.empty() || !workloads_to_sync_.empty() || !overdue_.empty();

@@ -20,8 +20,9 @@ void CommandBatch::add_all(std::vector<CommandBody> bodies) {
   for (CommandBody& body : bodies) add(std::move(body));
 }
 
-// Returns how long the instance's failsafe promises may still last. An instance whose node has left
-// in failsafe mode may still be stopping under those promises.
+// Returns how long the other instances' promises not to take over (failover/leases/failsafe.h) may
+// still last. An instance whose node has left in failsafe mode may still be stopping under those
+// promises.
 Duration CommandBatch::rest_of_promises(const Placement& placement) const {
   const auto node = scratch_.nodes.find(placement.node);
   if (placement.status.newest_peer == 0 || node == scratch_.nodes.end()) return {};
@@ -30,8 +31,9 @@ Duration CommandBatch::rest_of_promises(const Placement& placement) const {
   return failover::LeaseTimes{placement.lease}.wait() - (at_ - record.since);
 }
 
-// An instance stays in the state while it may hold a lease. An announced restart stays in the state
-// while it extends a lease. The next coordinator relies on both.
+// True if the command must wait. An instance must stay in the state while it may hold a lease, and
+// a node's announced restart must stay there while it extends a lease. The next coordinator relies
+// on both.
 bool CommandBatch::is_too_early(const CommandBody& body) {
   if (const auto* failed = get_if<NodeFailed>(&body)) {
     const Instant extended = leases_.extended_until(failed->node);
@@ -46,8 +48,8 @@ bool CommandBatch::is_too_early(const CommandBody& body) {
       std::max(leases_.held_until(placement->second), now_ + rest_of_promises(placement->second));
   if (until <= now_) return false;
   again_ = std::min(again_, until);
-  // A registration is processed only once. So mark the instance as stopped, and a later plan
-  // forgets it.
+  // ForgetInstance may come from a registration, which is processed only once. So mark the instance
+  // as stopped, and a later plan forgets it.
   InstanceStatus ended = placement->second.status;
   if (placement->second.wanted == Wanted::Run) add(StopInstance{forget->instance, forget->reason});
   if (ended.phase == Phase::Stopped || ended.phase == Phase::Done) return true;

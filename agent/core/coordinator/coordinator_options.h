@@ -23,9 +23,10 @@ struct CoordinatorOptions {
   // A node in the state fails after this time if no member has seen it since the coordinator took
   // over.
   Duration unseen_max = std::chrono::seconds(10);
-  // For this long, a failure is ignored that this master saw while it had no quorum, because the
-  // master itself may have been cut off. If the node's agent is registered, unseen_max applies
-  // instead. The failure of a node whose heartbeats continue is also ignored for up to this long.
+  // For this long after the quorum is back, this master ignores the failures that it saw without a
+  // quorum, because it may have been cut off itself. If the node's agent is registered, unseen_max
+  // applies instead. The failure of a node whose heartbeats continue is also ignored for up to this
+  // long.
   Duration doubt_max = std::chrono::seconds(5);
   // How long failures are ignored after this master was isolated from the other masters.
   Duration after_isolation = std::chrono::seconds(4);
@@ -45,8 +46,8 @@ struct CoordinatorOptions {
   // The delay after a batch with registrations, so that a thousand agents that reconnect at once
   // need only a few batches. Other batches have no delay: agents' reports are proposed immediately.
   Duration pause = std::chrono::milliseconds(10);
-  // With these two settings, witnesses take as long as membership does in a small cluster: one
-  // probe plus the shortest suspicion.
+  // With these two settings, witnesses (witnesses.h) take as long to detect a failure as membership
+  // does in a small cluster: one probe plus the shortest suspicion.
   Duration probe_interval = std::chrono::milliseconds(200);
   int witness_rounds = 4;
   Brakes brakes{};

@@ -35,7 +35,7 @@ class DrainConfirmations {
   struct Pending {
     NodeName node;
     std::uint64_t request = 0;  // the ID that the instance's agent gave the drain
-    Drain drain;                // its ID is that of the question
+    Drain drain;                // Drain::id is the ID of the question sent to other nodes
   };
   struct Sender {
     bool has_router = false;

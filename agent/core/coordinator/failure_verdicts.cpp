@@ -14,16 +14,18 @@ using gossip::MemberState;
 
 namespace {
 
-// Longer than the heartbeat interval, and shorter than membership needs to detect a failure.
+// How long a heartbeat proves that its node is alive. This is longer than the heartbeat interval,
+// and shorter than membership needs to detect a failure.
 constexpr Duration kBeatShowsLife = std::chrono::milliseconds(750);
 // How often to search for nodes that can be forgotten.
 constexpr Duration kForgetEvery = std::chrono::minutes(1);
-// More than two heartbeat intervals. If a node went down together with one that has been declared
-// failed, it has been silent for at least this long.
+// A node counts as silent after this time, which is more than two heartbeat intervals. A node that
+// went down together with a node that has been declared failed has been silent for at least this
+// long.
 constexpr Duration kSilentAfter = std::chrono::seconds(1);
 constexpr Duration kTimeToRegister = std::chrono::seconds(2);  // with a new coordinator
-// The limit for failures, and separately for cut-offs, because each affects all instances of its
-// node. The batch changes the state, so another batch follows with the rest.
+// Limits the failures in one batch, and separately the cut-offs, because each affects all instances
+// of its node. The batch changes the state, so another batch follows with the rest.
 constexpr std::size_t kVerdictsPerBatch = 250;
 
 }  // namespace
@@ -77,9 +79,9 @@ std::optional<std::string> FailureVerdicts::why_failed(const NodeRecord& record,
   return "no member has seen it since " + self_ + " became coordinator";
 }
 
-// A restarted agent counts incarnations from 0, so a member that was cut off may spread the
-// outdated claim that the previous agent left. An agent that really leaves announces that on its
-// stream.
+// Gossip alone does not prove that a registered agent has left. A restarted agent counts
+// incarnations from 0, so a member that was cut off may spread the outdated claim that the previous
+// agent left. An agent that really leaves announces that on its stream.
 bool FailureVerdicts::has_left(const NodeRecord& record, Instant now) {
   const AgentSession* agent = sessions_.of_node(record.info.name);
   // Since 0.10, an idle agent also announces that it leaves.
@@ -208,7 +210,8 @@ std::vector<CommandBody> FailureVerdicts::take_cut_offs(const ClusterState& stat
   return changes;
 }
 
-// Only the masters store these settings, so a node that was forgotten would return without them.
+// True if the node has labels, taints, a maintenance mode, or registered services or checks. Only
+// the masters store these, so a node that was forgotten would return without them.
 static bool has_operator_settings(const ClusterState& state, const NodeRecord& node) {
   if (node.marks.removed) return false;
   const std::string prefix = registration_key(node.info.name, "");
@@ -271,7 +274,7 @@ Instant FailureVerdicts::deadline() const {
 }
 
 // True if the node has not confirmed an assignment. The fault may be that no master can send to the
-// node, so a new coordinator would not help. The healing rule replaces the instance.
+// node, so a new coordinator would not help. Instead, the planner replaces the instance.
 static bool owes_confirmation(const ClusterState& state, const NodeName& node) {
   return std::ranges::any_of(placements_on(state, node), [](const Placement* placement) {
     return placement->status.phase == Phase::Pending && !placement->lost;

@@ -32,7 +32,7 @@ class InputDelay {
   static constexpr Duration kSlackForBurst = std::chrono::seconds(2);
   static constexpr int kSlackPerDelay = 4;
   static constexpr Duration kExtraSlackMax = std::chrono::seconds(4);
-  static constexpr int kFadesWithin = 5;  // the extra slack decays in this many times its length
+  static constexpr int kFadesWithin = 5;  // the extra slack shrinks by 1 s in this many seconds
 
   void raise_slack(Duration wanted, Instant now) {
     extra_slack_ = std::max(extra_slack(now), std::min(wanted, kExtraSlackMax));

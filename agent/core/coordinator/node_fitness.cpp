@@ -17,7 +17,8 @@ constexpr Duration kHeardWithin = std::chrono::seconds(2);
 
 bool is_clock(const NodeCondition& one) { return one.kind == ConditionKind::Clock; }
 
-// A restart of the agent is not a recovery: a fault stays until its component is known to work.
+// Returns the component faults to store. A restart of the agent is not a recovery: while the agent
+// starts, a known fault stays until its component is reported to work.
 ComponentFaults faults_of(const ComponentFaults& known, const rpc::NodeHealth& health,
                           WallTime now) {
   std::map<std::string_view, ComponentFault> all;

@@ -27,8 +27,8 @@ class OutageFinder {
     // coordinator. Otherwise WallTime::max().
     std::function<WallTime(const NodeName&)> unattended_since;
     std::function<WallTime::duration(const NodeName&)> clock_ahead;  // 0 if unknown
-    // When the node's previous agent, without a coordinator, saw the instance stop serving.
-    // Otherwise WallTime::max().
+    // When the instance stopped serving, if the node's previous agent saw that while there was no
+    // coordinator. Otherwise WallTime::max().
     std::function<WallTime(const Placement&)> stopped_serving;
   };
 

@@ -12,7 +12,7 @@ constexpr Duration kGatherFor = std::chrono::milliseconds(5);  // so that cases 
 constexpr std::size_t kCandidatesMax = 32;  // agents to search for witnesses in different zones
 constexpr int kAsksMax = 3;                 // per round, because witnesses may be dead or busy too
 // The timeout of a round's last request, in probe intervals. An overloaded witness waits for up to
-// eight.
+// eight intervals before it reports.
 constexpr int kLastAskIntervals = 10;
 constexpr Duration kVerdictKept = std::chrono::seconds(5);  // an older verdict may be wrong
 constexpr std::size_t kWitnessesNamedMax = 4;
@@ -52,8 +52,8 @@ void Witnesses::on_suspected(const NodeName& node) {
   if (agent == nullptr || can_be_asked(*agent)) to_open_.emplace(node, 1);
 }
 
-// A node without a stream gets a new case: the gossip may predate the node's death, and no stream
-// is left whose closing could open another case.
+// Closes the node's case. A node without a stream gets a new case: the gossip may predate the
+// node's death, and no stream is left whose closing could open another case.
 void Witnesses::on_alive(const NodeName& node) {
   const bool was_open = to_open_.erase(node) != 0 || cases_.contains(node);
   close(node);

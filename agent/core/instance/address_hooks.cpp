@@ -5,7 +5,7 @@ namespace {
 
 constexpr Duration kAddressHookTimeout = std::chrono::seconds(30);
 constexpr Duration kAcquireRetry = std::chrono::seconds(5);
-// Above the IDs of the instance's other hooks.
+// The IDs of these hooks start here, above the IDs of the instance's other hooks.
 constexpr std::uint64_t kAddressHookIds = std::uint64_t{1} << 32;
 
 }  // namespace
@@ -35,8 +35,9 @@ void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLe
   }
   // onRelease also runs after a failed onAcquire, which may have done part of its work.
   if (wanted || releasing() || (is_idle() && (promoted || !owes_release_))) return;
-  // After a takeover, a ReleaseNotice repairs the route. In failsafe mode another holder may be
-  // unknown, so onRelease then runs without network access.
+  // In failsafe mode another instance may hold the address unnoticed, so onRelease then runs
+  // without network access. With `withoutQuorum: takeover` that is not needed, because a
+  // ReleaseNotice makes the new holder run onAcquire again.
   const WorkloadSpec& spec = assignment_.spec;
   const bool may_have_rival = spec.without_quorum == WithoutQuorum::Stay && !lease.is_proven(spec);
   run(may_have_rival ? Hook::LateRelease : Hook::Release, now);

@@ -10,7 +10,8 @@
 namespace muster::agent {
 namespace {
 
-// After this time with a coordinator, all instances of the workload have reported the same period.
+// How long a closed gap is kept while there is a coordinator. By then, all instances of the
+// workload have reported the same period.
 constexpr Duration kGapsKept = std::chrono::minutes(1);
 constexpr Duration kFirstReadAfter = std::chrono::seconds(2);
 constexpr Duration kReadAfterMax = std::chrono::minutes(10);

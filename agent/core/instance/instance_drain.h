@@ -22,7 +22,8 @@ class InstanceDrain {
   void assume_listed() { listed_ = true; }
 
   // Returns the request to confirm that no node sends traffic to the instance; nothing if no
-  // confirmation is needed. With `even_if_unlisted`, an unready instance may still have requests.
+  // confirmation is needed. With `even_if_unlisted`, an instance that is not ready is drained too,
+  // because it may still have open requests.
   [[nodiscard]] BoxedOptional<Drain> make_request(bool even_if_unlisted);
   [[nodiscard]] Instant earliest_end() const { return drained_at_; }
   // When the drain ends if the confirmation, which is awaited until `timeout`, does not come.

@@ -30,7 +30,7 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   assignment_.released = assignment.released;
   if (assignment.wanted == Wanted::Run) policy_.set_immediate(assignment.spec.restart.immediate);
   if (lease_) lease_->on_assignment(assignment);
-  // then it needs its peers after a reboot
+  // With takeover, the instance needs its peers after a reboot, so changes to them are stored.
   const bool advertises = spec().without_quorum == WithoutQuorum::Takeover;
   if (std::exchange(assignment_.peers, assignment.peers) != assignment.peers && advertises &&
       runs())
@@ -74,7 +74,7 @@ void Instance::adopt_lease(const std::optional<failover::ResumedGuard>& guard, b
     return kill_for_restart(member_grace(spec()), "its agent ended amid a promotion or demotion",
                             now);
   }
-  // until a new assignment arrives
+  // The instance counts as the active one until a new assignment arrives.
   const bool was_active = std::exchange(assignment_.active, true);
   role_.promote(was_active || spec().on_acquire.empty() ? Standing::Active : Standing::Promoting,
                 status_.why);
@@ -179,15 +179,16 @@ void Instance::handle_lease(Instant now) {
   align(now);
 }
 
-// An instance cannot be paused while a hook runs: the hook is outside the instance's control group,
-// and would keep running.
+// Returns how long the instance may be paused; 0 if it must be stopped instead. It cannot be paused
+// while a hook runs: the hook is outside the instance's control group, and would keep running.
 Duration Instance::pause_limit() const {
   const bool steady = is_up() && progress_ == Progress::Up && !hooks_.any() && !lease_->runs_hook();
   const bool its_turn = spec().exclusive || (role_.promoted() && assignment_.active);
   return steady && its_turn ? max_pause_of(spec()) : Duration{0};
 }
 
-// The phase does not change, because an instance that is not ready would be failed over.
+// Pauses an instance whose lease has expired, or returns false if it cannot be or stay paused. The
+// phase does not change, because an instance that is not ready would be failed over.
 bool Instance::pause(Instant now) {
   const bool begins = !lease_->term().paused();
   if (!lease_->term().pause(pause_limit(), now)) return false;
@@ -257,11 +258,13 @@ void Instance::follow_role(Instant now) {
 void Instance::promote(Instant now) {
   role_.promote(Standing::Promoting, "");
   if (command_of(spec(), Hook::Promote).empty()) return follow_role(now);
-  // The fencer must know of the promotion first, and the address comes last.
+  // The lease keeper, which fences the instance if this agent cannot, must know of the promotion
+  // before the hook runs. The address is added last.
   failover::WorkloadLease::Needs first = needs();
   first.address = false;
   lease_->align(first, role_.promoted(), now);
-  // The next agent must know of the promotion too, even if this agent and the fencer die together.
+  // The next agent must know of the promotion too, even if this agent and the lease keeper both
+  // die.
   hooks_.hold_promote(now + spec().group->timeout);
   save();
 }

@@ -11,8 +11,8 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kWriteRetry = std::chrono::seconds(2);
-// A validation is repeated, because it may fail for a host name that does not resolve or a file
-// that appears later.
+// Rejected files are validated again after this time, because the cause may pass: a host name may
+// resolve later, or a missing file may appear.
 constexpr Duration kValidateAgain = std::chrono::seconds(10);
 // The time that a program needs before it can handle a signal, and to crash on files that it has
 // read.
@@ -29,9 +29,9 @@ std::string names_text(const std::vector<std::string>& names) {
   return names.size() > kNamedMax ? text + " and more" : text;
 }
 
-// If a variable is not text, systemd writes its value to the journal, and podman's JSON cannot
-// carry it. systemd also refuses Unicode's noncharacters: U+FDD0 to U+FDEF, and the last two of
-// each plane.
+// True if `value` is UTF-8 that systemd and podman accept in an environment variable. systemd
+// writes any other value to the journal, and podman's JSON cannot carry it. systemd also refuses
+// Unicode's noncharacters: U+FDD0 to U+FDEF, and the last two of each plane.
 bool is_text(std::string_view value) {
   for (std::size_t i = 0; i + 2 < value.size(); ++i) {
     const auto at = [&](std::size_t later) { return static_cast<unsigned char>(value[i + later]); };

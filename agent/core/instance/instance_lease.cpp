@@ -85,7 +85,8 @@ void InstanceLease::align(failover::WorkloadLease::Needs needs, bool promoted, I
   const std::ptrdiff_t first = std::ssize(effects);
   const bool has_hook = !assignment_.spec.on_acquire.empty();
   const bool is_proven = lease_.is_proven(assignment_.spec);
-  // Probe the address first, because onAcquire would take the route from a healthy holder.
+  // First test whether another node has the address, because onAcquire would take the route from a
+  // healthy holder.
   const bool probes_first = needs.address && has_hook && !is_proven && hooks_.is_idle() &&
                             !lease_.is_address(AddressChanged::State::Free);
   const bool runs_promote =

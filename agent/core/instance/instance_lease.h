@@ -39,12 +39,12 @@ class InstanceLease {
   void align(failover::WorkloadLease::Needs needs, bool promoted, Instant now);
   [[nodiscard]] Instant deadline() const;
 
-  // The processes of a paused instance are frozen, from the next align() on. When the lease is
-  // back, they wait for the address until `thaw_by` at most.
+  // Freezes the processes of a paused instance at the next align(). When the lease is back, they
+  // stay frozen until the instance has its address again, but no longer than `thaw_by`.
   void freeze(Instant thaw_by) { thaw_by_ = thaw_by; }
   [[nodiscard]] bool may_thaw(Instant now) const;  // false if the processes are not frozen
   void thaw() { thaw_by_ = kNever; }
-  void end_pause();  // nothing that ran under the lease continues
+  void end_pause();  // ends the pause for good: the processes will not resume
   [[nodiscard]] bool is_paused() const { return is_frozen() || lease_.paused(); }
 
   [[nodiscard]] failover::WorkloadLease& term() { return lease_; }

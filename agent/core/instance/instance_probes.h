@@ -32,8 +32,8 @@ class InstanceProbes {
   InstanceProbes(InstanceContext& context, const rpc::Assignment& assignment)
       : context_(context), assignment_(assignment) {}
 
-  // Starts the probes for a process that has run `since`. `adopted` is true if the process ran
-  // before these probes.
+  // Starts the probes for a process that was started at `since`. `adopted` is true if the process
+  // was already running, for example under an earlier agent.
   void begin(Instant since, bool adopted, Instant now);
   // Whether the current process has passed its startup probe. drop() and begin() keep this.
   void set_started(bool started) { started_ = started; }

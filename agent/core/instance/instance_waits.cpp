@@ -21,7 +21,7 @@ std::optional<bool> is_served(const discovery::ServiceList& list, const Service&
   return served;
 }
 
-// With `searches`, services with other names are examined too, which costs more.
+// With `searches`, the workload is also looked for in services with other names, which costs more.
 bool is_workload_down(const discovery::ServiceList& list, const std::string& workload,
                       bool searches) {
   if (const Service* service = list.find(workload))
@@ -42,7 +42,8 @@ void Instance::end_awaited() {
   if (lease_) lease_->term().let_lapse(false);
 }
 
-// Only with the process driver, because other drivers may still have something to clean up.
+// True if the agent may stop waiting for a killed process that does not exit. Only the process
+// driver allows that, because other drivers may still have something to clean up.
 bool Instance::may_give_up_end() const {
   const auto* ending = std::get_if<Ending>(&stage_);
   return ending != nullptr && ending->kill_reason.empty() && spec().driver == "process" &&

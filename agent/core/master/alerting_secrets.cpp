@@ -64,7 +64,8 @@ SecretNames secrets_named_by(const CommandBody& body, const ClusterState& after)
   return names;
 }
 
-// An operator may have referenced the secret before it existed.
+// Fails if a workload or a check uses one of the secrets in `added`. An operator may have
+// referenced such a secret before it existed.
 Status check_unshared(const ClusterState& state, const SecretNames& added) {
   const auto check = [&](const SecretNames& used, const std::string& user) -> Status {
     for (const std::string& name : used) {

@@ -18,8 +18,8 @@ constexpr Duration kKeptAfterElection = 40s;  // longer than it takes to detect 
 // An alert keeps firing after its instance was replaced: that is not a recovery, and the node may
 // still have the fault.
 constexpr Duration kKeptAfterReplacement = 1min;
-// Failed connections raise an alert only after this many occurrences. A dead node has been detected
-// by then.
+// Failed connections raise an alert only after this many occurrences. If the node is dead, its
+// failure has been detected by then.
 constexpr std::uint32_t kFailedConnectionsMin = 3;
 constexpr double kErrorShare = 0.1;
 constexpr double kErrorsPerSecondMin = 0.2;
@@ -90,7 +90,8 @@ void ClientAlerts::find_errors(const std::string& workload, const failover::Traf
       total.failures() < threshold_factor * kErrorsPerSecondMin)
     return void(failing_since_.erase(workload));
   const Instant since = failing_since_.try_emplace(workload, now).first->second;
-  // Long polls count as overdue until the first ones have been answered.
+  // Requests that are slow by design (long polls) count as overdue until the first ones have been
+  // answered, so the alert waits longer if they may be the cause.
   const bool may_be_polls = total.overdue < total.answers &&
                             total.failures() - total.overdue < kErrorShare * total.requests();
   if (threshold_factor == 1 && now < since + (may_be_polls ? kOverdueFor : kErrorsFor)) return;

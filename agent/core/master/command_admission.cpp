@@ -47,7 +47,8 @@ Status admit_command(const ClusterState& state, const Command& command, std::uin
   ClusterState scratch = state;
   static_cast<void>(failover::apply(scratch, scratch.index + 1, command));
   if (Status ok = check_alerting_secrets(state, scratch, command); !ok) return ok;
-  // The limits also apply while an older agent runs, which cannot read a much longer service list.
+  // The limits of older masters also apply while an older agent runs, because that agent cannot
+  // read a much longer service list.
   Status fits = failover::check_limits_of_older_masters(state, command.body, pending);
   if (fits || std::max(version, state.version) < kRelease0_10 || has_older_node(state)) return fits;
   return {};

@@ -100,7 +100,8 @@ Status check_all_nodes_know(const ClusterState& state, std::uint32_t version,
 
 using SharedConfig = std::shared_ptr<const alerting::AlertingConfig>;
 
-// An older agent or master would refuse the whole alerting configuration.
+// Fails if the alerting configuration uses a feature for which a node is too old, because that node
+// would refuse the whole configuration.
 Result<SharedConfig> readable_by_all(const ClusterState& state, SharedConfig config) {
   for (const auto& [name, node] : state.nodes) {  // any node may become a master
     if (config->first_new_feature.empty() || node.state == NodeState::Left ||
@@ -156,8 +157,8 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
                 revoke->node + " is a master, and needs its certificate: `muster masters remove " +
                     revoke->node + "` first");
   }
-  // The coordinator's clock alone decides what has expired, and one version decides what the
-  // command means.
+  // The coordinator sets the command's time and version, so that its clock alone decides what has
+  // expired, and all masters interpret the command alike.
   const WallTime asked_at = std::exchange(command.at, now);
   if (auto* put = get_if<PutToken>(&command.body)) {
     // The agent computed the expiry by its own clock. Convert it to the coordinator's clock.

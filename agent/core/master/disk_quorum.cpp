@@ -6,7 +6,7 @@ namespace muster::agent {
 
 namespace {
 
-// Rate-limited, because writes cause thousands of ticks a second.
+// Limits how often update() runs, because writes cause thousands of ticks a second.
 constexpr Duration kDisksEvery = std::chrono::milliseconds(100);
 
 }  // namespace

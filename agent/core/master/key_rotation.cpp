@@ -31,8 +31,8 @@ std::optional<CommandBody> KeyRotation::step(const ClusterState& state, Instant 
   rotations_ = {};
   if (!Issuing::rotating(state)) return std::nullopt;
   rotations_ = issuing_.rotations(state, sessions_.installed(), wall_.wall_at(now));
-  // A rotation does not wait for nodes whose certificates have expired. A wrong clock must not
-  // decide that.
+  // A CA rotation does not wait for nodes whose certificates have expired. A wrong clock could make
+  // valid certificates look expired, so the rotation pauses while this master's clock is wrong.
   if (clocks_.own_is_wrong()) rotations_.authority.command.reset();
   auto command =
       rotations_.gossip_key.command ? rotations_.gossip_key.command : rotations_.authority.command;

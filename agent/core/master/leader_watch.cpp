@@ -8,7 +8,7 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kReconnectEvery = std::chrono::milliseconds(10);
-// After this time, only the leader's silence counts.
+// The connection attempts end after this time. Only the leader's silence can then show its failure.
 constexpr Duration kReconnectFor = std::chrono::milliseconds(200);
 constexpr Duration kHandOverInterval = std::chrono::seconds(30);
 

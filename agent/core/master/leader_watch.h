@@ -21,7 +21,7 @@ class LeaderWatch {
               WallTime wall, Instant now);
 
   [[nodiscard]] MasterId id() const { return id_; }  // 0 if no leader is known
-  // Empty if no leader is known. May be is_unnamed().
+  // Empty if no leader is known. After a restart it may be an address instead (see is_unnamed()).
   [[nodiscard]] const NodeName& name() const { return name_; }
   // Empty while the leader's name is unknown, because agents find the coordinator by name.
   [[nodiscard]] NodeName known_name() const { return is_unnamed(name_) ? NodeName() : name_; }
@@ -38,7 +38,8 @@ class LeaderWatch {
   // Returns true if those connection attempts begin.
   [[nodiscard]] bool on_stream_lost(const NodeName& node, Instant now);
   [[nodiscard]] bool take_reconnect(Instant now);  // true if it is time to connect to name()
-  // true if the leader's process is gone
+  // Call when `node` has refused a connection. Returns true if it is the leader, whose process is
+  // then gone.
   [[nodiscard]] bool on_nobody_listens(const NodeName& node);
 
   // Call for each consensus message. Returns the time since the previous one.
@@ -55,7 +56,8 @@ class LeaderWatch {
   // True if this master has not handed over leadership for an hour.
   [[nodiscard]] bool has_no_recent_hand_over(Instant now) const;
 
-  // `belongs` is false on a spare master. Returns true if is_quorum_lost() has changed.
+  // `belongs` is false on a spare master, which is not one of the cluster's masters yet. Returns
+  // true if is_quorum_lost() has changed.
   [[nodiscard]] bool update(bool belongs, Instant now);
   [[nodiscard]] bool is_quorum_lost() const { return quorum_lost_; }
   // For display; kept across restarts. Rounded down to a second, so that the history stores it

@@ -10,8 +10,8 @@ namespace muster::agent {
 
 namespace {
 
-constexpr std::size_t kAlertsPerPause = 20;      // per millisecond of pause between evaluations
-constexpr std::size_t kNodesPerAlertPause = 25;  // per millisecond of pause between evaluations
+constexpr std::size_t kAlertsPerPause = 20;      // alerts per 1 ms of pause between evaluations
+constexpr std::size_t kNodesPerAlertPause = 25;  // nodes per 1 ms of pause between evaluations
 constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
 
 alerting::DeliveryOptions alerting_of(const MasterOptions& options) {

@@ -13,8 +13,8 @@
 
 namespace muster::agent {
 
-// A token is verified even if the peer is trusted, because the peer may not know yet that the token
-// was deleted.
+// `vouched` is true if the peer is trusted to identify the caller. A token is verified even then,
+// because the peer may not know yet that the token was deleted.
 Result<std::optional<Actor>> Master::authorize(std::string_view authorization, bool vouched,
                                                Role role, Instant now,
                                                std::string_view pinged) const {
@@ -104,7 +104,7 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                    reply.ok = result.has_value();
                    if (result) reply.outcome = *result;
                    if (!result) reply.error = result.error();
-                   // the limit of a frame
+                   // Truncate the texts to the length that a frame allows.
                    for (std::string* text : {&reply.outcome.text, &reply.error.text})
                      text->resize(std::min(text->size(), kEventTextBytesMax));
                    emit(SendFrame{remote.stream, std::move(reply)});
@@ -116,7 +116,7 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                  },
                  [&](const OwnStep&) { voters_.on_own_step_done(result.has_value()); },
                  [&](const OwnRotation&) { rotation_.on_done(result.has_value()); },
-                 // A lost expiry becomes due again after a while, and a renewed lease stays valid.
+                 // A failed expiry becomes due again after a while, unless the lease was renewed.
                  [](const OwnExpiry&) {},
                  [](const OwnRecord&) {},  // retried when the node asks for a renewal
                  [&](const OwnUpkeep&) { upkeep_.on_done(result.has_value()); },
@@ -207,7 +207,8 @@ void Master::join(std::uint64_t request, const rpc::Join& join, Instant now) {
   settle(now);
 }
 
-// Join tokens are presented only to masters. A worker that has one has taken it from another node.
+// Only masters may forward a join, because join tokens are presented only to masters. A worker that
+// has such a token has taken it from another node.
 void Master::join_from(StreamId stream, const rpc::Join& join, bool vouched, Instant now) {
   const Asker asker = RemoteWrite{stream, join.id};
   if (!vouched) {

@@ -8,7 +8,7 @@ namespace muster::agent {
 
 namespace {
 
-// It shares a frame with other commands.
+// Half of a frame, because a command shares its frame with other commands.
 constexpr std::size_t kCommandBytesMax = rpc::kFrameBytesMax / 2;
 
 }  // namespace

@@ -1,7 +1,7 @@
 // Tracks the reads that the coordinator has forwarded to the node that has the data, and the
 // requester of each.
 //
-// A core; owned by Master. Every read gets exactly one answer: the node's reply, or an error.
+// A core; owned by QuorumReads. Every read gets exactly one answer: the node's reply, or an error.
 #pragma once
 
 #include <cstddef>

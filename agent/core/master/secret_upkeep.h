@@ -25,7 +25,7 @@ class SecretUpkeep {
   [[nodiscard]] std::optional<CommandBody> step(const ClusterState& state,
                                                 const Electorate& electorate, bool coordinates);
   void on_done(bool applied);
-  // The result of configuration::keyring_problem().
+  // Why this master's keys cannot decrypt the state; empty if they can.
   [[nodiscard]] const std::string& lacks_keys() const { return lacks_keys_; }
 
  private:

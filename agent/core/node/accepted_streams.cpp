@@ -53,7 +53,7 @@ void AcceptedStreams::refuse(StreamId stream, const NodeName& from, rpc::HelloRe
   close(stream, "refused");
 }
 
-// A refused agent keeps trying.
+// A refused agent keeps trying, so the same refusal is logged only once per kRefusalSilence.
 bool AcceptedStreams::should_log_refusal(const NodeName& peer, const std::string& why,
                                          Instant now) {
   if (refusals_.size() >= kRefusalsMax) {

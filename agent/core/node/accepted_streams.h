@@ -21,7 +21,7 @@ class AcceptedStreams {
   struct Peer {
     std::optional<NodeName> name;  // set once its Hello was accepted
     rpc::Purpose purpose = rpc::Purpose::Agent;
-    MasterId master_id = 0;  // of its log, for Purpose::Master
+    MasterId master_id = 0;  // the ID of the peer's log, for Purpose::Master
     Instant hello_due{};
   };
 

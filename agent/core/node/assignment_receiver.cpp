@@ -16,7 +16,8 @@ void AssignmentReceiver::on_assignments(const rpc::Assignments& assignments, boo
   const Result<rpc::Assignments> unpacked = failover::unpack_assignments(assignments);
   if (!unpacked)
     effects_.push(Notice{Level::Error, "assignments are ignored: " + unpacked.error().text});
-  // Changes to a list that was never received would stop all the other instances.
+  // Ignore partial assignments until the whole list has arrived. Otherwise the supervisor would
+  // stop all instances that they do not mention.
   if (!assignments.partial) knows_assignments_ = unpacked.has_value();
   if (unpacked && knows_assignments_ && !leaving) supervisor_.on_assignments(*unpacked, now);
 }

@@ -33,7 +33,7 @@ class AssignmentReceiver {
   bool serves_https_;
   Supervisor& supervisor_;
   EffectQueue& effects_;
-  bool knows_assignments_ = false;  // the whole list, so that partial ones can be applied
+  bool knows_assignments_ = false;  // the whole list has arrived, so changes can be applied
   std::vector<std::string> images_;
   Pins download_secrets_;
   SetDownloads downloads_;                         // as last emitted

@@ -1,5 +1,5 @@
-// Keeps this node's identity current. It has the coordinator's rpc::Facts (CAs, keys, revocations)
-// installed and the node's certificate renewed, and reports both to the coordinator.
+// Keeps this node's identity current: installs the coordinator's rpc::Facts (CAs, keys,
+// revocations), renews the node's certificate, and reports both to the coordinator.
 //
 // A core; owned by Node. A wrong clock can make either fail, so both are retried when the clock is
 // corrected.

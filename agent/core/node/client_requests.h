@@ -31,7 +31,7 @@ class ClientRequests {
         session_(session),
         effects_(effects) {}
 
-  // `master` is this node's own, or null.
+  // `master` is this node's Master, or null on a worker.
   void on(const WriteRequested& event, Master* master, Instant now);
   void on(const ReadRequested& event, Master* master, Instant now);
   void on(const MastersChangeRequested& event, Master* master, Instant now);
@@ -43,8 +43,8 @@ class ClientRequests {
 
   void on_reply(const rpc::WriteReply& reply);
   void on_reply(const rpc::ReadReply& reply);
-  // Call with an answer of the own master. Returns false if the client must not get it, because the
-  // request is repeated with the next coordinator.
+  // Call with an answer from this node's Master. Returns false if the client must not get the
+  // answer, because the request is repeated with the next coordinator.
   [[nodiscard]] bool answered_here(const WriteDone& done, Instant now) {
     return questions_.answered_here(done, now);
   }

@@ -1,5 +1,5 @@
-// Tracks which node holds each floating IP, and has this node's connections to an IP ended when the
-// IP moves.
+// Tracks which node holds each floating IP, and closes this node's connections to an IP when the IP
+// moves.
 //
 // A core; owned by Node.
 #pragma once
@@ -20,8 +20,8 @@ class FloatingIpHolders {
       : self_(std::move(self)), effects_(effects) {}
 
   void on_holders(const rpc::AddressHolders& holders);
-  // Call when the status of a local instance has changed. The coordinator does not report a
-  // takeover, so this node records its own.
+  // Call when the status of a local instance has changed. The coordinator does not report a move by
+  // `withoutQuorum: takeover`, so this node records its own takeovers.
   void on_own_status(const WorkloadSpec& spec, const InstanceStatus& status);
 
  private:

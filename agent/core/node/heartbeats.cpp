@@ -7,7 +7,7 @@ namespace muster::agent {
 
 void Heartbeats::on_registered(Instant now) {
   last_ack_ = now;
-  slack_ = {};  // this coordinator has granted none, and would take a long pause for silence
+  slack_ = {};  // the new coordinator has not allowed a longer heartbeat interval yet
 }
 
 void Heartbeats::set_vitals(std::uint64_t applied, bool disk_failing) {

@@ -23,7 +23,7 @@ class Heartbeats {
     WallTime here{};
   };
 
-  // Both durations are for a small cluster. See SessionOptions.
+  // `usual_interval` and `silence_max` are the values for a small cluster. See SessionOptions.
   Heartbeats(Duration usual_interval, Duration silence_max)
       : usual_interval_(usual_interval), silence_max_(silence_max) {}
 

@@ -26,10 +26,10 @@ class KnownCluster {
         session_(session),
         effects_(effects) {}
 
-  // Returns true if the ID is new, and has it saved then.
+  // Saves the ID and returns true if the ID is new.
   [[nodiscard]] bool learn_id(const std::string& id);
   void learn_masters(const std::vector<rpc::MasterAddress>& masters);
-  // Has the session try the announced masters of cluster `id`, unless it is registered.
+  // Makes the session try the announced masters of cluster `id`, unless the agent is registered.
   void on_announced(const std::vector<discovery::Announcement>& found, const std::string& id,
                     Instant now);
   // Returns true if an announced master was tried since the last call.

@@ -43,7 +43,8 @@ class LeaderRumors {
     if (sequence >= doubt_sequence_) end_doubt();
   }
   void end_doubt() { successor_.clear(); }
-  [[nodiscard]] const NodeName& successor() const { return successor_; }  // empty without a doubt
+  // The leader that a pending rumor names; empty if no rumor is pending.
+  [[nodiscard]] const NodeName& successor() const { return successor_; }
   // Returns the successor if the time to disprove the rumor is over, and otherwise an empty name.
   [[nodiscard]] NodeName take_due_successor(Instant now) {
     return now >= doubt_until_ ? std::exchange(successor_, {}) : NodeName();

@@ -99,8 +99,9 @@ std::vector<rpc::MasterAddress> Membership::claimed_masters() const {
   return masters;
 }
 
-// In a large cluster, few members change in a second. A change without a MemberChanged (a raised
-// incarnation, a forgotten tombstone, this node) shows in the digest or in the size of the table.
+// The list is cached, because even in a large cluster few members change in a second. A change
+// without a MemberChanged (a raised incarnation, a forgotten tombstone, a change of this node)
+// shows in the digest or in the size of the table.
 std::shared_ptr<const MemberViews> Membership::member_views() const {
   const health::MemberTable& table = swim_.members();
   if (shown_.views && shown_.changes == member_changes_ && shown_.digest == table.digest() &&

@@ -33,8 +33,8 @@ class Membership {
   void on(const SyncEnded& event, Instant now);
   void on(const StreamPingEnded& event, Instant now);
   void advertise(const NodeInfo& self, Instant now);  // call when this node's role has changed
-  // The coordinator admits only a node that it sees in gossip. It is reachable, so the seeds are
-  // tried at once if this agent does not see it.
+  // The coordinator admits only a node that it sees in gossip. So if this agent has reached the
+  // coordinator but does not see it in gossip, the agent contacts its seeds at once.
   void on_registered(const NodeName& coordinator, Instant now);
   void record(const health::MemberChanged& change, Instant now);
 

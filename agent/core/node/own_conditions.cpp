@@ -8,8 +8,8 @@
 namespace muster::agent {
 namespace {
 
-// These two conditions expire automatically, because a node that placement avoids gets no chance to
-// show that it has recovered.
+// How long a failed save and repeated failed starts stay conditions. They expire automatically,
+// because a node that placement avoids gets no chance to show that it has recovered.
 constexpr Duration kUnsavedCounts = std::chrono::minutes(1);
 constexpr Duration kStartsCount = std::chrono::minutes(5);
 constexpr int kFailedStartsMin = 3;

@@ -34,7 +34,7 @@ class OwnConditions {
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] NodeConditions current() const;
   [[nodiscard]] const std::string& downloads() const { return downloads_; }  // as in NodeRecord
-  // nothing if the list of links is unchanged
+  // Returns the interfaces to watch; nothing if they have not changed since the last call.
   [[nodiscard]] std::optional<WatchLinks> take_watch();
 
  private:
@@ -54,7 +54,7 @@ class OwnConditions {
   std::map<std::string, Duration> always_;  // grace periods of the always watched interfaces
   std::map<std::string, Link> links_;
   bool watch_changed_ = false;
-  // Workloads that have failed to start since the last successful start; two are enough.
+  // Up to two workloads that have failed to start since the last successful start.
   std::set<std::string> not_started_;
   int failed_starts_ = 0;
   std::string starts_;

@@ -24,7 +24,7 @@ void OwnReports::on(const RulesEvaluated& event) {
   send_alerts();
 }
 
-// An older coordinator would close the stream.
+// Each report is sent only to a coordinator that knows it. An older one would close the stream.
 void OwnReports::send_alerts() {
   if (!session_.registered() || session_.peer_reads() < kRelease0_9) return;
   if (auto update = alerts_.take_update()) session_.send(std::move(*update));

@@ -90,7 +90,7 @@ void Shutdown::repeat_notice() {
 
 Shutdown::Step Shutdown::step(const Master* master, Instant now) {
   if (!pending_ || effects_.halted()) return Step::None;
-  if (leaving_) {  // a node that has left gets no confirmations for its drains
+  if (leaving_) {  // leave gossip last: a node that has left gets no drain confirmations
     if (!supervisor_.drains().empty()) return Step::None;
     pending_.reset();
     swim_.leave(now);

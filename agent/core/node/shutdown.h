@@ -20,7 +20,7 @@ namespace muster::agent {
 
 class Master;
 
-// In all methods, `master` is this node's own, or null.
+// In all methods, `master` is this node's Master, or null on a worker.
 class Shutdown {
  public:
   enum class Step {
@@ -42,9 +42,9 @@ class Shutdown {
   // `return_within` is how long the masters are asked to wait for this agent.
   void request_restart(Duration return_within, const Master* master, Instant now);
   void on_confirmed(const ShutdownNotice& notice, Instant now);
-  // Call with the time of the heartbeat that the coordinator has answered. Returns true if the
-  // agent may use the extensions of its leases: it ends now, and sends nothing that could undo
-  // them.
+  // Call with the send time of the heartbeat that the coordinator has answered. Returns true if the
+  // answer extends the agent's leases for a restart. The agent then exits at once, and sends
+  // nothing that could undo the extensions.
   [[nodiscard]] bool on_leases_answered(Instant sent_at, Instant now);
   void on_registered();
   void repeat_notice();  // call after registering again with the same coordinator
@@ -62,7 +62,7 @@ class Shutdown {
  private:
   struct Pending {
     ShutdownNotice notice;
-    bool known = false;                // to the masters
+    bool known = false;                // the masters have confirmed the notice
     Instant by{};                      // the end of all waiting
     Instant alone_by{};                // the end of waiting for a coordinator
     Instant lead_by = kNever;          // the end of waiting for another master to take over

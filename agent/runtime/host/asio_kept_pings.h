@@ -19,13 +19,13 @@ namespace muster::agent {
 
 class AsioKeptPings {
  public:
-  // calls `done` on the control thread
+  // Submits a write, and calls its callback on the control thread.
   using Write = std::function<void(WriteRequest, Done<Outcome>)>;
 
   AsioKeptPings(asio::io_context& io, Write write)
       : io_(io), write_(std::move(write)), timer_(io) {}
 
-  // Pre: a PingCheck. Returns false if the buffer is full
+  // Returns false if the buffer is full. Pre: the body of `request` is a PingCheck.
   [[nodiscard]] bool keep(WriteRequest request, WallTime arrived);
 
  private:

@@ -19,7 +19,8 @@
 
 namespace muster::agent {
 
-// This status shows ExecStopPost= of systemd/muster.service that no instance remains to be stopped.
+// The systemd status of an agent that has left the cluster. ExecStopPost= in systemd/muster.service
+// reads from it that no instance remains to be stopped.
 inline constexpr const char* kLeftStatus = "left";
 
 class AsioLifecycle {
@@ -42,7 +43,7 @@ class AsioLifecycle {
   void act(BeginLeaving& effect);
   void act(Halt& effect);
 
-  [[nodiscard]] bool is_awaited() const { return notify_.awaited(); }  // by systemd, to be ready
+  [[nodiscard]] bool is_awaited() const { return notify_.awaited(); }  // systemd waits for READY=1
   [[nodiscard]] bool is_leaving() const { return leaving_; }
   [[nodiscard]] bool has_left() const { return left_; }  // no instance runs here any more
 

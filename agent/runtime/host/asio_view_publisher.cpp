@@ -23,8 +23,9 @@ void AsioViewPublisher::publish(std::shared_ptr<const View> view, Progress progr
   views_.publish(std::move(view));
 }
 
-// Commits are visible almost at once, and a burst of them shares one view. So are notices, unless
-// the members have just changed. Counters may be a second old.
+// Committed changes are visible almost at once, and a burst of them shares one view. Changes that
+// were logged (on_notice()) are visible as quickly, unless the members have just changed. Counters
+// may be a second old.
 void AsioViewPublisher::schedule(const Pending& pending, Instant now) {
   Instant next = now + kViewDelayMax;
   if (pending.progress != published_ || pending.services_changed) {

@@ -1,9 +1,10 @@
-// Records the crashes of a master in DATA_DIR/aborts, from a handler of fatal signals.
+// Records in DATA_DIR/aborts, from a handler of fatal signals, that this master has crashed while
+// it was the coordinator.
 //
 // A driver (signals, one file). A process has one record. The file has one line of a fixed length,
-// "COUNT INDEX WORKLOAD". It is created at startup, so that a full disk does not prevent the write.
-// It is not synced, so the count may be too low after a power cut. Deleting the file resets the
-// count.
+// "COUNT INDEX WORKLOAD", with the fields of AbortHistory. It is created at startup, so that a full
+// disk does not prevent the write. It is not synced, so the count may be too low after a power cut.
+// Deleting the file resets the count.
 #pragma once
 
 #include <string>

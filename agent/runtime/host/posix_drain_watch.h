@@ -1,6 +1,8 @@
-// Tracks the drains that this node has to confirm, for one of its traffic paths.
+// Reports whether one traffic path of this node still uses instances that are about to stop.
 //
-// A driver. Runs on the thread of that path, which is the HTTP load balancer or the service IPs.
+// A driver. Runs on the thread of that path, which is the HTTP load balancer or the service IPs. A
+// Drain is the connection draining of one instance. It is open while the path still sends traffic
+// to the instance, and confirmed afterwards.
 #pragma once
 
 #include <functional>
@@ -24,7 +26,8 @@ class DrainWatch {
   DrainWatch(const Published<InspectDrains>& orders, bool Drain::*path, Report report)
       : orders_(orders), path_(path), report_(std::move(report)) {}
 
-  // Reports each new round, and each change within a round. A confirmed drain stays confirmed.
+  // Reports the open drains for each new InspectDrains::round, and again whenever one of them is
+  // confirmed. A confirmed drain stays confirmed.
   void poll(const FindOpen& find_open) {
     const std::shared_ptr<const InspectDrains> order = orders_.read();
     const bool is_new = std::exchange(round_, order->round) != order->round;

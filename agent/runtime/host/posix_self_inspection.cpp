@@ -56,7 +56,7 @@ WallTime last_alive_time(const std::string& data_dir) {
   const std::optional<FileStamp> stamp = stamp_of(data_dir + kAliveFile);
   if (!stamp) return {};
   const std::chrono::nanoseconds at(stamp->written_ns);
-  // The agent stopped at some time before the next touch was due.
+  // The agent stopped at some time before the next touch was due, so add half an interval.
   return WallTime(std::chrono::floor<WallTime::duration>(at + kSelfCheckEvery / 2));
 }
 
@@ -99,7 +99,8 @@ std::vector<ComponentChanged> PosixSelfInspection::run(const View& view,
 std::string PosixSelfInspection::file_trouble() {
   const std::optional<FileStamp> stamp = stamp_of(file_);
   std::error_code missing;
-  if (stamp == loaded_ || std::filesystem::is_other(file_, missing)) return {};  // a pipe
+  // A pipe, which is_other() detects, cannot be read a second time.
+  if (stamp == loaded_ || std::filesystem::is_other(file_, missing)) return {};
   const Result<Config> config = read_();
   if (config) {
     loaded_ = stamp;
@@ -111,7 +112,8 @@ std::string PosixSelfInspection::file_trouble() {
   return without_secrets(text.substr(0, end)) + (end == std::string::npos ? "" : "...");
 }
 
-// A node renews its certificate when a third of its lifetime is left.
+// A node renews its certificate when a third of its lifetime is left. The renewal is reported as
+// late when less than a sixth is left.
 void PosixSelfInspection::check_certificate(const View& view,
                                             std::vector<ComponentChanged>& found) const {
   if (!view.certificate_ends) return;

@@ -132,7 +132,8 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
 
 void AsioAddresses::Impl::end_connections(const EndConnections& order) {
   closing_.run([order, requested_at = control_now()] {
-    // The new holder first probed for the address, so the old holder was already silent that long.
+    // The new holder probed for the address before it took it, so the old holder had already been
+    // silent for the duration of those probes.
     const Duration probing = workloads::DuplicateDetection::kProbes * kProbeEvery - Ms{10};
     const auto is_dead = [&](const workloads::TcpConnection& one) {
       return one.remote_ip == order.ip && !one.is_connecting &&

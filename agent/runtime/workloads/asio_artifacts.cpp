@@ -19,7 +19,8 @@ constexpr Duration kPrefetchInterval = std::chrono::minutes(5);
 constexpr Duration kTrimEvery = std::chrono::seconds(30);
 constexpr Duration kPrefetchRetry = std::chrono::seconds(30);
 
-// The cache key plus the URLs and headers, so that a corrected URL does not wait for the wrong one.
+// Identifies a download by its cache key, URLs and headers, so that a request with a corrected URL
+// does not wait for the download from the wrong URL.
 std::string source_of(const Artifacts& artifacts) {
   std::string source = workloads::cache_key_of(artifacts);
   for (const Artifact& one : artifacts) {

@@ -22,8 +22,9 @@ constexpr Duration kActionTimeout = std::chrono::minutes(1);
 // a hanging disk must not block an action
 constexpr Duration kSaveTimeout = std::chrono::seconds(2);
 
-// Hanging targets must leave descriptors for the rest of the agent. A probe holds at most three,
-// and the limit applies three times.
+// Limits the concurrent probes, so that hanging targets leave descriptors for the rest of the
+// agent. A probe holds at most three, and AsioProber applies the limit to each of three groups of
+// probes.
 std::size_t probes_at_once() { return std::min(kCheckProbesMax, health::descriptor_limit() / 16); }
 
 ProbeResult plugin_result(const Result<workloads::CommandEnd>& end, const ProbeSpec& probe) {
@@ -33,7 +34,7 @@ ProbeResult plugin_result(const Result<workloads::CommandEnd>& end, const ProbeS
 }
 
 // Applies Consul's rule to a network probe: only HTTP status 429 is a warning. A certificate that
-// expires soon is not, because clients that ask for passing instances would lose the service.
+// expires soon counts as passing, or clients that ask for passing instances would lose the service.
 void apply_consul_rules(ProbeResult& result) {
   if (result.state == CheckState::Warning) result.state = CheckState::Passing;
   for (const auto& [figure, value] : result.figures) {

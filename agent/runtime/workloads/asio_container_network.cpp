@@ -24,7 +24,7 @@ std::string text_in(const char* path, std::size_t bytes_max) {
   return read_file(path, bytes_max, text) ? text : "";
 }
 
-// The kernel lists the listening sockets first.
+// Reading the start of the file is enough, because the kernel lists the listening sockets first.
 std::map<std::uint16_t, std::uint32_t> read_accept_queues() {
   return workloads::accept_queues(text_in("/proc/net/tcp", std::size_t{256} << 10));
 }
@@ -116,7 +116,7 @@ void AsioContainerNetwork::inspect(std::map<InstanceId, Address> ports, Instant 
             return queues_[one.second.port] > before[one.second.port];
           });
           Findings found;
-          // a reload removes the rules of all containers
+          // If any queue has grown, test all ports: a firewall reload affects every container.
           for (const auto& [instance, address] : ports) {
             if (has_grown && reaches_conmon(address)) found.unreachable.insert(instance);
           }

@@ -4,8 +4,8 @@
 // too.
 //
 // A firewall reload removes podman's rules for published ports. Connections then reach the socket
-// with which conmon reserves the port, and which never accepts. So a growing queue on that socket
-// reveals the fault, without a probe of the container.
+// with which conmon (podman's container monitor) reserves the port, and which never accepts. So a
+// growing queue on that socket reveals the fault, without a probe of the container.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +24,8 @@
 
 namespace muster::agent {
 
-// Answers DNS queries from this subnet on port 53 of its gateway. `is_needed` is set for a
-// container with `uses`.
+// Answers DNS queries from this subnet on port 53 of its gateway. `is_needed` is set if a
+// container's workload names services in its `uses` key.
 using ServeNames =
     std::function<Status(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed)>;
 
@@ -59,7 +59,7 @@ class AsioContainerNetwork {
   const ServeNames serve_names_;
   std::optional<workloads::ContainerNetwork> network_;
   bool serves_names_ = false;
-  bool has_warned_ = false;  // that containers may not resolve names
+  bool has_warned_ = false;  // about the name resolution of containers
   bool is_inspecting_ = false;
   // Used only on thread_:
   std::map<std::uint16_t, std::uint32_t> queues_;

@@ -242,7 +242,8 @@ void AsioContainers::not_started(Entry& entry, const PodmanAnswer& answer) {
 }
 
 void AsioContainers::not_started(Entry& entry, const Error& why) {
-  // An unanswered start may have worked, and no lease is renewed for that process.
+  // Kill the process: a start that podman did not answer may have worked, and no lease would be
+  // renewed for that process.
   signal_directly(entry.process, std::to_string(SIGKILL));
   // Without an answer, it is unknown whether a container exists.
   entry.container.empty() ? void(has_leftovers_ = true) : remove(entry.container);
@@ -261,7 +262,7 @@ void AsioContainers::watch(const WatchProcess& order) {
 }
 
 void AsioContainers::await_end(Entry& entry) {
-  // Only once: at a later call the process may just have exited and left its group.
+  // Look up the control group only once: by a later call, the process may have exited and left it.
   if (entry.memory_group.empty())
     entry.memory_group = workloads::memory_group_of(entry.process.pid);
   const Result<int> pidfd = workloads::open_pidfd(entry.process.pid, entry.process.start_time);
@@ -344,7 +345,7 @@ void AsioContainers::signal(const SignalProcess& order) {
   if (entry.ended) return;  // the exit status is being queried
   if (order.signal == Signal::Kill) {
     signal_directly(entry.process, std::to_string(SIGKILL));
-    return kill(entry, "SIGKILL");  // too, because only podman thaws a paused container
+    return kill(entry, "SIGKILL");  // Ask podman too, because only podman thaws a paused container.
   }
   if (const std::string& own = entry.spec.stop_signal; !own.empty()) {
     if (!signal_directly(entry.process, std::to_string(workloads::signal_number(own))))
@@ -381,7 +382,8 @@ void AsioContainers::remove(const std::string& container) {
 }
 
 void AsioContainers::inspect_network() {
-  // podman may not have been answering when the containers were adopted.
+  // Retry the start of the DNS server: podman may not have been answering when the containers were
+  // adopted.
   const auto uses = [](const auto& one) { return !one.second.spec.uses.empty(); };
   if (!entries_.empty())
     network_.serve_names(std::ranges::any_of(entries_, uses), [](bool /*serves*/) {});

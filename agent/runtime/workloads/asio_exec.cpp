@@ -19,7 +19,8 @@ namespace {
 constexpr std::size_t kSessionsMax = 32;
 constexpr Duration kSessionMax = std::chrono::hours(24 * 7);
 constexpr Duration kClientGoneAfter = std::chrono::seconds(30);
-constexpr Duration kOutputWait = std::chrono::seconds(1);        // less than a relaying agent waits
+// The longest wait for output. It is shorter than the timeout of an agent that relays the request.
+constexpr Duration kOutputWait = std::chrono::seconds(1);
 constexpr std::size_t kOutputBytesMax = std::size_t{128} << 10;  // per stream and answer
 constexpr int kNotFoundStatus = 127;
 constexpr int kNotRunStatus = 126;
@@ -181,7 +182,7 @@ void AsioExec::exchange(const ExecIo& asked, const Answer& answer) {
     if (asked.close) end(asked.session);
     return;
   }
-  answer_reader(asked.session);  // an earlier request that the client has abandoned
+  answer_reader(asked.session);  // ends an earlier request that the client has abandoned
   if (*asked.after != session.last.sequence || session.read_output())
     return answer(exec_output(session.last));
   session.reader = answer;

@@ -19,7 +19,7 @@ namespace muster::agent {
 
 class AsioExec {
  public:
-  // null if it is not on this node
+  // Returns null if the instance is not on this node.
   using FindInstance = std::function<const Instance*(InstanceId)>;
   using Answer = std::function<void(ApiResponse)>;
 

@@ -148,7 +148,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     find_frozen(own);
     const bool is_unit = own.guard.driver == "systemd" && !own.frozen.empty();
     if (is_unit && workloads::freeze_permanently(own.frozen))
-      own.frozen.clear();  // systemd kills it
+      own.frozen.clear();  // systemd kills the unit
     kill_if_frozen(own);
   }
 
@@ -180,7 +180,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     const Status frozen = group.and_then(workloads::freeze_whole);
     if (frozen) {
       own.frozen = std::move(*group);
-      // An older keeper would miss a unit's restart by systemd, so it must kill the unit in time.
+      // A unit keeps its `until`: an older keeper would miss a restart of the unit by systemd.
       if (own.guard.driver == "systemd") return;
       own.guard.until = own.guard.kill_at();
       own.guard.paused = true;
@@ -206,7 +206,7 @@ class AsioFencers::Impl : public std::enable_shared_from_this<AsioFencers::Impl>
     return !own.frozen.empty() && !own.stays_frozen;
   }
 
-  // If this agent stalls before the thaw, the keeper must kill: it could not keep the group frozen.
+  // `pause` is 0 meanwhile, so that the keeper kills: a late thaw would undo the keeper's freeze.
   void thaw(Own& own) {
     const Duration pause = std::exchange(own.guard.pause, Duration{0});
     write(own);

@@ -1,10 +1,13 @@
-// Pauses leased instances, and has the lease keeper stop them if this agent cannot.
+// Fences leased instances: pauses them, and has the lease keeper stop them if this agent cannot.
 //
-// A driver (Asio around workloads/fencing/posix_guard_table and posix_lease_keeper). Called on the
-// control thread. Its Events arrive on that thread too, but never during a call to the driver. A
-// guard is in the table when the call returns. A lease keeper runs while anything is guarded:
-// systemd's, or else a child process that a thread starts. The guards of an earlier agent expire
-// unless they are renewed.
+// The lease keeper is a separate process (workloads/fencing/posix_lease_keeper.h). It reads a
+// shared table of guards (posix_guard_table.h). A guard says when an instance must be paused or
+// killed, unless this agent renews the guard first.
+//
+// A driver (Asio). Called on the control thread. Its Events arrive on that thread too, but never
+// during a call to the driver. A guard is in the table when the call returns. A lease keeper runs
+// while anything is guarded: muster-lease.service, or else a child process that a thread starts.
+// The guards of an earlier agent expire unless they are renewed.
 #pragma once
 
 #include <functional>
@@ -32,9 +35,9 @@ class AsioFencers {
   void before_kill(InstanceId instance);  // kills frozen processes, then thaws the empty group
   // Guards a process that exists and waits for its start, before any Guard has its pid.
   void guard_process(InstanceId instance, const workloads::Process& process);
-  // A hook is about to start in the control group with this name.
+  // Adds a hook to the instance's guard. The hook is about to start in the control group `group`.
   void guard_hook(InstanceId instance, const std::string& group, bool promotes);
-  // may run concurrently with another hook
+  // Like guard_hook(), for onAcquire or onRelease, which may run concurrently with another hook.
   void guard_address_hook(InstanceId instance, const std::string& group);
   // The hook has exited. Does nothing if another hook has started since.
   void unguard_hook(InstanceId instance, const std::string& group);

@@ -86,7 +86,8 @@ void AsioLaunches::close() {
 
 void AsioLaunches::launch(workloads::Launch launch, Done done) {
   const InstanceId instance = launch.start.instance;
-  if (starts_.contains(instance)) {  // each further hanging start would cost a thread
+  // Refuse while the previous start hangs, because each hanging start occupies a thread.
+  if (starts_.contains(instance)) {
     return asio::post(io_, [open = open_, done = std::move(done)] {
       if (*open) done(start_hangs());
     });

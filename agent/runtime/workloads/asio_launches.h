@@ -36,8 +36,8 @@ class AsioLaunches {
   void run(PosixLane::Work work) { lane_.run(std::move(work)); }
   using OutputsWork = std::function<PosixLane::Finish(workloads::PosixOutputs*)>;
   void with_outputs(OutputsWork work);
-  // For work that removes what no known instance uses. `work` also gets null if a later start has
-  // overtaken it.
+  // Like with_outputs(), for work that removes what no known instance uses. `work` also gets null
+  // if a start that was requested after this call has already begun.
   void clean_up(OutputsWork work);
 
  private:
@@ -50,10 +50,10 @@ class AsioLaunches {
   void await(InstanceId instance, const std::shared_ptr<std::atomic<Instant>>& began);
 
   asio::io_context& io_;
-  std::shared_ptr<Shared> shared_;  // with the work on lane_
+  std::shared_ptr<Shared> shared_;  // shared with the tasks on lane_
   std::shared_ptr<bool> open_ = std::make_shared<bool>(true);
   std::map<InstanceId, Start> starts_;
-  std::uint64_t last_start_ = 0;  // starts are numbered
+  std::uint64_t last_start_ = 0;  // the number of the latest start
   PosixLane lane_;
 };
 

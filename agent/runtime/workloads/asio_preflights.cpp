@@ -33,7 +33,8 @@ std::string why_not_startable(const WorkloadSpec& spec, const std::string& data_
     if (state == LinkChanged::State::Missing) return "it has no interface " + address.interface;
     if (state == LinkChanged::State::Down) return "the link of " + address.interface + " is down";
   }
-  // systemd has its own PATH, and may create the user.
+  // For a unit, test only an absolute path and no user: systemd has its own PATH, and may create
+  // the user.
   const bool is_process = spec.driver == "process";
   if (spec.driver == "podman" || spec.command.empty() ||
       (!is_process && !spec.command.front().starts_with('/')))

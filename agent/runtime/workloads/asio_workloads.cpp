@@ -173,8 +173,8 @@ AsioWorkloads::EndProgram AsioWorkloads::run_for_instance(
   return [&inside, id = inside.run(container, group, *permitted, done)] { inside.cancel(id); };
 }
 
-// More runs would only pile up behind a hanging one. One run a minute is allowed, in case it
-// passes.
+// A probe is not run again while its last run hangs, because the runs would only pile up. One run a
+// minute is still allowed, in case it passes.
 bool AsioWorkloads::still_hangs(const RunProbe& order) {
   constexpr Duration kOverdueAfter = std::chrono::seconds(2);
   constexpr Duration kRunsAgainAfter = std::chrono::minutes(1);
@@ -285,7 +285,7 @@ void AsioWorkloads::run_hook(RunHook effect) {
 }
 
 void AsioWorkloads::act(EndHook& effect) {
-  // the hook may be queued there too
+  // The hook's start may still wait for the lease keeper, so queue this behind it.
   fencers_.after_keeper_start([this, key = std::pair{effect.instance, effect.id}] {
     const auto found = running_hooks_.find(key);
     if (found == running_hooks_.end()) return;
@@ -350,7 +350,7 @@ void AsioWorkloads::detect_podman(const NodeInfo& self) {
   const bool known =
       std::find(self.drivers.begin(), self.drivers.end(), "podman") != self.drivers.end();
   std::error_code error;
-  // Root in a container of root's podman is root on the node.
+  // podman counts only if root workloads are allowed: root in a container is root on the node.
   const bool there = self.takes_root_workloads && std::filesystem::exists(podman_, error) &&
                      (known || podman_listens(podman_));
   without_podman_ = there ? 0 : without_podman_ + 1;

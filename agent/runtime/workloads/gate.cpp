@@ -17,7 +17,8 @@ std::string node_user_of(const WorkloadSpec& spec) {
 NodeAction start_action_of(const WorkloadSpec& spec) {
   NodeAction action{NodeAction::Kind::Run, node_user_of(spec), spec.unit};
   if (spec.driver == kNoDriver) action.user = kUnprivilegedUser;  // it starts no program
-  // systemd resolves the user itself, so the agent could not refuse an alias of root.
+  // A unit counts as root: systemd resolves the user itself, so the agent could not refuse an alias
+  // of root.
   if (spec.driver == "systemd" && !spec.dynamic_user) action.user.clear();
   return action;
 }

@@ -52,9 +52,10 @@ workloads::Launch launch_of(std::uint64_t id, const Permitted<RunProbe>& permitt
   start.isolation = isolation_for(context, order.env);
   start.as_root = permitted.permit().may_be_root;
   start.offline = order.offline;
-  if (order.on_node && start.as_root) {  // other users cannot mount, and must be isolated
+  // Only root shares its mounts with the node. Other users cannot mount, and must stay isolated.
+  if (order.on_node && start.as_root) {
     start.isolation.sharing = workloads::MountSharing::Both;
-    // Under systemd, the launcher's own mount namespace is not the node's.
+    // Use the mounts of PID 1: under systemd, the launcher's own mount namespace is not the node's.
     if (context.launcher && context.launcher->is_service()) start.mounts_of = 1;
   }
   workloads::Launch launch{std::move(start),
@@ -64,7 +65,8 @@ workloads::Launch launch_of(std::uint64_t id, const Permitted<RunProbe>& permitt
                            order.timeout,
                            marks_of(context),
                            kind};
-  if (kind == workloads::CommandKind::Action) {  // so that kill_leftover_probes() does not find it
+  // An action gets another group name and mark, so that kill_leftover_probes() does not find it.
+  if (kind == workloads::CommandKind::Action) {
     launch.group = "muster-action-" + launch.group.substr(launch.group.find(context.agent_id));
     launch.start.env["MUSTER_PROBE"] = launch.marks["MUSTER_PROBE"] = "action";
   }

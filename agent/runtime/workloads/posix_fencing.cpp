@@ -98,8 +98,9 @@ void resume_guards(std::vector<RecoveredInstance>& recovered, const WorkloadCont
       guard.driver.clear();
       guard.group.clear();
     }
-    // Registering with the coordinator ends the lease's extension, and no instance here would
-    // shorten this guard, so shorten it now.
+    // A lease that was extended for the agent's restart loses the extension when this agent
+    // registers with the coordinator. No running instance would then shorten this guard, so shorten
+    // it now.
     const Instant soon = control_now() + failover::LeaseTimes{workloads::kLeaseMin}.guard();
     if (!guard.paused) guard.until = std::min(guard.until, soon);
     if (!table.write(slot, guard)) {

@@ -1,5 +1,8 @@
 // Finds the fencers that this agent can use, and resumes the guards of the previous agent.
 //
+// A fencer stops leased instances when their agent cannot: the lease keeper, or a watchdog device.
+// workloads/fencing/posix_guard_table.h explains guards.
+//
 // A driver (files, unix(7)). Blocks; used before the control loop runs. It starts no process.
 #pragma once
 

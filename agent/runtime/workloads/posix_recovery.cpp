@@ -153,7 +153,8 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       all.push_back({std::move(instance), started, age});
       continue;
     }
-    // An exited process that a keeper holds is adopted too: watching it yields its exit status.
+    // An exited process that its parent (workloads/process/posix_keeper.h) still holds as a zombie
+    // is adopted too: watching it yields its exit status.
     bool running = workloads::is_running(instance.pid, instance.start_time) ||
                    workloads::is_kept({instance.pid, instance.start_time});
     if (!running) {
@@ -161,7 +162,8 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       (void)workloads::signal_group(instance.pid, instance.start_time, SIGKILL);
       // The agent may have died between starting a process and saving its id.
       Lineage lineage = lineage_of(context, id, {instance.pid, instance.start_time});
-      // A leased instance gets higher tokens, which may not have been saved either.
+      // Match the fencing token only without a lease: a leased instance gets higher tokens, which
+      // may not have been saved either.
       if (lease_of(instance.assignment.spec) == Duration{0}) {
         lineage.marks["MUSTER_TOKEN"] = std::to_string(instance.assignment.token);
       }
@@ -170,7 +172,7 @@ std::vector<RecoveredInstance> recover(std::vector<workloads::StoredInstance> st
       if (!orphans.empty()) {
         instance.pid = orphans.front().pid;
         instance.start_time = orphans.front().start_time;
-        instance.assignment.active = false;  // that applied to the previous process
+        instance.assignment.active = false;  // only the previous process was active
         running = true;
       } else {
         if (!left.empty()) workloads::kill_all(lineage);

@@ -86,8 +86,9 @@ std::shared_ptr<workloads::Launcher> launcher_named_by(const char* variable) {
   return std::make_shared<workloads::Launcher>(std::string(socket));
 }
 
-// An agent that is not root has no launcher. Its unit mounts the directories that its sandbox
-// replaces below MUSTER_NODE_FILES.
+// Returns the path at which this agent sees a file of the node. An agent that is not root has no
+// launcher to open the file. Its sandbox replaces some directories, and its unit mounts the node's
+// originals below MUSTER_NODE_FILES.
 std::string outside_sandbox(const std::string& path) {
   const char* const node_files = ::secure_getenv("MUSTER_NODE_FILES");
   for (const char* replaced : {"/dev/", "/tmp/", "/var/tmp/"}) {

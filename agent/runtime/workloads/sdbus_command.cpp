@@ -58,7 +58,8 @@ class Properties {
   int failed_ = 0;
 };
 
-// The longest grace period. systemd waits this long from SIGTERM to SIGKILL if no agent sends it.
+// The longest grace period. systemd waits this long after SIGTERM, and then sends SIGKILL if no
+// agent has done so.
 std::uint64_t longest_grace_micros(const WorkloadSpec& spec) {
   Duration longest = std::max(spec.stop_grace, Duration(std::chrono::milliseconds(1)));
   for (const auto* probe : {&spec.startup, &spec.liveness}) {
@@ -144,10 +145,10 @@ void add_environment(Properties& out, const std::string& unit, const StartProces
 
 void add_limits(Properties& out, const WorkloadSpec& spec) {
   out.number("MemoryMax", spec.limits.memory_bytes);
-  if (spec.limits.memory_bytes != 0) {  // no swap on top of it, as for a process
+  if (spec.limits.memory_bytes != 0) {  // no swap beyond the limit, as for a process
     out.note(sd_bus_message_append(out.message(), "(sv)", "MemorySwapMax", "t", std::uint64_t{0}));
   }
-  // systemd stores whole percents, and would truncate the rest at its next reload.
+  // Round up: systemd stores whole percents, and would truncate the rest at its next reload.
   const std::uint64_t percents = (std::uint64_t{spec.limits.cpu_millis} + 9) / 10;
   out.number("CPUQuotaPerSecUSec", percents * kMicrosPerPercent);
   out.number("TasksMax", spec.limits.pids);

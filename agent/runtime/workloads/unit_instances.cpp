@@ -125,8 +125,8 @@ void UnitInstances::signal(const SignalProcess& order) {
     return forget(at);
   }
   at->second.stopping = true;
-  // The unit may be one that muster must not touch. Once the start is reported, the agent repeats
-  // its request to stop.
+  // Send no stop yet: the unit may be one that muster must not touch. Once the start is reported,
+  // the agent repeats its request to stop.
   if (at->second.order && at->second.job.empty()) return;
   at->second.asked = connected_;
   if (!connected_) return;
@@ -245,14 +245,15 @@ void UnitInstances::begin(Entries::iterator at) {
 void UnitInstances::on_queued(const std::string& unit, const Result<std::string>& job) {
   const auto at = entries_.find(unit);
   if (at == entries_.end() || !at->second.order) return;
-  // An order from the previous connection arrived late. The next attempt adopts that unit.
+  // The unit already exists, because an order from the previous connection arrived late. The next
+  // attempt adopts that unit.
   if (!job && job.error().code == Code::Conflict) {
     return refuse(at, {Code::Internal, job.error().text});
   }
   if (!job) return refuse(at, job.error());
   at->second.job = *job;
-  // A unit may take any time to start, and must be stoppable meanwhile, so report it now. For a
-  // command, wait: it is soon known whether it can be executed.
+  // An installed unit may take any time to start, and must be stoppable meanwhile, so report its
+  // start now. For a command, wait: it is soon known whether it can be executed.
   if (!at->second.command) report_started(at);
 }
 
@@ -287,7 +288,8 @@ void UnitInstances::report_started(Entries::iterator at) {
   Entry& entry = at->second;
   const UnitSummary summary = summarize_unit(entry.state);
   entry.pid = static_cast<std::int64_t>(entry.state.main_pid);
-  // With a remark, evaluate() reports Up together with it, so that no observer of Up misses it.
+  // If there is a warning (remark_on()), leave it to evaluate() to report Up together with the
+  // warning, so that the instance is never seen as up without it.
   const bool remarked = !remark_on(at->first, entry.everywhere, entry.state).empty();
   entry.progress = remarked ? Progress::Starting : summary.progress.value_or(Progress::Starting);
   entry.restarts = entry.state.restarts;
@@ -307,7 +309,8 @@ void UnitInstances::evaluate(Entries::iterator at, bool read_now) {
       entry.state.active == "inactive" && entry.state.tried_at == 0 && entry.state.job == 0;
   const UnitState& known = unloaded && entry.last_end ? *entry.last_end : entry.state;
   UnitSummary summary = summarize_unit(known);
-  // What the unit has set up lasts until it is stopped, and must not outlast the lease.
+  // A leased unit that has exited but stays active counts as up. What it has set up lasts until the
+  // unit is stopped, and must not outlast the lease.
   if (entry.leased && summary.next == ProcessExited::Next::Nothing) summary = {Progress::Up};
   // Count a signal as a failure, as for a process. systemd treats SIGTERM, SIGINT, SIGHUP and
   // SIGPIPE as success.
@@ -327,7 +330,7 @@ void UnitInstances::evaluate(Entries::iterator at, bool read_now) {
   }
   const bool queued = entry.state.active == "inactive" || entry.state.active == "failed";
   if (queued && entry.progress == Progress::Starting) return;  // already reported
-  if (queued && !read_now) return read(at->first);  // the job may be the one that stopped it
+  if (queued && !read_now) return read(at->first);             // the pending job may be a stop job
   if (summary.progress == Progress::Up) {
     summary.why = remark_on(at->first, entry.everywhere, entry.state);
   }
@@ -345,8 +348,9 @@ void UnitInstances::evaluate(Entries::iterator at, bool read_now) {
                                       static_cast<std::uint32_t>(more), entry.why});
 }
 
-// Stops the unit of a finished job. The job is over only when its leftover processes are gone, and
-// the unit's name is free for the next attempt.
+// Stops the unit of a command that has exited but stays active (RemainAfterExit=). The instance has
+// ended only when its leftover processes are gone, and the unit's name is free for the next
+// attempt.
 void UnitInstances::clear(Entries::iterator at) {
   Entry& entry = at->second;
   entry.last_end = entry.state;

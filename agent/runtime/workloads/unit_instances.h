@@ -2,9 +2,12 @@
 // which Events to report to the agent.
 //
 // A core: the driver (agent/runtime/workloads/asio_units.h) carries its UnitOrders to systemd and
-// its Events to the Node. Signals about a running unit are trusted. A signal that a unit has
-// stopped is confirmed by a read, because a restarting unit briefly looks stopped. Nothing is
-// reported without a connection, and every unit is read again after a reconnect.
+// its Events to the Node. D-Bus signals about a running unit are trusted. A signal that a unit has
+// stopped is confirmed by reading the unit's properties, because a restarting unit briefly looks
+// stopped. Nothing is reported without a connection, and every unit is read again after a
+// reconnect.
+//
+// A "command" is a workload without a unit file, which runs as a transient service.
 #pragma once
 
 #include <deque>
@@ -97,11 +100,11 @@ class UnitInstances {
     bool stopping = false;
     bool reading = false;  // a read is pending; its answer is newer than earlier signals
     bool asked = false;    // a start or stop was requested on this connection
-    bool cleared = false;  // the same for stopping a command that exited and stays active
+    bool cleared = false;  // like `asked`, for the stop that clear() requests
     std::int64_t pid = 0;  // this and the next two: as last reported
     Progress progress = Progress::Up;
     std::string why{};
-    std::optional<std::uint64_t> restarts{};  // already counted
+    std::optional<std::uint64_t> restarts{};  // systemd's restarts that were already counted
     UnitState state{};
     std::optional<UnitState> last_end{};  // as signalled; systemd may forget it at once
   };

@@ -42,7 +42,8 @@ function titleLink(problem: Problem): string | undefined {
     : linkTo(problem.kind === "alert-firing" ? "alerts" : `${problem.subject.kind}s`);
 }
 
-// One button cannot acknowledge several alerts of the same name. The Alerts view has buttons for each.
+// Returns the buttons that acknowledge and silence the most severe alert. If several alerts have its name, returns a
+// link to the Alerts view instead, which has buttons for each.
 function alertControls(active: Alert[]): Child {
   const paging = active.find((one) => one.labels.severity === "critical") ?? active[0];
   if (!paging) return false;
@@ -87,7 +88,7 @@ export function problemOfSubject(problem: Problem | undefined): Child {
   return problem && h("ul", { key: "problem", class: "problems" }, problemEntry(problem, true, true));
 }
 
-// The number of problems comes first. Advice is left to `muster doctor`.
+// The overview's list of problems, headed by their number. Advice is omitted; `muster doctor` prints it.
 export function problemList(): Child {
   const list = currentProblems();
   const { problems = [], notes = [], total = 0 } = list ?? {};

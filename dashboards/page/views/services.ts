@@ -40,7 +40,7 @@ const endpointState = (one: Endpoint): State => [one.state, one.ready ? "good" :
 
 export function serviceState({ ready, endpoints }: Service): State {
   if (!ready) return ["no ready endpoint", "bad"];
-  // The endpoints of a failed node stay listed after they were replaced.
+  // Ignore the endpoints of a failed node, because they stay listed after they were replaced.
   return endpoints.some((one) => !one.ready && !isIdle(one) && rows.nodes.get(one.node ?? "")?.state !== "failed")
     ? ["degraded", "warn"] : ["ready", "good"];
 }

@@ -17,8 +17,8 @@ function named(node: Node): VNode {
   return h("a", { key: node.key, class: `chip ${state[1]}`, href: linkTo("nodes", node.key) }, h("b", {}, node.key), mark(state));
 }
 
-// One path for each tone in each line. A change then leaves most paths unchanged, and the browser does not repaint
-// those.
+// Returns one SVG path for each tone in each line of marks. A node's change then leaves most paths as they are, and the
+// browser does not repaint those.
 function paths(zone: Zone, columns: number): VNode[] {
   const all: VNode[] = [];
   let at = 0;
@@ -54,7 +54,7 @@ function drawing(zone: Zone, nodes: Node[], columns: number): VNode {
     h("svg", { viewBox, role: "img", "aria-label": `A mark for each of ${nodes.length} nodes` }, paths(zone, columns)));
 }
 
-// The links above a drawing give keyboard access to the same nodes.
+// Draws one zone. The links above the drawing give keyboard access to the same nodes.
 function zoneOf(name: string, zone: Zone, columns: number): VNode {
   const nodes = zone.bad.concat(zone.warn, zone.good, zone.off);
   const counts = new Map<string, [State, number]>();

@@ -21,17 +21,18 @@ class Alarms {
   // From now on no rule fires or resolves, and the receivers work.
   void calm() { active_ = false; }
   void resolve_all();
-  // These two describe a violation, or return an empty string. The first finds a firing rule that a
-  // receiver was not notified of.
+  // Describes a firing rule that a receiver was not notified of, or returns an empty string.
   [[nodiscard]] std::string missed_firing_notification() const;
-  // Call after resolve_all(). Also finds an alert that the masters still store.
+  // Describes an alert that a receiver still considers firing, or that the masters still store.
+  // Returns an empty string if there is none. Call after resolve_all().
   [[nodiscard]] std::string missed_resolved_notification() const;
 
  private:
   void every_second();
   void send_random_command();
   [[nodiscard]] Answer answer();
-  // The last notified state of each alert, by receiver and fingerprint.
+  // The last notified state of each alert, by receiver and fingerprint. With `only_recorded`, skips
+  // the firing notifications that the masters could not record because their disks were full.
   [[nodiscard]] std::map<std::pair<std::string, std::string>, alerting::NotifiedAlert>
   last_notifications(bool only_recorded) const;
 

@@ -68,12 +68,15 @@ void OutageChecker::observe() {
   if (state != nullptr && state->index > index_) check_alerts(*state);
 }
 
-// An alert may fire a moment after the problem has ended.
+// True if the alert was allowed to resolve. A workload may have been served shortly before its
+// alert fired, because an alert may fire a moment after the problem has ended.
 bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firing) const {
   const std::string_view name = text_in(firing.alert.labels, "alertname");
   if (name == "NodeFailed") {
     const NodeName node(text_in(firing.alert.labels, "node"));
-    const bool is_replaced = state.brake && firing.alert.notifications.empty();  // by BrakeEngaged
+    // While the mass-failure brake is engaged, BrakeEngaged replaces the NodeFailed alerts that
+    // were not notified yet.
+    const bool is_replaced = state.brake && firing.alert.notifications.empty();
     return is_replaced || !state.nodes.contains(node) || last_alive_.at(node) >= firing.since;
   }
   if (name != "WorkloadDown" && name != "WorkloadFailing" && name != "NoActiveCopy") return true;

@@ -7,7 +7,7 @@
 namespace muster::sim {
 namespace {
 
-// 30 s, less a margin for clock drift
+// The canary's probation period of 30 s (kProbationPeriod), less a margin for clock drift.
 constexpr Duration kUsedFor = std::chrono::milliseconds(29'900);
 
 }  // namespace
@@ -78,8 +78,8 @@ void ConfigChecker::started(HostId id, InstanceId instance, const std::string& f
       "restarts " + std::to_string(instance) + " with " + files, now);
 }
 
-// If an agent dies after it sends a signal and before it records that, the next agent sends the
-// signal again.
+// A needless signal is a violation only if the same agent sent the previous signal. If an agent
+// dies after it sends a signal and before it records that, the next agent sends the signal again.
 void ConfigChecker::signalled(HostId id, std::uint64_t life, const Process& process,
                               const std::string& files, Instant now) {
   const auto [last, first] = signalled_.try_emplace(process.pid, life);

@@ -1,9 +1,9 @@
-// Checks that a version of the agents' configuration reaches no more nodes than its step allows,
-// and that an instance restarts only for new files.
+// Checks that a version of the agents' configuration reaches no more nodes than its rollout step
+// allows, and that an instance restarts only for new files.
 //
-// World reports what happens to this checker. In the simulator, a version of `agents` is one file
-// that names its behaviour: "good", "refused", "refused on NODE" or "crashes". A suffix makes each
-// version unique.
+// World reports what happens to this checker. In the simulator, a version of the config set
+// `agents` is one file that names its behaviour: "good", "refused", "refused on NODE" or "crashes".
+// A suffix makes each version unique.
 #pragma once
 
 #include <map>

@@ -99,7 +99,8 @@ std::string promote_unnotified(Quorum& quorum, Rng& rng) {
   const HostId old = *quorum.leader();
   std::vector<HostId> others = voters(quorum, old);
   std::erase(others, old);
-  if (others.empty()) return {};      // the two would need each other
+  // With a sole voter, the new voter could not be elected without the dead leader's vote.
+  if (others.empty()) return {};
   quorum.run_for(milliseconds(200));  // lets the leader learn that the spare has the whole log
   quorum.network().cut(old, *spare);
   const bool promoted = quorum.leader() == old && change(quorum, raft::ChangeKind::Promote, *spare);

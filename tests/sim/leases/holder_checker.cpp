@@ -51,7 +51,8 @@ void HolderChecker::observe() {
   if (!spec_.exclusive && !spec_.group) {
     const std::vector<NodeName> holders = world_.holders_of(spec_.floating_address->ip);
     if (holders == std::vector{holder_->node}) return;
-    // Replicas that are cut off lose their address to any node whose ARP probe gets no answer.
+    // When instances are cut off, any node whose ARP probe gets no answer may take the address. A
+    // lost address is therefore a violation only if the masters chose another holder.
     const bool has = std::ranges::count(holders, holder_->node) != 0;
     return !has && is_another_chosen() ? report_violation("has lost its address")
                                        : allow_demotion();

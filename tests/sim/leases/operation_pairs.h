@@ -34,7 +34,7 @@ enum class Operation {
 };
 
 enum class Situation {
-  Failsafe,    // the members reach each other, but no master
+  Failsafe,    // the members reach each other, but no master (docs/reference/leases.md)
   NoQuorum,    // two of three masters are off
   Paused,      // the holder's lease has expired
   Extended,    // the lease is extended, because the holder's agent restarts

@@ -31,7 +31,8 @@ bool moves_holder(const OperationPair& pair) {
   }
 }
 
-// An exclusive workload has neither standbys nor a failsafe mode.
+// True if the pair needs a workload with standbys. An exclusive workload has neither standbys nor a
+// failsafe mode.
 bool needs_standby(const OperationPair& pair) {
   return pair.target == Target::Standby || pair.situation == Situation::Failsafe ||
          pair.situation == Situation::Switchover;
@@ -163,7 +164,8 @@ bool Operations::find_roles() {
   return !standby_.empty() || !needs_standby(pair_);
 }
 
-// An earlier command may have stopped the holder, which takes a while to exit.
+// True if the masters still want the holder to run with its lease. An earlier command may have
+// stopped the holder, which takes a while to exit.
 bool Operations::is_holder_wanted() const {
   const auto state = world_.state();
   const auto record = state->placements.find(holder_->process.instance);
@@ -243,7 +245,8 @@ void Operations::add_fault() {
   world_.mend_partition({victim});
 }
 
-// In some runs the masters reach the standbys long before the holder.
+// Repairs the network. In some runs the masters reach the standbys long before they reach the
+// holder.
 void Operations::heal() {
   const bool cut = pair_.situation == Situation::Failsafe || pair_.situation == Situation::Paused;
   world_.heal();

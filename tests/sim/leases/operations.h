@@ -1,8 +1,8 @@
 // The mode `operations`: runs operator commands against a leased workload in a critical situation.
 //
 // A run has two episodes. Each creates a situation, runs one command in it, ends the situation and
-// waits until the cluster has converged. The seed's number selects the first pair, so consecutive
-// seeds cover all pairs.
+// waits until the cluster has converged. The seed's number selects the first pair of command and
+// situation (operation_pairs.h), so consecutive seeds cover all pairs.
 #pragma once
 
 #include <optional>

@@ -181,7 +181,8 @@ TEST_F(Availability, TheHolderIsAwayForLessThanHalfItsLease) {
     seed % 2 == 0 ? world->partition({holder}) : world->kill_agent(holder);
     EXPECT_TRUE(is_served_for(lease / 2 - 10ms));
     seed % 2 == 0 ? world->heal() : world->start(holder);
-    // The simulated TCP backs off like Linux without the socket options that agents set.
+    // A short lease gets an extra second after a partition, because the simulated TCP backs off
+    // like Linux without the socket options that agents set.
     expect_unharmed(seed % 2 == 0 && lease == 2s ? 1s : 0s);
   }
 }

@@ -67,7 +67,7 @@ bool EndChecker::has_cause_in_lease(const Host& host, const Process& process,
   // Only the previous agent knew that a promotion had not started, or that a demotion had finished.
   if (!process.exclusive && !process.promoted) return host.well_since > process.guarded_at;
   if (!placement.leased() || placement.token != process.acts_with)
-    return true;  // the lease has passed on
+    return true;  // the process no longer has the lease
   const Instant steady = std::max(process.started, process.hook_ran);
   // The agent exited before it had stored that the promotion was complete.
   if (process.promoted && host.started > steady && !process.stored_active) return true;

@@ -20,7 +20,7 @@ class EndChecker {
   // from that time.
   void on_answer(const rpc::HeartbeatAck& ack, Instant asked, Instant now);
   // Takes the state of any master and that master's current clocks. Returns the violations among
-  // the changes since the newest earlier state.
+  // the changes since the newest state that was passed before.
   [[nodiscard]] std::vector<std::string> on_state(const ClusterState& state,
                                                   const WallAnchor& clock);
   // Describes the violation, or returns an empty string if stopping this process is justified.
@@ -32,7 +32,7 @@ class EndChecker {
                                         Instant now) const;
 
   ClusterState state_;
-  // time of each grant -> time of its request
+  // For each instance: maps the time of each lease grant to the time of its request.
   std::map<InstanceId, std::map<Instant, Instant>> granted_;
   // When the masters last decided to stop the instance, or considered it lost.
   std::map<InstanceId, Instant> unwanted_;

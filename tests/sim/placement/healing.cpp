@@ -178,7 +178,7 @@ void Healing::run() {
     return world_.state() && world_.state()->nodes.size() == world_.names().size();
   };
   CHECK(world_.run_until(all_registered, 30s));
-  // The emptiest node gets the next instances.
+  // In most runs the sick node starts empty, so that it gets the next instances.
   const bool is_empty = rng_.chance(60);
   if (is_empty) world_.write(world_.coordinator(), MaintainNode{sick_, Maintenance::Cordoned});
   for (const WorkloadSpec& spec : specs_) world_.write(world_.coordinator(), PutWorkload{spec});

@@ -1,8 +1,9 @@
-// The mode `healing`: one node has a fault that no node condition describes, and instances are
-// placed on it.
+// The mode `healing`: tests that workloads are served while one node, the sick node, has a fault
+// that no node condition describes and instances are placed on it.
 //
 // All settings are the defaults. The seed's number selects the fault: either the answers to one
-// kind of effect come late or never, or programs crash or stay unready on that node only.
+// kind of effect (world/answers.h) come late or never, or programs crash or stay unready on that
+// node only.
 #pragma once
 
 #include <map>

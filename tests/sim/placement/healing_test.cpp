@@ -1,4 +1,5 @@
-// Tests the times and instance counts that the healing rule promises with default settings. Runs
+// Tests healing: an instance that is not ready in time gets a second instance on another node
+// (docs/reference/failover.md). Checks the times and instance counts with default settings. Runs
 // production Nodes in virtual time.
 #include <algorithm>
 #include <memory>

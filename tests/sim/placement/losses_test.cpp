@@ -44,7 +44,8 @@ TEST(ManyLost, NoInstanceIsPlacedOnAFailedNodeThatIsNotDetectedYet) {
   EXPECT_EQ(world.violation(), "");
 }
 
-// Gossip does not look for members that have left, and tries its seeds only every few seconds.
+// The agent must not wait for gossip to find the master: gossip does not look for members that have
+// left, and tries its seeds only every few seconds.
 TEST(AllOthersLeft, AnAgentGetsWorkAsSoonAsItsMasterIsBack) {
   WorldOptions options;
   options.nodes = 2;
@@ -128,7 +129,9 @@ TEST_F(Busy, AnAgentThatStallsForASecondKeepsItsWork) {
   EXPECT_EQ(failures(), 0U);
 }
 
-// Witnesses do not affect gossip, so only their own verdicts can add false failures.
+// Witnesses are the agents that the coordinator asks to ping a silent node
+// (docs/dev/membership.md). They do not affect gossip, so only their own verdicts can add false
+// failures.
 struct NoNodeDies : Busy, testing::WithParamInterface<std::uint64_t> {
   void expect_no_verdict_of_witnesses(Duration time) {
     for (const Instant end = world->now() + time; world->now() < end;) {

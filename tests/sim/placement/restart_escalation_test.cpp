@@ -127,7 +127,7 @@ struct Ladder : testing::Test {
   }
 
   std::unique_ptr<World> world;
-  // How often each instance had been given up when it was placed.
+  // For each instance: on how many nodes its predecessors had been given up when it was placed.
   std::map<InstanceId, std::size_t> seen;
   std::set<InstanceId> moves;  // instances that were moved
 };
@@ -143,7 +143,8 @@ TEST_F(Ladder, AnInstanceThatFailsEverywhereIsMovedUpToItsLimitAndThenGivenUp) {
   }
 }
 
-// The agent is down for less time than failure detection needs, and for more.
+// Each case runs twice: the agent is down for less time than failure detection needs, and for
+// longer.
 TEST_F(Ladder, KillingAnAgentOnAnyRungNeitherRepeatsAMoveNorLosesTheInstance) {
   std::uint64_t seed = 100;
   for (const Rung rung : kRungs) {

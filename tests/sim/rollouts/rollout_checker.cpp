@@ -64,8 +64,8 @@ void RolloutChecker::observe(const ClusterState& state, const NodeName& coordina
   if (state.jobs.contains("job")) check_runs(state, coordinator);
 }
 
-// True if a rollback adopted the instance. The ID is compared too, because times are meaningless
-// after the clocks were set back.
+// True if the instance is older than the current rollback, which adopted it instead of replacing
+// it. The ID is compared too, because times are meaningless after the clocks were set back.
 bool RolloutChecker::is_adopted(const WorkloadRecord& record, const Placement& placement) const {
   return record.roll.rollback_to != 0 && placement.revision == record.revision &&
          (placement.placed_at <= record.applied_at || placement.instance < first_of_revision_);
@@ -92,7 +92,7 @@ bool RolloutChecker::is_healthy(const WorkloadRecord& record, const Placement& p
          world_.now() - process->started >= record.spec.update->min_ready - 50ms;
 }
 
-// Checks the budget, but only for instances that the coordinator itself stops.
+// Checks that enough instances stay healthy, but only when the coordinator itself stops one.
 void RolloutChecker::check_healthy(const ClusterState& state, const WorkloadRecord& record) {
   const WorkloadSpec& spec = record.spec;
   std::set<InstanceId> healthy;

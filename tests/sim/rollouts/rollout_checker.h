@@ -1,5 +1,5 @@
-// Checks that a rollout stays within its budget and finishes, and that every scheduled time of a
-// job starts one run or counts as missed.
+// Checks that a rollout stays within its budget (maxSurge, maxUnavailable and canaries) and
+// finishes, and that every scheduled time of a job starts one run or counts as missed.
 //
 // The checker examines the coordinator's state every few milliseconds. It judges the health of a
 // new instance by the age of its process, not by that state. The workloads come from

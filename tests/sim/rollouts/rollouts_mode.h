@@ -35,7 +35,8 @@ class Releaser {
   bool on_ = true;
   bool loses_nodes_;
   bool sets_clocks_;
-  // One direction per run: a jump of 4 hours back would count as a correction.
+  // Clocks move in one direction per run. A jump from 2 hours ahead to 2 hours behind would count
+  // as a correction of the clock, after which the scheduler repeats scheduled times.
   std::chrono::hours clocks_by_;
   std::vector<NodeName> clocks_set_;
   bool poisoned_ = false;  // every process that starts crashes

@@ -76,7 +76,8 @@ void ServiceChecker::on_belief(HostId id, const agent::Node& node, HostId member
   if (belief.state != gossip::MemberState::Failed) return;
   const health::MemberTable& table = node.swim().members();
   std::size_t live = 0;
-  // The same datagram may have revived some members after it reported the failure.
+  // Counts only the members that were live before this moment. The same datagram may have revived
+  // some members after it reported the failure.
   std::size_t before = 0;
   for (const health::Member& one : table) {
     live += is_live(one) ? 1U : 0U;

@@ -1,8 +1,8 @@
-// Simulates the second fencer and floating IPs, and checks that two leased instances are never
-// active at once.
+// Simulates floating IPs and the second fencer, which pauses or kills an instance whose lease has
+// expired even if its agent hangs. Checks that two leased instances are never active at once.
 //
-// A host probes for a duplicate address only where its lease is no proof. Otherwise the lease alone
-// must prevent duplicates.
+// A simulated host probes for a duplicate address only if its lease does not prove that the address
+// is free. Otherwise the lease alone must prevent duplicates.
 #include <utility>
 
 #include "world.h"

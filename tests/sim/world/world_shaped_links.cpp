@@ -14,7 +14,8 @@ void World::shape_stream(HostId id, StreamEnd& end) {
     context = std::make_shared<agent::StreamContext>(
         agent::StreamContext{[](const rpc::Frame& frame) { return encode(frame); }, decode_frame});
   }
-  // The stream is closed however this end is destroyed, so that its unfinished frames are kept.
+  // The deleter closes the stream, so that its unfinished frames are kept for the peer's next
+  // stream no matter how this end is destroyed.
   end.frames.reset(new agent::FramedStream(context), [opened = now()](agent::FramedStream* frames) {
     frames->close(opened);
     delete frames;

@@ -18,11 +18,11 @@
 
 namespace muster::workloads {
 
-// A kind declares one of these members again if it differs.
+// Defaults for all kinds. A kind overrides a member by declaring it again.
 struct ProbeSyntax {
-  static constexpr std::string_view kPatternKey = "expect";  // of ProbeOptions::pattern
-  static constexpr std::string_view kPayloadKey = "send";    // of ProbeOptions::payload
-  static constexpr bool kHasTlsKey = false;                  // TLS is off unless a key turns it on
+  static constexpr std::string_view kPatternKey = "expect";  // the key for ProbeOptions::pattern
+  static constexpr std::string_view kPayloadKey = "send";    // the key for ProbeOptions::payload
+  static constexpr bool kHasTlsKey = false;  // true if TLS is off until `tls` is set
   static constexpr bool kIsOnlyForChecks = false;
   // The port of a check that names none; 0 if there is no default.
   static std::uint16_t default_port(const ProbeSpec& /*probe*/) { return 0; }

@@ -80,7 +80,7 @@ Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
                  asio::post(io_,
                             [this, taken = SamplesTaken{std::move(readings)}] { happened(taken); });
                }),
-      reloader_(std::move(source), std::move(own), prepared.recovered.trial.good, first,
+      reloader_(std::move(source), std::move(own), prepared.recovered.probation.good, first,
                 storage_.disk(), reload_targets(prepared.context.gate)),
       node_(prepared.options, std::move(prepared.recovered), protobuf_codec(), wall_now(),
             control_now()),
@@ -314,7 +314,7 @@ int start_and_run(const Config& own, ConfigSource source) {
   prepared->options.master.read_config = alerting::read_alerting_config;
   prepared->options.master.coordinator.read_layers = read_layers;
   prepared->options.master.coordinator.zones = load_zone;
-  prepared->recovered.trial = std::move(kept);
+  prepared->recovered.probation = std::move(kept);
   if (prepared->log != nullptr) record_aborts(config, prepared->options.master);
   const std::shared_ptr<void> lock = prepared->lock;
   Runtime runtime(own, *first, std::move(*prepared), *sealer, std::move(source));

@@ -44,7 +44,7 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
       supervisor_(options_.cluster, options_.info.name, options_.info.rpc.host, wall_, rng_,
                   recovered.instances, now, options_.files_dir),
       directory_(recovered.services, wall),
-      probation_(std::move(recovered.trial)),
+      probation_(std::move(recovered.probation)),
       shutdown_(membership_.swim(), session_, supervisor_, effects_, now) {
   options_.master.last_ran = recovered.last_ran;
   if (options_.info.master) {

@@ -80,7 +80,7 @@ struct Recovered {
   std::optional<Leaderless> leaderless;     // MasterOptions::leaderless, out of the history
   std::optional<discovery::StoredServices> services{};
   ConfigItems config_items{};
-  configuration::SaveProbation trial{};
+  configuration::SaveProbation probation{};
   std::vector<StoredCheck> checks{};
   WallTime last_ran{};  // MasterOptions::last_ran
 };

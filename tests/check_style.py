@@ -68,7 +68,7 @@ CASES = [
     ("base/a.cpp", "// Stops the copy.", [], "write instance"),
     ("base/a.cpp", "// Returns a copy of the constraint, as recommended.", [], None),
     ("base/old.cpp", "int herald_;", [], None),
-    ("base/service_publisher.cpp", "int x;", [], "the file's name"),
+    ("base/crew.cpp", "int x;", [], "the file's name"),
     ("base/a.h", "// How are bytes written?\n", [], "a statement of its job"),
     ("base/a.h", "#pragma once\n", [], "a statement of its job"),
     ("base/a.h", "// Encodes bytes.\n", [], None),

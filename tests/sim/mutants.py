@@ -77,7 +77,7 @@ def main():
                 sys.exit(f"{file} no longer has {old!r} once")
             source.write_text(with_its_batch(build, file, text.replace(old, new)))
             subprocess.run([compiler, "-std=c++20", "-w", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition",
-                            *words], cwd=build, check=True)
+                            *words, "-fsigned-char"], cwd=build, check=True)
             said = subprocess.run([program, "--mode", mode, "--seconds", seconds, "--seeds", f"1..{seeds}",
                                    "--until-violation"], capture_output=True, text=True, check=False).stdout
             found = [line for line in said.splitlines() if line.startswith("VIOLATION")]

@@ -144,8 +144,10 @@ class HttpConfig(AlertingCase):
         self.hooks({secure.root + "/old": {"tls_config": {**tls, "max_version": "TLS12"}, "enable_http2": True},
                     secure.root + "/new": {"tls_config": {**tls, "min_version": "TLS13"}},
                     secure.root + "/unnamed": {"tls_config": {"ca_file": str(pem)}}})
-        self.assertRegex(self.muster("alerts", "test", "hook", status=1), r"0\] took.*\n.*1\] took.*\n.*2\] did not")
+        self.assertRegex(self.muster("alerts", "test", "hook", status=1),
+                         r"0\] accepted.*\n.*1\] accepted.*\n.*2\] did not")
         self.assertEqual((seen["version"], secure.at("/old")[0].headers["Host"]),
                          ("TLSv1.2", secure.root.removeprefix("https://")))
         context.maximum_version = ssl.TLSVersion.TLSv1_2
-        self.assertRegex(self.muster("alerts", "test", "hook", status=1), r"0\] took.*\n.*1\] did not")
+        self.assertRegex(self.muster("alerts", "test", "hook", status=1),
+                         r"0\] accepted.*\n.*1\] did not")

@@ -128,7 +128,7 @@ class Receivers(AlertingCase):
         self.wait_alert("TestAlert")
         self.assertRegex(self.muster("alerts", "test", "some", status=1),
                          r"pagerduty\[0\] did not accept it from n1: cannot read .*/none on this master.*\n"
-                         r"some/slack\[0\] took")
+                         r"some/slack\[0\] accepted")
         self.muster("alerts", "test", "nobody", status=3)
         self.assertEqual(self.ask("POST", "/v1/receivers/some/test").status, 200)
 

@@ -38,7 +38,7 @@ class Templates(AlertingCase):
                          [["firing", "<a&b> 🔥"], ["firing", "a&amp;b"]])
         answer = self.ask("PUT", "/v1/alerts/document", "templates: [/etc/a.tmpl]")
         self.assertEqual(answer.status, 400)
-        self.assertIn(b"send it with `muster alerts apply`", answer.body)
+        self.assertIn(b"send the configuration with `muster alerts apply`", answer.body)
 
     def test_a_file_may_redefine_a_default_template(self):
         for count, name in enumerate(("slack.default.title", "__subject"), 1):

@@ -87,7 +87,7 @@ class LabelsAndTaints(NodeHelpers, ClassCase):
 
     def test_wrong_labels_taints_and_successors_are_refused(self):
         for words, status, said in ((("node", "label", "n2", "disk"), 1, "KEY=VALUE"),
-                                    (("node", "label", "n2", "zone=b"), 1, "take another key"),
+                                    (("node", "label", "n2", "zone=b"), 1, "use another key"),
                                     (("node", "label", "n9", "a=b"), 3, "n9"),
                                     (("node", "taint", "n2", "gpu=yes"), 1, "NoSchedule"),
                                     (("node", "taint", "n2", "gpu=yes:Never"), 1, "no effect"),

@@ -71,7 +71,7 @@ Status save_checks(const CheckFiles& files, const SavedChecks& checks) {
     without_secrets.order.secrets.clear();
     append_record(on_disk, without_secrets);
   }
-  const Status secrets_saved = write_records(files.in_memory, in_memory);
+  Status secrets_saved = write_records(files.in_memory, in_memory);
   return write_records(files.on_disk, on_disk).and_then([&] { return secrets_saved; });
 }
 

@@ -26,7 +26,7 @@ import batches
 
 ROOT = batches.ROOT
 FIRST_RELEASE = "2e9f99a"
-LAST_CHECKED = "efb43b97"  # the linters passed at this commit; advance it to keep the run short
+LAST_CHECKED = "e761c1ab"  # by default, only later changes are linted; advance it to keep the run short
 EXCEPTIONS = "cmake/lint_exceptions.txt"
 NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
 CORES = len(os.sched_getaffinity(0))

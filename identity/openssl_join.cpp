@@ -95,12 +95,13 @@ void note_handshake(const SSL* connection, int event, int /*value*/) {
   static_cast<PinnedAttempt*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)))->proved = true;
 }
 
-PinnedAttempt attempt_post(const PinnedPost& post, const IpAddress& to, const std::string& source) {
+PinnedAttempt attempt_post(const PinnedPost& post, const HostAddress& to,
+                           const std::string& source) {
   PinnedAttempt attempt{{post.pin, post.now, {}}};
   auto deadline = std::chrono::steady_clock::now() + kConnectTimeout;
   HttpRequest request;
   request.method = "POST";
-  request.url = "https://" + Address{to.text(), post.to.port}.text() + post.path;
+  request.url = "https://" + to.url_host() + ":" + std::to_string(post.to.port) + post.path;
   request.source_address = source;
   request.headers = {
       {"Host", post.to.text()}, {"Content-Type", "application/json"}, {"Connection", "close"}};
@@ -153,12 +154,12 @@ tl::unexpected<Error> no_master_at(const Address& to, const std::string& why) {
 }
 
 // The master's addresses that are of the same family as `post.from`.
-Result<std::vector<IpAddress>> master_addresses(const PinnedPost& post) {
+Result<std::vector<HostAddress>> master_addresses(const PinnedPost& post) {
   auto addresses = look_up_host(post.to.host);
   if (!addresses) return no_master_at(post.to, post.to.host + " is no host that is known here");
   if (post.from.empty()) return addresses;
   const bool six = is_ipv6(post.from);
-  std::erase_if(*addresses, [&](const IpAddress& one) { return one.six != six; });
+  std::erase_if(*addresses, [&](const HostAddress& one) { return one.ip.six != six; });
   if (!addresses->empty()) return addresses;
   return fail(Code::InvalidArgument,
               post.to.host + " has no address of " + (six ? "IPv6" : "IPv4") + ", as " + post.from +
@@ -176,7 +177,7 @@ Result<std::string> post_pinned(const PinnedPost& post, bool* proved) {
   sources.emplace_back();  // if there is no route from that address, the kernel chooses one
   std::string why;
   for (const std::string& source : sources) {
-    for (const IpAddress& address : *addresses) {
+    for (const HostAddress& address : *addresses) {
       const PinnedAttempt attempt = attempt_post(post, address, source);
       if (attempt.proved && proved != nullptr) *proved = true;
       if (attempt.connected) return answer_body(attempt, post.to);

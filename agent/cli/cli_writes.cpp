@@ -35,8 +35,7 @@ void add_writes(CLI::App& app, Chosen& chosen) {
                 return client.remove(path + (*keep ? "?keep" : ""));
               })
       ->add_flag("--keep", *keep, "delete the workload, and leave its systemd unit running");
-  on_workload("restart",
-              "Restart a workload's instances one at a time, or run a finished job again",
+  on_workload("restart", "Restart a workload's instances in batches, or run a finished job again",
               [](const AgentClient& client, const std::string& path) {
                 return client.post(path + "/restart", "");
               });

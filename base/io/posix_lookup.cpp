@@ -11,7 +11,12 @@
 
 namespace muster {
 
-Result<std::vector<IpAddress>> look_up_host(const std::string& host, int ip_version) {
+std::string HostAddress::url_host() const {
+  if (!ip.six) return ip.text();
+  return "[" + ip.text() + (zone == 0 ? "" : "%25" + std::to_string(zone)) + "]";
+}
+
+Result<std::vector<HostAddress>> look_up_host(const std::string& host, int ip_version) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_family = ip_version == 0 ? AF_UNSPEC : ip_version == 4 ? AF_INET : AF_INET6;
@@ -23,12 +28,16 @@ Result<std::vector<IpAddress>> look_up_host(const std::string& host, int ip_vers
   if (status != 0)
     return fail(Code::NotFound, "cannot resolve " + host + ": " + ::gai_strerror(status));
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
-  std::vector<IpAddress> addresses;
+  std::vector<HostAddress> addresses;
   for (const addrinfo* one = found; one != nullptr; one = one->ai_next) {
-    IpAddress address{one->ai_family == AF_INET6};
+    HostAddress address{{one->ai_family == AF_INET6}};
     const void* bytes = &reinterpret_cast<const sockaddr_in*>(one->ai_addr)->sin_addr;
-    if (address.six) bytes = &reinterpret_cast<const sockaddr_in6*>(one->ai_addr)->sin6_addr;
-    std::memcpy(address.bytes.data(), bytes, address.size());
+    if (address.ip.six) {
+      const auto* const six = reinterpret_cast<const sockaddr_in6*>(one->ai_addr);
+      bytes = &six->sin6_addr;
+      address.zone = six->sin6_scope_id;
+    }
+    std::memcpy(address.ip.bytes.data(), bytes, address.ip.size());
     addresses.push_back(address);
   }
   return addresses;

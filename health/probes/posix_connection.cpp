@@ -103,10 +103,10 @@ tl::unexpected<Error> ProbeDeadline::timed_out(std::string_view doing) const {
 Result<std::vector<IpAddress>> resolve_host(const std::string& host, const ProbeSpec& probe) {
   if (const auto numeric = parse_ip(normalized_host(host))) return std::vector{*numeric};
   const std::string& family = options_of(probe).ip_family;
-  auto found = look_up_host(host, family.empty() ? 0 : family == "ipv4" ? 4 : 6);
-  if (!found) return found;
+  const auto found = look_up_host(host, family.empty() ? 0 : family == "ipv4" ? 4 : 6);
+  if (!found) return tl::unexpected(found.error());
   std::vector<IpAddress> addresses;
-  for (const IpAddress& address : *found) {
+  for (const auto& [address, zone] : *found) {
     // Keep some addresses of each family, because this node may have a route for only one.
     if (static_cast<std::size_t>(std::ranges::count(addresses, address.six, &IpAddress::six)) <
         kAddressesMax / 2)

@@ -85,6 +85,15 @@ class Progress(InDirectory):
         self.assertTrue(output.endswith("8 2 1\n"), output)
 
 
+class EndToEndRunner(InDirectory):
+    def test_passes_and_failures_of_all_processes_are_counted(self):
+        output = self.bash("MUSTER_BINARY=/bin/false MUSTER_HELLO=/bin/false /usr/bin/python3 -B "
+                           f"{ROOT}/tests/e2e/run.py --jobs 2 --failures failures "
+                           "build_test.Progress test_bad_input.", 1)
+        self.assertRegex(output.splitlines()[-1], r"^2 passed, [1-9]\d* failed$")
+        self.assertIn("test_bad_input.", (self.directory / "failures").read_text())
+
+
 class ContinuousIntegration(InDirectory):
     PASSING = "part test echo 3 passed, 0 failed, 0 skipped"
 

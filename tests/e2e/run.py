@@ -1,16 +1,19 @@
 #!/usr/bin/python3
 """Runs the end-to-end tests. The last line is `N passed, N failed`; any failure is exit status 1.
 
-run.py [--binaries DIRECTORY] [--counts FILE] [--failures FILE] [--list] [--heavy] [WORD ...]
+run.py [--binaries DIRECTORY] [--counts FILE] [--failures FILE] [--list] [--heavy] [--jobs N] [WORD ...]
 
 Only tests whose name (folder.file.Class.test) contains one of the WORDs run. A sanitizer's report in an
 agent's log, or an agent that does not end, counts as a failure too.
+
+The tests mostly wait, so several processes run them, each one file at a time.
 """
 import argparse
 import atexit
+import collections
+import multiprocessing
 import pathlib
-import re
-import subprocess
+import pickle
 import sys
 import tempfile
 import time
@@ -23,14 +26,15 @@ import cluster as harness  # noqa: E402
 import shared  # noqa: E402
 import used  # noqa: E402
 
-# In the order in which they run. test_used is last, because it examines what all others have used.
-FILES = ("run_script_test", "build_test", "command_line.test_bad_input", "security.test_web_config",
+# In the order in which they start. The slowest are first, so that the processes end at about the same time.
+FILES = ("security.test_long_life", "observability.test_problems", "service_discovery.test_client_view",
+         "run_script_test", "build_test", "command_line.test_bad_input", "security.test_web_config",
          "instances.test_workloads", "instances.test_units", "instances.test_agent", "command_line.test_commands",
          "instances.test_restarts", "instances.test_restart_escalation", "scheduling.test_placement",
          "replication.test_node_records", "replication.test_released", "instances.test_processes",
          "instances.test_limits", "instances.test_containers", "instances.test_podman",
          "high_availability.test_failover", "notifications.test_alerts", "health_checks.test_probes",
-         "health_checks.test_busy", "agent_process.test_kernels", "notifications.test_silences",
+         "agent_process.test_kernels", "notifications.test_silences",
          "observability.test_metrics", "observability.test_hung_mount", "high_availability.test_healing",
          "scheduling.test_maintenance", "high_availability.test_brake", "observability.test_side_by_side",
          "observability.test_dashboards", "notifications.test_alert_resolution", "observability.test_history",
@@ -65,34 +69,49 @@ FILES = ("run_script_test", "build_test", "command_line.test_bad_input", "securi
          "web_ui.test_web_ui_actions", "high_availability.test_witnesses", "high_availability.test_active_members",
          "consul_clients.test_consul_kv", "consul_clients.test_consul_reference", "consul_clients.test_patroni",
          "replication.test_slow_links", "http_api.test_client_limits", "security.test_workload_permissions",
-         "config_sets.test_secret_output", "security.test_lock_out", "security.test_long_life",
-         "observability.test_problems", "service_discovery.test_client_view", "command_line.test_json_output",
-         "scheduling.test_manifests", "service_discovery.test_planned_stops", "health_checks.test_monitoring",
-         "test_used")
+         "config_sets.test_secret_output", "security.test_lock_out", "command_line.test_json_output",
+         "scheduling.test_manifests", "service_discovery.test_planned_stops", "health_checks.test_monitoring")
 HEAVY = ("replication.test_slow_links_large", "observability.test_incidents_all",
          "service_discovery.test_client_view_all", "documentation.test_stack")
-# These wait for timers of a minute or so. In a whole run they have a second process, beside the others.
-WAITING = ("test_long_life.", "test_consul_catalog.Reaping.", "test_steps_outlive_their_coordinator_and_files",
-           "test_a_session_outlasts_a_reader_that_pauses", "test_a_planted_secret_is_hidden", "test_torture.",
-           "test_json_output.EveryCommand.", "test_every_action_obeys_both_settings", "test_problems.",
-           "test_client_view.Faults.", "test_without_a_quorum_a_ping_is_kept")
+# These run after the others, one at a time. test_busy occupies all CPUs, and test_used examines what the others used.
+LAST = ("health_checks.test_busy", "test_used")
+
+# `failures` has a short text for each failure.
+Outcome = collections.namedtuple("Outcome", "passed failed skipped failures")
+FORK = multiprocessing.get_context("fork")
+
+
+class Counter:
+    """Counts across all processes."""
+
+    def __init__(self):
+        self.shared = FORK.Value("i", 0)
+
+    def next(self):
+        """Returns 0 at the first call, then 1, and so on."""
+        with self.shared.get_lock():
+            self.shared.value += 1
+            return self.shared.value - 1
 
 
 class Result(unittest.TextTestResult):
     """One line a test, with its duration, as it ends."""
 
     total = 0
+    started = Counter()
     passes = 0  # testsRun lacks the tests of a class that skips or fails as a whole
     began = time.monotonic()  # of what fails before the first test
 
     def startTest(self, test):
         unittest.TestResult.startTest(self, test)
+        self.started.next()
         self.began = time.monotonic()
 
-    def line(self, word, test):
+    def line(self, word, test, details=""):
         seconds = time.monotonic() - self.began
-        count = f"[{self.testsRun}/{self.total}] " if word == "ok" else ""  # ./run shows these as progress
-        self.stream.writeln(f"{count}{word:<5} {seconds:6.2f} s  {test.id()}")
+        # ./run shows the count as progress. One write, because the processes share the stream.
+        count = f"[{self.started.shared.value}/{self.total}] " if word == "ok" else ""
+        self.stream.write(f"{count}{word:<5} {seconds:6.2f} s  {test.id()}\n{details}")
         self.stream.flush()
 
     def addSuccess(self, test):
@@ -102,23 +121,21 @@ class Result(unittest.TextTestResult):
 
     def addSkip(self, test, reason):
         unittest.TestResult.addSkip(self, test, reason)
-        self.stream.writeln(f"skipped: {test.id()}: {reason}")
+        self.stream.write(f"skipped: {test.id()}: {reason}\n")
+        self.stream.flush()
 
     def addError(self, test, err):
         unittest.TestResult.addError(self, test, err)
-        self.line("ERROR", test)
-        self.stream.writeln(self.errors[-1][1])
+        self.line("ERROR", test, self.errors[-1][1])
 
     def addFailure(self, test, err):
         unittest.TestResult.addFailure(self, test, err)
-        self.line("FAIL", test)
-        self.stream.writeln(self.failures[-1][1])
+        self.line("FAIL", test, self.failures[-1][1])
 
     def addSubTest(self, test, subtest, err):
         unittest.TestResult.addSubTest(self, test, subtest, err)
         if err is not None:
-            self.line("FAIL", subtest)
-            self.stream.writeln(self._exc_info_to_string(err, test))
+            self.line("FAIL", subtest, self._exc_info_to_string(err, test))
 
     def printErrors(self):
         pass  # each was printed as it happened
@@ -136,26 +153,60 @@ def last_lines(text):
     return "\n".join(f"    {line[:400]}" for line in text.strip().splitlines()[-12:])
 
 
-class SecondProcess:
-    """Runs the tests of WAITING."""
+def run_here(files):
+    """Runs lists of tests in this process, stops their clusters, and returns an Outcome."""
+    try:
+        results = [unittest.TestSuite(tests).run(Result(sys.stdout, descriptions=False, verbosity=0))
+                   for tests in files]
+    finally:
+        shared.close()
+        harness.close_all()
+    problems = [problem for result in results for problem in result.errors + result.failures]
+    broken = {getattr(test, "test_case", test).id() for test, _ in problems}
+    broken |= {test.id() for result in results for test in result.unexpectedSuccesses}
+    findings = [str(finding) for finding in harness.Cluster.all_findings]
+    for finding in findings:
+        print(f"FAIL  {finding}", flush=True)
+    return Outcome(sum(result.passes for result in results), len(broken) + len(findings),
+                   sum(len(result.skipped) for result in results),
+                   [f"{test.id()}\n{last_lines(text)}" for test, text in problems] + findings)
 
-    def __init__(self, binaries):
-        self.directory = tempfile.TemporaryDirectory(prefix="muster-waiting-")
-        self.counts, self.failures, self.log = (pathlib.Path(self.directory.name, name)
-                                                for name in ("counts", "failures", "log"))
-        with open(self.log, "w", encoding="utf-8") as log:
-            self.process = subprocess.Popen(
-                [sys.executable, __file__, *(["--binaries", binaries] if binaries else []), "--counts", self.counts,
-                 "--failures", self.failures, *WAITING], stdout=log, stderr=log)
-        atexit.register(self.process.terminate)
 
-    def finish(self):
-        """Prints its output. Returns [passed, failed, skipped], and what failed in short."""
-        self.process.wait()
-        print(re.sub(r"(?m)^\[\d+/\d+\] |^\d+ passed, .*\n", "", self.log.read_text()), end="")
-        if not self.counts.exists():
-            return [0, 1, 0], f"the second process did not finish\n{last_lines(self.log.read_text())}\n"
-        return [int(word) for word in self.counts.read_text().split()], self.failures.read_text()
+def run_in_processes(files, jobs):
+    """Shares the files among `jobs` processes, and returns the Outcome of each process."""
+    taken = Counter()
+
+    def share():
+        while (index := taken.next()) < len(files):
+            yield files[index]
+
+    def work(report):
+        report.write_bytes(pickle.dumps((run_here(share()), used.recorded())))
+
+    outcomes = []
+    with tempfile.TemporaryDirectory(prefix="muster-outcomes-") as directory:
+        reports = [pathlib.Path(directory, str(number)) for number in range(jobs)]
+        workers = [FORK.Process(target=work, args=(report,)) for report in reports]
+        for worker in workers:
+            worker.start()
+            atexit.register(worker.terminate)  # if this process is interrupted
+        for worker, report in zip(workers, reports):
+            worker.join()
+            if report.exists():
+                outcome, recorded = pickle.loads(report.read_bytes())
+                used.add(recorded)
+            else:
+                outcome = Outcome(0, 1, 0, [f"a test process ended early, with status {worker.exitcode}"])
+                print(f"FAIL  {outcome.failures[0]}", flush=True)
+            outcomes.append(outcome)
+    return outcomes
+
+
+def chosen_tests(files, words):
+    """Returns the list of tests of each file that has one whose name contains one of the words."""
+    lists = ([test for test in tests_of(unittest.defaultTestLoader.loadTestsFromName(file))
+              if not words or any(word in test.id() for word in words)] for file in files)
+    return [tests for tests in lists if tests]
 
 
 def main():
@@ -165,45 +216,30 @@ def main():
     parser.add_argument("--failures", help="file for what failed, in short")
     parser.add_argument("--list", action="store_true", help="print the tests' names only")
     parser.add_argument("--heavy", action="store_true", help="add the tests that take minutes each")
+    parser.add_argument("--jobs", type=int, help="how many files run at once; default: 2, or 1 with a WORD")
     parser.add_argument("words", nargs="*")
     options = parser.parse_args()
     if options.binaries:
         harness.use_binaries(options.binaries)
     used.watch()
     used.whole = not options.words
-    loaded = tests_of(unittest.defaultTestLoader.loadTestsFromNames((HEAVY if options.heavy else ()) + FILES))
-    chosen = [test for test in loaded
-              if not options.words or any(word in test.id() for word in options.words)]
+    first = chosen_tests((HEAVY if options.heavy else ()) + FILES, options.words)
+    last = chosen_tests(LAST, options.words)
+    names = [test.id() for tests in first + last for test in tests]
     if options.list:
-        print("\n".join(test.id() for test in chosen))
+        print("\n".join(names))
         return 0
-    second = SecondProcess(options.binaries) if used.whole else None
-    chosen = [test for test in chosen if not second or not any(word in test.id() for word in WAITING)]
-    Result.total = len(chosen)
-    try:
-        runner = unittest.TextTestRunner(stream=sys.stdout, resultclass=Result, verbosity=0)
-        result = runner.run(unittest.TestSuite(chosen))
-    finally:
-        shared.close()
-        harness.close_all()
-    broken = {getattr(test, "test_case", test).id()
-              for test, _ in result.errors + result.failures}
-    broken |= {test.id() for test in result.unexpectedSuccesses}
-    (passed, failed, skipped), failures = second.finish() if second else ([0, 0, 0], "")
-    findings = harness.Cluster.all_findings
-    for finding in findings:
-        print(f"FAIL  {finding}")
+    Result.total = len(names)
+    jobs = options.jobs or (2 if used.whole else 1)
+    outcomes = [*run_in_processes(first, jobs), run_here(last)] if jobs > 1 else [run_here(first + last)]
+    passed, failed, skipped = (sum(outcome[field] for outcome in outcomes) for field in range(3))
     if options.failures:
-        told = [f"{test.id()}\n{last_lines(text)}" for test, text in result.errors + result.failures]
-        pathlib.Path(options.failures).write_text("\n".join([*told, *map(str, findings), failures]))
-    skipped += len(result.skipped)
-    failed += len(broken) + len(findings)
-    passed += result.passes
+        pathlib.Path(options.failures).write_text("".join(f"{text}\n" for one in outcomes for text in one.failures))
     if options.counts:
         pathlib.Path(options.counts).write_text(f"{passed} {failed} {skipped}\n")
     left_out = f", {skipped} skipped" if skipped else ""
     print(f"{passed} passed, {failed} failed{left_out}", flush=True)
-    return 1 if failed or not chosen else 0
+    return 1 if failed or not names else 0
 
 
 if __name__ == "__main__":

@@ -115,8 +115,18 @@ def watch():
 
 
 def well(start):
-    status = start.process.poll()
+    status = start.process and start.process.poll()
     return status is None or status <= 0  # a process that a signal killed ran well until then
+
+
+def recorded():
+    """Returns what this process has used, as an argument for add() in another process."""
+    return [start._replace(process=None) for start in starts if well(start)], requests, specs, alerts_notified
+
+
+def add(other):
+    for take, items in zip((starts.extend, requests.update, specs.extend, alerts_notified.update), other):
+        take(items)
 
 
 def paths_in(item, before=""):

@@ -1,5 +1,5 @@
-// Tests Dispatcher in cases that the simulator's seeds do not reach: old masters, full disks,
-// pauses and Alertmanagers.
+// Tests Dispatcher in cases that the simulator does not reach: masters of an older release, full
+// disks, a stalled coordinator, and forwarding to an Alertmanager.
 #include "alerting/dispatcher.h"
 
 #include <gtest/gtest.h>

@@ -1,4 +1,4 @@
-// Builds alerting configurations for the tests of cores.
+// Builds alerting configurations for unit tests, without parsing YAML.
 #pragma once
 
 #include <memory>

@@ -7,7 +7,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The window after five seconds on a link with this rate and a round trip of 50 ms.
+// Returns the window size in bytes after five seconds on a link with this rate and a round trip of
+// 50 ms.
 double window_on(double bytes_per_second) {
   Instant now{1h};
   ReceiveWindow window(50ms, now);

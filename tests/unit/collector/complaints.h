@@ -1,4 +1,4 @@
-// Captures the complaints of a collector during a test.
+// Captures a collector's complaints during a test: its log messages about entries that it skipped.
 #pragma once
 
 #include <string>

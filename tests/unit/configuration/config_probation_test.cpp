@@ -86,8 +86,8 @@ TEST_F(ConfigProbationTest, AVersionThatIsKnownToBeGoodNeedsNoProbation) {
   EXPECT_EQ(disk.good.version, 2U);
 }
 
-// Otherwise a coordinator whose only version was rolled back would see no reason to update this
-// agent.
+// A restarted agent must report the version that it uses. Otherwise a coordinator whose only
+// version was rolled back would see no reason to update this agent.
 TEST(ConfigProbationAfterARestart, ReportsTheVersionInUseAlthoughTheStoredReportWasDeleted) {
   SaveProbation kept;
   kept.good.version = 2;

@@ -25,7 +25,8 @@ struct PlanTest : StateTest {
     made.state_version = kStateVersion;
     return made;
   }
-  // For tests that leave an instance unready for long.
+  // Turns off the replacement of unready instances, for tests that leave an instance unready for
+  // long.
   static WorkloadSpec without_healing(WorkloadSpec spec) {
     spec.restart.elsewhere = false;
     return spec;

@@ -1,4 +1,5 @@
-// Tests that an instance with an unknown exit status has failed, even if an older agent reports it.
+// Tests that an instance with an unknown exit status counts as failed, even if an older agent does
+// not report it as failed.
 #include "base/model/legacy_texts.h"
 #include "tests/unit/failover/plan_fixture.h"
 

@@ -62,7 +62,7 @@ TEST_F(Masters, OlderFormsAreWrittenForOlderMasters) {
   EXPECT_EQ(version_for(PutWorkload{}, kRelease0_9), kRelease0_9);
 }
 
-// The kind of command is old, but this content is new.
+// Older masters know the command PutSilence, but not a matcher with a regular expression.
 TEST_F(Masters, ASilenceWithARegularExpressionNeedsNewerMasters) {
   runs("n1", kRelease0_1, "0.1.0");
   const CommonVersion common = common_version(state, kMasters);

@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Three kinds of frames are enough here.
+// A minimal encoding with three kinds of frames: Hello (H), ReadReply (R) and Heartbeat (B).
 std::string test_encode(const rpc::Frame& frame) {
   if (const auto* hello = get_if<rpc::Hello>(&frame))
     return "H" + std::to_string(hello->protocol_max);

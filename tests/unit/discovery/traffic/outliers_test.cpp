@@ -41,7 +41,8 @@ struct Balancing : testing::Test {
     return best;
   }
 
-  // Returns the largest number of endpoints that were out at once.
+  // Sends requests for `time`. Returns the largest number of endpoints that were out of rotation at
+  // once.
   std::size_t run(Duration time) {
     std::size_t most = 0;
     for (const Instant until = now + time; now < until; now += 500ms) {

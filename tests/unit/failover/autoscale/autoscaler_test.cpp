@@ -24,7 +24,8 @@ struct AutoscalerTest : testing::Test {
     situation.seen = std::move(seen);
     return situation.replicas = scaler->decide(spec, situation, now += later).replicas;
   }
-  // Returns the first count of an autoscaler that has existed for the whole scale-down window.
+  // Returns the first replica count that a new autoscaler decides, once the scale-down window of
+  // five minutes has passed.
   std::uint32_t first(std::uint32_t replicas, std::vector<Observed> seen) {
     scaler.emplace(situation.replicas = replicas, now);
     return count(5min, std::move(seen));

@@ -88,10 +88,11 @@ TEST(RaftPromises, AMasterThatWasDownWhileFiveGrewToSevenUsesTheNewList) {
   EXPECT_TRUE(cluster.wrong.empty()) << cluster.wrong.front();
 }
 
-// --- a disk that was set back ---
+// --- a disk that was set back to an older state ---
 
 struct SetBack : testing::Test {
-  // Returns the disk of `id` as it was after three writes, and then writes some more.
+  // Makes three writes, copies the disk of `id`, and makes 20 more writes. Returns the outdated
+  // copy.
   raft::Stored old_disk_of(MasterId id) {
     write(3);
     raft::Stored old = cluster.master(id).disk;
@@ -164,7 +165,8 @@ TEST_F(SetBack, AMasterThatHasAllAcknowledgedEntriesIsAccepted) {
 }
 
 // Entries that a follower has confirmed, but that no majority had, may be truncated by a leader
-// that never had them. That is no sign of an old disk, however the follower restarts.
+// that never had them. The shorter log must not count as a disk that was set back, even after the
+// follower restarts.
 TEST(RaftPromises, ATruncatedLogDoesNotCountAsSetBack) {
   Cluster five(5, 6);
   const MasterId first = five.elect();

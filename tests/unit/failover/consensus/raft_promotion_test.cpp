@@ -24,7 +24,7 @@ TEST(RaftPromotion, AVoterThatIsUnawareOfItsPromotionHelpsToElectASuccessor) {
     cluster.boot_anew(3);
     make(cluster, ChangeKind::Add, 3);
     ASSERT_TRUE(cluster.run_until(seconds(1), [&] { return cluster.converged(); }));
-    cluster.run(milliseconds(50));  // until that is acknowledged
+    cluster.run(milliseconds(50));  // until the leader knows that master 3 has caught up
     const MasterId old = cluster.ready_leader();
     cluster.cut(old, 3, true);
     make(cluster, ChangeKind::Promote, 3);

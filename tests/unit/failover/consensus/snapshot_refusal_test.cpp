@@ -1,5 +1,5 @@
-// Tests when the next snapshot is requested: after one that could not be loaded, and after a large
-// one.
+// Tests when the Raft engine requests the next snapshot: after a request that got no snapshot, and
+// after a large snapshot.
 #include "tests/unit/failover/consensus/raft_lone.h"
 
 namespace muster::failover::test {

@@ -10,7 +10,7 @@ namespace {
 
 using gossip::LeaseMessage;
 
-// Instance 1 is active with token 9, and 2 and 3 are its standbys.
+// Instance 1 is active with fencing token 9, and instances 2 and 3 are its standbys.
 struct FailsafeTest : testing::Test {
   void SetUp() override {
     (void)lease.align({.lease = true}, {}, now);
@@ -126,7 +126,8 @@ TEST_F(FailsafeTest, ANewAgentPromisesNothingForOneLease) {
   EXPECT_TRUE(restarted.promise(asked, now + 2020ms));
 }
 
-// Instance 1 may be in failsafe mode and knows instance 2, but not 3.
+// Instance 1 may be in failsafe mode. It needs the promise of instance 2, but does not know of
+// instance 3.
 struct FailsafeGateTest : StateTest {
   void SetUp() override {
     WorkloadSpec lb = spec("lb", 3);

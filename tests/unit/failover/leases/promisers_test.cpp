@@ -13,7 +13,8 @@ namespace {
 using Fence = HolderFence::Kind;
 using Ids = std::vector<InstanceId>;
 
-// Instance 1 on n1 is active, and needs the promise of instance 2 on n2.
+// Instance 1 on n1 is active. To stay active without a coordinator, it needs the promise of
+// instance 2 on n2 not to take over.
 struct PromisersTest : StateTest {
   void SetUp() override {
     state.version = kStateVersion;

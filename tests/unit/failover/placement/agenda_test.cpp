@@ -1,4 +1,5 @@
-// Tests that following a cluster incrementally gives the same results as starting from scratch.
+// Tests that incremental planning and assignment tracking give the same results as starting from
+// scratch.
 #include "failover/placement/agenda.h"
 
 #include "base/rng.h"

@@ -1,5 +1,5 @@
-// Tests the coordinator's part of the restart limits: an instance that its node has given up is
-// moved, a limited number of times.
+// Tests the coordinator's part of the restart limits: an instance that its agent has stopped
+// restarting ("given up") is moved to another node, a limited number of times.
 #include <set>
 
 #include "base/model/restart_escalation.h"

@@ -1,4 +1,4 @@
-// Tests each planner of a plan in isolation.
+// Tests PlanDraft and the classes that add decisions to it, each in isolation.
 #include "failover/placement/plan_draft.h"
 
 #include "failover/jobs/job_planner.h"

@@ -151,7 +151,7 @@ TEST_F(SickNodesTest, TheOnlyInstanceOfAFloatingIpIsReplacedOnceOnAGoodLink) {
   edge.floating_address = {"10.0.0.50/24", "eth1"};
   apply_and_run(edge);
   link_down("n1");
-  for (int plans = 0; plans < 2; ++plans) {  // its replacement takes a while
+  for (int plans = 0; plans < 2; ++plans) {  // the replacement is not ready during these plans
     for (CommandBody& body : plan(state, wall).commands) ASSERT_TRUE(put(std::move(body)));
   }
   run();

@@ -9,7 +9,7 @@ struct FailoversTest : StateTest {
   void SetUp() override {
     for (const char* name : {"n1", "n2", "n3"}) node(name);
     ASSERT_TRUE(put(CoordinatorElected{"n1", 1, ""}));
-    // The name is also a word in the texts of events.
+    // The workload is named "on" because that word also occurs in the texts of events.
     ASSERT_TRUE(put(PutWorkload{spec("on", 3)}));
     settle();
   }

@@ -11,7 +11,7 @@ struct RequestsTest : testing::Test {
     return apply(state, ++index,
                  {.body = AlertResolved{"x"}, .at = wall, .request = id, .version = version});
   }
-  // Sends more than kRequestsMax requests, as many as arrive at full speed.
+  // Sends more than kRequestsMax requests, spread evenly over `during`.
   void flood(std::chrono::milliseconds during) {
     constexpr std::size_t kMany = kRequestsMax + 1000;
     const WallTime began = wall;

@@ -9,7 +9,7 @@ namespace {
 struct LastCall : SwimTest {
   void SetUp() override {
     ASSERT_TRUE(settle(60));
-    net.run(20s);  // lets the instability from joining decay
+    net.run(20s);  // lets the failure detector's backoff after the joins decay
   }
   void deliver_suspicion(int receiver, int suspect) {
     gossip::Packet packet;

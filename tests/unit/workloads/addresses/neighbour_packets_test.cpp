@@ -70,7 +70,8 @@ TEST(NeighbourPackets, AnOrdinaryLookupIsNotAClaim) {
   auto request = packet_of(kProbed);
   request.at(14) = 10;
   EXPECT_EQ(claim_on("10.80.0.50", request), AddressClaim::None);
-  request = packet_of(kSolicited);  // from fd80::; a reserved field keeps the checksum valid
+  // Sets the source address to fd80::, and changes a reserved field to keep the checksum valid.
+  request = packet_of(kSolicited);
   request.at(8) = 0xfd, request.at(9) = 0x80, request.at(46) = 0x02, request.at(47) = 0x7f;
   EXPECT_EQ(claim_on("fd80::50", request), AddressClaim::None);
 }

@@ -1,5 +1,5 @@
 // Tests when the coordinator removes a dead node from the state, and what it writes while a master
-// is old.
+// runs an older release.
 #include "base/state_version.h"
 #include "coordinator_fixture.h"
 

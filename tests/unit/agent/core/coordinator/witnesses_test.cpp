@@ -1,4 +1,5 @@
-// Tests how the coordinator of a cluster with more than ten nodes detects dead nodes.
+// Tests how the coordinator of a cluster with more than ten nodes detects dead nodes: it asks other
+// agents, the witnesses, to ping them.
 #include "agent/core/coordinator/witnesses.h"
 
 #include "agent/core/coordinator/agent_pacing.h"
@@ -7,7 +8,8 @@
 namespace muster::agent {
 namespace {
 
-// Node nI is on stream I, in one of four zones. The test answers for the witnesses.
+// Node n7 is on stream 7, and so on. The nodes are spread over four zones. The test answers for the
+// witnesses.
 struct WitnessesTest : CoordinatorTest {
   static NodeName name_of(StreamId stream) { return "n" + std::to_string(stream); }
   static std::string zone_of(StreamId stream) { return std::to_string(stream % 4); }

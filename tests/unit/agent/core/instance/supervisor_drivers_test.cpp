@@ -1,5 +1,5 @@
-// Tests instances whose driver does more than start a process: it restarts them, and reports when
-// they can serve.
+// Tests instances whose driver does more than start a process: the driver also restarts them, and
+// reports when they can serve.
 #include "supervisor_fixture.h"
 
 namespace muster::agent {

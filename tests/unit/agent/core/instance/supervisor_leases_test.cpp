@@ -162,7 +162,7 @@ TEST_F(SupervisorLeases, AnActiveUnitThatIsRestartedByHandIsPromotedAgain) {
   member_is_active();
   supervisor->on(ProcessChanged{1, 100, 5, Progress::Ending}, now);
   supervisor->on(ProcessChanged{1, 101, 6, Progress::Up}, now);
-  saved(1);  // the save that records that it has stopped serving
+  saved(1);  // completes the save that records that the unit has stopped serving
   saved(1);
   saved(1);
   EXPECT_EQ(only<RunHook>().at(0).hook, Hook::Promote);

@@ -25,7 +25,7 @@ struct NodePartsFixture : testing::Test {
     info.rpc = {"10.0.0.4", 7947};
     return info;
   }
-  // Registers the session with n1, which reads the commands of `version`.
+  // Registers the session with the coordinator n1, which reports `version` as its state version.
   void connect(std::uint32_t version = kStateVersion) {
     session.tick(now);
     StreamId stream = 0;

@@ -160,7 +160,7 @@ TEST_F(UnitInstancesTest, TheExitStatusOfAnUnloadedUnitComesFromEarlierSignals) 
   UnitState succeeded = state_of(kUnit, "inactive", "dead");
   succeeded.exit_code = 1;
   signalled(kUnit, succeeded);
-  signalled(kUnit, unloaded);  // another client has queried the unit
+  signalled(kUnit, unloaded);  // another client's query makes systemd signal empty values
   read(kUnit, unloaded);
   EXPECT_EQ(reported<ProcessExited>().at(0).how, "exit 0");
   EXPECT_FALSE(reported<ProcessExited>().at(0).failed);

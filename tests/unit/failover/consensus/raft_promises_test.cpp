@@ -91,8 +91,7 @@ TEST(RaftPromises, AMasterThatWasDownWhileFiveGrewToSevenUsesTheNewList) {
 // --- a disk that was set back to an older state ---
 
 struct SetBack : testing::Test {
-  // Makes three writes, copies the disk of `id`, and makes 20 more writes. Returns the outdated
-  // copy.
+  // Makes 23 writes, and returns the outdated disk that master `id` had after the first three.
   raft::Stored old_disk_of(MasterId id) {
     write(3);
     raft::Stored old = cluster.master(id).disk;

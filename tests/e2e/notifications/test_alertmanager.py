@@ -65,7 +65,7 @@ class Compatibility(AlertingCase):
         self.assertIn("no silence has the id", self.ask("GET", API + "/silence/none").body.decode())
         self.assertIn("the silence would be over", self.ask("POST", API + "/silences", {
             "matchers": [{"name": "a", "value": "b"}], "startsAt": stamp(-9), "endsAt": stamp(-5)}).body.decode())
-        self.wait_alert("Loud", "resolved")  # it was not sent again within resolve_timeout
+        self.wait_alert("Loud", "resolved")  # Loud was not posted again within resolve_timeout
         self.amtool("silence", "update", silence, "--duration=2h")
         self.assertEqual(self.receiver.alerts("Quiet"), [])
         self.amtool("silence", "expire", silence)
@@ -86,7 +86,7 @@ class Compatibility(AlertingCase):
         self.assertEqual([child[key] for key in ("group_wait", "group_interval", "repeat_interval")],
                          ["100ms", "200ms", "90m"])
         self.assertEqual(shown["inhibit_rules"], [rule])
-        self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "hook\n")  # amtool can parse all of that
+        self.assertEqual(self.amtool("config", "routes", "test", "team=db"), "hook\n")  # amtool can parse this status
         self.assertIn(f'\nalertmanager_build_info{{version="{status["versionInfo"]["version"]}"}} 1\n',
                       self.ask("GET", "/alertmanager/metrics").body.decode())
 
@@ -115,7 +115,8 @@ class Compatibility(AlertingCase):
 
     def test_prometheus_sends_its_alerts(self):
         self.apply()
-        (self.files / "rules.yml").write_text(  # Prometheus discovers its Alertmanagers after 5 s
+        # `for: 6s` delays the alert, because Prometheus discovers its Alertmanagers only after 5 s.
+        (self.files / "rules.yml").write_text(
             "groups: [{name: g, rules: [{alert: Always, expr: vector(1), for: 6s}]}]")
         prometheus = Prometheus(self.cluster, configuration=json.dumps({
             "global": {"evaluation_interval": "500ms"}, "rule_files": [f"{self.files}/rules.yml"],

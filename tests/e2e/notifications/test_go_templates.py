@@ -113,7 +113,8 @@ class Generator:
     def output(self) -> str:
         if not self.html:
             return self.action("<any>")
-        # muster and later versions of Go refuse < and > in CSS, and an empty value without quotes.
+        # Generates no < or > in CSS, and no empty value for an unquoted attribute. muster and Go versions later than
+        # amtool's refuse both.
         markup = self.rng.choice(MARKUP)
         values = ['"#c00"', '"a;b"', "<int>", "$.Receiver"] if "style" in markup else ["<any>", "<string> | urlquery"]
         if self.rng.random() < 0.1:

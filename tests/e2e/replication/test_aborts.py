@@ -1,4 +1,4 @@
-"""Tests that no command aborts the masters, and that a master that aborts repeatedly runs without its planner."""
+"""Tests that no command aborts the masters, and that a master suspends placement after repeated aborts."""
 import json
 import resource
 import signal

@@ -87,7 +87,7 @@ class TwoClusters(unittest.TestCase):
             said = production.wait_for(
                 lambda: [line for line in log.read_text().splitlines()
                          if "belongs to another cluster" in line], "production to say so", 15)
-            late.agent.send_signal(signal.SIGTERM)  # from its second start on, n5 knows its cluster
+            late.agent.send_signal(signal.SIGTERM)  # on every later start, n5 already knows its cluster ID
             late.agent.wait(10 * harness.SCALE)
             staging.start("n5")
             staging.wait_whole(20)
@@ -98,7 +98,8 @@ class TwoClusters(unittest.TestCase):
         production.wait_for(lambda: self.alone(production, ["n1", "n2"]), "the separation", 5)
         for cluster, sequence in since.items():
             self.undisturbed(cluster, sequence)
-        # `outsiders` lists the node last seen of each other cluster. That is n5, which keeps contacting production.
+        # `outsiders` lists, for each foreign cluster, the node that was seen last. For staging that is n5, which keeps
+        # contacting production.
         production.wait_for(lambda: [one["name"] for one in production.status("n1")["outsiders"]]
                             == ["n5"], "n5 to be the outsider", 60)
         status = production.status("n1")
@@ -133,7 +134,7 @@ class TwoClusters(unittest.TestCase):
         ours, theirs = ready_instance(production), ready_instance(staging)
         self.assertEqual((ours["instance"], ours["token"]), (theirs["instance"], theirs["token"]))
         production.kill_agent("n2")
-        os.killpg(ours["pid"], signal.SIGKILL)  # the next agent searches for its leftover processes
+        os.killpg(ours["pid"], signal.SIGKILL)  # the restarted agent searches for this instance's leftover processes
         production.start("n2")
         production.wait_for(lambda: ready_instance(production)["pid"] != ours["pid"], "another instance", 20)
         self.assertNotEqual(ready_instance(production)["pid"], theirs["pid"])
@@ -171,7 +172,7 @@ class Moved(unittest.TestCase):
         for last, leaves in (("44", False), ("45", False), ("46", True)):
             node.address = cluster.network + last
             node.config.write_text(cluster.config_text(node, listen=node.address))
-            if leaves:  # SIGINT: the agent announces that it leaves, which not all members have received yet
+            if leaves:  # On SIGINT the agent announces that it leaves. It returns before all members have learned that.
                 node.wanted = False
                 node.agent.send_signal(signal.SIGINT)
                 self.assertEqual(node.agent.wait(20 * harness.SCALE), 0)

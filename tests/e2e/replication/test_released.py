@@ -95,7 +95,7 @@ class Released(unittest.TestCase):
         self.machine.shell(f"mount -t tmpfs tmpfs {HOME}")
 
     def releases(self, having="data"):
-        """Returns the fixture folders that contain `having`. Versions between releases lack commands and routes."""
+        """Returns the fixture folders that contain the file or folder `having`. Some lack cli.txt and openapi.yaml."""
         releases = sorted(path.parent for path in RELEASED.glob(f"*/{having}"))
         self.assertTrue(releases)
         return releases

@@ -243,7 +243,7 @@ class Schedules(JobHelpers, unittest.TestCase):
         self.assertEqual(due, seconds("2031-01-11T01:30:00"))
         self.wait_metric("muster_job_next_run_timestamp_seconds", "nightly", lambda value: value == due)
         nights = [due, due + 24 * 3600]
-        # just before the coordinator starts the run, and while it does
+        # The offsets, in seconds, kill the coordinator just before it starts the run, and while it starts the run.
         for count, (night, offset) in enumerate(zip(nights, (-0.05, 0.002)), 1):
             self.cluster.start_at(night - 3)
             coordinator = self.wait(self.cluster.coordinator, "a coordinator")

@@ -100,7 +100,8 @@ class Maintenance(OperatorCase):
         self.assertEqual(self.receiver.alerts("CoordinatorChanged", "firing", since, **{"from": leader, "to": new}), [])
 
     def test_a_master_that_has_not_applied_the_drain_yet_does_not_report_it_as_cancelled(self):
-        for _ in range(3):  # usually the other master has not applied it yet while the coordinator hands over
+        # Repeats a race: during the handover, the other master has usually not applied the drain yet.
+        for _ in range(3):
             leader = self.wait(self.cluster.coordinator, "a coordinator")
             other = next(node.name for node in self.cluster.masters() if node.name != leader)
             self.maintain("drain", leader, "--wait", node=other)

@@ -11,7 +11,8 @@ from steered import BUSY, IDLE, ON_WORKERS, ClassCase, InstanceHistory, Steering
 STATES = ("done", "rolling", "awaits-promotion", "paused", "reverting", "reverted", "failed")
 CRASHES = {"command": ["/bin/false"]}
 NEVER_READY = {"arguments": ["--ready-after-ms", 600_000]}
-SLOW = {"arguments": ["--ready-after-ms", 700]}  # InstanceHistory polls, so it misses short states
+# Becomes ready slowly, because InstanceHistory polls and would miss short states.
+SLOW = {"arguments": ["--ready-after-ms", 700]}
 MANUAL = {"promote": "manual"}
 
 
@@ -58,7 +59,7 @@ class Rollouts(Rolling, ClassCase):
               {"cpu": "900%"}, {"memory": "900%"}, {**seven, "min": 7, "max": 7}]),
             (exporter(cluster, "errors", page), [{"metric": 'requests_total{code="500"}', "max": 1}]),
             (exporter(cluster, "few", page), [{"metric": "workers", "min": 4}]),
-            # A test drains n2, which would remove the paused canary.
+            # This workload avoids n2, because a test drains n2, which would remove the paused canary.
             ({**exporter(cluster, "silent", page), "constraints": ["node != n2"]}, [{"metric": "absent", "max": 1}]),
             ({"name": "hot", **BUSY}, [{"cpu": "1%"}]),
             ({"name": "large", **IDLE}, [{"memory": "0.1%"}]),
@@ -326,9 +327,9 @@ class NodeFailures(Rolling, SharedCase):
         self.assertEqual(self.outcomes(), ["done", "reverted", "done"])
 
     def bad_version(self, **keys):
-        delay = f"{1200 * harness.SCALE:.0f}ms"  # three delays take longer than a failover
+        delay = f"{1200 * harness.SCALE:.0f}ms"  # three restarts must take longer than a failover
         self.put("app", conf="good")
-        # otherwise a second node tries the bad version too
+        # Without `elsewhere: False`, a second node would try the bad version too.
         restart = {"initialDelay": delay, "maxDelay": delay, "elsewhere": False}
         self.start(reader(self.notes, update={"minReady": "500ms"}, restart=restart, **keys))
         with InstanceHistory(self.cluster, "app") as course:

@@ -131,7 +131,7 @@ class Scaling(ClassCase):
                 self.wait(lambda name=name: self.event_texts("scale-held", name), "the event")
                 state = self.held_back(name, "load: instance")
                 self.assertEqual((state["copies"], state["metrics"][0]["wish"]), (2, None))
-        self.reach("rate", 3)  # this takes two samples
+        self.reach("rate", 3)  # ensures that at least two samples have been taken
         self.assertEqual([len(self.event_texts("scale-held", name)) for name in BAD_METRICS], [1] * 3)
 
     def test_without_room_the_count_stops_with_an_alert(self):

@@ -198,7 +198,7 @@ class RevokedWhileOff(LongLived):
 
 class SwitchedOff(LongLived):
     def test_masters_come_back_and_an_expired_worker_is_reported_and_readmitted(self):
-        self.change("ca", "rotate")  # so that n1 has a short certificate too
+        self.change("ca", "rotate")  # so that n1 gets a short-lived certificate too
         self.wait(lambda: self.expires_at("n1") < time.time() + 60 and
                   all(self.authorities(name).count("BEGIN") == 1 for name in self.agents), "the rotation", 60)
         names = list(self.agents)

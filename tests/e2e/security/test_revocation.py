@@ -67,7 +67,8 @@ class Guards(SecuredCase):
             self.addCleanup(connection.close)
             self.send_request(connection, f"GET {path}", token, "Connection: close\r\n")
 
-            # The stream's greeting proves that the stream is open. The read was sent earlier, so it is waiting too.
+            # The stream's first line, `: muster`, proves that the stream is open. The blocking read was sent earlier,
+            # so it is waiting too.
             begun = b""
             while name == "stream" and b": muster" not in begun:
                 piece = connection.recv(65536)

@@ -1,5 +1,6 @@
 """Tests that nodes discover masters by mDNS, and trust an announced master only after it has proved its identity.
-Runs with Avahi on a Lan, as root.
+
+Runs Avahi in network namespaces. Needs root.
 """
 import concurrent.futures
 import contextlib

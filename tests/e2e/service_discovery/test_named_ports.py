@@ -1,4 +1,4 @@
-"""Tests named ports, instance indexes, and client connections after a switchover. Runs on a Lan, as root."""
+"""Tests named ports, instance indexes, and client connections after a group switch. Needs root."""
 import contextlib
 import http.client
 import json

@@ -1,5 +1,6 @@
-"""Tests access to services over IPv6, from containers, and through a resolver on port 53. Each test runs on its own
-Lan, as root.
+"""Tests access to services over IPv6, from containers, and through a resolver on port 53.
+
+Each test has its own cluster in network namespaces. Needs root.
 """
 import json
 import re

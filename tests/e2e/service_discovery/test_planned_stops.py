@@ -1,4 +1,4 @@
-"""Tests that a planned stop waits for open requests, however they reached the instance. On a Lan, as root."""
+"""Tests that a planned stop waits for open requests, however they reached the instance. Needs root."""
 import contextlib
 import http.client
 import signal

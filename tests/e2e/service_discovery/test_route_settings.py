@@ -1,4 +1,4 @@
-"""Tests that the HTTP load balancer forwards requests unchanged and applies route settings. On a Lan, as root."""
+"""Tests that the HTTP load balancer forwards requests unchanged and applies route settings. Needs root."""
 import contextlib
 import http.client
 import itertools

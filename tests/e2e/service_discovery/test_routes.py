@@ -1,4 +1,4 @@
-"""Tests that the HTTP load balancer sends each request, unchanged, where its routes say. On a Lan, as root."""
+"""Tests that the HTTP load balancer sends each request, unchanged, where its routes say. Needs root."""
 import collections
 import contextlib
 import http.client
@@ -144,7 +144,8 @@ class Routes(Case):
         with within(self.proxy):
             self.assertEqual(seen("n2"), (f"1.2.3.4, {TRUSTED}", "https"))
             self.assertIn(b'"x-forwarded-for": "5.6.7.8"', with_proxy_header())
-        self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])  # its name sorts first
+        # "canary" is added last but sorts before "web", so a reload could change the order of the servers.
+        self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])
         before = self.wait(lambda: "n3" in (first := chosen()) and first == chosen() and first, "a share for all three")
         reloads = metric(self.lan, "n2", "muster_router_reloads_total")
         self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))

@@ -238,7 +238,7 @@ class Dns(Case):
         (directory / "unbound.conf").write_text(
             f"server:\n interface: {here}@5301\n access-control: 127.0.0.0/8 allow\n username: ''\n chroot: ''\n"
             f" pidfile: ''\n qname-minimisation-strict: yes\n private-address: 127.0.0.0/8\n"
-            " local-zone: . static\n"  # like the built-in zone for home.arpa
+            " local-zone: . static\n"  # covers the cluster's domain, as a built-in zone covers home.arpa
             f"stub-zone:\n name: .\n stub-addr: {here}@5309\n" + self.muster("dns", "forward", "unbound"))
         (directory / "dnsmasq.conf").write_text(self.muster("dns", "forward", "dnsmasq"))
         with running("/usr/sbin/unbound", "-d", "-c", directory / "unbound.conf"), running(

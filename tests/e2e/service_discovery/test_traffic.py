@@ -1,6 +1,6 @@
 """Tests that traffic reaches ready instances through HTTP load balancers and service IPs, despite failures.
 
-Runs on a Lan, as root.
+The nodes run in network namespaces. Needs root.
 """
 import collections
 import concurrent.futures
@@ -42,7 +42,7 @@ class Routed(lan.Lan):
                 config.write(f"router: {json.dumps({**router, **more})}\n")
 
     def haproxies(self, name):
-        """Returns the HAProxy process IDs, oldest (the master) first. Sorts by start time, because IDs wrap around."""
+        """Returns the HAProxy PIDs, with HAProxy's master process first. Sorts by start time, as PIDs wrap around."""
         found = []
         for pid in self.hosts[name].pids():
             with contextlib.suppress(OSError):  # the process has exited meanwhile
@@ -139,7 +139,7 @@ class Addresses(Case):
             self.wait(lambda: answer() != first, "the same socket to reach the other")
 
     def test_service_ips_change_while_the_load_balancer_of_their_node_hangs(self):
-        for pid in self.lan.haproxies("n1"):  # a worker from before a reload may exit meanwhile
+        for pid in self.lan.haproxies("n1"):  # send() tolerates an old HAProxy process that exits meanwhile
             send(pid, signal.SIGSTOP)
             self.addCleanup(send, pid, signal.SIGCONT)
         for name, port in (("first", 8081), ("second", 8082)):  # a route of a new service needs a reload
@@ -310,7 +310,7 @@ class Failures(Case):
             self.wait(lambda: self.lan.settled("web") and not old & {one.instance for one in self.lan.processes("web")},
                       "new instances")
             clients.wait_more()
-            quiet.request("GET", "/", headers=HOST)  # a worker from before the reloads holds this connection
+            quiet.request("GET", "/", headers=HOST)  # an old HAProxy process still holds this connection
             self.assertEqual(quiet.getresponse().status, 200)
         self.assertEqual(clients.failures, [])
 

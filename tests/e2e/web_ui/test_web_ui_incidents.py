@@ -65,7 +65,7 @@ class Incidents(PageCase):
                               if "instance-backoff" in row and "the latest of" not in row]), 1)
 
     def test_dead_node(self):
-        self.place("on-n4", replicas=1, constraints=["node == n4"])  # both workers take instances
+        self.place("on-n4", replicas=1, constraints=["node == n4"])  # proves that n4 already accepts instances
         self.place("pinned", replicas=1, constraints=["node == n5"])
         self.place(replicas=1, constraints=["role == worker"], affinity=["node == n5"])
         browser = self.open()
@@ -122,7 +122,8 @@ class Incidents(PageCase):
     def test_lost_quorum(self):
         self.place(replicas=1, constraints=["node == n4"])
         browser = self.open()
-        # n4 learns of the workload and of its service shortly after the coordinator does, and never without a quorum.
+        # Waits until n4 knows the workload and its service. n4 learns of them shortly after the coordinator does, and
+        # cannot learn of them once the quorum is lost.
         browser.shows("web ready", "#workloads")
         self.cluster.wait_for(lambda: self.cluster.get("/v1/services/web", "n4")["ready"] == 1, "n4 to list it")
         self.cluster.kill_node("n2", "n3")

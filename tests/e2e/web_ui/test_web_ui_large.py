@@ -46,7 +46,10 @@ class Large(unittest.TestCase):
         return self.browser.run(f"return document.querySelector(arguments[0]).getAttribute('{name}')", selector)
 
     def screenshot(self, name):
-        """Tests accessibility and saves screenshots. The tall window of Browser.picture() would hold more rows."""
+        """Tests accessibility and saves screenshots.
+
+        Does not use Browser.picture(), which enlarges the window and so makes the UI draw more rows.
+        """
         folder = harness.binary("muster", "MUSTER_BINARY").parent / "screenshots"
         folder.mkdir(exist_ok=True)
         self.assertEqual(self.browser.barriers(), [])

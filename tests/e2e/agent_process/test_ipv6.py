@@ -346,8 +346,11 @@ class DualStack(unittest.TestCase):
         return cluster
 
     def test_a_name_works_if_any_of_its_addresses_is_reachable(self):
-        """n1 listens on both address families, and n2 on one. Nothing listens at the other address of n2's name."""
-        for six, four in (("fd00:dead::1", "10.7.0.1"), ("fd00::9", "10.6.0.9")):  # dropped, then refused
+        """n1 listens on both address families, and n2 on only one. The name n2 also resolves to an address of the
+        other family, where nothing listens.
+        """
+        # packets to the first pair of addresses are dropped; connections to the second pair are refused
+        for six, four in (("fd00:dead::1", "10.7.0.1"), ("fd00::9", "10.6.0.9")):
             for listen, hosts in (("10.6.0.2", f"10.6.0.2 n2\n{six} n2\n"), ("fd00::2", f"{four} n2\nfd00::2 n2\n")):
                 with self.subTest(hosts):
                     self.join_by_name(listen, "10.6.0.1 n1\nfd00::1 n1\n" + hosts)
@@ -397,7 +400,7 @@ class DualStack(unittest.TestCase):
             cluster.wait_for(lambda: f"gossip cannot be sent to {line}" in cluster.log(name), line)
 
     def test_a_tentative_address_delays_the_start_until_it_is_usable(self):
-        # without a carrier, the address stays tentative
+        # While the link has no carrier, duplicate address detection cannot finish, so the address stays tentative.
         shell("ip link set far down; ip addr add fd00:2::1/64 dev near")
         cluster = self.nodes(1)
         cluster.configure("n1", "fd00:2::1", "node: {name: n1}\nlisten: {address: fd00:2::1}\n"

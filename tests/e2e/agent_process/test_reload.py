@@ -154,7 +154,7 @@ class DecisionLog(ReloadCase):
         self.configure("n1", "failover: {decision_log_size: 8MiB}\n")
         self.cluster.start("n1").wait_whole(30)
         self.cluster.apply(self.cluster.spec("first", replicas=0))
-        for number in range(4000):  # more than 1 MiB of decisions, and more than all events
+        for number in range(4000):  # more than 1 MiB of decisions, and more events than the event list keeps
             self.cluster.apply(self.cluster.spec("busy", replicas=0, arguments=[number]))
         self.assertTrue(self.steps("first"))
         self.reload_with("failover: {decision_log_size: 1MiB}\n", "failover.decision_log_size")

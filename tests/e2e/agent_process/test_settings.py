@@ -68,7 +68,7 @@ class Probes(ClusterCase):
         (began, *where), *asked = self.notes()
         self.assertEqual(where, ["began", "/usr/share", "good day"])
         self.assertGreaterEqual(len(asked), 4)
-        self.assertGreater(asked[0][0] - began, 1)  # the delay counts from before Python started
+        self.assertGreater(asked[0][0] - began, 1)  # less than the 3 s delay, because Python takes time to start
         self.assertEqual({tuple(one[1:]) for one in asked}, {("/x?y=1", "a b")})
 
     def test_an_answer_after_the_timeout_is_a_failure(self):

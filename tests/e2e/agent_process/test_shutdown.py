@@ -58,7 +58,7 @@ class Shutdown(unittest.TestCase):
         (instance,) = made.processes("web", node.name)
         node.config.write_text(made.config_text(node, listen="192.0.2.77") + "insecure: true\n")
         for how, left in ((signal.SIGTERM, True), (signal.SIGUSR1, True), (signal.SIGINT, False)):
-            self.start(made, node, NOTIFY_SOCKET=str(made.directory / "nobody"))  # like systemd
+            self.start(made, node, NOTIFY_SOCKET=str(made.directory / "nobody"))  # as under systemd
             made.wait_for(lambda: "192.0.2.77" in node.log.read_text(), "it to wait", 20)
             self.stop_agent(made, node.name, how)
             self.assertEqual(instance in made.processes("web", node.name), left, made.tail(node.name))
@@ -67,7 +67,7 @@ class Shutdown(unittest.TestCase):
         made = self.cluster(masters=1, workers=2)
         made.apply(made.spec(replicas=1, arguments=("--ready-after-ms", 700), constraints=["node != n1"]))
         made.wait_whole()
-        for _ in range(2):  # to the other worker and back
+        for _ in range(2):  # the instance moves to the other worker and back
             (instance,) = made.instances("web")
             with harness.Sampler(made, "web") as seen:
                 self.stop_agent(made, instance["node"], signal.SIGINT)

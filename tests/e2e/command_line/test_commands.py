@@ -419,7 +419,8 @@ class Commands(ClusterCase):
                 path = pathlib.Path(home, file)
                 path.parent.mkdir(exist_ok=True)
                 path.write_text(text + "\n")
-                # Without this directory, fish leaves a process behind that reads every man page and writes there.
+                # Without this directory, fish starts a background process that fills it from every man page and
+                # outlives the test.
                 pathlib.Path(home, "fish/generated_completions").mkdir(parents=True)
                 environment = self.cluster.environment() | {
                     "HOME": home, "ZDOTDIR": home, "XDG_CONFIG_HOME": home, "XDG_DATA_HOME": home, "TERM": "xterm",

@@ -86,7 +86,7 @@ class Cluster(Examining, unittest.TestCase):
             self.addCleanup(host.filter)
             host.filter(f"ip saddr {self.cluster.hosts['n4'].address} {protocol} dport {port} drop")
             named = rf"port {port} {protocol.upper()} of {node} \({purpose}\) cannot be reached from n4:"
-            # The answers to n4's gossip pings go to that port too.
+            # A UDP filter also drops the answers to n4's gossip pings, so n4's own port is reported too.
             self.names(*[r"port 7946 UDP of n4"] * (protocol == "udp"), named)
             host.filter()
 
@@ -147,7 +147,8 @@ class Alone(Examining, OwnCase):
 
     def test_a_bundle_contains_no_probe_output_or_probe_url(self):
         self.begin(1, 0)
-        self.secret("dsn", "tulip-7731")  # muster cannot hide a password that is no secret
+        # The probes below reveal "hunter2", which is not this secret, so muster cannot mask it in their output.
+        self.secret("dsn", "tulip-7731")
         for name, probe in (("prints", {"exec": {"command": ["sh", "-c", "echo bad password hunter2; exit 1"]}}),
                             ("asks", {"httpGet": {"path": "/?key=hunter2", "port": 1}})):
             self.cluster.apply(json.dumps({"name": name, "command": ["sleep", "1000"], "readiness": probe,

@@ -118,7 +118,8 @@ class Options(ClusterCase):
                       "the change of the masters to be over", 20, 0.1)
         made.wait_for(lambda: made.coordinator() == other == made.status("n4")["coordinator"] and
                       made.status("n4")["registered"], f"{other} to be the coordinator", 20)
-        made.nodes["n4"].agent.send_signal(signal.SIGSTOP)  # n4 is no longer a candidate once it learns of its removal
+        # A running n4 would learn of its removal and stop being a candidate, so `masters add` could not add it again.
+        made.nodes["n4"].agent.send_signal(signal.SIGSTOP)
         for verb in ("remove", "add"):
             made.wait_for(  # only one change of the masters can run at a time
                 lambda verb=verb: made.muster("masters", verb, "n4", timeout=60).returncode == 0,

@@ -140,7 +140,9 @@ class Agents(OwnCase):
         self.wait(lambda: set(self.versions()) == {0}, "those two to return as well")
 
     def test_steps_outlive_their_coordinator_and_files_a_minute_without_masters(self):
-        """Both scenarios take a minute, so they run at the same time."""
+        """Runs two scenarios at the same time, because each takes a minute: a rollout whose coordinator dies, and
+        the one in without_masters().
+        """
         with self.without_masters():
             cluster = self.begin(3, 2)
             self.agents("logs: {keep: 4}")

@@ -100,7 +100,7 @@ class SingleNode(OwnCase):
         for number in range(63):
             self.put(f"set{number}", a=os.urandom(len(half)), b=os.urandom(len(half)))
         self.assertIn("64 MiB", self.put("more", a=os.urandom(len(half)), b=os.urandom(len(half)), status=1))
-        # More data than a stream accepts at once.
+        # These files total 20 MiB, which is more than a connection between agents accepts at once.
         files = {f"f{n}{part}": {"config": f"set{n}/{part}"} for n in range(20) for part in "ab"}
         self.start(reader(self.notes, replicas=1, command=["/bin/sleep", "600"], files=files))
         self.assertEqual(len(list(self.directories()["n1"].iterdir())), 40)

@@ -1,5 +1,5 @@
-"""Tests that instances get their files, take new versions one at a time, and keep the old files when an input is
-missing.
+"""Tests that instances get their files, that a new version reaches one instance at a time, and that the old files
+stay when an input is missing.
 """
 import json
 import os

@@ -15,7 +15,7 @@ from fake_podman import FakePodman
 from receiver import Receiver
 from security.test_secured import SecuredCase
 
-PASSWORD = "tulip-peony-orchid"  # no digits, which a timestamp may contain by chance
+PASSWORD = "tulip-peony-orchid"  # no digits, because a timestamp could match them by chance
 PARTS = re.compile("tulip|peony|orchid")
 IMAGE = "registry.test/hello:1"
 STREAMS = ("/v1/events/stream", "/v1/live")  # these never end, and repeat what other routes show
@@ -43,7 +43,7 @@ class Output(Checking, OwnCase):
         return {"host": "127.0.0.1", "port": server.getsockname()[1], "expect": "^never$"}
 
     def workloads(self):
-        """Returns the workload specs, keyed by the first word that their program prints."""
+        """Returns the workload specs by name. Each has a probe or hook that prints that name and the secret."""
         def probe(kind, text="$DB"):
             return {"exec": {"command": prints(kind, text)}, **QUICK}
         file = {"files": {"url": {"secret": "db"}}, "env": {}}

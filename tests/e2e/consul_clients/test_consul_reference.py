@@ -19,7 +19,9 @@ NO_SESSION = "00000000-0000-0000-0000-000000000000"
 
 
 class Side:
-    """One of the two compared servers. Replaces session IDs by their number, and indexes by the call that made them."""
+    """One of the two compared servers. To make responses comparable, it replaces each session ID by the session's
+    number, and each index by the number of the call that created it.
+    """
 
     def __init__(self, address):
         self.client = Client(address)
@@ -74,7 +76,9 @@ class Side:
 
 
 def transaction_outcome(answer):
-    """Omits the indexes, because a key that the same transaction deletes again has no comparable index."""
+    """Returns the failed operations and the results of a transaction. Omits the indexes, because a key that the same
+    transaction deletes again has no comparable index.
+    """
     return {"failed": tuple(one["OpIndex"] for one in answer["Errors"] or ()),
             "results": [{key: value for key, value in one["KV"].items() if key not in ("CreateIndex", "ModifyIndex")}
                         for one in answer["Results"] or ()]}

@@ -1,6 +1,6 @@
 """Tests that Patroni keeps one leader through muster's Consul API while masters are killed and cut off.
 
-Runs on a Lan, as root.
+Runs in network namespaces (lan.py) and needs root.
 """
 import json
 import os

@@ -1,4 +1,4 @@
-"""Tests that the etcd example forms a cluster and keeps its data when a node is lost. Runs on a Lan, as root."""
+"""Tests that the etcd example forms a cluster and keeps its data when a node is lost. Needs root."""
 import shutil
 import subprocess
 import unittest

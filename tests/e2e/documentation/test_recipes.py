@@ -1,8 +1,8 @@
 """Runs the commands in docs/recipes/ exactly as written, on machines with their own network and file system.
 
-A page has two kinds of code blocks. A `sh` block begins with `# on MACHINES`. A `yaml` block begins with `#
-FILE`, and is saved on the machine of the next command. The machines have no systemd, so `systemctl` and `sudo`
-are stand-ins, and `apt install` only verifies that the package is installed.
+A page has two kinds of code blocks. A `sh` block begins with `# on MACHINES`. A `yaml` block begins with the line
+`# FILE`, and is saved on the machine of the next command. The machines have no systemd, so `systemctl` and `sudo`
+are stand-ins, and `apt install` only verifies that the package is installed and runs its POSTINST entry.
 """
 import collections
 import json
@@ -357,7 +357,7 @@ class Redis(Recipe, unittest.TestCase):
         return self.workstation.run(f"REDISCLI_AUTH=$(cat redis-password) redis-cli -h 10.0.0.{name[1:]} {words}")
 
     def promote(self, name, other):
-        """Runs the hook by hand, as if only `other` were reachable."""
+        """Runs the promote hook on node `name` by hand, as if only `other` were reachable. Returns its output."""
         return self.nodes[name].run(
             f"REDISCLI_AUTH=$(cat) MUSTER_ADDRESS=10.0.0.{name[1:]} MUSTER_PORT=6379 MUSTER_FENCING_TOKEN=1 "
             f"MUSTER_FLOATING_ADDRESS={self.floating_ip} MUSTER_MEMBERS=10.0.0.{other[1:]} "

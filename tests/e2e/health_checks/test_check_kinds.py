@@ -300,7 +300,7 @@ class Kinds(Checking, unittest.TestCase):
 
 @unittest.skipUnless(os.geteuid() == 0, "ICMP may need root")
 class EveryKey(Checking, unittest.TestCase):
-    """Runs on loopback, because a plain cluster accepts secrets there."""
+    """Runs on loopback, because a plain cluster accepts secrets only there."""
 
     def setUp(self):
         self.prepare()

@@ -24,7 +24,7 @@ receivers: [{{name: hook, webhook_configs: [{{url: "http://{lan.OWN}:9093/alerts
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class Verdicts(Checking, unittest.TestCase):
-    """Three masters and the worker n4, which forbids programs as root. Notifications have their default delays."""
+    """Three masters and the worker n4, which runs no programs as root. Notifications have their default delays."""
 
     @classmethod
     def setUpClass(cls):

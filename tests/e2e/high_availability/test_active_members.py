@@ -1,4 +1,4 @@
-"""Tests that there is never a second active member, and that the active member stays active. Runs on a Lan, as root."""
+"""Tests that there is never a second active member, and that the active member stays active. Needs root."""
 import json
 import os
 import pathlib
@@ -71,7 +71,8 @@ class Holders(unittest.TestCase):
     def place_group(self):
         hooks = {hook: ["sh", "-c", f"echo {hook} $MUSTER_NODE >>hooks"] for hook in ("promote", "demote")}
         roles = self.place(replicas=None, group={"standbys": 1, **hooks})
-        self.let_pass(LEASE)  # an agent that has just started makes no failsafe promises
+        # In failsafe mode, standbys promise not to take over. A newly started agent does not promise at first.
+        self.let_pass(LEASE)
         return roles
 
     def hooks(self):

@@ -1,4 +1,4 @@
-"""Tests that only one host at a time answers for a floating IP, whatever fails. Runs on a Lan and needs root."""
+"""Tests that only one host at a time answers for a floating IP, whatever fails. Needs root."""
 import contextlib
 import json
 import signal
@@ -144,7 +144,8 @@ class FloatingAddresses(unittest.TestCase):
         self.wait(lambda: host.addresses()[FOUR]["valid_life_time"] <= 4 * LEASE, "the new agent to renew it")
         self.lan.wait_whole()
         self.assertEqual(self.lan.processes("kept"), processes)
-        self.assertLess(asker.unanswered(), 0.15)  # a new test for address conflicts would take that long
+        # No gap: probing for address conflicts again would leave the address unanswered for 0.15 s.
+        self.assertLess(asker.unanswered(), 0.15)
         self.lan.remove("kept")
         self.assertNotIn(FOUR, host.addresses())
 
@@ -170,7 +171,8 @@ class FloatingAddresses(unittest.TestCase):
         host.ip("link set eth1 down", "address flush dev eth1")  # like a network manager that restarts
         host.ip("link set eth1 up")
         all_there()
-        host.ip("address add 10.81.0.4/24 dev eth1")  # the node's own address is added last, but must be the source
+        # The node's own address is added last, but must become the source address of outgoing packets.
+        host.ip("address add 10.81.0.4/24 dev eth1")
         self.wait(lambda: host.ip("route get 10.81.0.9")[0]["prefsrc"] == "10.81.0.4", "its own address to lead")
         all_there()
         self.assertEqual(self.lan.processes(), processes)

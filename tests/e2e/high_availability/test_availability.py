@@ -1,4 +1,4 @@
-"""Tests that a transient fault kills no process and causes no failover. Runs on a Lan and needs root."""
+"""Tests that a transient fault kills no process and causes no failover. Needs root."""
 import os
 import pathlib
 import signal

@@ -16,8 +16,8 @@ from fake_podman import FakePodman
 from shared import ClusterCase
 
 LEASE = 3 * min(harness.SCALE, 2)  # seconds
-# A program that appends timestamps to a file. It ignores SIGTERM. So does its child, which has a separate session and
-# no environment variables.
+# A program that appends timestamps to a file and ignores SIGTERM. Its optional child does the same, in a separate
+# session and without environment variables.
 STAMPING = """
 import os, signal, sys, time
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
@@ -72,7 +72,9 @@ class Stamping:
         return sorted((Life(*who, min(all_), max(all_)) for who, all_ in stamps.items()), key=lambda one: one.first)
 
     def wait_life(self, number):
-        """Returns the Life with this number, or a later one, once the masters know that its process is ready."""
+        """Waits until the `number`th process (from 1) or a later one is ready according to the masters. Returns its
+        Life.
+        """
         def ready():
             life = self.lives()[number - 1:][-1]
             return any((one["pid"], one["phase"]) == (life.pid, "ready")
@@ -143,7 +145,7 @@ class Exclusive(Stamping, ClusterCase):
         self.place(stopGracePeriod="3s")  # lease expiry ignores the grace period
         cluster.kill_agent("n1")
         cluster.kill_agent("n2")
-        self.assert_exits_in_time(1, now() + 0.2)  # the coordinator may notice the lost quorum this late
+        self.assert_exits_in_time(1, now() + 0.2)  # the coordinator may need 0.2 s to notice the lost quorum
         self.assertEqual(len(self.lives()), 1)
         cluster.start("n1", "n2")
         self.wait_life(2)

@@ -8,8 +8,8 @@ import tempfile
 import cluster as harness
 from shared import ClusterCase
 
-# $1 is the directory that all members share, and $2 is the hook's name. A hook succeeds, unless a file NODE.HOOK
-# exists. Then the hook runs that file.
+# The script of all hooks. $1 is the directory that all members share, and $2 is the hook's name. A hook succeeds,
+# unless that directory has a file NODE.HOOK. Then the hook runs that file.
 HOOK = """
 [ "$2" = check ] || echo "$2 $MUSTER_NODE $MUSTER_FENCING_TOKEN $MUSTER_ROLE $MUSTER_MEMBERS" >>"$1/told"
 [ ! -e "$1/$MUSTER_NODE.$2" ] || . "$1/$MUSTER_NODE.$2"

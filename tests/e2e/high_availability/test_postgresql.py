@@ -1,4 +1,4 @@
-"""Tests that the example group behaves as recipes/postgresql.md says. Uses Debian's PostgreSQL on a Lan, as root."""
+"""Tests that the example group behaves as docs/recipes/postgresql.md says. Needs root and Debian's PostgreSQL."""
 import random
 import time
 import unittest
@@ -26,7 +26,7 @@ class PostgreSQL(unittest.TestCase):
             cluster.wait_for(lambda: writer.first_after(since), "a write to be accepted", 30, 0.05)
         with lan.Asker(postgresql.ADDRESS) as asker, postgresql.Writer(0.2) as writer:
             writes_again()
-            # Give the primary a write that reaches no standby, and that no client was promised to be durable.
+            # Give the primary a write that reaches no standby. It is committed only locally, so it may be lost.
             cluster.hosts[first].ip(*(f"route add blackhole {cluster.nodes[name].address}" for name in ("n5", "n6")))
             alone = "set synchronous_commit = local; create table own ()"
             self.assertEqual(postgresql.ask(postgresql.ADDRESS, alone), "")
@@ -59,10 +59,12 @@ class PostgreSQL(unittest.TestCase):
                 history = tortured.query(postgresql.ADDRESS, "select pg_read_file('pg_wal/' || max(name)) from "
                                          "pg_ls_waldir() where name like '%.history'")[0]
                 return history.count("# term ")
-            # The new hooks promote a server that the earlier script started, with standbys of the earlier script.
+            # The current script promotes n5, whose server the earlier script started. Both standbys still use the
+            # earlier script.
             group.install("n5", postgresql.SCRIPT)
             self.assertEqual(switch("n4", "n5"), 1)
-            # The earlier script promotes n6 and records no term. The new script then restarts n5, which follows n6.
+            # The earlier script promotes n6 and adds no "# term" line to the timeline history. The current script then
+            # restarts n5, which follows n6.
             group.install("n4", postgresql.SCRIPT)
             self.assertEqual(switch("n5", "n6"), 1)
             group.install("n6", postgresql.SCRIPT)

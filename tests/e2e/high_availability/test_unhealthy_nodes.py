@@ -1,4 +1,4 @@
-"""Tests that workloads move off a node that is alive but unhealthy, and that this is reported. On a Lan, as root."""
+"""Tests that workloads move off a node that is alive but unhealthy, and that this is reported. Needs root."""
 import json
 import shutil
 import subprocess

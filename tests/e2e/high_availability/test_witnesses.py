@@ -1,4 +1,7 @@
-"""Tests that witnesses detect the dead nodes, and no others, in a cluster of more than ten nodes."""
+"""Tests that witnesses detect the dead nodes, and no others, in a cluster of more than ten nodes.
+
+Witnesses are nodes that the coordinator asks to probe a silent node (docs/dev/membership.md).
+"""
 import signal
 import unittest
 

@@ -125,7 +125,8 @@ class Containers(unittest.TestCase):
     def test_an_instance_in_backoff_is_not_adopted(self):
         self.apply(command=["sh", "-c", "exit 3"], restart={"initialDelay": "300s"})
         self.wait_phase("backoff", "exit 3")
-        self.apply(name="later")  # the agent stores instances in order, so this one is stored after `web`
+        # The agent saves instances to disk in order, so `web` has been saved by the time `later` is ready.
+        self.apply(name="later")
         self.wait_phase("ready", name="later")
         self.cluster.kill_agent("n2")
         self.cluster.start("n2").wait_whole(30, workloads=False)

@@ -34,9 +34,7 @@ def control_groups(pid):
 
 
 def cgroup_file(pid, *names):
-    """Returns the first of these files that exists in the process's control groups. The files hold the kernel's
-    counters.
-    """
+    """Returns the path of the first of these files that exists in the process's control groups."""
     for file in (group / name for group in control_groups(pid) for name in names):
         if file.exists():
             return file

@@ -14,7 +14,8 @@ import lint  # noqa: E402
 EXCEPTIONS = "cmake/style_exceptions.txt"
 MEMBERS_MAX = 25
 SOURCES = (".h", ".cpp", ".py", ".ts")
-SKIPPED = ("tests/fixtures/", "tests/check_wording.py", "tests/check_style.py")  # recorded data, and the words
+# Skipped: recorded data, and the two files that must contain the refused words.
+SKIPPED = ("tests/fixtures/", "tests/check_wording.py", "tests/check_style.py")
 
 
 def findings(path, text, is_old):
@@ -58,7 +59,8 @@ def class_with(members):
             "".join(f"  std::function<void(int)> member{number}_{{}};  // a {{\n" for number in range(members)) + "};")
 
 
-# (path, text, exceptions, what the result must contain or None). Only the files named old.* are old.
+# (path, text, exceptions, what the result must contain or None). Only the files named old.* count as files of the first
+# release, whose wording is not checked.
 CASES = [
     ("base/a.cpp", "int herald_;", [], "write publisher"),
     ("base/a.cpp", "void TellPeer();", [], "write notify"),

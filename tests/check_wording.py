@@ -1,6 +1,7 @@
-"""Finds words that the manual does not use, in the files that are younger than the first release.
+"""Finds words that the manual does not use, in the files that were added after the first release.
 
-check_style.py calls this. docs/dev/architecture.md lists the names that older files force on younger ones.
+check_style.py calls this. docs/dev/architecture.md lists the names that these files must keep because files of
+the first release use them.
 """
 import itertools
 import re

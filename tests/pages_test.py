@@ -21,7 +21,7 @@ NAMING = ("run", "CMakeLists.txt", "docs/openapi.yaml", "tests/**/*.py", "system
           *(f"{one['room']}/*.{kind}" for one in ROOMS for kind in ("h", "cpp")))  # files that refer to pages
 INDEXES = ("README.md", "docs/reference/README.md")
 QUOTING = ("docs/reference/messages.md", "docs/TROUBLESHOOTING.md")
-TERMS = {  # by the guide page that must explain them
+TERMS = {  # for each page of the guide, the search terms that it must contain
     "docs/INSTALLING.md": ("firewall", "uninstall"),
     "docs/WORKLOADS.md": ("environment variable",),
     "docs/ROLLOUTS.md": ("rollback",),

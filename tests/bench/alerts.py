@@ -189,7 +189,7 @@ def cost(figures: Figures, _trials: int, _say: Say) -> None:
     with running(1, 2, {"rules": rules}) as cluster:
         pids = [cluster.nodes[name].agent.pid for name in ("n2", "n3")]
 
-        def spent() -> float:  # from the CPU time of all threads, with nanosecond resolution
+        def spent() -> float:  # n2's CPU seconds minus n3's, summed over all threads with nanosecond resolution
             times = [sum(int(task.joinpath("schedstat").read_text().split()[0]) for task in
                          pathlib.Path(f"/proc/{pid}/task").iterdir()) for pid in pids]
             return (times[0] - times[1]) / 1e9

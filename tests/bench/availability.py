@@ -1,16 +1,17 @@
 """Measures how many seconds a client gets no service during transient faults and failures.
 
 Three masters and three workers run a replicated service behind an HTTP load balancer, an exclusive workload, a
-floating IP and the PostgreSQL example, all with default settings. keepalived, and Patroni with etcd, run on
-separate hosts and get the same faults at the same time. etcd gets the faults of the masters. Patroni and
-keepalived get the faults of an agent.
+floating IP and the PostgreSQL example, all with default settings. The peer systems (keepalived, and Patroni with
+etcd) run on separate hosts and get the same faults at the same time. etcd gets the faults of the masters. Patroni
+and keepalived get the faults of an agent.
 
 down: the sum of all outages. An outage lasts from the last success before a failed request to the next success.
 late: the time from the end of the fault to the end of the last outage.
 killed: the number of processes that were replaced.
 
-Each fault is a function (bed, trial, share) that injects the fault and returns the services to measure.
-recovery.py has the modes that compare muster with systemd and Nomad.
+Each fault is a function (bed, trial, share) that injects the fault and returns the services to measure. `share`
+rises from near 0 to 1 over the trials, and scales the fault's duration. recovery.py has the modes that compare
+muster with systemd and Nomad.
 """
 import concurrent.futures
 import functools
@@ -181,7 +182,7 @@ def restart_master(bed, trial, share):
     bed.cluster.nodes[host].wanted = False
     send(bed, [host], signal.SIGUSR1)
     agent_of(bed, host).wait(60)
-    harness.pause(5 * share)  # loading the log takes the rest of 8 s
+    harness.pause(5 * share)  # with the time to load its log, the agent is away for up to 8 s
     bring_back(bed, [host])
     return list(WORKLOADS)
 

@@ -1,4 +1,4 @@
-"""The test bed of availability.py: the services on one Lan, and the clients that use them from outside."""
+"""The test bed of availability.py: services on a simulated network (tests/e2e/lan.py), and their clients."""
 import contextlib
 import pathlib
 import shutil
@@ -17,7 +17,7 @@ MASTERS, WORKERS, ROUTER = ("n1", "n2", "n3"), ("n4", "n5", "n6"), "n7"
 EXCLUSIVE_IP, FLOATING_IP = f"{lan.NETWORK}51", f"{lan.NETWORK}52"
 WORKLOADS = {"replicated": "web", "exclusive": "only", "floating IP": "lb", "PostgreSQL": "db"}
 PEERS = ("keepalived", "Patroni")
-PERIOD, TIMEOUT = 0.05, 0.3  # seconds, for a client's requests
+PERIOD, TIMEOUT = 0.05, 0.3  # seconds: the pause between a client's requests, and the timeout of each
 
 
 class Client(harness.Background):

@@ -1,4 +1,4 @@
-"""Measures how soon a change reaches the files of instances, and what the change costs."""
+"""Measures how soon a changed key or service reaches the config files of instances, and what the change costs."""
 import collections
 import json
 import os
@@ -46,7 +46,7 @@ def last_of(process):
 def key(figures, trials, _):
     """Measures how soon a changed key reaches 1,000 agents, and compares that with 1,000 watchers of etcd.
 
-    The agents are sessions of muster-load, which write no files. n4 is a real agent without an instance.
+    muster-load simulates the agents, so they write no files. n4 is a real agent without an instance.
     """
     with harness.Cluster(3, 1, label="key") as cluster, peers.Etcd() as etcd:
         cluster.start().wait_whole().muster("kv", "put", "large", "none").check_returncode()

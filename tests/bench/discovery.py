@@ -238,7 +238,7 @@ def thousand_sessions(cluster, *options):
 
 
 def spread(figures, trials, _):
-    """Measures how soon a changed service reaches 1,000 sessions of muster-load. n4 is a real agent."""
+    """Measures how soon a changed service reaches 1,000 agents that muster-load simulates. n4 is a real agent."""
     with harness.Cluster(3, 1, label="spread") as cluster:
         with thousand_sessions(cluster.start().wait_whole(), "--marker", "marker") as agents:
             costs, coordinator = [], cluster.nodes[cluster.coordinator()]
@@ -254,7 +254,8 @@ def spread(figures, trials, _):
                     while "told" not in (line := json.loads(agents.stdout.readline())):
                         pass
                     times.append(line["told"] - began)
-                    harness.pause(0.03 * (trial % 10))  # only some changes fall into the pause between updates
+                    # so that only some changes are delayed by the pause between updates
+                    harness.pause(0.03 * (trial % 10))
                 for one in times:
                     figures.add(f"99 % of 1,000 know, {10 * last} endpoints", "s", one, p99=0.4)
                 costs.append((processor_seconds(coordinator.agent.pid, cluster.nodes["n4"].agent.pid) - before,

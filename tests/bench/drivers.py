@@ -16,7 +16,7 @@ DRIVERS = {"process": {"command": ["/usr/bin/sleep", "infinity"]},
 
 
 def kills(nodes, count, trials):
-    """Yields the milliseconds from each kill -9 of the victim until the coordinator's API reports the exit."""
+    """Yields the milliseconds from each kill -9 of VICTIM's process until the coordinator's API reports the exit."""
     for _ in range(trials):
         pid = dict(nodes.ready(count).values())["victim"]
         at = time.monotonic()

@@ -78,7 +78,7 @@ def agent_cpu_percent(probes):
 
 
 def whole_agent(figures, _trials, say):
-    """Measures a real agent with and without the same probes."""
+    """Measures the CPU use of a real agent whose instances have two HTTP probes each, and of one without probes."""
     probe = {"httpGet": {"path": "/healthz", "port": 8080}}
     without, whole = agent_cpu_percent({}), agent_cpu_percent({"liveness": probe, "readiness": probe})
     say(f"{INSTANCES} instances: {without:.1f} % without probes, {whole:.1f} % with them")

@@ -18,7 +18,7 @@ import peers
 
 INSTANCES = 90
 CAP = 180.0
-REST = 12.0  # after the start, Nomad gives clients extra time for their heartbeats
+REST = 12.0  # seconds before each step, because a newly started Nomad gives its clients extra time for heartbeats
 PORT = 4646
 FAST_HEARTBEATS = {"heartbeat_grace": "1s", "min_heartbeat_ttl": "1s"}
 FINGERPRINTS_OFF = "env_aws,env_gce,env_azure,env_digitalocean,consul,vault"

@@ -106,13 +106,14 @@ def viewers(figures, trials, _):
                 figures.add(f"streams: {count}; their agent", "% core", share, **aim)
                 figures.add(f"streams: {count}; events in each, at least", "1/s", fewest / WATCH)
                 figures.add(f"streams: {count}; reads at the coordinator", "1/s", asked[count])
-            # In 10 s, the count for one subscription may vary by a read or two. A second subscription would double it.
+            # All streams should share one subscription at the coordinator; a second would double the reads. The target
+            # is 1.1 because the count of one subscription may vary by a read or two in 10 s.
             figures.add(f"reads for {VIEWERS} streams / for one", "times", asked[VIEWERS] / asked[1], median=1.1)
     with_many_agents(figures)
 
 
 def with_many_agents(figures):
-    """Measures a coordinator with the agents of muster-load registered, while another master subscribes to it."""
+    """Measures a coordinator of many simulated agents, with and without a live stream open at another master."""
     with peers.Muster().start() as members:
         cluster, leader = members.cluster, members.members[members.settled()]
         other = next(node for node in cluster.masters() if node is not leader)

@@ -37,7 +37,7 @@ from availability_bed import MASTERS, ROUTER, WORKERS, Client, http_attempt
 from figures import Figures
 
 PORT = 8080
-GOOD_RUN, LIMIT = 15.0, 180.0  # seconds before the fault, and after it
+GOOD_RUN, LIMIT = 15.0, 180.0  # seconds: how long the program runs before the fault, and the longest wait after it
 IN_A_ROW = 10
 PROGRAM = f"""#!/bin/sh -e
 here=${{0%/*}} delay=0
@@ -60,7 +60,7 @@ class Fault:
     name: str
     aim: float  # target for muster's seconds without service
     node_dies: bool = True
-    replacement: str = ""  # a case of PROGRAM
+    replacement: str = ""  # how PROGRAM fails on the next node: "crashes", "hangs" or "unready"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -216,7 +216,8 @@ def trial(service: Service, fault: Fault) -> dict[str, float | None]:
         harness.wait_for(lambda: all_served(0), "the first requests to succeed", LIMIT, 0.1)
         peers.steady(GOOD_RUN + random.random())  # at any point between two heartbeats
         began = service.strike(fault)
-        # A response that was already in flight belongs to the time before the fault.
+        # Successes count only after the requests have failed, because a response that was already in flight belongs to
+        # the time before the fault.
         struck = harness.wait_for(lambda: all(not one.results[-1][1] for some in clients.values() for one in some)
                                   and time.monotonic(), "the requests to fail")
         harness.wait_for(lambda: all_served(struck) or time.monotonic() > began + LIMIT, "the trial", 2 * LIMIT, 0.25)

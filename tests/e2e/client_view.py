@@ -120,7 +120,7 @@ class ClientViewCase(Configuring, unittest.TestCase):
         return time.monotonic()
 
     def problems(self):
-        """Returns the critical problems and warnings as one string. The first election is only a note."""
+        """Returns the critical problems and warnings as one string. Omits notes, such as that of the first election."""
         return " | ".join(f"{one['title']}: {one['cause']}" for one in self.cluster.get("/v1/problems")["problems"]
                           if one["severity"] in ("critical", "warning"))
 

@@ -168,7 +168,7 @@ class Lan(harness.Cluster):
         self.hosts[name].ip(flush)
 
     def kill_node(self, *names):
-        """Kills all processes of these hosts, even a second fencer. The network namespaces remain."""
+        """Kills all processes of these hosts, including the lease keepers. The network namespaces remain."""
         victims = [pid for name in names for pid in self.hosts[name].pids()]
         nodes = [self.nodes[name] for name in names if name in self.nodes]
         for node in nodes:

@@ -1,4 +1,7 @@
-"""Runs Pebble, Let's Encrypt's test CA, on a recipe's workstation. All machines trust it and resolve shop.example."""
+"""Runs Pebble, Let's Encrypt's test CA, on the workstation of a Recipe (documentation/test_recipes.py).
+
+All machines trust Pebble, and resolve shop.example to the load balancers.
+"""
 import json
 
 DIRECTORY = "https://10.0.0.254:14000/dir"

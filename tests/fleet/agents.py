@@ -10,8 +10,8 @@ from machines import DISK, Machine, set_session_nice
 from verdicts import Stuck, Violated
 
 MASTERS = 5
-EDGES = ("n6", "n7", "n8")  # one worker in each zone has an HTTP load balancer and service IPs
-# The nodes, all in zone c, whose agents are not stopped after the opening acts, so that leaks become visible.
+EDGES = ("n6", "n7", "n8")  # the edge nodes: one worker in each zone, with an HTTP load balancer and service IPs
+# The nodes, all in zone c, whose agents are not stopped after the acts of plan.OPENING, so that leaks become visible.
 LONG_LIVED = ("n3", "n6", "n9")
 DNS_PORT = 8600
 STOP_TIMEOUT = 90  # seconds, as TimeoutStopSec= in muster.service
@@ -52,7 +52,8 @@ class Node(Machine):
         settings: dict[str, Any] = yaml.safe_load(self.config.read_text())
         settings["node"]["zone"] = self.zone
         settings["dns"] = {"listen": f"127.0.0.1:{DNS_PORT}"}
-        settings["metrics"] = {"disable": ["arp"]}  # the kernel would scan the neighbours of all nodes
+        # Without the arp collector, because for each read the kernel would scan the neighbour entries of all nodes.
+        settings["metrics"] = {"disable": ["arp"]}
         if self.master:
             # No limit on moves, because a week's moves happen within hours here.
             settings.update(allow_workloads=False, failover={"moves_per_minute": 0})

@@ -14,7 +14,7 @@ EXCLUSIVE = ("billing", "mailer", "gateway")
 GROUP = "db"
 LEASED = (*EXCLUSIVE, GROUP)
 FLOATING = {"gateway": "10.80.9.1", GROUP: "10.80.9.2"}
-LEASE = "6s"  # the manual advises more than 2s where many agents register and restarts are slow
+LEASE = "6s"  # longer than the default of 2s, because many agents register here and restarts are slow
 WEB_PORT, WEB_HOST = 8080, "shop.example"
 DEFAULTS: Spec = {"restart": {"initialDelay": "200ms", "maxDelay": "2s"}, "stopGracePeriod": "2s",
                   "update": {"minReady": "500ms", "maxSurge": "50%"}}

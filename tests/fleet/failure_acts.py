@@ -179,8 +179,8 @@ def draw_share(week: Week, percent: int) -> list[Node]:
 
 
 def confirm_group_is_off(week: Week, lost: Sequence[Node]) -> None:
-    """Forgets the active member's node if all members of the group are lost. No member is activated until the
-    operator confirms in this way that the node is off.
+    """If all members of the group are lost, does what `muster node forget` does for the active member's node. muster
+    activates no other member until the operator confirms in this way that the node is off.
     """
     members = [one for one in week.workloads[GROUP]["instances"] if not one["lost"]]
     if not all(week.fleet.named[one["node"]] in lost for one in members):

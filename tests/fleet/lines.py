@@ -31,7 +31,9 @@ def open_tap(name: str) -> int:
 
 
 def read_frames(tap: int, routes: list[tuple[int, int, int]], due: collections.deque[Frames]) -> None:
-    """Reads all waiting frames and queues them in `due`. The operator is in every zone, so its frames are dropped."""
+    """Reads all waiting frames and queues them in `due`. Drops the frames of the operator (the test program), which
+    is attached to every zone directly.
+    """
     try:
         while frame := os.read(tap, 66000):
             for zone, target, ticks in routes:

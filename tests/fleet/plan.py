@@ -1,4 +1,8 @@
-"""Chooses the order of the acts and performs them. The seed shuffles all acts again for each round."""
+"""Chooses the order of the acts and performs them. An act is one maintenance task or one failure.
+
+A run starts with OPENING. The other acts then repeat in rounds, in an order that the seed shuffles for each
+round.
+"""
 import itertools
 import random
 import time

@@ -1,4 +1,7 @@
-"""Decides whether the cluster has converged. Each of_ function yields what is still wrong for the present nodes."""
+"""Decides whether the cluster has converged. Each of_ function yields what is still wrong.
+
+A node is present if its agent is expected to run and the node is not cut off.
+"""
 import collections
 from typing import Iterator, Mapping
 

@@ -1,5 +1,5 @@
-"""Verifies that each request is answered. Clients send requests continuously through each edge node, in three ways:
-the HTTP load balancer, a DNS name and a service IP.
+"""Verifies that each request is answered. Clients send requests continuously through each edge node (agents.EDGES),
+in three ways: the HTTP load balancer, a DNS name and a service IP.
 """
 import collections
 import dataclasses

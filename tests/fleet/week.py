@@ -1,4 +1,4 @@
-"""The context of every act: the fleet with its clients and checkers, and the steps that many acts share."""
+"""The state that every act (plan.py) works on: the fleet with its clients and checkers, and the shared steps."""
 import collections
 import dataclasses
 import os

@@ -1,7 +1,7 @@
 #!/bin/sh
 # witness.sh ROLE DIRECTORY: an instance that detects a second active instance, and reports it in DIRECTORY/said. All
 # nodes share the directory and the kernel, so a lock is held exactly as long as its process lives. A process in a
-# frozen control group lives, but is not active. twice.py detects an overlap after a thaw.
+# frozen control group lives, but is not active. split_brain.py detects an overlap after a thaw. The roles are:
 #   exclusive                         the instance of an exclusive workload
 #   member, check, promote, demote    a member of a group, and its hooks
 set -eu

@@ -1,4 +1,4 @@
-"""Verifies that acknowledged writes are kept. New keys are written continuously, through masters and edges in turn."""
+"""Verifies that acknowledged writes are kept. Writes new keys continuously, through each master and edge node."""
 import base64
 import collections
 import itertools
@@ -11,7 +11,7 @@ from api import HttpError, Api
 from fleet_cluster import Fleet
 
 EVERY = 0.1
-KEPT_FOR = 5  # a key is verified after this many acts, and then deleted so that the state does not grow
+KEPT_FOR = 5  # a key is verified after each of this many acts, and then deleted so that the state does not grow
 ACKNOWLEDGED, REFUSED, UNKNOWN = "acknowledged", "refused", "of unknown outcome"
 OUTCOMES = {502: f"{UNKNOWN} (502)", 503: REFUSED, 504: UNKNOWN}
 

@@ -131,8 +131,8 @@ class Mixed(unittest.TestCase):
         self.assertTrue(self.addresses.thread.is_alive())
         for name in STAMPERS:
             turns = [(who, list(stamps)) for who, stamps in itertools.groupby(self.stamps(name), lambda one: one[1:])]
-            # Two instances that are active at once alternate at every stamp. A valid second turn needs a failover back,
-            # which takes longer.
+            # Two instances that are active at once alternate at every stamp. An instance may become active again after
+            # a failover back to it, but that takes at least a second.
             for (first, before), (_, between), (third, after) in zip(turns, turns[1:], turns[2:]):
                 self.assertFalse(first == third and after[0][0] - before[-1][0] < 1, f"two of {name}: {between[0]}")
         for name, history in self.addresses.history.items():
@@ -207,7 +207,9 @@ class Mixed(unittest.TestCase):
 
 class RollingUpgrade(Mixed):
     def assert_new_keys_refused(self, *nodes):
-        """Asserts that the new keys are refused. A new agent names the old master, and an old agent names the key."""
+        """Asserts that a workload with any of NEW_KEYS is refused. An upgraded agent's error names the master that
+        is too old, and an old agent's error names the key.
+        """
         file = self.cluster.directory / "new.yaml"
         for node, (key, keys) in itertools.product(nodes, NEW_KEYS.items()):
             file.write_text(self.spec("new", **keys))

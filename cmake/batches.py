@@ -185,10 +185,10 @@ def batch_text(batch: list[Source]) -> str:
     for number, source in enumerate(sorted(batch, key=lambda one: one.name)):
         taken = in_headers.union(*(other.words for other in batch if other is not source))
         names = sorted(source.renamable & taken)
-        if names:  # the macros must not affect its headers
+        if names:  # include its headers first, so that the macros do not affect them
             lines += [f"#include {one}" for one in source.includes]
         lines += [f"#define {name} {name}_in_{number}" for name in names]
-        # relative, so the same in every clone
+        # The path is relative, so that the batch's text is the same in every clone.
         lines.append(f'#include "{pathlib.Path(source.name).resolve().relative_to(ROOT)}"')
         lines += [f"#undef {name}" for name in names]
     return "\n".join([*lines, ""])

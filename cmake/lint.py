@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Runs the linters on the files that they apply to. `./run check` calls it.
 
-    lint.py scripts                        flake8, mypy and shellcheck
-    lint.py sources BUILD [REVISION | all] clang-tidy, and that files compile alone
+  lint.py scripts                        flake8, mypy and shellcheck
+  lint.py sources BUILD [REVISION | all] clang-tidy, and a check that each file compiles alone
 
 `sources` covers the product's files that differ from REVISION, by default LAST_CHECKED. BUILD is a configured
 build directory that compiles each source separately. Files that existed in the first release, under any name, get

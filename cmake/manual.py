@@ -17,7 +17,7 @@ from collections.abc import Iterator
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 COLUMN = 30  # where descriptions begin in the output of --help
 SECTION = re.compile(r"^(\w.*):\n((?:  .*\n)+)", re.M)
-# a group of options, with its rule
+# A group of options in --help, with its rule for how many of them may be given.
 OPTION_GROUP = re.compile(r"^\[Option Group: .*\]\n *\n  \[(.*)\]\n((?:  .*\n)+)", re.M)
 SEE = ".SH SEE ALSO\n.BR muster (1),\n.BR muster.yaml (5),\n.I /usr/share/doc/muster\n"
 

@@ -35,7 +35,7 @@ SMALLEST_WORKLOAD = {"name": "web", "command": ["/bin/true"]}
 SMALLEST_CHECK = {"kind": "Check", "name": "root", "file": {"path": "/"}}
 CHECK_EXAMPLE = "systemd/examples/check.yaml"
 LARGE_SECTIONS = ("httpGet", "tcpSocket", "service", "metrics")
-# Within these sections, each mapping counts as a large section.
+# Within these sections, known_keys() uses a separate file for each mapping, as it does for each of LARGE_SECTIONS.
 DEEP_SECTIONS = ("startup", "liveness", "readiness", "receivers", "global", "heartbeat", "alertmanagers")
 WATCH = ("`-w, --watch`", "keep running and print changes")  # the introduction of commands.md explains it
 NO_KEY = "no-such-key-anywhere"

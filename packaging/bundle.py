@@ -20,7 +20,8 @@ import sys
 sys.dont_write_bytecode = True
 import glibc_versions  # noqa: E402
 
-# Debian 13 has these under the same name, or provides that name. The .deb gets their security fixes from Debian.
+# Packages that Debian 13 also has or provides under the same name. The .deb depends on them instead of bundling them,
+# and so gets their security fixes from Debian.
 STABLE = {"libbz2-1.0", "libc6", "libcrypt1", "libcurl4", "libgcc-s1", "libldns3", "liblzma5", "libnettle8",
           "libsqlite3-0", "libssl3", "libstdc++6", "libsystemd0", "libzstd1", "zlib1g"}
 # These libraries are compiled into the binary.

@@ -1,6 +1,6 @@
-// Fuzzes LiveBoard. Each line of the input is used as an update from the coordinator and as a
-// viewer's Last-Event-ID. Viewers must always get one line of JSON, and a second board that follows
-// the first must end up identical.
+// Fuzzes LiveBoard, which holds the rows of the web UI's live view. Each line of the input is used
+// as an update from the coordinator and as a viewer's Last-Event-ID. Viewers must always get one
+// line of JSON, and a second board that follows the first must end up identical.
 #include <cstddef>
 #include <cstdint>
 

@@ -32,7 +32,7 @@ namespace muster::property {
 namespace {
 
 constexpr std::uint64_t kCommandsPerSeed = 100;
-// In a run of at least this many commands, every kind must be accepted at least once.
+// In a run of at least this many commands, every kind of command must be accepted at least once.
 constexpr std::uint64_t kCommandsForAllKinds = 100'000;
 
 struct Options {
@@ -71,7 +71,7 @@ class Sequence {
     std::vector<CommandBody> plan = readers_->plan(state_, now_, rng_);
     if (batch_.empty()) batch_.assign(plan.begin(), plan.end());
     if (Status ok = readers_->read(state_, now_); !ok) return ok;
-    Rng names(views_rng_.next());  // the same names for any value of --views
+    Rng names(views_rng_.next());  // a separate generator, so --views does not affect the names
     if (names.below(100) < options_.views_percent) {
       if (Status ok = readers_->check_views(state_, now_, names); !ok) return ok;
     }
@@ -155,7 +155,7 @@ std::optional<Options> parse_options(const std::vector<std::string>& args) {
 
 int run(const Options& options) {
   const std::uint64_t commands = options.commands;
-  // abort() continues afterwards
+  // abort() still ends the process after the handler returns.
   std::signal(SIGABRT, [](int /*signal*/) { print_how_to_repeat(); });
   Totals totals;
   for (std::uint64_t seed = options.first_seed; totals.commands < commands; ++seed) {

@@ -175,7 +175,7 @@ CommandBody RandomCommands::steer_rollout() {
 
 CommandBody RandomCommands::stop_workload() { return StopWorkload{workload()}; }
 
-// Most agents carry out their assignments.
+// Reports what agents would report after carrying out most of their assignments.
 CommandBody RandomCommands::report_progress() {
   ReportInstances report;
   for (const auto& [id, placed] : state_->placements) {

@@ -53,7 +53,7 @@ class RandomCommands {
   void add_placement_rules(WorkloadSpec& spec);
   void add_update_rules(WorkloadSpec& spec);
   void add_service_and_files(WorkloadSpec& spec);
-  [[nodiscard]] bool wants(std::size_t feature);  // a seed disables about half of the features
+  [[nodiscard]] bool wants(std::size_t feature);  // each seed disables about half of the features
 
   [[nodiscard]] std::uint32_t below(std::uint64_t n);
   [[nodiscard]] std::string node() { return "n" + std::to_string(below(nodes_)); }
@@ -72,8 +72,8 @@ class RandomCommands {
   WallTime now_{};
 };
 
-// Returns a command of this alternative of CommandBody, with every field chosen from the same small
-// pools.
+// Returns a command of the alternative of CommandBody whose index is `kind`. Every field is chosen
+// from the same small pools that RandomCommands uses.
 [[nodiscard]] CommandBody command_of_kind(std::size_t kind, const ClusterState& state, WallTime now,
                                           Rng& rng);
 

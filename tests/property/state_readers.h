@@ -30,7 +30,7 @@ class StateReaders {
   [[nodiscard]] std::vector<CommandBody> plan(const ClusterState& state, WallTime now, Rng& rng);
   // Runs the alert rules, and updates the service list and the assignments.
   [[nodiscard]] Status read(const ClusterState& state, WallTime now);
-  // Renders every view of the API. Pre: read().
+  // Renders every view of the API. Call read() first.
   [[nodiscard]] Status check_views(const ClusterState& state, WallTime now, Rng& rng);
 
  private:

@@ -50,7 +50,7 @@ class Failover(unittest.TestCase):
         self.assertEqual(self.measure("address")["address_answered_by_two"], 0)
 
     def test_postgresql_loses_no_write(self):
-        # so that load does not expire the next primary's lease
+        # A long lease, so that the next primary's lease does not expire on a busy machine.
         long_lease = functools.partial(machines.Database, lease="4s")
         self.assertEqual(self.measure("postgresql", example=long_lease)["postgresql_writes_lost"], 0)
         self.assertIn("pg_rewind: Done!", self.cluster.muster("logs", "db").stdout)

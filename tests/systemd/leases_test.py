@@ -7,7 +7,8 @@ import time
 import bed
 
 LEASE = float(os.environ.get("MUSTER_LEASE_SECONDS", "4"))
-# Writes time stamps. It ignores SIGTERM. So does its child, which has another session and an empty environment.
+# A script that writes time stamps and ignores SIGTERM. Its child does the same, in another session and with an empty
+# environment.
 STAMP = """#!/bin/sh
 trap '' TERM
 [ $# = 2 ] || setsid env -i "$0" "$1" $$ &
@@ -109,7 +110,7 @@ class Pauses(Exclusive):
         return since
 
     def cut_master_off(self):
-        """Takes the master's link down. A frozen master would be restarted by systemd's watchdog."""
+        """Takes the master's link down. Freezing the master would not work: systemd's watchdog would restart it."""
         self.addCleanup(self.bed, "sh", "n1", "ip", "link", "set", "eth0", "up")
         self.bed("sh", "n1", "ip", "link", "set", "eth0", "down")
 

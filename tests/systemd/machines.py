@@ -1,4 +1,4 @@
-"""Runs a Lan under a real systemd. Its hosts boot with bed.sh, and the shipped units run muster.
+"""Runs a test cluster (lan.Lan) under a real systemd. Its hosts boot with bed.sh, and the shipped units run muster.
 
 All nodes see the cluster's directory. Killing a node simulates a power loss: the node sends no more packets, and
 it boots again with a new network stack. But data that it wrote without fsync survives.
@@ -57,7 +57,7 @@ class Agent:
 class Machines(lan.Lan):
     """A Lan whose hosts boot systemd. Only one can exist at a time in each MUSTER_BED directory."""
     busy_percent = 80  # the shipped default
-    parent = "/run"  # a node empties its /tmp when it boots
+    parent = "/run"  # not /tmp, which a node empties when it boots
 
     def __init__(self, cuts_power=True, **keys):
         self.cuts_power = cuts_power
@@ -120,8 +120,7 @@ class Machines(lan.Lan):
             super().plug(name)
 
     def kill_node(self, *names):
-        """Does the same as `bed.sh kill`, but directly, because the start of a program would be included in the
-        measurement.
+        """Does the same as `bed.sh kill`, but in this process, so that measurements do not include a script's start.
 
         Unless `cuts_power` is set, the nodes' kernels keep answering, as in lan.Lan.
         """
@@ -158,7 +157,7 @@ class Machines(lan.Lan):
 
 
 class Database(postgresql.Database):
-    """Set up as in recipes/postgresql.md: each member stores its data on its node's own disk."""
+    """PostgreSQL as docs/recipes/postgresql.md sets it up: each member stores its data on its node's own disk."""
 
     def prepare(self):
         for node in self.cluster.nodes.values():

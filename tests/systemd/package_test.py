@@ -87,7 +87,8 @@ class Files(unittest.TestCase):
                              r"\nlibssl3\w*: openssl .*Apache")
 
     def test_another_prefix_has_the_same_files(self):
-        self.addCleanup((bed.BINARY.parent / "install_manifest.txt").unlink, missing_ok=True)  # it would belong to root
+        # `cmake --install` would leave this file in the build directory, owned by root.
+        self.addCleanup((bed.BINARY.parent / "install_manifest.txt").unlink, missing_ok=True)
         with tempfile.TemporaryDirectory() as root:
             prefix = pathlib.Path(root)
             run("cmake", "--install", bed.BINARY.parent, "--prefix", prefix)
@@ -106,7 +107,7 @@ class Files(unittest.TestCase):
 
 
 class WithPackage(bed.Nodes):
-    """Three disks that have /muster.deb, and its dependencies in apt's cache."""
+    """Base class that puts /muster.deb on the disks of three nodes, with its dependencies in apt's cache."""
     fetched = set()
 
     @classmethod

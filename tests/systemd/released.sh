@@ -5,7 +5,7 @@
 # The build is unoptimised and batched, which is much faster.
 set -euo pipefail
 FIRST=2e9f99a
-BATCHES=0634be2  # a commit whose batching is known to work for the first release
+BATCHES=0634be2  # a commit whose cmake/batches.py is known to work for the first release
 directory=$(readlink -m "${1:?usage: released.sh DIRECTORY [COMMIT]}")
 release=${2:-$FIRST}
 [[ ! -x $directory/muster ]] || exit 0

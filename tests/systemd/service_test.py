@@ -146,7 +146,7 @@ class Service(bed.Bed):
         self.assertFalse(self.runs("n3", pid))
         self.assertEqual(self.shell("n3", "systemctl show --value --property Result muster"), "success\n")
         last_line = self.shell("n3", "journalctl --sync; journalctl --output=short --identifier=muster --lines=1")
-        self.assertIn(f"muster[{agent}]: left the cluster", last_line)  # this agent left the cluster itself
+        self.assertIn(f"muster[{agent}]: left the cluster", last_line)  # not the second agent of ExecStopPost=
 
     def test_workloads_start_after_many_starts_that_failed(self):
         self.shell("n3", """

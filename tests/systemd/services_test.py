@@ -58,7 +58,7 @@ class Services(bed.Bed):
     def test_a_script_among_the_files_runs_although_run_is_mounted_noexec(self):
         self.shell("mount -o remount,noexec /run")
         self.addCleanup(self.shell, "mount -o remount,exec /run")
-        # The restart makes it as if /run had been noexec since boot. Changed mount flags do not reach the sandbox of a
+        # Restart the agent, as if /run had been noexec since boot: changed mount flags do not reach the sandbox of a
         # running service.
         self.shell("systemctl restart muster")
         self.assertIn("noexec", self.shell("findmnt -no OPTIONS -N $(systemctl show -P MainPID muster) -T /run/muster"))

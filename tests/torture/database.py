@@ -1,4 +1,4 @@
-"""The PostgreSQL example on a Lan, clients that write to it, and the verification of their acknowledged commits."""
+"""The PostgreSQL example on a test cluster, clients that write to it, and a check of their acknowledged commits."""
 import collections
 import contextlib
 import itertools
@@ -16,7 +16,7 @@ from postgresql import ADDRESS, SCRIPT
 
 RELEASED_SCRIPT = harness.ROOT / "tests/fixtures/postgresql/member-af877dba.sh"
 WRITE_EVERY = 0.05  # seconds, for each client
-RECOVER = 120.0  # seconds within which the group must accept writes, or be complete, once that is possible
+RECOVER = 120.0  # seconds within which the group must accept writes, or have all members ready, once that is possible
 NO_BRAKES = "failover: {flaps: 0, brake_percent: 100}\n"
 # Keeps the WAL small, because pg_rewind has to copy all of it, and every promotion adds a segment.
 SMALL_SERVER = "wal_keep_size = 64MB\nmin_wal_size = 32MB\nmax_wal_size = 64MB\nshared_buffers = 16MB\njit = off\n"
@@ -167,7 +167,7 @@ class Group(postgresql.Database):
                         self.commits.append(Commit(number, began, host, timeline))
 
     def failovers(self):
-        """Counts only promotions after which a commit was acknowledged."""
+        """Returns the number of promotions after which a commit was acknowledged."""
         return len({commit.timeline for commit in list(self.commits)}) - 1
 
     def wait_writes(self, count=3):

@@ -25,7 +25,7 @@ UNREPLICATED = "set synchronous_commit = local; create table {} as select repeat
 
 
 class Faults:
-    """Each method in NAMES takes the node of the primary."""
+    """Injects faults into the group. Each method that NAMES lists is a fault, and takes the primary's node."""
 
     def __init__(self, group, rng):
         self.group, self.cluster, self.rng = group, group.cluster, rng
@@ -116,7 +116,7 @@ class Faults:
         return self.successor(primary)
 
     def promote_alone(self, name):
-        """Promotes a member that no standby can reach, lets it write, and kills it. Returns its table."""
+        """Promotes a member that no standby can reach, lets it write a table, and kills it. Returns the table name."""
         self.refuse(name, *self.group.others(name))
         self.switch_to(name)
         self.group.wait(lambda: self.group.is_primary(name), f"{name} to leave recovery")
@@ -214,8 +214,9 @@ class Faults:
         self.successor(primary)
 
     def reuse_timeline(self, primary):
-        """Two promotions take the same timeline number. The first has the longer WAL, and the second has the
-        commits.
+        """Two promotions take the same timeline number.
+
+        The first new primary has the longer WAL, and the second has the acknowledged commits.
         """
         name = self.standby(primary)
         table = self.promote_alone(name)

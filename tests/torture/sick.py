@@ -1,6 +1,7 @@
-"""The torture part `sick`, which tests a node that is alive but faulty. A cell is one fault with one driver.
+"""The part `sick` of `./run torture`, which tests a node that is alive but faulty.
 
-Runs the cells in parallel, each as sick_cell.py in its own namespaces, and prints a table of the results.
+A cell is one test case: one fault with one workload driver. This module runs the cells in parallel, each as
+sick_cell.py in its own namespaces, and prints a table of the results.
 """
 import argparse
 import contextlib
@@ -48,13 +49,13 @@ def obstacle() -> str | None:
 
 
 class Running(contextlib.ExitStack):
-    """A cell's process. It has its own session, so an interrupt reaches it once, and it can clean up."""
+    """A cell's process. It has its own session, so Ctrl-C does not signal it twice and interrupt its clean-up."""
 
     def __init__(self, cell: Cell, logs: pathlib.Path) -> None:
         super().__init__()
         self.cell, self.logs, self.began = cell, logs, time.monotonic()
         shutil.rmtree(logs, ignore_errors=True)
-        work = tempfile.mkdtemp(prefix="muster-sick-", dir="/run")  # a systemd node empties its /tmp
+        work = tempfile.mkdtemp(prefix="muster-sick-", dir="/run")  # not /tmp, which a systemd node empties
         self.callback(os.rmdir, work)
         self.output, self.errors = (self.enter_context(tempfile.TemporaryFile("w+")) for _ in range(2))
         self.process = subprocess.Popen(
@@ -84,7 +85,8 @@ class Running(contextlib.ExitStack):
 def fit_together(cells: list[Cell], jobs: int) -> bool:
     """Returns whether the cells may run at the same time.
 
-    A bed with systemd is one control group. It would get too little CPU time beside agents that are not in one.
+    Cells with systemd never run beside cells without it. Their nodes share one control group, which would get too
+    little CPU time beside agents that are not in such a group.
     """
     with_systemd = sum(cell.driver != "process" for cell in cells)
     return len(cells) == 1 or (with_systemd in (0, len(cells)) and len(cells) + with_systemd <= jobs)

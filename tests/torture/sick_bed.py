@@ -1,8 +1,8 @@
-"""The cluster of one cell of the part `sick`, its workloads, and the servers that they depend on.
+"""The test bed of one cell (see sick.py): its cluster, its workloads, and the servers that they depend on.
 
 n1 to n3 are healthy masters that also run workloads, and n1 has the HTTP load balancer. n4, the sick node, gets
-the fault. n5 dies when the fault begins. Each kind of workload exists twice: one runs on n4, and the other runs
-on n5 and has n4 as its second choice.
+the fault. n5 dies when the fault begins. Each kind of workload exists twice: one "runs" on n4, and the other
+starts on n5 and has n4 as its second choice, so it "arrives" there.
 """
 import contextlib
 import dataclasses
@@ -36,7 +36,7 @@ SETTINGS = ("alerts:\n  builtin_rules: false\n"  # the built-in rules would repo
 @dataclasses.dataclass(frozen=True)
 class Workload:
     kind: str
-    arrives: bool  # False: it runs on the sick node before the fault
+    arrives: bool  # True: it starts on the dying node. False: it runs on the sick node before the fault.
     number: int
 
     @property
@@ -149,7 +149,7 @@ class Servers(contextlib.ExitStack):
 
 
 class Nodes(lan.Lan):
-    """The sick node's agent starts in the control groups `groups`."""
+    """A test cluster in which the sick node's agent starts in the control groups `groups`."""
     busy_percent = 80  # the default
     parent: Any = None
     groups: tuple[pathlib.Path, ...] = ()
@@ -160,7 +160,7 @@ class Nodes(lan.Lan):
 
 
 class Bed(contextlib.ExitStack):
-    """A bed whose workloads are processes. `part` is the part of the sick node that will get a fault.
+    """A test bed whose workloads are processes. `part` is the part of the sick node that will get a fault.
 
     This process must have its own mount namespace, and `work` must be an empty directory.
     """

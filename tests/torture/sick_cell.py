@@ -1,4 +1,4 @@
-"""Runs one cell of the part `sick`, and prints the result as JSON: sick_cell.py CELL WORK_DIRECTORY LOG_DIRECTORY
+"""Runs one cell (see sick.py), and prints the result as JSON: sick_cell.py CELL WORK_DIRECTORY LOG_DIRECTORY
 
 sick.py starts it in a network and mount namespace of its own.
 """
@@ -21,8 +21,9 @@ from sick_systemd import PodmanBed, UnitBed  # noqa: E402
 BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
 SERVED_WITHIN = 60.0  # seconds after a workload's first failed request
 PAGED_WITHIN = 120.0  # a default probe takes 30 s to fail, and WorkloadFailing 60 s more
-RESTART_AFTER = 5.0  # see NEED_A_RESTART
-# Seconds that service must last to count. The sick node must serve for longer, and for longer than a flap.
+RESTART_AFTER = 5.0  # seconds until the programs are killed; see NEED_A_RESTART
+# Seconds for which a workload must be served without a failure to count as served. The second value applies if the sick
+# node serves it. With a flapping fault, the sick node must serve for STEADY plus a whole FLAP cycle instead.
 STEADY, STEADY_ON_SICK_NODE = 5.0, 15.0
 
 

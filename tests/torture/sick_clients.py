@@ -1,4 +1,4 @@
-"""The clients of the part `sick`. They run outside the nodes, and never query an agent."""
+"""The clients that measure service in a cell (see sick.py). They run outside the nodes, and never query an agent."""
 import dataclasses
 import itertools
 import socket
@@ -14,8 +14,8 @@ TRIES = 4  # requests in which the load balancer must reach both replicas
 @dataclasses.dataclass(frozen=True)
 class Answer:
     node: str
-    start: str  # differs for each run of the program
-    role: str  # "standby", or differs for each promotion
+    start: str  # an ID that differs for each run of the program
+    role: str  # "standby", or an ID that differs for each promotion
 
 
 @dataclasses.dataclass(frozen=True)
@@ -95,7 +95,7 @@ class Watcher(harness.Background):
 
 
 def overlaps(watchers: list[Watcher]) -> list[tuple[str, str]]:
-    """Returns the pairs of nodes in which each served a request that was sent after the other had answered."""
+    """Returns the pairs of nodes that served at the same time: each served a request sent after the other answered."""
     spans = [item for watcher in watchers for item in watcher.spans.copy().items()]
     return sorted({(one.node, other.node)
                    for (one, (first, last)), (other, (other_first, other_last)) in itertools.combinations(spans, 2)

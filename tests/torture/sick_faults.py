@@ -1,4 +1,4 @@
-"""The faults of the part `sick`. Each is a context manager that gives the sick node the fault, and removes it."""
+"""The faults that sick.py tests. Each is a context manager that gives the sick node the fault, and then removes it."""
 import contextlib
 import dataclasses
 import os
@@ -17,10 +17,11 @@ PARTS = ("volume", "data_dir", "program", "artifact", "port", "link", "dns", "pi
 MODES = ("fails", "hangs", "slow", "flaps")
 # These faults do not touch a running program, so the programs on the sick node are also killed once.
 NEED_A_RESTART = ("data_dir", "artifact", "link")
-# The node's own probes pass, so only other nodes can detect these faults. Other nodes do not repeat probes that run a
-# command.
+# In these cells the node's own probes pass, so only other nodes can detect the fault. Groups therefore get an HTTP
+# probe, because other nodes do not repeat probes that run a command.
 SEEN_FROM_OUTSIDE = ("port-hangs",)
-# The node cannot run the group's `check` hook, its only probe, so only a client sees the fault. An alert must fire.
+# Pairs of (cell, workload) that may stay on the sick node, but must cause an alert. The node cannot run the group's
+# `check` hook, its only probe, so only a client sees the fault.
 UNPROBED = {("pids-hangs", "group-runs")}
 FLAP = (20.0, 5.0)  # seconds with the fault, and without it
 STARVE = (5.0, 0.25)  # the same, for the mode "slow" of pids and memory

@@ -1,4 +1,4 @@
-"""The beds of the part `sick` whose nodes boot systemd, and run the workloads as units or containers."""
+"""The test beds for sick.py whose nodes boot systemd, and run the workloads as units or containers."""
 import os
 import pathlib
 import re
@@ -20,7 +20,7 @@ class Machines(machines.Machines):
     parent: Any = None
 
     def install(self, node: harness.Node, disk: pathlib.Path) -> None:
-        node.log.node = None  # the log comes from the journal, so reading it waits for no thread of the agent
+        node.log.node = None  # the log is exported from the journal, so a read need not wait for the agent's log thread
         source, agent = harness.ROOT / "systemd", self.directory / "muster"
         if not agent.exists():
             shutil.copy(self.binary, agent)
@@ -107,6 +107,7 @@ class PodmanBed(SystemdBed):
             self.cluster.shell(name, f"podman import {archive} {IMAGE}")
 
     def driver_keys(self, workload: Workload) -> dict[str, Any]:
-        writes = self.part == "volume" or workload.kind == "group"  # a writable volume counts as data
+        # with a writable volume, muster assumes that the workload keeps data
+        writes = self.part == "volume" or workload.kind == "group"
         return {"driver": "podman", "image": IMAGE, "command": [PROGRAM, *self.arguments("serve", workload)],
                 "volumes": [f"{self.shared}:{self.shared}{'' if writes else ':ro'}"]}

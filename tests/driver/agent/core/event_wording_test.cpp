@@ -77,7 +77,7 @@ TEST(EventWording, EachEventOfTheGoldenExamplesHasAMessage) {
   for (const EventRecord& event : state.events) {
     EXPECT_NE(message_for(event_messages(), event.kind, event.stored_fields), nullptr)
         << event.text();
-    if (event.kind.starts_with("check-")) continue;  // never stored as a sentence
+    if (event.kind.starts_with("check-")) continue;  // older masters stored no text for these
     if (event.kind == "session-expired") continue;
     if (event.kind == "service-registered" || event.kind == "service-deregistered") continue;
     EXPECT_NE(message_for(frozen_event_messages(), event.kind, event.stored_fields), nullptr)

@@ -39,7 +39,8 @@ struct Case {
 
 const Pairs kRoot{{"device", "/dev/sda1"}, {"fstype", "ext4"}, {"mountpoint", "/"}};
 
-// Cases whose values are `by` times a rule's threshold. 0.9 is harmless.
+// Returns cases whose values are `by` times a rule's threshold. Below 1, the threshold is not
+// reached.
 std::vector<Case> cases(double by) {
   const auto cpu = [](const char* mode, double share) {
     return Line{"node_cpu_seconds_total", {{"cpu", "0"}, {"mode", mode}}, 0, 60 * share};

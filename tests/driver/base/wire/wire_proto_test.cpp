@@ -1,4 +1,4 @@
-// Tests that the field lists agree with base/wire/wire.proto.
+// Tests that the codec's field lists in C++ agree with base/wire/wire.proto.
 #include <fstream>
 #include <map>
 #include <regex>
@@ -106,7 +106,7 @@ TEST(WireProto, LibprotobufReproducesTheEncodedBytes) {
       expect_same_bytes<wire::Frame>(encode(random.frame(i)));
     }
     ClusterState state = random.state();
-    state.kv.clear();  // muster writes the keys last, out of field number order
+    state.kv.clear();  // muster writes `kv` last, out of field number order
     expect_same_bytes<wire::ClusterState>(codec.encode_state(state));
   }
 }

@@ -38,8 +38,8 @@ bool is_ready(const Descriptor& socket, short events, int millis) {
   return ::poll(&wanted, 1, millis) == 1;
 }
 
-// Returns the next IPv4 packet on the wire with its addresses swapped, so that this node also acts
-// as its own neighbours. The checksums stay valid.
+// Returns the next IPv4 packet from the TUN device `wire`, with its addresses swapped, so that this
+// node also acts as its own neighbours. The checksums stay valid.
 std::string reflected(const Descriptor& wire) {
   std::string packet(2000, '\0');
   while (packet[0] != 0x45 && is_ready(wire, POLLIN, 5000)) {
@@ -53,7 +53,7 @@ std::string reflected(const Descriptor& wire) {
 // Returns whether a connection to a service IP stays with its first endpoint, whose answer arrives
 // 20 ms after `interfere` starts. Returns nothing without network namespaces, TUN or nft.
 std::optional<bool> connects_during(const std::function<bool()>& interfere) {
-  // affects this thread and the threads that it starts
+  // The new namespace applies to this thread and the threads that it starts.
   if (::unshare(CLONE_NEWNET) != 0) return std::nullopt;
   const Descriptor wire(::open("/dev/net/tun", O_RDWR | O_CLOEXEC));
   ifreq link{};
@@ -91,7 +91,7 @@ TEST(Flows, AConnectionKeepsItsEndpointIfTheAnswerIsInTransit) {
       [&] { return forget_flows(range, {.dead = {}, .unlisted = {endpoint}}).has_value(); }};
   for (const auto& interfere : operations) {
     std::optional<bool> connected = false;
-    // a busy machine may miss the timing
+    // Several attempts, because a busy machine may miss the timing.
     for (int attempt = 0; attempt < 5 && connected == false; ++attempt)
       connected = std::async(std::launch::async, connects_during, interfere).get();
     if (!connected) GTEST_SKIP() << "needs a network namespace, TUN and nft";
@@ -117,7 +117,8 @@ Descriptor socket_at(const Call& call, const char* ip, const char* port) {
   return made;
 }
 
-// Returns false without network namespaces or nft.
+// Tests divert_flows() and forget_flows() for one address family. Returns false if network
+// namespaces or nft are not available.
 bool divert_and_forget(const Family& family) {
   if (::unshare(CLONE_NEWNET) != 0 || !run("ip link set lo up") || !run(family.set_up) ||
       !run("nft 'table inet f { chain c { type filter hook input priority 0; "
@@ -132,7 +133,7 @@ bool divert_and_forget(const Family& family) {
   EXPECT_EQ(::listen(server.get(), 1), 0);
   const Descriptor client = socket_at(::connect, family.service, "80");
   EXPECT_TRUE(divert_flows(range, {{service, {{silent}, {other}}}}).has_value());
-  EXPECT_TRUE(is_ready(server, POLLIN, 5000));  // with the second SYN
+  EXPECT_TRUE(is_ready(server, POLLIN, 5000));  // the retransmitted SYN reaches `server`
 
   const auto forgotten = [&](const StalePeers& stale) {
     return forget_flows(range, stale).value();

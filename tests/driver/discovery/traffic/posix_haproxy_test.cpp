@@ -1,5 +1,6 @@
-// Each test runs with the installed HAProxy, or the one that MUSTER_HAPROXY names, and with a mock
-// of 3.2, which Debian 12 lacks.
+// Tests that the outcome of a start or reload of HAProxy is reported. Each test runs with the
+// installed HAProxy, or the one that MUSTER_HAPROXY names, and with a mock of HAProxy 3.2, which
+// Debian 12 lacks.
 #include "discovery/traffic/posix_haproxy.h"
 
 #include <cstdlib>

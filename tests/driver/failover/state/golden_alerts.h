@@ -1,4 +1,5 @@
-// The commands of version 7 in the golden log. As in golden_examples.h, commands may only be added.
+// The alerting commands of state version 7 in the golden log (see golden_log.h). Commands may only
+// be added.
 #pragma once
 
 #include <vector>
@@ -7,7 +8,7 @@
 
 namespace muster::golden {
 
-// `at` is the approximate time at which they are proposed.
+// `at` is the approximate time at which the commands are proposed.
 inline std::vector<CommandBody> alert_examples(WallTime at) {
   const AlertRecord full{
       {{"alertname", "DiskFull"}, {"node", "f1"}}, {{"summary", "/var is full"}}, at};

@@ -1,4 +1,4 @@
-// The commands of version 9 in the golden log; included by golden_examples.h.
+// The config set and secret commands of state version 9 in the golden log (see golden_log.h).
 #pragma once
 
 #include <string>

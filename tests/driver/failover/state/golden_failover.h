@@ -1,4 +1,5 @@
-// The commands of version 6 in the golden log. As in golden_examples.h, commands may only be added.
+// The failover commands of state version 6 in the golden log (see golden_log.h). Commands may only
+// be added.
 #pragma once
 
 #include <vector>

@@ -1,4 +1,5 @@
-// The commands of version 11 in the golden log; included by golden_examples.h.
+// The commands of state version 11 in the golden log (see golden_log.h). They use a small range of
+// service IPs.
 #pragma once
 
 #include <string>

@@ -1,4 +1,5 @@
-// Examples for the golden log: manifests, transactions, heartbeats and planned downtime.
+// The commands of state version 12 in the golden log (see golden_log.h): manifests, transactions,
+// heartbeats and planned downtime.
 #pragma once
 
 #include <memory>
@@ -31,7 +32,7 @@ inline std::vector<CommandBody> release_examples() {
   mailer.port = 8444;
   mailer.service = shop.service;
   all.emplace_back(
-      ApplyManifest{.workloads = {{mailer}}, .origins = {"a:1:1"}});  // the route is taken
+      ApplyManifest{.workloads = {{mailer}}, .origins = {"a:1:1"}});  // refused: shop has the route
   all.emplace_back(ApplyManifest{.workloads = {{shop}}, .prune = PruneLabel{"stack", "shop"}});
   using Verb = TransactionVerb;
   all.emplace_back(KeyTransaction{{{Verb::Set, "txn/a", text("a"), 7},
@@ -59,7 +60,7 @@ inline std::vector<CommandBody> monitoring_examples(WallTime now) {
   const SilenceRecord downtime{
       {{"check", MatchKind::Equal, "nightly"}}, now, now + 1h, "ann", "", true, "nights"};
   return {PutCheck{api},
-          DeleteCheck{"shop"},  // api depends on it
+          DeleteCheck{"shop"},  // refused: api depends on shop
           PutCheck{nightly},
           PutSilence{"nights", downtime},
           PingCheck{"nightly", JobEvent::Started},

@@ -1,4 +1,4 @@
-// The commands of version 10 in the golden log; included by golden_examples.h.
+// The rollout and job commands of state version 10 in the golden log (see golden_log.h).
 #pragma once
 
 #include <vector>

@@ -1,4 +1,5 @@
-// The commands of version 8 in the golden log. As in golden_examples.h, commands may only be added.
+// The service commands of state version 8 in the golden log (see golden_log.h). Commands may only
+// be added.
 #pragma once
 
 #include <vector>
@@ -34,9 +35,9 @@ inline std::vector<CommandBody> service_examples() {
   store.service = front.service;
   std::vector<CommandBody> all{NodeUp{node}, PutWorkload{front}, PutWorkload{canary},
                                PlaceInstance{"front", 1, "r1", 0, "the only one", {}, 20001},
-                               PutWorkload{store}};  // another port of the same service
+                               PutWorkload{store}};  // refused: same service, other port
   store.service->name.clear();
-  all.emplace_back(PutWorkload{store});  // the route of another service
+  all.emplace_back(PutWorkload{store});  // refused: another service has the route
   store.service->routes.clear();
   all.emplace_back(PutWorkload{store});
   return all;

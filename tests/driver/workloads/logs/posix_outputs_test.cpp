@@ -106,11 +106,11 @@ TEST_F(Outputs, AreHandedToANewRelayWhenTheOldOneIsKilled) {
   EXPECT_EQ(relays(), before);
   ::kill(static_cast<pid_t>(before.front()), SIGKILL);
   ASSERT_TRUE(eventually([&] { return relays().empty(); }));
-  PosixOutputs next(OUTPUT_RELAY, options());  // as the next agent
+  PosixOutputs next(OUTPUT_RELAY, options());  // simulates a restarted agent
   EXPECT_TRUE(is_running(process.pid, process.start_time));
   const std::size_t size = log().size();
   EXPECT_TRUE(eventually([&] {
-    // repeated as in the agent: a dying relay still holds the pipe briefly
+    // The agent also repeats this call, because a dying relay still holds the pipe briefly.
     next.reconnect_pipes({kInstanceId, 18});
     return log().size() > size + 100;
   }));

@@ -84,7 +84,7 @@ TEST(ControlGroups, ContainAllDescendantsUntilTheyAreKilled) {
   EXPECT_EQ(control_groups_below(own, name), Directories{start.control_group});
   remove_control_group(start.control_group);  // has no effect while the group has members
   EXPECT_EQ(control_group_members(start.control_group).size(), 2U);
-  if (!kill_control_group(start.control_group)) {  // an older kernel
+  if (!kill_control_group(start.control_group)) {  // an older kernel has no cgroup.kill
     for (const std::int64_t pid : control_group_members(start.control_group)) {
       ::kill(static_cast<pid_t>(pid), SIGKILL);
     }

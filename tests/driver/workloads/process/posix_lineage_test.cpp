@@ -121,7 +121,7 @@ TEST_P(Lineages, ExcludeTheProcessesOfAnotherAgent) {
   EXPECT_EQ(members_of(ours).size(), 1U);
   ours.owner = {{"AGENT", "ours"}};
   EXPECT_TRUE(members_of(ours).empty());
-  ours.owner = {{"UNHEARD_OF", "yet"}};  // the agent that started the process did not set it
+  ours.owner = {{"UNHEARD_OF", "yet"}};  // an older agent did not set this variable
   EXPECT_EQ(members_of(ours).size(), 1U);
   ours.marks["INSTANCE"] = "18";
   EXPECT_TRUE(members_of(ours).empty());

@@ -24,11 +24,13 @@ TEST(Users, AreFoundByNameAndByNumber) {
   }
 }
 
-// If its entry were missed, a numeric user would run with the wrong group.
+// Otherwise a numeric user would count as having no passwd entry, and would run with the wrong
+// group.
 TEST(Users, AnUnreadableUserDatabaseIsNotReportedAsAnUnknownUser) {
   // Use one NSS service only: another that is already loaded might answer "no such user".
   ASSERT_EQ(::__nss_configure_lookup("passwd", "files"), 0);
-  // UBSan needs a pipe for its first validation of a virtual call; no descriptor is free below.
+  // UBSan needs a pipe when it first validates a virtual call. Trigger that now, because no
+  // descriptor is free later in the test.
   ASSERT_EQ(std::error_code(EMFILE, std::generic_category()).message(), "Too many open files");
   const Descriptor last(::open("/dev/null", O_RDONLY | O_CLOEXEC));
   rlimit before{};

@@ -12,7 +12,7 @@
 namespace muster::agent {
 namespace {
 
-// Each step runs in a child process, which it terminates.
+// Each step runs in a child process, because the step ends its process.
 struct AbortRecordDeathTest : testing::Test {
   AbortRecorder coordinate() {
     AbortRecorder recorder = open_abort_record(dir.path()).value().recorder;

@@ -1,5 +1,5 @@
-// Tests the detection of local addresses. tests/systemd/journal_test.py covers one that appears
-// late.
+// Tests the detection of local addresses. tests/systemd/journal_test.py covers an address that
+// appears late.
 #include "agent/runtime/host/posix_address.h"
 
 #include <algorithm>

@@ -56,7 +56,7 @@ TEST(JournalTest, ABlockedLogQueuesUpToALimitAndCountsDroppedLines) {
   long missing = 0;
   for (auto at = lines.find(" E n1: "); at != lines.npos; at = lines.find(" E n1: ", at + 1))
     missing += std::stol(lines.substr(at + 7, 3));
-  EXPECT_LE(written, 84);  // a full queue, and as many that the thread has taken
+  EXPECT_LE(written, 84);  // a full queue, and another that the writer thread has taken
   EXPECT_EQ(written + missing, 100);
 }
 

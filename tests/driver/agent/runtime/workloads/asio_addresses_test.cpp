@@ -1,5 +1,5 @@
-// Tests which thread talks to the kernel. tests/e2e/high_availability/test_addresses.py tests the
-// addresses themselves.
+// Tests that the control thread leaves the kernel calls for floating IPs to another thread.
+// tests/e2e/high_availability/test_addresses.py tests the floating IPs themselves.
 #include "agent/runtime/workloads/asio_addresses.h"
 
 #include <array>

@@ -13,7 +13,8 @@
 namespace muster::agent {
 namespace {
 
-// Runs the preflight of a process with this program, and returns why it failed.
+// Runs the preflight, the check that a node can start a workload, for this program. Returns why it
+// failed, or an empty string if it passed.
 std::string preflight_failure(const std::string& program, ProgramRights rights = {}) {
   const TempDir dir;
   WorkloadContext context;
@@ -34,7 +35,7 @@ std::string preflight_failure(const std::string& program, ProgramRights rights =
   order.check.spec.name = "web";
   order.check.spec.command = {program};
   preflights.run(order);
-  EXPECT_FALSE(result.has_value());  // never from within the call
+  EXPECT_FALSE(result.has_value());  // the result never arrives from within run()
   io.run_one_for(std::chrono::seconds(5));
   EXPECT_TRUE(result.has_value());
   return result ? result->failure : "";

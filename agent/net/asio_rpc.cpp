@@ -16,6 +16,7 @@
 #include "agent/net/framed_stream.h"
 #include "agent/net/posix_clock.h"
 #include "agent/net/posix_socket.h"
+#include "base/io/asio_resolver.h"
 #include "base/io/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "identity/openssl_tls.h"
@@ -62,6 +63,7 @@ class AsioRpc::Impl {
       : io_(io),
         acceptor_(std::make_shared<tcp::acceptor>(io)),
         accept_retry_(io),
+        resolver_(io),
         tls_(std::move(tls)),
         handlers_(std::move(handlers)),
         scratch_(kReadMax),
@@ -94,16 +96,11 @@ class AsioRpc::Impl {
     asio::error_code error;
     const auto ip = asio::ip::make_address(to.host, error);
     if (!error) return connect_to(id, stream, {ip});
-    auto resolver = std::make_shared<tcp::resolver>(io_);
-    resolver->async_resolve(to.host, std::to_string(to.port),
-                            [this, id, stream, resolver](const asio::error_code& failed,
-                                                         const tcp::resolver::results_type& all) {
-                              if (!is_current(id, stream)) return;
-                              if (failed || all.empty()) {
-                                return end(id, "cannot resolve: " + failed.message());
-                              }
-                              connect_to(id, stream, first_of_each_family(all));
-                            });
+    resolver_.resolve(to.host, [this, id, stream](const Result<AddressPerFamily>& found) {
+      if (!is_current(id, stream)) return;
+      if (!found) return end(id, found.error().text);
+      connect_to(id, stream, *found);
+    });
   }
 
   void send(StreamId id, const rpc::Frame& frame) {
@@ -150,6 +147,7 @@ class AsioRpc::Impl {
     asio::error_code ignored;
     acceptor_->close(ignored);
     accept_retry_.cancel();
+    resolver_.cancel();
     handshakes_.reset();
     for (auto& [id, stream] : std::exchange(streams_, {})) {
       stream->closing = true;
@@ -442,6 +440,7 @@ class AsioRpc::Impl {
   // Closed with this object, and asked by what the loop may still have for it then.
   std::shared_ptr<tcp::acceptor> acceptor_;
   asio::steady_timer accept_retry_;
+  AsioResolver resolver_;
   std::shared_ptr<const identity::OpensslTls> tls_;  // null: streams are plain
   std::unique_ptr<AsioHandshakes> handshakes_;       // likewise
   Handlers handlers_;

@@ -94,17 +94,6 @@ asio::error_code listen_at(tcp::acceptor& acceptor, const tcp::endpoint& at) {
   return error;
 }
 
-AddressPerFamily first_of_each_family(const tcp::resolver::results_type& found) {
-  AddressPerFamily kinds;
-  for (const auto& one : found) {
-    const asio::ip::address address = one.endpoint().address();
-    if (kinds.empty() || (kinds.size() == 1 && kinds.front().is_v6() != address.is_v6())) {
-      kinds.push_back(address);
-    }
-  }
-  return kinds;
-}
-
 void connect_either(tcp::socket& socket, const AddressPerFamily& to, std::uint16_t port,
                     std::function<bool()> wanted,
                     std::function<void(const asio::error_code&)> done) {

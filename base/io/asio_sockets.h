@@ -36,8 +36,6 @@ template <class Socket, class Endpoint>
 
 // The first IPv4 address and the first IPv6 address of a name, in the resolver's order.
 using AddressPerFamily = std::vector<asio::ip::address>;
-[[nodiscard]] AddressPerFamily first_of_each_family(
-    const asio::ip::tcp::resolver::results_type& found);
 
 // Connects `socket` to the address that accepts the connection first. The second address is tried
 // when the first has failed, or in parallel when the first is silent for 100 ms (RFC 8305).

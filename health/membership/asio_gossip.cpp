@@ -16,6 +16,7 @@
 #include <asio/steady_timer.hpp>
 #include <asio/write.hpp>
 
+#include "base/io/asio_resolver.h"
 #include "base/io/asio_sockets.h"
 #include "base/wire/protobuf_codec.h"
 #include "health/membership/asio_names.h"
@@ -71,7 +72,7 @@ struct AsioGossip::Impl : std::enable_shared_from_this<AsioGossip::Impl> {
   std::shared_ptr<OpensslSealer> sealer;  // null: plain
   udp::socket datagrams;
   tcp::acceptor acceptor;
-  tcp::resolver resolver;
+  AsioResolver resolver;
   std::shared_ptr<AsioNames> names;
   asio::steady_timer datagram_pause;
   asio::steady_timer accept_pause;
@@ -130,7 +131,8 @@ Status AsioGossip::Impl::bind(const Address& listen) {
   Failure failure;
   asio::ip::address address = asio::ip::make_address(listen.host, failure);
   if (failure) {
-    const auto found = resolver.resolve(listen.host, std::to_string(listen.port), failure);
+    const auto found =
+        tcp::resolver(context).resolve(listen.host, std::to_string(listen.port), failure);
     if (failure || found.empty()) {
       return fail(Code::InvalidArgument, "cannot listen for gossip on " + listen.text() +
                                              ": its host has no address (" + failure.message() +
@@ -284,13 +286,12 @@ void AsioGossip::Impl::start(const ExchangePtr& exchange, Duration within) {
   Failure not_numeric;
   const asio::ip::address numeric = asio::ip::make_address(to.host, not_numeric);
   if (!not_numeric) return connect(exchange, {numeric});
-  resolver.async_resolve(
-      to.host, std::to_string(to.port),
-      [self = shared_from_this(), exchange](const Failure& failure, const auto& found) {
-        if (!self->is_open(exchange)) return;
-        if (failure || found.empty()) return self->end(exchange);
-        self->connect(exchange, first_of_each_family(found));
-      });
+  resolver.resolve(to.host,
+                   [self = shared_from_this(), exchange](const Result<AddressPerFamily>& found) {
+                     if (!self->is_open(exchange)) return;
+                     if (!found) return self->end(exchange);
+                     self->connect(exchange, *found);
+                   });
 }
 
 void AsioGossip::Impl::connect(const ExchangePtr& exchange, const AddressPerFamily& to) {

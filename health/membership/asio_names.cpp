@@ -27,14 +27,12 @@ AddressPerFamily AsioNames::look_up(const std::string& host) {
   Name& name = names_[host];
   if (!name.asked && name.until <= now) {
     name.asked = true;
-    resolver_.async_resolve(
-        host, "",
-        [self = shared_from_this(), host](const asio::error_code& failure, const auto& found) {
-          Name& answer = self->names_[host];
-          answer.asked = false;
-          answer.until = std::chrono::steady_clock::now() + kNameKept;
-          if (!failure && !found.empty()) answer.addresses = first_of_each_family(found);
-        });
+    resolver_.resolve(host, [this, host](const Result<AddressPerFamily>& found) {
+      Name& answer = names_[host];
+      answer.asked = false;
+      answer.until = std::chrono::steady_clock::now() + kNameKept;
+      if (found) answer.addresses = *found;
+    });
   }
   return name.addresses;
 }

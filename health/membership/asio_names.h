@@ -11,6 +11,7 @@
 #include <asio/io_context.hpp>
 #include <asio/ip/tcp.hpp>
 
+#include "base/io/asio_resolver.h"
 #include "base/io/asio_sockets.h"
 #include "base/time.h"
 
@@ -35,7 +36,7 @@ class AsioNames : public std::enable_shared_from_this<AsioNames> {
     std::chrono::steady_clock::time_point until;
     bool asked = false;
   };
-  asio::ip::tcp::resolver resolver_;
+  AsioResolver resolver_;
   std::map<std::string, Name> names_;
   // Of addresses between which there was a choice: until when each counts as heard.
   std::map<asio::ip::address, std::chrono::steady_clock::time_point> heard_until_;

@@ -46,6 +46,7 @@ FILES = ("security.test_long_life", "observability.test_problems", "service_disc
          "replication.test_clusters_meet", "agent_process.test_shutdown", "security.test_clocks",
          "replication.test_snapshots", "replication.test_disaster", "documentation.test_readme", "linearizable_test",
          "high_availability.test_torture", "agent_process.test_ipv6", "agent_process.test_settings",
+         "agent_process.test_name_lookups",
          "command_line.test_options", "agent_process.test_reload", "high_availability.test_addresses",
          "notifications.test_alert_configuration", "notifications.test_alert_rules",
          "notifications.test_alert_receivers", "notifications.test_alert_mail", "notifications.test_alertmanager",

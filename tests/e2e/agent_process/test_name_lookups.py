@@ -1,0 +1,38 @@
+"""Tests an agent whose name server never answers."""
+import os
+import time
+import unittest
+
+import cluster as harness
+from health_checks.test_probes import NameServer
+
+
+class NamedMaster(harness.Cluster):
+    """One master, which the worker knows by a name in /etc/hosts. The worker's other join names need DNS."""
+
+    def __init__(self):
+        super().__init__(masters=1, workers=1)
+        master, worker = self.nodes.values()
+        (self.directory / "hosts").write_text(f"{master.address} master.test\n")
+        (self.directory / "resolv.conf").write_text(f"nameserver {self.network}250\n")
+        text = self.config_text(worker, masters=[(master.name, "master.test")])
+        worker.config.write_text(text.replace(f"  - {master.address}:{harness.GOSSIP}\n",
+                                              "  - gone1.test\n  - gone2.test\n  - master.test\n"))
+
+    def command(self, node):
+        script = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/resolv.conf" /etc/resolv.conf && exec "$@"'
+        return ["unshare", "--mount", "--propagation", "private", "sh", "-c", script, self.directory,
+                *super().command(node)]
+
+
+@unittest.skipUnless(os.geteuid() == 0, "needs root")
+class SilentNameServer(unittest.TestCase):
+    def test_hanging_lookups_delay_neither_other_names_nor_the_stop(self):
+        with NamedMaster() as cluster:
+            server = NameServer(cluster.network + "250")
+            self.addCleanup(server.close)
+            cluster.start().wait_whole(8)
+            cluster.wait_for(lambda: server.asked > 0, "a query to the name server")
+            began = time.monotonic()
+            self.assertEqual(cluster.stop("n2"), 0)
+            self.assertLess(time.monotonic() - began, 3 * harness.SCALE)

@@ -116,6 +116,7 @@ PinnedAttempt attempt_post(const PinnedPost& post, const HostAddress& to,
     SSL_CTX_set_cert_verify_callback(context, verify, &attempt.expected);
     CHECK(SSL_CTX_set_app_data(context, &attempt) == 1);
     SSL_CTX_set_info_callback(context, note_handshake);
+    SSL_CTX_set_keylog_callback(context, nullptr);  // SSLKEYLOGFILE would reveal the token
     attempt.connected = true;
     deadline = std::chrono::steady_clock::now() + kAnswerTimeout;
   };
@@ -133,8 +134,9 @@ Result<std::string> answer_body(const PinnedAttempt& attempt, const Address& to)
   const HttpOutcome& outcome = attempt.outcome;
   if (!attempt.expected.refusal.text.empty()) return tl::unexpected(attempt.expected.refusal);
   if (!attempt.proved) {
-    const std::string why = attempt.timed_out ? "" : " (" + outcome.error + ")";
-    return fail(Code::Unavailable, "no TLS handshake with " + to.text() + why + ": " + kWhomToAsk);
+    const std::string why = attempt.timed_out ? "timed out" : outcome.error;
+    return fail(Code::Unavailable,
+                "no TLS handshake with " + to.text() + " (" + why + "): " + kWhomToAsk);
   }
   if (outcome.truncated) return fail(Code::InvalidArgument, "the master's answer is too long");
   if (outcome.reached && outcome.status == 200) return outcome.body;

@@ -81,6 +81,14 @@ class Joins(SecuredCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertTrue((self.directory / "n6.yaml").exists())
 
+    def test_the_tls_secrets_of_a_join_are_not_logged(self):
+        log = self.directory / "tls-secrets"
+        log.touch()
+        subprocess.run([self.binary, "join", "--token", "-", *self.options("n19")], input=self.made()["token"] + "\n",
+                       env={**os.environ, "SSLKEYLOGFILE": str(log)}, capture_output=True, text=True,
+                       timeout=20 * harness.SCALE, check=True)
+        self.assertEqual(log.read_text(), "")
+
     def test_a_token_on_the_command_line_is_not_left_there(self):
         secret = self.made()["token"]
         with socket.create_server((self.address("n7"), 0)) as listener:

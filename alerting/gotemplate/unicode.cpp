@@ -12,6 +12,9 @@ namespace {
 // The German sharp s has no one-letter upper case in Unicode and Go, but libutf8proc maps it to
 // U+1E9E.
 constexpr char32_t kSharpS = 0xdf;
+// The Greek capital sigma has another lower case at the end of a word.
+constexpr char32_t kSigma = 0x3a3;
+constexpr char32_t kFinalSigma = 0x3c2;
 
 utf8proc_category_t general_category(char32_t point) {
   return utf8proc_category(static_cast<utf8proc_int32_t>(point));
@@ -41,6 +44,25 @@ std::string text_in_case(std::string_view text, bool upper) {
   out.reserve(text.size());
   while (!text.empty()) append_rune(out, in_case(take_rune(text).point, upper));
   return out;
+}
+
+char32_t in_title_case(char32_t point) {
+  return static_cast<char32_t>(utf8proc_totitle(static_cast<utf8proc_int32_t>(point)));
+}
+
+bool is_cased(char32_t point) {
+  return in_case(point, true) != in_case(point, false) ||
+         general_category(point) == UTF8PROC_CATEGORY_LL;
+}
+
+bool starts_with_cased(std::string_view text) {
+  return !text.empty() && is_cased(take_rune(text).point);
+}
+
+// A format character, such as a soft hyphen, is part of its word.
+bool separates_words(char32_t point) {
+  return general_category(point) != UTF8PROC_CATEGORY_CF &&
+         (!is_word_rune(point) || is_unspaced_script(point));
 }
 
 bool joins_words(char32_t point) {
@@ -74,12 +96,14 @@ std::string to_title(std::string_view text) {
     if (point == kSharpS) {
       out += in_word ? rune.bytes : "Ss";
       in_word = true;
-    } else if (in_case(point, true) != in_case(point, false)) {
-      append_rune(out, in_case(point, !in_word));
+    } else if (is_cased(point)) {
+      const bool is_final_sigma = point == kSigma && !starts_with_cased(text);
+      const char32_t lower = is_final_sigma ? kFinalSigma : in_case(point, false);
+      append_rune(out, in_word ? lower : in_title_case(point));
       in_word = true;
     } else {
       out += rune.bytes;
-      if (joins ? after_joiner : !is_word_rune(point) || is_unspaced_script(point)) in_word = false;
+      if (joins ? after_joiner : separates_words(point)) in_word = false;
     }
     after_joiner = joins;
   }

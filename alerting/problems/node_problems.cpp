@@ -189,10 +189,13 @@ void NodeProblems::add_alive(const NodeName& name, const NodeRecord& node) {
   }
   if (!node.conditions.empty()) {
     const std::string cause = conditions_text(node.conditions);
+    const char* const impact = is_unhealthy(node)
+                                   ? "it gets new work only if no other node can run it"
+                                   : "workloads with a floating IP on that interface avoid it";
     list_.explain("node", name,
                   add(name,
                       {.kind = "node-unhealthy",
-                       .impact = "it gets new work only if no other node can run it",
+                       .impact = impact,
                        .cause = cause,
                        .remedy = "see `journalctl -u muster` there",
                        .since = node.unhealthy_since},

@@ -100,6 +100,14 @@ std::string subjects_and_causes(const Notification& notification, const Labels& 
          first_of(parts, parts.size(), ";");
 }
 
+// Removes the quotes and escapes of a display name, which an encoded word would show as text.
+std::string unquoted_name(std::string_view name) {
+  if (name.size() < 2 || name.front() != '"' || name.back() != '"') return std::string(name);
+  std::string plain;
+  for (std::size_t at = 1; at + 1 < name.size(); ++at) plain += name[name[at] == '\\' ? ++at : at];
+  return plain;
+}
+
 }  // namespace
 
 std::string on_one_line(std::string_view text) {
@@ -217,8 +225,8 @@ std::string address_text(std::string_view text) {
   const bool ascii =
       std::all_of(address.begin(), address.end(), [](char c) { return (c & 0x80) == 0; });
   if (open == std::string::npos || open == 0 || ascii) return address;
-  return header_text(address.substr(0, address.find_last_not_of(' ', open - 1) + 1), "\r\n ") +
-         " " + address.substr(open);
+  const std::string_view name = trim_end(std::string_view(address).substr(0, open));
+  return header_text(unquoted_name(name), "\r\n ") + " " + address.substr(open);
 }
 
 }  // namespace muster::alerting

@@ -63,7 +63,10 @@ std::string action_name(const CheckAction& action) {
 }  // namespace
 
 std::string check_message(std::string_view text) {
-  text = text.substr(0, kCheckMessageBytesMax);
+  std::size_t end = std::min(text.size(), kCheckMessageBytesMax);
+  // Cut before a character, which has at most three continuation bytes.
+  for (int i = 0; i < 3 && end < text.size() && (text[end] & 0xc0) == 0x80; ++i) --end;
+  text = text.substr(0, end);
   std::string line;
   while (!text.empty()) {
     const std::size_t good = utf8_length(text);

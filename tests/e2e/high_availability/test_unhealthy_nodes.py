@@ -65,6 +65,7 @@ class SickNodes(unittest.TestCase):
         self.lan.hosts["n4"].ip("link set cable down")
         self.wait(lambda: list(self.ready("only")) == ["n5"], "it to run on n5")
         self.assertEqual(self.conditions("n4"), ["interface"])
+        self.assertIn("floating IP on that interface avoid it", self.lan.muster("status").stdout)
         self.lan.hosts["n4"].ip("link set cable up")
         self.wait(lambda: not self.conditions("n4"), "n4 to be healthy")
 

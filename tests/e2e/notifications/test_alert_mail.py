@@ -70,15 +70,15 @@ class Mail(AlertingCase):
         return self.box.mails[count - 1]
 
     def test_a_mail_arrives_despite_a_451_and_an_unknown_recipient(self):
-        self.mail_to('gone@example.org, "Ops, all" <ops@example.org>,Jörg <j@example.org>', self.server(),
-                     require_tls=False, send_resolved=True)
+        self.mail_to('gone@example.org, "Ops, all" <ops@example.org>,Jörg <j@example.org>, '
+                     '"Müller, Ann" <a@example.org>', self.server(), require_tls=False, send_resolved=True)
         self.box.busy = 2
         self.post({"alertname": "Größe", "node": "n1\r\nBcc: x@example.org"}, summary="größer", description="a\n.\nb")
         envelope, session, mail = self.mail()
         self.assertEqual(session.host_name, socket.gethostname())
-        self.assertEqual(envelope.rcpt_tos, ["ops@example.org", "j@example.org"])
+        self.assertEqual(envelope.rcpt_tos, ["ops@example.org", "j@example.org", "a@example.org"])
         self.assertEqual((mail["Subject"], mail["Bcc"]), ("[FIRING:1] Größe n1  Bcc: x@example.org", None))
-        self.assertEqual([one.display_name for one in mail["To"].addresses], ["", "Ops, all", "Jörg"])
+        self.assertEqual([one.display_name for one in mail["To"].addresses], ["", "Ops, all", "Jörg", "Müller, Ann"])
         self.assertIn("FIRING: größer\r\na . b",
                       mail.get_body().get_content().replace("\r\n", "\n").replace("\n", "\r\n"))
         self.assertIsNotNone(mail["Date"].datetime)

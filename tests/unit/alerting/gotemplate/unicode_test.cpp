@@ -9,6 +9,7 @@ TEST(Unicode, CaseFollowsTheSimpleMappings) {
   EXPECT_EQ(to_upper("aßéя1"), "AßÉЯ1");
   EXPECT_EQ(to_lower("A\u1e9eÉЯ1"), "aßéя1");
   EXPECT_EQ(to_title("ßa e\u0301COLE 中a"), "Ssa E\u0301cole 中A");
+  EXPECT_EQ(to_title("თბილისი ΟΔΟΣ ǆungla co\u00adoperate"), "თბილისი Οδος ǅungla Co\u00adoperate");
 }
 
 TEST(Unicode, ControlAndFormatCharactersAndOtherSpacesAreNotPrintable) {

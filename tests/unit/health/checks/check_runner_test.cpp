@@ -315,6 +315,8 @@ TEST_F(CheckRunnerTest, TheNodeRefusesProgramsThatItsSettingsForbid) {
 TEST(CheckMessage, IsOneBoundedLineOfUtf8) {
   EXPECT_EQ(check_message("a\x1b[2J\tb\n\xff\xc3\xa4"), "a?[2J b??\xc3\xa4");
   EXPECT_EQ(check_message(std::string(9000, 'x')).size(), kCheckMessageBytesMax);
+  const std::string almost_full(kCheckMessageBytesMax - 1, 'x');
+  EXPECT_EQ(check_message(almost_full + "ü"), almost_full);
 }
 
 TEST_F(CheckRunnerTest, ATtlCountsFromTheLastUpdateAndNothingIsProbed) {

@@ -17,9 +17,9 @@ enum class GivenUp {
   Everywhere,  // the instance is not retried until the workload is applied again or restarted
 };
 
-// How often an instance is moved after it is given up on a node: restart.moves. A systemd unit
-// whose workload sets neither restart.attempts nor restart.moves is moved twice, because systemd's
-// own start limit ends the restarts in place.
+// How many times an instance may be moved after its node gives up on it: restart.moves, or 0 if the
+// workload runs on every node. The default for a systemd unit without restart.attempts is 2,
+// because systemd's own start limit ends the restarts in place.
 [[nodiscard]] std::uint32_t moves_of(const WorkloadSpec& spec);
 
 // Returns No for an instance of an earlier revision, because an instance of the current revision

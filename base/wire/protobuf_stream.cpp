@@ -10,8 +10,8 @@ namespace {
 // All lists of one message together may have this many elements, plus one for every 16 bytes.
 constexpr std::size_t kElementsFree = 200'000;
 constexpr std::size_t kBytesPerElement = 16;
-// A cluster state may have one element for every 2 bytes instead. It accumulates many commands, and
-// each of them may have had only the shortest elements.
+// A cluster state may instead have one element for every 2 bytes, the size of an empty element. It
+// collects the elements of many commands, so it can exceed the limit above although no command did.
 constexpr std::size_t kBytesPerElementOfState = 2;
 
 class ElementCounter {

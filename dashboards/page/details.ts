@@ -1,5 +1,5 @@
-// Fetches and caches the data that the live stream does not carry: history, logs and reasons. A view requests its data
-// each time it is drawn. Data that no view requested is dropped.
+// Fetches and caches the data that the live stream does not carry, such as history, logs and the answers of /v1/why.
+// A view requests its data each time it is drawn. Data that no view requested in the last drawing is dropped.
 import { ask, errorText, ApiError } from "./api";
 import { connectionProblem, connections } from "./live";
 import { redraw } from "./signal";

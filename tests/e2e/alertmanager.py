@@ -8,7 +8,10 @@ from prometheus import free_port
 
 
 class Alertmanager:
-    """A context manager that runs Alertmanager with its files in `directory`. `more` are extra arguments."""
+    """A context manager that runs Alertmanager with its files in `directory`.
+
+    Clustering is off unless `more` has arguments. They must then include --cluster.listen-address.
+    """
 
     def __init__(self, directory: pathlib.Path, configuration: dict[str, object], *more: str):
         self.address, self.port = "127.0.0.1", free_port("127.0.0.1")

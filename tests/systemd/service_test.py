@@ -13,7 +13,7 @@ class Service(bed.Bed):
         done, seen = threading.Event(), []
 
         def watch():
-            while not done.is_set() or len(seen) < 4:  # at least four polls, even if the stop is quicker
+            while not done.is_set() or len(seen) < 4:  # at least four polls, even if the block ends sooner
                 seen.append(len(self.instances()))
         watcher = threading.Thread(target=watch)
         watcher.start()
@@ -146,7 +146,8 @@ class Service(bed.Bed):
         self.assertFalse(self.runs("n3", pid))
         self.assertEqual(self.shell("n3", "systemctl show --value --property Result muster"), "success\n")
         last_line = self.shell("n3", "journalctl --sync; journalctl --output=short --identifier=muster --lines=1")
-        self.assertIn(f"muster[{agent}]: left the cluster", last_line)  # not the second agent of ExecStopPost=
+        # The original agent left the cluster, not the fallback agent that ExecStopPost= starts.
+        self.assertIn(f"muster[{agent}]: left the cluster", last_line)
 
     def test_workloads_start_after_many_starts_that_failed(self):
         self.shell("n3", """

@@ -76,10 +76,10 @@ std::string program_of(const WorkloadSpec& spec) {
   return spec.working_dir + "/" + program;
 }
 
-// systemd writes the unit to a file, and reads that file at its next reload. Version 252 then
-// rejects ExecStartEx as a bad-setting, and alters ExecStart arguments that contain $ or ;. So
-// ExecStartEx is used only for such arguments: a unit that cannot be started by hand is better than
-// one that would run a different command.
+// systemd writes the unit to a file, and reads it back at its next reload. In version 252, that
+// alters ExecStart arguments that contain $ or ;. It also marks a unit with ExecStartEx as
+// bad-setting, so that it can no longer be started by hand. Use ExecStartEx only for such
+// arguments: a refused start is better than running a different command.
 void add_command(Properties& out, const WorkloadSpec& spec) {
   const std::string program = program_of(spec);
   const auto has_special_character = [](const std::string& argument) {

@@ -310,7 +310,7 @@ class Commands(ClusterCase):
         self.assertIn('"muster restart migrate" runs it again', again.stderr)
         self.assertEqual(self.muster("logs", "migrate"), "cannot lock\n")
         self.cluster.remove("migrate")
-        self.assertEqual(self.muster("logs", "migrate"), "cannot lock\n")  # the log stays until cleanup
+        self.assertEqual(self.muster("logs", "migrate"), "cannot lock\n")  # the log outlives the workload
 
     def test_a_bad_probe_result_is_shown_for_an_instance_that_is_not_ready(self):
         self.apply(self.cluster.spec(replicas=1, readiness={"httpGet": {"path": "/nowhere"},

@@ -92,7 +92,8 @@ class Large(unittest.TestCase):
     def test_a_paused_list_shows_no_node_as_healthy(self):
         browser = self.open("nodes")
         browser.shows("alive", "#nodes .good")
-        # Pause directly after a change, so that the paused UI keeps the timestamp at which the rows were drawn.
+        # The UI caches a row's cells for one second. Pause right after they are drawn, to test that pausing itself
+        # invalidates that cache.
         browser.run("""const list = document.getElementById("nodes");
             new MutationObserver((_, observer) => {
               if (!list.querySelector("[aria-rowindex='3']")?.textContent.startsWith("n12")) return;

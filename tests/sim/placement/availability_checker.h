@@ -16,8 +16,8 @@ namespace muster::sim {
 inline constexpr const char* kGood = "good";
 inline constexpr const char* kNeverReady = "never ready";
 
-// True if the group needs an operator: only an operator can confirm that a member in failsafe mode
-// is gone, with all its state.
+// True if the group cannot fail over without an operator: a member may still be active in failsafe
+// mode, and no possible successor can be sure that it has stopped.
 [[nodiscard]] bool needs_operator(const ClusterState& state, const WorkloadSpec& spec);
 
 class AvailabilityChecker {

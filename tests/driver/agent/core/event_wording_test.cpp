@@ -22,7 +22,7 @@ struct EventWordingTest : StateTest {
     agents_obey();
   }
 
-  // Returns the same state with a different text for each event.
+  // Returns a copy of the state in which all events have the same misleading text.
   [[nodiscard]] ClusterState reworded() const {
     ClusterState other = state;
     other.events.clear();

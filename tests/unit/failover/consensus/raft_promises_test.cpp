@@ -146,7 +146,8 @@ TEST_F(SetBack, AFollowerIsDetectedByALaterLeader) {
   cluster.crash(follower);
   cluster.crash(leader);
   cluster.run(seconds(2));
-  cluster.boot(leader);  // it has forgotten everything; the third master still remembers
+  // The restarted leader no longer knows where the follower's log ended, but the third master does.
+  cluster.boot(leader);
   ASSERT_TRUE(cluster.run_until(seconds(5), [&] { return cluster.ready_leader() != 0; }));
   cluster.set_back(follower, old);
   expect_detected(follower);

@@ -15,9 +15,11 @@ class NamedMaster(harness.Cluster):
         master, worker = self.nodes.values()
         (self.directory / "hosts").write_text(f"{master.address} master.test\n")
         (self.directory / "resolv.conf").write_text(f"nameserver {self.network}250\n")
-        text = self.config_text(worker, masters=[(master.name, "master.test")])
-        worker.config.write_text(text.replace(f"  - {master.address}:{harness.GOSSIP}\n",
-                                              "  - gone1.test\n  - gone2.test\n  - master.test\n"))
+        masters = [(master.name, "master.test")]
+        master.config.write_text(self.config_text(master, masters=masters).replace(
+            f"address: {master.address}", "address: master.test", 1))  # node.address
+        worker.config.write_text(self.config_text(worker, masters=masters).replace(
+            f"  - {master.address}:{harness.GOSSIP}\n", "  - gone1.test\n  - gone2.test\n  - master.test\n"))
 
     def command(self, node):
         script = 'mount --bind "$0/hosts" /etc/hosts && mount --bind "$0/resolv.conf" /etc/resolv.conf && exec "$@"'

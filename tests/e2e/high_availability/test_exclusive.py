@@ -109,7 +109,8 @@ class Exclusive(Stamping, ClusterCase):
     def test_the_instance_exits_before_another_starts_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
         cluster = self.cluster
         first = self.place()
-        keeper, = cluster.wait_for(lambda: cluster.keepers(first.node), "the lease keeper")
+        # The keeper of an earlier test may have just exited, and is listed until the agent reaps it.
+        keeper, = cluster.wait_for(lambda: len(found := cluster.keepers(first.node)) == 1 and found, "one lease keeper")
         socket = cluster.nodes[first.node].data / "lease-keeper.socket"
         self.assertEqual(stat.S_IMODE(socket.stat().st_mode), 0o600)
         self.assertEqual(os.getsid(keeper), keeper)

@@ -9,7 +9,7 @@ import sys
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
-from alerting import AlertingCase, show  # noqa: E402
+from alerting import AlertingCase, measuring_cluster, show  # noqa: E402
 
 RULES = [{"alert": "Low", "metric": "left_ratio", "below": below, "labels": {"severity": severity}}
          for below, severity in (("20%", "warning"), ("5%", "critical"))]
@@ -20,13 +20,18 @@ INHIBIT = [{"source_match": {"severity": "critical"}, "target_match": {"severity
 class Upgrade(AlertingCase):
     MASTERS = 3
 
+    @classmethod
+    def setUpClass(cls) -> None:
+        """Each test has its own cluster, because the previous release cannot read the data of an upgraded one."""
+
     def setUp(self) -> None:
+        self.cluster = self.enterContext(measuring_cluster(self.MASTERS, self.WORKERS))
+        self.worker = "n4"
         self.upgraded: set[str] = set()
         previous = pathlib.Path(os.environ["MUSTER_PREVIOUS"]).resolve(strict=True)
         usual = type(self.cluster).command
         self.cluster.command = lambda node: (
             usual(self.cluster, node) if node.name in self.upgraded else [previous, "agent", "-c", node.config])
-        self.cluster.kill_node(*[node.name for node in self.cluster.nodes.values() if node.alive()])
         super().setUp()
 
     def upgrade(self, *names: str) -> None:

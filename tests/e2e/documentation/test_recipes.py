@@ -371,7 +371,8 @@ class Redis(Recipe, unittest.TestCase):
         self.wait_for(lambda: self.ask("n2", "info replication").count("state=online") == 2, "both standbys")
 
         self.nodes["n1"].run(f"ip route add blackhole {self.floating_ip}")
-        self.wait_for(lambda: self.ask("n1", "get muster:position") != self.ask("n3", "get muster:position"), "a lag")
+        # The route blocks only what n1 sends. It would still receive writes on the open connection.
+        self.assertEqual(self.ask("n1", "client kill type master"), "1\n")
         self.ask("n2", "-n 1 set task 1")
         self.wait_for(lambda: self.ask("n3", "-n 1 get task") == "1\n", "n3 to have the write")
         self.assertIn("this member is behind 10.0.0.3", self.promote("n1", "n3"))

@@ -241,7 +241,8 @@ class Cluster:
                 text = node.log.read_text(errors="replace")
                 if found := FINDINGS.search(text):
                     self.findings.append(f"{self.name}/{node}:\n{text[found.start():][:6000]}")
-        Cluster.all_findings += self.findings
+        for finding in self.findings:
+            report_finding(finding)
         if os.environ.get("MUSTER_KEEP_LOGS"):
             print(f"logs: {self.directory}", file=sys.stderr)
         else:
@@ -456,6 +457,12 @@ class Cluster:
                        if value is not None)
 
 
+def report_finding(text):
+    """Fails the whole run. Prints at once, so that an interrupted run shows it too."""
+    Cluster.all_findings.append(text)
+    print(f"FAIL  {text}", flush=True)
+
+
 def close_all():
     for cluster in list(Cluster.opened):
         cluster.close()
@@ -463,4 +470,5 @@ def close_all():
 
 atexit.register(close_all)
 for ending in (signal.SIGTERM, signal.SIGHUP):
-    signal.signal(ending, lambda number, _: sys.exit(128 + number))
+    # Raises KeyboardInterrupt. unittest would count SystemExit as the error of one test, and run the next.
+    signal.signal(ending, signal.default_int_handler)

@@ -165,9 +165,7 @@ def run_here(files):
     problems = [problem for result in results for problem in result.errors + result.failures]
     broken = {getattr(test, "test_case", test).id() for test, _ in problems}
     broken |= {test.id() for result in results for test in result.unexpectedSuccesses}
-    findings = [str(finding) for finding in harness.Cluster.all_findings]
-    for finding in findings:
-        print(f"FAIL  {finding}", flush=True)
+    findings = harness.Cluster.all_findings
     return Outcome(sum(result.passes for result in results), len(broken) + len(findings),
                    sum(len(result.skipped) for result in results),
                    [f"{test.id()}\n{last_lines(text)}" for test, text in problems] + findings)

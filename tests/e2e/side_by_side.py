@@ -223,7 +223,7 @@ class Pair:
         self.processes = []
         said = (self.directory / "log").read_text(errors="replace")
         if found := harness.FINDINGS.search(said):
-            harness.Cluster.all_findings.append(f"{self.machine}:\n{said[found.start():][:6000]}")
+            harness.report_finding(f"{self.machine}:\n{said[found.start():][:6000]}")
         shutil.rmtree(self.directory, ignore_errors=True)
 
     def __enter__(self):

@@ -356,6 +356,12 @@ class Redis(Recipe, unittest.TestCase):
     def ask(self, name, words):
         return self.workstation.run(f"REDISCLI_AUTH=$(cat redis-password) redis-cli -h 10.0.0.{name[1:]} {words}")
 
+    def wait_standbys(self):
+        """Waits until both standbys follow the primary and are ready. The primary lists them as online earlier."""
+        self.wait_for(lambda: sum("master_link_status:up" in self.ask(name, "info replication")
+                                  for name in self.nodes) == 2, "both standbys to follow the primary")
+        self.wait_for(lambda: len(self.instances("redis")) == 3, "all members to be ready")
+
     def promote(self, name, other):
         """Runs the promote hook on node `name` by hand, as if only `other` were reachable. Returns its output."""
         return self.nodes[name].run(
@@ -367,8 +373,10 @@ class Redis(Recipe, unittest.TestCase):
         self.create_cluster()
         self.follow("Install Redis")
         self.follow("Start the group", {"REDISCLI_AUTH": "^OK$"})
+        self.wait_standbys()  # the write needs only one standby, but the switch is refused unless n2 is ready
         self.follow("Switch over", {"muster workloads": r"3 of 3 ready(.*\n)*.* n2 .* active "})
         self.wait_for(lambda: self.ask("n2", "info replication").count("state=online") == 2, "both standbys")
+        self.wait_standbys()
 
         self.nodes["n1"].run(f"ip route add blackhole {self.floating_ip}")
         # The route blocks only what n1 sends. It would still receive writes on the open connection.

@@ -49,7 +49,8 @@ class Network(Configuring, unittest.TestCase):
         self.wait(lambda: "10.80.0.50" in self.in_container("nslookup", "-type=a", "db.service.muster"), "the name", 30)
         self.assertEqual(self.in_container("grep", "nameserver", "/etc/resolv.conf"), "nameserver 10.88.0.1\n")
         self.assertIn("192.0.2.7", self.in_container("nslookup", "-type=a", "outside.example"))
-        self.assertEqual(dig("10.88.0.1", "outside.example", port=53, inside=self.host.inside).status, "REFUSED")
+        from_node = dig("10.88.0.1", "outside.example", "+time=15", port=53, inside=self.host.inside)
+        self.assertEqual(from_node.status, "REFUSED")
 
         subprocess.run([*self.host.inside, "nft", "flush", "ruleset"], check=True)
         self.wait(self.serves, "an answer after the reload", 60)

@@ -1,8 +1,11 @@
 """Tests checks: partial failure, dependencies, pings from jobs, planned downtime and the public status page."""
+import contextlib
 import datetime
 import http.client
 import itertools
 import json
+import os
+import pathlib
 import time
 import unittest
 
@@ -13,6 +16,21 @@ from receiver import Receiver
 
 PAGE_PORT = 7949
 QUICK = {"periodSeconds": 0.1, "timeoutSeconds": 10}
+
+
+def thread_times(pid):
+    """Returns {thread: (seconds on a CPU, seconds spent waiting for a CPU)}."""
+    times = {}
+    for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
+        with contextlib.suppress(OSError):  # the thread has ended
+            times[thread] = [int(word) / 1e9 for word in (thread / "schedstat").read_text().split()[:2]]
+    return times
+
+
+def cpu_wait_since(before, pid):
+    """Returns how long the busiest thread has waited for a CPU since thread_times() returned `before`."""
+    return max(((ran - before[thread][0], waited - before[thread][1])
+                for thread, (ran, waited) in thread_times(pid).items() if thread in before), default=(0, 0))[1]
 
 
 class Monitoring(Checking, unittest.TestCase):
@@ -145,15 +163,24 @@ class Monitoring(Checking, unittest.TestCase):
         self.assertEqual((len(browser.asked()), browser.complaints()), (1, []))
 
     def test_the_status_page_answers_a_thousand_requests_a_second(self):
+        def earlier_alerts_are_resolved():
+            last = {one["fingerprint"]: one["status"] for _, one in self.receiver.alerts() if "check" in one["labels"]}
+            return "firing" not in last.values()
+        # The delivery of a resolution is a write, which would change the index.
+        self.wait(earlier_alerts_are_resolved, "the alerts of earlier tests to be resolved", 40)
         self.flag_check("steady", publicName="Steady")
         self.wait(lambda: b"Steady" in self.page().body, "the page")
         index, began = self.check("steady")["index"], time.monotonic()
+        before = {pid: thread_times(pid) for pid in (os.getpid(), self.server.agent.pid)}
         client = http.client.HTTPConnection(self.server.address, PAGE_PORT, timeout=10)
         self.addCleanup(client.close)
         for _ in range(3000):
             client.request("GET", "/")
             self.assertIn(b"Steady", client.getresponse().read())
-        self.assertLess(time.monotonic() - began, 3 * harness.SCALE)
+        elapsed = time.monotonic() - began
+        # The time in which other programs keep the client or the server off the CPUs does not count.
+        waited = sum(cpu_wait_since(times, pid) for pid, times in before.items())
+        self.assertLess(elapsed - waited, 3 * harness.SCALE, (elapsed, waited))
         self.assertEqual(self.check("steady")["index"], index)
 
     def test_without_a_quorum_a_ping_is_kept_and_the_status_page_is_marked_out_of_date(self):

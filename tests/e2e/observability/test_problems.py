@@ -3,6 +3,7 @@ import json
 import pathlib
 import re
 import signal
+import time
 import unittest
 
 import cluster as harness
@@ -44,10 +45,15 @@ class Problems(stage.IncidentCase):
         self.place("web", constraints=["node == n4"])
         self.wait(lambda: self.cluster.get("/v1/workloads/web")["uptime_24h"] == 1, "its uptime")
         cut = self.cluster.kill_node(*self.cluster.nodes)[1]
+        # A master touches `alive` every 2 s, and later assumes that it ran for one more second. The power stays off
+        # beyond that moment, so that an outage that is dated from the restart fails the test.
+        touched = max((node.data / "alive").stat().st_mtime for node in self.cluster.masters())
+        latest = max(time.time(), touched + 1) + 0.05  # a margin for conversions between clocks
+        self.wait(lambda: time.time() > latest, "the latest possible start of the outage to pass")
         self.cluster.start().wait_whole()
         outage, = self.wait(lambda: [one for one in self.cluster.get("/v1/workloads/web")["outages"] if one["end"]],
                             "its record")
-        self.assertTrue(cut - 3 < outage["start_ms"] / 1000 <= cut, (cut, outage))
+        self.assertTrue(cut - 3 < outage["start_ms"] / 1000 <= latest, (cut, latest, outage))
 
         def haproxies():
             return {pid for pid in self.cluster.hosts["n5"].pids()

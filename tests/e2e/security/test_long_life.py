@@ -117,6 +117,7 @@ class LongLived(SecuredCase):
         receiver = self.enterContext(Receiver())
         (self.directory / "app.yaml").write_text(json.dumps(SLEEP))
         (self.directory / "alerts.yaml").write_text(json.dumps({
+            "builtin_rules": False,  # they watch the whole test machine, and report the OOM kill of any program
             "route": {"receiver": "r"}, "receivers": [{"name": "r", "webhook_configs": [{"url": receiver.url}]}]}))
         self.change("alerts", "apply", "-f", self.directory / "alerts.yaml")
         self.change("kv", "put", "kept", "yes")

@@ -61,7 +61,7 @@ class Files(SharedCase):
         self.put("app", conf="one", other="a")
         self.start(reader(self.notes, update=MANUAL_ROLLBACK, readiness={
             "exec": {"command": ["/bin/grep", "-qv", "die", "$(MUSTER_FILES)/conf"]}, "periodSeconds": 0.1}))
-        first = set(self.cluster.processes("app"))
+        first = {one for one in self.cluster.processes("app") if one.instance}  # a probe has no instance ID
         self.assertIn("workload app is at revision 2", self.put("app", conf="one", other="b"))
         self.put("app", conf="die", other="b")
         self.wait(lambda: len(self.noted(text="die")) >= 3, "the bad one to fail again and again")
@@ -260,7 +260,8 @@ class OwnRunDir(OwnCase):
         with open(run / "filler", "wb", buffering=0) as filler:
             filler.write(bytes(1 << 20))
         for value in ("2", "3"):
-            self.muster("kv", "put", "a", value)
+            # Padded, so that it does not fit even if the agent has removed a small file since.
+            self.muster("kv", "put", "a", value.ljust(32_000))
             cluster.wait_event("files-kept", 0, text="No space left on device")
         self.assertEqual((self.contents(), len(self.noted())), (["1"], 1))
         (run / "filler").unlink()

@@ -136,7 +136,9 @@ class Rollouts(Rolling, ClassCase):
         before, bad = self.pids(), self.spec(2, update={"onFailure": "revert"}, **CRASHES)
         with InstanceHistory(self.cluster) as course:
             self.assertRegex(self.apply(bad, "--wait", status=1), "rolled back to revision 1: .*3 times: exit 1; see")
-        self.assertEqual((max(course.counts(lambda one: one["revision"] == 2)), course.fewest_ready()), (1, 3))
+        # The canary gets a second instance if it is not given up within 1 s of its first crash.
+        self.assertIn(max(course.counts(lambda one: one["revision"] == 2)), (1, 2))
+        self.assertEqual(course.fewest_ready(), 3)
         self.assertEqual(self.pids(), before)
         self.assertIn("revision 3 repeats revision 1", self.event_texts("rollout-reverted")[0])
         self.wait_metric("muster_rollout_state", "web", lambda value: value == STATES.index("reverted"))

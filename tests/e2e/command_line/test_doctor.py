@@ -91,8 +91,9 @@ class Cluster(Examining, unittest.TestCase):
             host.filter()
 
     def test_a_clock_that_is_ahead_is_reported(self):
+        ahead = clock_ahead(self, 30)  # may skip the test, which must not leave n4 stopped
         self.cluster.stop("n4")
-        with clock_ahead(self, 30):
+        with ahead:
             self.cluster.start("n4")
         self.names(r"clock: the clock of n4 is (29|30).* ahead")
         self.cluster.stop("n4")

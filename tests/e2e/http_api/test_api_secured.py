@@ -114,30 +114,26 @@ class SecuredApi(Described, SecuredCase):
 
     def test_who_fails_often_waits_and_keeps_nobody_out_who_proves_something(self):
         token = self.body("POST", "/v1/tokens", {"join": "agent"})["token"]
-        request = {"token": token, "name": "n7", "csr": self.request_for("n7")[1]}
         # n1 looks for the join token in its own copy of the state, which may lag.
         index = self.body("GET", "/v1/status", node=self.coordinator())["index"]
         self.wait(lambda: self.body("GET", "/v1/status")["index"] >= index, "n1 to know the join token")
         source, statuses, regained, began = "127.10.0.1", [], 0, time.monotonic()
         while not statuses or (statuses[-1] == 401 and len(statuses) < 50):
-            statuses.append(self.answer_to("GET", "/v1/status", token="wrong",
-                                           source=source).status)
+            statuses.append(self.answer_to("GET", "/v1/status", token="wrong", source=source).status)
         self.assertEqual(statuses[-1], 429, statuses)
         self.assertGreater(len(statuses), 5)
         for template, method, operation in self.operations():
             if operation["x-role"] == "none" and template != "/v1/join":
                 continue
-            path = self.path_of(template)
-            while (answer := self.answer_to(method, path, source=source, token="wrong")).status != 429:
+            while (answer := self.answer_to(method, self.path_of(template), source=source, token="bad")).status != 429:
                 regained += 1  # an address regains one attempt every 6 s
                 self.assertEqual(answer.status, 400 if template == "/v1/join" else 401, f"{method} {template}")
                 self.assertLessEqual(6 * regained, time.monotonic() - began, f"{method} {template}")
             self.described(template, method, answer)
             self.assertGreater(int(answer.headers["Retry-After"]), 0)
-        self.assertEqual(self.answer_to("GET", "/healthz", source=source).status, 200)
-        self.assertEqual(self.answer_to("GET", "/v1/status", source=source).status, 200)
-        self.assertEqual(self.answer_to("GET", "/v1/status", source="127.10.0.2").status, 200)
-        request["clock"] = int(time.time() * 1000)
+        for path, address in (("/healthz", source), ("/v1/status", source), ("/v1/status", "127.10.0.2")):
+            self.assertEqual(self.answer_to("GET", path, source=address).status, 200, (path, address))
+        request = {"token": token, "name": "n7", "csr": self.request_for("n7")[1], "clock": int(time.time() * 1000)}
         joined = self.answer_to("POST", "/v1/join", json.dumps(request), token=None, source=source)
         self.assertEqual(joined.status, 200, joined.body)
         self.check("POST", "/v1/nodes/{name}/revoke", name="n7")

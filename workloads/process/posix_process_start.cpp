@@ -322,14 +322,22 @@ tl::unexpected<Error> child_error(const ProcessStart& start, const Failure& fail
   return exec_error(start, failure.error);
 }
 
+// ThreadSanitizer intercepts only fork(). After _Fork(), the child could wait for ever for a lock
+// of the sanitizer.
+#ifdef MUSTER_TSAN
+pid_t fork_with_own_memory() { return ::fork(); }
+#else
+pid_t fork_with_own_memory() { return ::_Fork(); }
+#endif
+
 // fork() holds every lock of the allocator while it copies the page tables, and each page that any
 // thread then writes to faults: on a busy machine the control thread waits for seconds. vfork()
 // does neither. But a child that becomes another user must not share the agent's memory, nor one
 // that may be short of its own: the kernel would end both. _Fork() at least takes no lock.
 pid_t begin_child(const Plan& plan) {
   const bool apart = plan.identity->change || !plan.limiting_groups.empty();
-  const pid_t pid =
-      apart ? ::_Fork() : ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
+  const pid_t pid = apart ? fork_with_own_memory()
+                          : ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
   if (pid == 0) run_child(plan);  // NOLINT(clang-analyzer-unix.Vfork): it ends with exec or _exit
   return pid;
 }

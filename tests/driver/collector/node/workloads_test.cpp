@@ -70,7 +70,10 @@ TEST(WorkloadsOnThisMachine, TheKernelsNumbersOfASessionAreShown) {
   EXPECT_LT(values["muster_workload_cpu_seconds_total"], 5);
   EXPECT_GE(values["muster_workload_memory_bytes"], double(kHeldBytes));
   EXPECT_EQ(values["muster_workload_processes"], 2);
-  EXPECT_EQ(values["muster_workload_threads"], 2);
+  // ThreadSanitizer adds a thread to every process.
+  const auto threads_of_each = fs.count(base + "/task");
+  ASSERT_TRUE(threads_of_each) << threads_of_each.error().text;
+  EXPECT_EQ(values["muster_workload_threads"], double(2 * *threads_of_each));
   EXPECT_GE(values["muster_workload_open_fds"], 2 * (3 + 3 + 1));
   EXPECT_LT(values["muster_workload_open_fds"], 200);
 }

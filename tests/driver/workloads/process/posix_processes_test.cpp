@@ -162,7 +162,7 @@ TEST_F(Processes, CostTheAgentNoFaultForEachOfItsPages) {
   ProcessStart secluded = shell("echo ran");  // as every copy and check is
   secluded.isolation.hidden = {hidden.path()};
   EXPECT_EQ(output_of(secluded), "ran\n");
-#ifndef __SANITIZE_THREAD__  // which makes a fork of every vfork
+#ifndef MUSTER_TSAN  // which makes a fork of every vfork
   EXPECT_LT(faults_of_writing(), kPages / 32);
 #endif
   ::munmap(memory, kPages * page);

@@ -1,4 +1,5 @@
 """Tests allow_workloads and allow_root_workloads against every action on a node, as root and as another user."""
+import contextlib
 import json
 import os
 import pathlib
@@ -74,6 +75,9 @@ class Gate(Checking, OwnCase):
                 with client:
                     uid = struct.unpack("3i", client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[1]
                     self.connections.add(f"{label} {pwd.getpwuid(uid).pw_name}")
+                    with contextlib.suppress(OSError):  # the client may be gone
+                        client.shutdown(socket.SHUT_WR)
+                        client.recv(100)  # closing before the probe has sent its text would fail the probe
         threading.Thread(target=serve, daemon=True).start()
         self.addCleanup(server.shutdown, socket.SHUT_RDWR)
         return str(path)

@@ -205,6 +205,8 @@ set_target_properties(made-up-systemd PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJ
 # Preloaded into agents of the end-to-end tests whose clock is to be wrong.
 add_library(other-clock MODULE e2e/other_clock.cpp)
 target_link_libraries(other-clock PRIVATE muster_options)
+target_compile_options(other-clock PRIVATE -fno-sanitize=all)  # programs without a sanitizer load it too
+target_link_options(other-clock PRIVATE -fno-sanitize=all)
 set_target_properties(other-clock PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
 
 # The client that loads masters, muster's and others', in ./run bench masters.

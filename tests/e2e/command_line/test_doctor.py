@@ -14,10 +14,8 @@ from receiver import Receiver
 from security.test_secured import SecuredCase
 
 
-def clock_ahead(case, seconds):
+def clock_ahead(seconds):
     library = harness.binary("muster", "MUSTER_BINARY").parent / "libother-clock.so"
-    if harness.SCALE > 1:
-        case.skipTest("a sanitizer's binaries take no preloaded library")
     return unittest.mock.patch.dict(os.environ, {"LD_PRELOAD": str(library), "OTHER_CLOCK_SECONDS": str(seconds)})
 
 
@@ -91,9 +89,8 @@ class Cluster(Examining, unittest.TestCase):
             host.filter()
 
     def test_a_clock_that_is_ahead_is_reported(self):
-        ahead = clock_ahead(self, 30)  # may skip the test, which must not leave n4 stopped
         self.cluster.stop("n4")
-        with ahead:
+        with clock_ahead(30):
             self.cluster.start("n4")
         self.names(r"clock: the clock of n4 is (29|30).* ahead")
         self.cluster.stop("n4")
@@ -137,7 +134,7 @@ class Cluster(Examining, unittest.TestCase):
         self.cluster.hosts["n1"].filter(f"ip saddr {host.address} tcp dport 7947 drop")
         self.assertRegex(examined(), r"^port: port 7947 TCP of master .*\n  remedy: .*ufw.*\n1 problem\n")
         self.cluster.hosts["n1"].filter()
-        with clock_ahead(self, -3600):
+        with clock_ahead(-3600):
             self.assertRegex(examined(), "clock: this machine's clock is .* behind")
 
 
@@ -167,7 +164,7 @@ class Certificates(SecuredCase):
         self.assertNotIn("certificate", self.ask("doctor").stdout)
         self.agents["n2"].kill()
         self.agents["n2"].wait()
-        with clock_ahead(self, 100 * 86400):
+        with clock_ahead(100 * 86400):
             said = self.muster("doctor", "--address", self.address("n2"), "-c", self.directory / "n2.yaml", status=1)
         self.assertRegex(said.stdout, "certificate: this node's certificate expired at .*\n  remedy: .*muster join")
 

@@ -103,7 +103,7 @@ class Released(unittest.TestCase):
     def clock_prefix(self, release):
         """Returns a command prefix that sets a program's clock to the day on which the data was created."""
         library = harness.binary("muster", "MUSTER_BINARY").parent / "libother-clock.so"
-        if harness.SCALE > 1 or not library.is_file():
+        if not library.is_file():
             self.skipTest("the data's certificates need the clock of their time")
         made = calendar.timegm(time.strptime((release / "made-at").read_text().strip(),
                                              "%Y-%m-%dT%H:%M:%SZ"))

@@ -226,8 +226,8 @@ class Schedules(JobHelpers, unittest.TestCase):
         self.since = 0
         self.receiver = self.enterContext(Receiver())
         self.cluster = self.enterContext(ShiftedClock(masters, workers, [("hook", self.receiver.url)], label="shifted"))
-        if harness.SCALE > 1 or not self.cluster.library().is_file():
-            self.skipTest("it takes libother-clock.so, which a sanitizer's binaries do not load")
+        if not self.cluster.library().is_file():
+            self.skipTest(f"{self.cluster.library()} is missing: run ./run build release")
         self.cluster.start_at(seconds(at))
 
     def schedule(self, name, line, script="", constraints=(), **rules):

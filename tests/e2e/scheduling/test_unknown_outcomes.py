@@ -4,7 +4,6 @@ import os
 import unittest
 import uuid
 
-import cluster as harness
 from configured import OwnCase
 
 
@@ -58,8 +57,6 @@ class UnknownOutcomes(OwnCase):
         self.assertEqual(self.notes.read_text(), "ran\n")
 
     def test_a_restore_does_not_catch_up_on_a_missed_scheduled_run(self):
-        if harness.SCALE > 1:
-            self.skipTest("a sanitizer's binaries take no preloaded library")
         cluster = self.begin(1, 0)
         cluster.apply(json.dumps({"name": "bill", "job": {"schedule": "0 0 * * *"},
                                   "command": ["/bin/sh", "-c", f"echo ran >>{self.notes}"]}))

@@ -16,8 +16,6 @@ class Clocks(SecuredCase):
     @classmethod
     def setUpClass(cls):
         cls.library = harness.binary("muster", "MUSTER_BINARY").parent / "libother-clock.so"
-        if harness.SCALE > 1:
-            raise unittest.SkipTest("a sanitizer's binaries take no preloaded library")
         if not cls.library.is_file():
             raise unittest.SkipTest(f"{cls.library} is not there: run ./run build release")
         super().setUpClass()

@@ -27,6 +27,17 @@ std::string openssl_reason(const char* otherwise) {
   return reason != nullptr ? reason : otherwise;
 }
 
+// OpenSSL parses the extensions of a certificate at its first use, and publishes them with an
+// atomic flag that ThreadSanitizer cannot see. So parse them before threads share the context.
+void parse_extensions(const SSL_CTX* context) {
+  STACK_OF(X509)* const trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+  // An invalid certificate stays marked, and fails the handshakes that need it.
+  for (int i = 0; i < sk_X509_num(trusted); ++i)
+    X509_check_purpose(sk_X509_value(trusted, i), -1, 0);
+  sk_X509_pop_free(trusted, X509_free);
+  ERR_clear_error();
+}
+
 Result<Context> make_context(const std::string& ca_file) {
   const Context context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (!context) return fail(Code::Exhausted, "cannot set up TLS: " + openssl_reason("no memory"));
@@ -37,9 +48,12 @@ Result<Context> make_context(const std::string& ca_file) {
   const std::string file = ca_file_or_default(ca_file);
   const int loaded = file.empty() ? SSL_CTX_set_default_verify_paths(context.get())
                                   : SSL_CTX_load_verify_file(context.get(), file.c_str());
-  if (loaded == 1) return context;
-  return fail(Code::InvalidArgument, "cannot read the CA file " + ca_file + ": " +
-                                         openssl_reason("it has no certificate"));
+  if (loaded != 1) {
+    return fail(Code::InvalidArgument, "cannot read the CA file " + ca_file + ": " +
+                                           openssl_reason("it has no certificate"));
+  }
+  parse_extensions(context.get());
+  return context;
 }
 
 // Contexts are cached, because reading the machine's CAs takes much longer than a handshake.

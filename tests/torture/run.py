@@ -8,6 +8,8 @@ postgresql  kills, cuts, switches and drains of the PostgreSQL example while cli
             acknowledged commit is kept, and the group becomes whole again. Needs root
 sick        one node's volume, data_dir, program, artifact server, port, link, DNS, pids or memory fails,
             hangs, is slow or flaps: clients are served again within 60 s, or an alert says why not. Needs root
+harm        healthy programs meet everyday disturbances, under muster and left alone: muster must lose no more
+            rows, do no more tasks twice, and cost at most one probe period more without service. Needs root
 """
 import argparse
 import json
@@ -18,16 +20,19 @@ import threading
 import time
 
 import bed
+import cells
 import cluster as harness
 import database
 import database_faults
+import harm
 import registers
 import sick
 import writer
 from nemesis import Nemesis
 from store import Store
 
-PARTS = ("registers", "writer", "postgresql", "sick")
+WITH_CELLS = {"sick": sick, "harm": harm}
+PARTS = ("registers", "writer", "postgresql", *WITH_CELLS)
 SKIPPED = 77
 KEPT = harness.ROOT / "build/torture"
 
@@ -37,7 +42,7 @@ def parse_options():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--binaries", help="where muster lies")
     parser.add_argument("--minutes", type=float, default=10,
-                        help="for each part but sick (10)")
+                        help="for each part but sick and harm (10)")
     parser.add_argument("--masters", type=int, default=3, choices=(3, 5))
     parser.add_argument("--only", choices=PARTS)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10 ** 6))
@@ -49,8 +54,13 @@ def parse_options():
                        metavar="NAME", help=f"only these of: {', '.join(database_faults.NAMES)}")
     group.add_argument("--member-script", type=pathlib.Path, default=database.SCRIPT, metavar="FILE",
                        help="instead of the example's postgresql-member.sh")
-    sick.add_options(parser)
-    return parser.parse_args()
+    cells.add_options(parser, [*sick.CELLS, *harm.CELLS])
+    options = parser.parse_args()
+    if options.only in WITH_CELLS:
+        for pattern in options.cells:
+            if not cells.selected(WITH_CELLS[options.only].CELLS, [pattern]):
+                parser.error(f"{pattern} matches no cell of the part {options.only}")
+    return options
 
 
 def torture_registers(cluster, store, options, say):
@@ -96,8 +106,8 @@ def torture_postgresql(options, say):
 def torture(part, options, say):
     if part == "postgresql":
         return torture_postgresql(options, say)
-    if part == "sick":
-        return sick.torture(options, KEPT, say)
+    if part in WITH_CELLS:
+        return WITH_CELLS[part].torture(options, KEPT, say)
     do = {"registers": torture_registers, "writer": torture_writer}[part]
     with bed.BedCluster(options.masters) as cluster:
         store = Store({name: node.address for name, node in cluster.nodes.items()})
@@ -119,8 +129,8 @@ def keep_logs(cluster):
 
 
 def repeat_command(part, options):
-    if part == "sick":
-        return "./run torture --only sick --cells CELL"
+    if part in WITH_CELLS:
+        return f"./run torture --only {part} --cells CELL"
     words = f"./run torture --only {part} --minutes {options.minutes:g} --masters {options.masters}"
     if part == "postgresql":
         words += f" --failovers {options.failovers}" if options.failovers else ""
@@ -136,7 +146,7 @@ def main():
     if not bed.enter():
         return SKIPPED
     parts = [options.only] if options.only else list(PARTS)
-    for part, module in (("postgresql", database), ("sick", sick)):
+    for part, module in (("postgresql", database), ("sick", cells), ("harm", cells)):
         if part in parts and (obstacle := module.obstacle()):
             print(f"{part}: skipped: {obstacle}", file=sys.stderr)
             parts.remove(part)
@@ -149,7 +159,7 @@ def main():
     for part in parts:
         figures, problems = torture(part, options, say)
         results[part] = {**figures, "problems": len(problems)}
-        if part != "sick":  # it prints a table
+        if part not in WITH_CELLS:  # those print a table
             print(f"{part}: {json.dumps(figures)}")
         for problem in problems[:10]:
             print(f"{part}: {problem}")

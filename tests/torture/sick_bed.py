@@ -3,27 +3,27 @@
 n1 to n3 are healthy masters that also run workloads, and n1 has the HTTP load balancer. n4, the sick node, gets
 the fault. n5 dies when the fault begins. Each kind of workload exists twice: one "runs" on n4, and the other
 starts on n5 and has n4 as its second choice, so it "arrives" there.
+
+The kinds `exclusive` and `staying` are both exclusive workloads. Only `exclusive` has `restart.elsewhere: true`.
 """
 import contextlib
 import dataclasses
 import hashlib
 import json
 import pathlib
-import shutil
 import signal
 import socket
 import socketserver
-import subprocess
 import threading
-from collections.abc import Iterator
 from typing import Any
 
 import cluster as harness
 import lan
+from cell_bed import CellBed, run, with_arguments
 from receiver import Receiver
 
 BALANCER, SICK, DYING = "n1", "n4", "n5"
-KINDS = ("replicated", "exclusive", "floating", "group")
+KINDS = ("replicated", "exclusive", "staying", "floating", "group")
 SERVICE = pathlib.Path(__file__).resolve().with_name("sick_service.pl")
 HOST_NAME = "files.sick.test"
 ALERT_PORT, ARTIFACT_PORT = 9093, 8000
@@ -44,6 +44,10 @@ class Workload:
         return f"{self.kind}-{'arrives' if self.arrives else 'runs'}"
 
     @property
+    def is_single(self) -> bool:
+        return self.kind in ("exclusive", "staying")
+
+    @property
     def first_node(self) -> str:
         return DYING if self.arrives else SICK
 
@@ -58,39 +62,6 @@ class Workload:
 
 WORKLOADS = tuple(Workload(kind, arrives, arrives * len(KINDS) + number)
                   for arrives in (False, True) for number, kind in enumerate(KINDS))
-
-
-def run(*command: object, text: str | None = None) -> str:
-    words = [str(word) for word in command]
-    done = subprocess.run(words, input=text, capture_output=True, text=True, check=False)
-    if done.returncode:
-        raise harness.Broken(f"{' '.join(words)}: {done.stderr.strip()}")
-    return done.stdout
-
-
-def own_group(controller: str) -> pathlib.Path | None:
-    """Returns this process's control group for a cgroup v1 controller. The controller "" selects cgroup v2."""
-    for line in pathlib.Path("/proc/self/cgroup").read_text().splitlines():
-        _, controllers, path = line.split(":", 2)
-        group = pathlib.Path("/sys/fs/cgroup", controllers or "unified", path[1:])
-        if controller in controllers.split(",") and group.is_dir():
-            return group
-    return None
-
-
-def group_members(group: pathlib.Path) -> list[int]:
-    return [int(pid) for file in group.rglob("cgroup.procs") for pid in file.read_text().split()]
-
-
-def remove_group(group: pathlib.Path) -> None:
-    """Kills the processes in the control group and below it, and removes the group."""
-    def removed() -> bool:
-        for pid in group_members(group):
-            harness.send(pid, signal.SIGKILL)
-        for file in sorted(group.rglob("cgroup.procs"), key=lambda file: -len(file.parts)):
-            file.parent.rmdir()
-        return True
-    harness.wait_for(removed, f"{group} to be empty", 30, 0.05)
 
 
 class Servers(contextlib.ExitStack):
@@ -159,26 +130,25 @@ class Nodes(lan.Lan):
         return ["sh", "-ec", joins + 'exec "$@"', "sh", *super().command(node)]
 
 
-class Bed(contextlib.ExitStack):
-    """A test bed whose workloads are processes. `part` is the part of the sick node that will get a fault.
-
-    This process must have its own mount namespace, and `work` must be an empty directory.
-    """
+class Bed(CellBed):
+    """A test bed whose workloads are processes. `part` is the part of the sick node that will get a fault."""
     keeps_data = False  # True: all workloads count as keeping data, whatever the fault
     has_network_probes = False  # True: groups have an HTTP readiness probe instead of a `check` hook
 
     def __init__(self, work: pathlib.Path, part: str) -> None:
-        super().__init__()
-        self.work, self.part = work, part
-        self.servers = Servers()
-        self.groups: dict[str, pathlib.Path] = {}
+        super().__init__(work)
+        self.part, self.servers = part, Servers()
+
+    @property
+    def declares_data(self) -> bool:
+        return self.keeps_data or self.part == "volume"
+
+    def may_move(self, workload: Workload) -> bool:
+        """Returns whether the workload says that its program keeps nothing on its node."""
+        return workload.kind == "exclusive" and not self.declares_data
 
     def build(self, logs: pathlib.Path) -> None:
-        run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", self.work)
-        self.callback(run, "umount", "--lazy", self.work)
-        self.cluster = self.make_cluster()
-        self.callback(self.cluster.close)
-        self.callback(self.keep_logs, logs)
+        self.open_cluster(logs)
         self.sick = self.cluster.hosts[SICK]
         self.shared: pathlib.Path = self.cluster.directory / "shared"
         self.enter_context(self.servers).start()
@@ -187,37 +157,18 @@ class Bed(contextlib.ExitStack):
         if self.part == "dns":
             (self.shared / "resolves").write_text(HOST_NAME)
         if self.part in ("volume", "data_dir"):
-            self.mount_disk(self.shared / SICK / "volume" if self.part == "volume" else self.cluster.nodes[SICK].data)
+            self.disk = self.shared / SICK / "volume" if self.part == "volume" else self.cluster.nodes[SICK].data
+            self.mount_disk(self.disk)
         self.start_nodes()
         self.cluster.wait_whole(90)
 
     def make_cluster(self) -> Any:
         (self.work / "resolv.conf").write_text(f"nameserver {lan.OWN}\n")
         run("mount", "--bind", self.work / "resolv.conf", "/etc/resolv.conf")
-        for controller in ("", "pids", "blkio", "memory"):
-            if parent := own_group(controller):
-                self.groups[controller] = parent / self.work.name
-                self.groups[controller].mkdir()
-                self.callback(remove_group, self.groups[controller])
-        if "" in self.groups:
-            self.enter_context(self.inside(self.groups[""]))  # the agents create their instances' groups below it
+        self.make_groups("pids", "blkio", "memory")
         Nodes.parent = self.work
         Nodes.groups = tuple(self.groups[name] for name in ("pids", "blkio") if name in self.groups)
         return Nodes(settings=SETTINGS, label="sick")
-
-    @staticmethod
-    @contextlib.contextmanager
-    def inside(group: pathlib.Path) -> Iterator[None]:
-        (group / "cgroup.procs").write_text("0")
-        try:
-            yield
-        finally:
-            (group.parent / "cgroup.procs").write_text("0")
-
-    def start_nodes(self) -> None:
-        for node in self.cluster.nodes.values():
-            node.config.write_text(node.config.read_text() + f"run_dir: {node.directory}/run\n")
-        self.cluster.start()
 
     def configure(self, node: harness.Node) -> None:
         text, home = node.config.read_text(), self.shared / node.name
@@ -226,17 +177,6 @@ class Bed(contextlib.ExitStack):
             (home / "volume").mkdir()
             text = text.replace("node:\n", f"node:\n  volumes: {{data: {home}/volume}}\n", 1)
         node.config.write_text(text + ("router: {http: '0.0.0.0:80'}\n" if node.name == BALANCER else ""))
-
-    def mount_disk(self, place: pathlib.Path) -> None:
-        """Mounts an ext4 image that has no journal.
-
-        Each write is then issued by the process that syncs, so the control group of that process can throttle it.
-        """
-        self.disk = place
-        place.mkdir(exist_ok=True)
-        run("mkfs.ext4", "-q", "-m", "0", "-O", "^has_journal", self.work / "disk.img", "256M")
-        run("mount", "-o", "loop", self.work / "disk.img", place)
-        self.callback(run, "umount", "--lazy", place)
 
     def arguments(self, action: str, workload: Workload) -> list[str]:
         return [action, str(self.shared), workload.name, str(workload.port)]
@@ -270,24 +210,16 @@ class Bed(contextlib.ExitStack):
                 hooks["check"] = ["/usr/bin/timeout", "1", "/bin/bash", "-ec", CHECK.format(port=workload.port)]
             keys["group"] = {"standbys": 1, "prefer": workload.first_node, **hooks}
         else:
-            keys.update(replicas=replicas, exclusive=workload.kind == "exclusive", readiness={"httpGet": {"path": "/"}})
+            keys.update(replicas=replicas, exclusive=workload.is_single, readiness={"httpGet": {"path": "/"}})
+        if self.may_move(workload):
+            keys["restart"] = {"elsewhere": True}
         return json.dumps(keys)
-
-    def muster(self, *words: str) -> str:
-        done = self.cluster.muster(*words)
-        if done.returncode:
-            raise harness.Broken(f"muster {' '.join(words)}: {done.stderr.strip()}")
-        return str(done.stdout)
 
     def wait_instances(self, workload: Workload, count: int, phases: tuple[str, ...] = ()) -> None:
         def there() -> bool:
             found = [one for one in self.cluster.instances(workload.name) if not phases or one["phase"] in phases]
             return len(found) == count and workload.first_node in [one["node"] for one in found]
         self.cluster.wait_for(there, f"{count} of {workload.name}, one on {workload.first_node}", 90, 0.25)
-
-    def wait_active(self, workload: Workload) -> str:
-        return str(self.cluster.wait_for(lambda: self.cluster.workload(workload.name)["active_node"],
-                                         f"an active instance of {workload.name}", 90, 0.25))
 
     def place_workloads(self) -> None:
         """Places the workloads, and leaves the sick node cordoned, so that arriving workloads download nothing in
@@ -298,12 +230,12 @@ class Bed(contextlib.ExitStack):
         """
         with_standby = ("floating",) if self.part == "link" else ("floating", "group")
         later = [one for one in WORKLOADS if one.arrives and one.kind not in with_standby]
-        counts = {one: 1 if one.kind == "exclusive" else 2 for one in WORKLOADS}
+        counts = {one: 1 if one.is_single else 2 for one in WORKLOADS}
         first = {one: 1 if one.kind == "floating" else counts[one] for one in WORKLOADS if one not in later}
         for workload, count in first.items():
             self.cluster.apply(self.spec(workload, count))
         for workload in (one for one in first if one.kind == "floating"):
-            self.wait_active(workload)
+            self.wait_active(workload.name)
             self.cluster.apply(self.spec(workload, 2))
         for workload in first:
             self.wait_instances(workload, counts[workload])
@@ -312,30 +244,13 @@ class Bed(contextlib.ExitStack):
             self.cluster.apply(self.spec(workload, counts[workload]))
         for workload in WORKLOADS:
             self.wait_instances(workload, counts[workload], ("ready",))
-            if workload.kind == "group" and self.wait_active(workload) != workload.first_node:
+            if workload.kind == "group" and self.wait_active(workload.name) != workload.first_node:
                 self.muster("group", "switch", workload.name, workload.first_node)
 
     def programs(self) -> list[int]:
         """Returns the process ids of the workloads' programs on the sick node."""
-        found = []
-        for pid in self.sick.pids():
-            with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # the process has exited meanwhile
-                if f"\0serve\0{self.shared}\0".encode() in pathlib.Path(f"/proc/{pid}/cmdline").read_bytes():
-                    found.append(pid)
-        return found
+        return with_arguments(self.sick.pids(), "serve", self.shared)
 
     def crash_programs(self) -> None:
         for pid in self.programs():
             harness.send(pid, signal.SIGKILL)
-
-    def keep_logs(self, directory: pathlib.Path) -> None:
-        for node in self.cluster.nodes.values():
-            if node.log.exists():
-                shutil.copy(node.log, directory / f"{node}.log")
-
-    def describe(self) -> str:
-        """Returns the output of the commands that an operator would run for a diagnosis."""
-        commands = [("nodes",), ("workloads",), *(("workloads", one.name) for one in WORKLOADS), ("alerts",),
-                    ("events",)]
-        results = [(words, self.cluster.muster(*words)) for words in commands]
-        return "".join(f"$ muster {' '.join(words)}\n{done.stdout}{done.stderr}\n" for words, done in results)

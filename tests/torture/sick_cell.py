@@ -1,4 +1,4 @@
-"""Runs one cell (see sick.py), and prints the result as JSON: sick_cell.py CELL WORK_DIRECTORY LOG_DIRECTORY
+"""Runs one cell (see sick.py), and prints the result as JSON: sick_cell.py WORK_DIRECTORY LOG_DIRECTORY CELL
 
 sick.py starts it in a network and mount namespace of its own.
 """
@@ -20,7 +20,9 @@ from sick_systemd import PodmanBed, UnitBed  # noqa: E402
 
 BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
 SERVED_WITHIN = 60.0  # seconds after a workload's first failed request
-PAGED_WITHIN = 120.0  # a default probe takes 30 s to fail, and WorkloadFailing 60 s more
+# Seconds until an alert must name a workload that stays on the sick node. The second value applies if the workload has
+# another instance: a default probe takes 30 s to fail, and WorkloadFailing 60 s more.
+SINGLE_PAGED_WITHIN, PAGED_WITHIN = 60.0, 120.0
 RESTART_AFTER = 5.0  # seconds until the programs are killed; see NEED_A_RESTART
 # Seconds for which a workload must be served without a failure to count as served. The second value applies if the sick
 # node serves it. With a flapping fault, the sick node must serve for STEADY plus a whole FLAP cycle instead.
@@ -34,6 +36,11 @@ class Outcome:
     served_again_after_s: float | None
     nodes: list[str]  # the nodes that served the last request
     alerts: list[str]
+    paged_after_s: float | None = None  # since the first failed request; only for a workload that may stay
+
+
+def paged_within(client: Client) -> float:
+    return SINGLE_PAGED_WITHIN if client.workload.is_single else PAGED_WITHIN
 
 
 class CellRun:
@@ -42,7 +49,7 @@ class CellRun:
         nodes = bed.cluster.nodes
         self.clients = [bed.enter_context(Client(one, nodes[BALANCER].address)) for one in WORKLOADS]
         self.watchers = {one.name: [bed.enter_context(Watcher(one, node.address)) for node in nodes.values()]
-                         for one in WORKLOADS if one.kind in ("exclusive", "group")}
+                         for one in WORKLOADS if one.is_single or one.kind == "group"}
         self.wait_served()
         self.began, self.began_unix = time.monotonic(), time.time()
 
@@ -56,22 +63,23 @@ class CellRun:
     def may_stay(self, client: Client) -> bool:
         """Returns whether the workload is allowed to stay on the sick node.
 
-        An instance that has been ready on its node and keeps data there is not replaced. But a floating IP and a
+        A single instance stays unless it has `restart.elsewhere: true`, and even then if only other nodes see the
+        fault. An instance that has been ready on its node and keeps data there gets no spare. But a floating IP and a
         group have a second instance that can serve, and a replicated service must keep its other replica.
         """
-        if (self.cell.name, client.workload.name) in UNPROBED:
+        workload = client.workload
+        if (self.cell.name, workload.name) in UNPROBED:
             return True
-        if not (self.bed.keeps_data or self.cell.part == "volume"):
-            return False
-        if not any(SICK in sample.nodes for sample in list(client.samples)):
-            return False
-        if client.workload.kind == "replicated":
-            return all(sample.nodes for sample in client.samples[-4:])
-        return client.workload.kind == "exclusive"
+        if workload.is_single:
+            return not self.bed.may_move(workload) or self.cell.name in SEEN_FROM_OUTSIDE
+        return (workload.kind == "replicated" and self.bed.declares_data
+                and any(SICK in sample.nodes for sample in list(client.samples))
+                and all(sample.nodes for sample in client.samples[-4:]))
 
-    def alerts(self, client: Client) -> list[str]:
+    def alerts(self, client: Client) -> dict[str, float]:
+        """Returns the alerts that have named the workload, each with the monotonic time of its first notification."""
         received = self.bed.servers.receiver.alerts(None, "firing", self.began_unix, workload=client.workload.name)
-        return sorted({alert["labels"]["alertname"] for _, alert in received})
+        return {alert["labels"]["alertname"]: at - self.began_unix + self.began for at, alert in reversed(received)}
 
     def outcome(self, client: Client) -> Outcome:
         samples, now, alerts = client.since(self.began), time.monotonic(), self.alerts(client)
@@ -85,11 +93,14 @@ class CellRun:
             if any(SICK in sample.nodes for sample in good[-10:]):
                 steady = sum(FLAP) + STEADY if self.cell.mode == "flaps" else STEADY_ON_SICK_NODE
             return Outcome("served" if good[-1].sent - good[0].sent >= steady else None, without,
-                           round(good[0].sent - hit, 1) if failed else 0.0, sorted(good[-1].nodes), alerts)
-        state = "down" if now - hit > SERVED_WITHIN else None
+                           round(good[0].sent - hit, 1) if failed else 0.0, sorted(good[-1].nodes),
+                           sorted(alerts))
+        state, paged = "down" if now - hit > SERVED_WITHIN else None, None
         if self.may_stay(client):
-            state = "stays" if alerts else "down" if now - hit > PAGED_WITHIN else None
-        return Outcome(state, without, None, sorted(samples[-1].nodes) if samples else [], alerts)
+            paged = round(min(alerts.values()) - hit, 1) if alerts else None
+            in_time = paged is not None and paged <= paged_within(client)
+            state = "stays" if in_time else "down" if now - hit > paged_within(client) else None
+        return Outcome(state, without, None, sorted(samples[-1].nodes) if samples else [], sorted(alerts), paged)
 
     def run(self, fault: contextlib.ExitStack) -> dict[str, Outcome]:
         """Injects the fault, and runs until all workloads have an outcome at the same time. "down" is final."""
@@ -122,14 +133,13 @@ class CellRun:
         for client in self.clients:
             name = client.workload.name
             if outcomes[name].state == "down" and self.may_stay(client):
-                found.append(f"{name} stays on {SICK}, and no alert named it within {PAGED_WITHIN:g} s")
+                found.append(f"{name} stays on {SICK}, and no alert named it within {paged_within(client):g} s")
             elif outcomes[name].state == "down":
                 found.append(f"{name} was not served again within {SERVED_WITHIN:g} s")
         return found
 
 
 def run_cell(cell: Cell, work: pathlib.Path, logs: pathlib.Path) -> dict[str, object]:
-    logs.mkdir(parents=True, exist_ok=True)
     with BEDS[cell.driver](work, cell.part) as bed:
         bed.has_network_probes = cell.name in SEEN_FROM_OUTSIDE
         bed.build(logs)
@@ -138,10 +148,10 @@ def run_cell(cell: Cell, work: pathlib.Path, logs: pathlib.Path) -> dict[str, ob
         with contextlib.ExitStack() as fault:
             outcomes = cell_run.run(fault)
             problems, seconds = cell_run.problems(outcomes), time.monotonic() - cell_run.began
-            (logs / "cluster.txt").write_text(bed.describe())
+            (logs / "cluster.txt").write_text(bed.describe([one.name for one in WORKLOADS]))
     return {"workloads": {name: dataclasses.asdict(one) for name, one in outcomes.items()},
             "decided_after_s": round(seconds, 1), "problems": problems + bed.cluster.findings}
 
 
 if __name__ == "__main__":
-    print(json.dumps(run_cell(CELLS[sys.argv[1]], pathlib.Path(sys.argv[2]), pathlib.Path(sys.argv[3]))))
+    print(json.dumps(run_cell(CELLS[sys.argv[3]], pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]))))

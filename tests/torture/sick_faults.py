@@ -11,14 +11,15 @@ from collections.abc import Callable, Iterator
 
 import cluster as harness
 import lan
-from sick_bed import SICK, WORKLOADS, Bed, group_members, own_group, run
+from cell_bed import frozen, group_members, marked, own_group, run
+from sick_bed import SICK, WORKLOADS, Bed
 
 PARTS = ("volume", "data_dir", "program", "artifact", "port", "link", "dns", "pids", "memory")
 MODES = ("fails", "hangs", "slow", "flaps")
 # These faults do not touch a running program, so the programs on the sick node are also killed once.
 NEED_A_RESTART = ("data_dir", "artifact", "link")
 # In these cells the node's own probes pass, so only other nodes can detect the fault. Groups therefore get an HTTP
-# probe, because other nodes do not repeat probes that run a command.
+# probe, because other nodes do not repeat probes that run a command. They never take out a workload's only instance.
 SEEN_FROM_OUTSIDE = ("port-hangs",)
 # Pairs of (cell, workload) that may stay on the sick node, but must cause an alert. The node cannot run the group's
 # `check` hook, its only probe, so only a client sees the fault.
@@ -84,15 +85,6 @@ def setting(file: pathlib.Path, during: str, after: str) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def marked(file: pathlib.Path) -> Iterator[None]:
-    file.touch()
-    try:
-        yield
-    finally:
-        file.unlink()
-
-
-@contextlib.contextmanager
 def read_only_disk(bed: Bed) -> Iterator[None]:
     remount = ["mount", "-o", "remount,ro", str(bed.disk)]  # refused while a file is open for writing
     harness.wait_for(lambda: subprocess.run(remount, capture_output=True, check=False).returncode == 0,
@@ -113,13 +105,8 @@ def full_disk(bed: Bed) -> Iterator[None]:
         yield
 
 
-@contextlib.contextmanager
-def frozen_disk(bed: Bed) -> Iterator[None]:
-    run("fsfreeze", "--freeze", bed.disk)
-    try:
-        yield
-    finally:
-        run("fsfreeze", "--unfreeze", bed.disk)
+def frozen_disk(bed: Bed) -> contextlib.AbstractContextManager[None]:
+    return frozen(bed.disk)
 
 
 def slow_disk(bed: Bed) -> contextlib.AbstractContextManager[None]:

@@ -10,7 +10,8 @@ import bed as systemd_bed
 import cluster as harness
 import machines
 import systemd_nodes
-from sick_bed import SERVICE, SETTINGS, WORKLOADS, Bed, Workload, run
+from cell_bed import run
+from sick_bed import SERVICE, SETTINGS, WORKLOADS, Bed, Workload
 
 PROGRAM, IMAGE = "/usr/local/bin/sick-service", "localhost/sick:1"
 

@@ -1,0 +1,131 @@
+"""The disturbances of the part `harm` (see harm.py), and its cells.
+
+Each disturbance is a context manager that disturbs both sites at the same time. None of them makes a program faulty.
+"""
+import contextlib
+import dataclasses
+import functools
+import random
+import signal
+from collections.abc import Callable, Iterator
+
+import cluster as harness
+from cell_bed import frozen, marked
+from harm_bed import BALANCER, HIT, MACHINES, PROGRAMS, Site
+from harm_outside import Repeated, together
+from harm_program import WORKERS
+
+# Cells that make no sense, with the reason.
+LEFT_OUT = {
+    "database-recovery": "the program is a database itself",
+    "database-group": "the program is a database itself",
+    "backup-stateless": "the program has nothing to back up",
+    "backup-scheduler": "the program has nothing to back up",
+    "spike-scheduler": "its load comes from the clock",
+    "long-requests-scheduler": "its load comes from the clock",
+}
+FAR_BANDWIDTH = 10 ** 9  # bits per second, so that only the delay matters: a round trip of 25 ms
+
+
+@dataclasses.dataclass(frozen=True)
+class Disturbance:
+    play: Callable[[list[Site]], contextlib.AbstractContextManager[object]]
+    # A default probe takes 30 s to fail, and a rule that acts on the failure needs time to do its harm. A multiple of
+    # the probe period fails the same number of probes at both sites.
+    seconds: float = 80.0
+    seconds_after: float = 30.0  # for which the clients go on
+    needs: str = ""  # see Bed
+    silences_node: bool = False
+
+
+@contextlib.contextmanager
+def database_away(sites: list[Site]) -> Iterator[None]:
+    for site in sites:
+        site.outside.is_database_away = True
+    yield
+    for site in sites:
+        site.outside.is_database_away = False
+
+
+@contextlib.contextmanager
+def flag(name: str, sites: list[Site]) -> Iterator[None]:
+    """Creates a file that harm_program.py looks for."""
+    with contextlib.ExitStack() as stack:
+        for site in sites:
+            stack.enter_context(marked(site.disk(HIT) / "srv" / name))
+        yield
+
+
+@contextlib.contextmanager
+def crash(sites: list[Site]) -> Iterator[None]:
+    for pid in [pid for site in sites for program in site.programs for pid in site.processes(program, (HIT,))]:
+        harness.send(pid, signal.SIGKILL)
+    yield
+
+
+def requests(seconds: float, load: float, sites: list[Site]) -> contextlib.AbstractContextManager[None]:
+    """Adds requests that each occupy a worker for `seconds`. A `load` of 1 keeps all workers busy."""
+    return together([Repeated(seconds / (load * WORKERS * len(program.serving)),
+                              functools.partial(site.clients[program.name].work, seconds))
+                     for site in sites for program in site.programs])
+
+
+@contextlib.contextmanager
+def far_link(sites: list[Site]) -> Iterator[None]:
+    sites[0].machines.set_rate(FAR_BANDWIDTH)
+    yield
+    sites[0].machines.set_rate(0)
+
+
+@contextlib.contextmanager
+def firewall(sites: list[Site]) -> Iterator[None]:
+    """Only the load balancer and the machine itself reach the programs' ports."""
+    ports = ", ".join(str(program.port) for program in PROGRAMS.values())
+    with contextlib.ExitStack() as stack:
+        for site in sites:
+            for host in map(site.host, MACHINES):
+                host.filter(f"iif eth0 ip saddr != {site.host(BALANCER).address} tcp dport {{ {ports} }} drop")
+                stack.callback(host.filter)
+        yield
+
+
+def slow_disks(sites: list[Site]) -> contextlib.AbstractContextManager[None]:
+    """Writes wait for up to 4 s on every machine, as under a backup of shared storage. Both sites stall alike."""
+    def stall(number: int, chance: random.Random) -> None:
+        with contextlib.ExitStack() as stack:
+            for site in sites:
+                stack.enter_context(frozen(site.disk(number)))
+            harness.pause(chance.uniform(1, 4))
+        harness.pause(0.3)
+    return together([Repeated(0.3, functools.partial(stall, number, random.Random(number)), overlaps=False)
+                     for number in MACHINES])
+
+
+@contextlib.contextmanager
+def standstill(sites: list[Site]) -> Iterator[None]:
+    """All processes of the machine stop. They get the packets that arrive meanwhile when they continue."""
+    pids = [pid for site in sites for pid in site.host(HIT).pids()]
+    try:
+        for pid in pids:
+            harness.send(pid, signal.SIGSTOP)
+        yield
+    finally:
+        for pid in pids:
+            harness.send(pid, signal.SIGCONT)
+
+
+DISTURBANCES = {
+    "database": Disturbance(database_away),
+    "backup": Disturbance(functools.partial(flag, "backup")),
+    "maintenance": Disturbance(functools.partial(flag, "maintenance")),
+    "spike": Disturbance(functools.partial(requests, 1.0, 1.5)),
+    "long-requests": Disturbance(functools.partial(requests, 15.0, 0.5)),
+    "far-link": Disturbance(far_link, needs="delay line"),
+    "firewall": Disturbance(firewall),
+    "slow-disks": Disturbance(slow_disks, needs="disks"),
+    "crash": Disturbance(crash, 0.0, 70.0),
+    "short-pause": Disturbance(standstill, 1.5, 50.0, silences_node=True),
+    "long-pause": Disturbance(standstill, 10.0, 50.0, silences_node=True),
+}
+CELLS = {f"{disturbance}-{program}": (disturbance, program) for disturbance in DISTURBANCES for program in PROGRAMS
+         if f"{disturbance}-{program}" not in LEFT_OUT}

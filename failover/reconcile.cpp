@@ -152,6 +152,7 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
   std::vector<InstanceStatus> fresh;
   for (InstanceStatus status : statuses) {
     // An older master would drop these members.
+    if (state.version < kRelease0_12) status.timed_out = false;
     if (state.version < kRelease0_11) {
       status.peer_list = 0;
       status.paused = false;

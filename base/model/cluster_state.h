@@ -79,8 +79,9 @@ struct Setback {
   WallTime at{};
   std::string what;  // for people
   // These two: since 0.10.
-  bool failover = false;  // another member became the active one
-  NodeName moved_off{};   // instances were moved off this node
+  bool failover = false;   // another member became the active one
+  NodeName moved_off{};    // instances were moved off this node
+  std::string workload{};  // in NodeRecord::lost_work; since 0.12
   bool operator==(const Setback&) const = default;
 };
 void pack(const Setback& setback, Packer& out);  // both in base/wire/packed_values.cpp
@@ -226,6 +227,9 @@ struct InstanceStatus {
   WallTime first_served_at{};  // by the agent's clock; 0: never. It serves except in its gaps
   BoxedOptional<RecentFailures> failures{};
   Excluded excluded = Excluded::No;  // with Phase::Running; `probe` says why. Since 0.11
+  // With Phase::Running: it has been ready, and is unready only because its probe timed out. Since
+  // 0.12.
+  bool timed_out = false;
   bool operator==(const InstanceStatus&) const = default;
 };
 

@@ -35,9 +35,10 @@ inline constexpr const char* kBalanced = "no move would help";
 [[nodiscard]] EventFields legacy_event_fields(std::string_view kind, std::string_view subject,
                                               std::string_view text);
 
-// These two classify a Setback that was stored with only its sentence.
+// These three classify a Setback that was stored with only its sentence.
 [[nodiscard]] bool is_legacy_failover(std::string_view what);
 [[nodiscard]] bool is_legacy_move_off(std::string_view what, const NodeName& node);
+[[nodiscard]] bool is_legacy_lost_work(std::string_view what, const std::string& workload);
 
 // Whether an older master refused to change this config set because its version was not the
 // expected one.

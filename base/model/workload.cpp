@@ -286,7 +286,7 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
   // already behaves as `false` demands.
   if (!stop_signal.empty() || kill_mode != KillMode::ControlGroup || !template_env.empty() ||
       routers_since(spec) == kRelease0_11 || !public_name.empty() || immediate == Switch::On ||
-      !elsewhere || needs_traffic_version(spec)) {
+      elsewhere == false || needs_traffic_version(spec)) {
     return std::max(kRelease0_11, probes);
   }
   if ((service && !service->tags.empty()) || needs_sites_version(spec) || !artifacts.empty() ||
@@ -298,12 +298,12 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
   if (update || scale || job || !tolerations.empty() || is_configured(spec) ||
       on_file_change != OnFileChange{} || service || auto_port || !external.empty() ||
       !uses.empty() || exclusive || lease != Duration{0} || floating_address || group ||
-      on_return != OnReturn::KeepReplacement || priority != 0 || strategy != Strategy::Spread ||
-      !affinity.empty() || !anti_affinity.empty() || !host_volumes.empty() || !after.empty() ||
-      driver != "process" || attempts != 0 || interval != Duration{0} || moves != 0 || startup ||
-      limits != Limits{} || !post_start.empty() || !pre_stop.empty() || !unit.empty() ||
-      dynamic_user || delegate || !image.empty() || !ports.empty() || !volumes.empty() ||
-      prefetch) {
+      on_return.value_or(OnReturn::KeepReplacement) != OnReturn::KeepReplacement || priority != 0 ||
+      strategy != Strategy::Spread || !affinity.empty() || !anti_affinity.empty() ||
+      !host_volumes.empty() || !after.empty() || driver != "process" || attempts != 0 ||
+      interval != Duration{0} || moves != 0 || startup || limits != Limits{} ||
+      !post_start.empty() || !pre_stop.empty() || !unit.empty() || dynamic_user || delegate ||
+      !image.empty() || !ports.empty() || !volumes.empty() || prefetch) {
     return std::max(kRelease0_9, probes);
   }
   return probes;

@@ -37,7 +37,9 @@ struct RestartSpec {
   Duration interval{0};        // 0: since it was placed there
   std::uint32_t moves = 0;
   Switch immediate = Switch::Default;  // as is_immediate()
-  bool elsewhere = true;               // an instance that is not ready in time gets a second one
+  // true: the program keeps nothing on its node, so an unready instance may be replaced. false: no
+  // instance gets a second one. Versions before 0.12 store true as unset.
+  std::optional<bool> elsewhere{};
   // The first restart after a good run does not wait.
   [[nodiscard]] bool is_immediate() const {
     return is_on(immediate, initial == kDefaultRestartDelay);
@@ -180,7 +182,9 @@ struct WorkloadSpec {
   Duration lease{0};                 // as lease_of(); 0: kDefaultLeaseDuration
   std::optional<FloatingAddress> floating_address{};
   BoxedOptional<GroupSpec> group{};
-  OnReturn on_return = OnReturn::KeepReplacement;
+  // Unset: the instance that has served longer stays. Versions before 0.12 store KeepReplacement as
+  // unset.
+  std::optional<OnReturn> on_return{};
   std::uint32_t priority = 0;  // copies of a lower one make room for it
   Strategy strategy = Strategy::Spread;
   // Wishes for a node. The label "workload" is met by a node that has a copy of that one.

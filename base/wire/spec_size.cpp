@@ -11,7 +11,9 @@ void add_size(const V& value, EncodedSize& size) {
     size.text_bytes += value.size();
   } else if constexpr (requires { value.has_value(); }) {
     if (!value) return;
-    ++size.elements;
+    // Sizes are stored, and these were plain members in earlier versions.
+    using Inner = typename V::value_type;
+    if (!std::is_same_v<Inner, bool> && !std::is_enum_v<Inner>) ++size.elements;
     add_size(*value, size);
   } else if constexpr (requires { value.second; }) {
     add_size(value.first, size);

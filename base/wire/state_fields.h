@@ -79,7 +79,8 @@ MESSAGE(Setback,
         field(1, "at_ms", &T::at),
         field(2, "what", &T::what, Text{kTextBytesMax}),
         field(3, "failover", &T::failover),
-        field(4, "moved_off", &T::moved_off, NameOrNone{}));
+        field(4, "moved_off", &T::moved_off, NameOrNone{}),
+        field(5, "workload", &T::workload, NameOrNone{}));
 
 MESSAGE(ShutdownNotice, "parting", field(1, "return_within_ms", &T::return_within_ms));
 
@@ -191,7 +192,8 @@ MESSAGE(InstanceStatus,
         field(21, "start_ms", &T::start_ms),
         field(22, "first_served_at_ms", &T::first_served_at),
         field(23, "failures", &T::failures),
-        field(24, "excluded", &T::excluded, ZeroBased{}));
+        field(24, "excluded", &T::excluded, ZeroBased{}),
+        field(25, "timed_out", &T::timed_out));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,

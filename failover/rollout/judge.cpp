@@ -121,7 +121,7 @@ bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& placemen
            one.second.at >= record.applied_at && one.second.outcome != SecondTry::Outcome::Won;
   });
   const bool may_move =
-      record.spec.restart.elsewhere && record.spec.restart.attempts == 0 &&
+      record.spec.restart.elsewhere != false && record.spec.restart.attempts == 0 &&
       !stays_with_its_data(record, placement) && !took_change_in_place(record, placement) &&
       placement.rollout_health == RolloutHealth::None && draft_.context().version >= kRelease0_11;
   // Without a free node, another try costs a healthy instance, and too many may be missing already.

@@ -4,6 +4,7 @@
 
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/model/legacy_texts.h"
 #include "failover/state/applying.h"
 #include "failover/state/healing_records.h"
 #include "failover/state/revisions.h"
@@ -59,7 +60,9 @@ std::string trouble_of(const InstanceStatus& status) {
 // it fails there.
 void forget_lost_work(NodeRecord& node, const std::string& workload) {
   for (std::size_t at = node.lost_work.size(); at-- > 0;) {
-    if (node.lost_work.at(at).what.starts_with(workload + " (")) node.lost_work.erase(at);
+    const Setback one = node.lost_work.at(at);
+    if (one.workload.empty() ? is_legacy_lost_work(one.what, workload) : one.workload == workload)
+      node.lost_work.erase(at);
   }
 }
 
@@ -70,7 +73,9 @@ void blame_node(ClusterState& state, const SecondTry& tried, WallTime at) {
   NodeRecord* node = state.nodes.edit(tried.from);
   if (node == nullptr) return;
   forget_lost_work(*node, tried.workload);
-  node->lost_work.push_back({at, tried.workload + " (" + tried.why + ")"});
+  node->lost_work.push_back({.at = at,
+                             .what = tried.workload + " (" + tried.why + ")",
+                             .workload = state.version < kRelease0_12 ? "" : tried.workload});
   if (node->lost_work.size() > kLostWorkUntilAvoided) node->lost_work.erase(0);
 }
 

@@ -77,7 +77,8 @@ void check_lease(const WorkloadSpec& spec, std::vector<Problem>& out) {
                         " contradicts exclusive, of which one instance runs at most: write 1, or "
                         "make it a group");
   }
-  if (spec.on_return != OnReturn::KeepReplacement && (spec.exclusive || spec.group)) {
+  if (spec.on_return.value_or(OnReturn::KeepReplacement) != OnReturn::KeepReplacement &&
+      (spec.exclusive || spec.group)) {
     add("onReturn", "must be keep-replacement: an instance that has lost its lease has been ended");
   }
   if (spec.lease == Duration{0}) return;

@@ -78,6 +78,10 @@ struct JsonKeys {
   void choice(const char* key, Enum value, Enum /*last*/) {
     if (value != Enum{}) out[key] = to_text(value);
   }
+  template <class Enum>
+  void choice(const char* key, std::optional<Enum> value, Enum /*last*/) {
+    if (value) out[key] = to_text(*value);
+  }
   void optional_count(const char* key, std::uint32_t value) {
     if (value != 0) out[key] = value;
   }
@@ -156,8 +160,8 @@ struct JsonKeys {
   }
   void number(const char* key, std::uint32_t value) { out[key] = value; }
   void explicit_flag(const char* key, bool value) { out[key] = value; }
-  void flag_unless_set(const char* key, bool value) {
-    if (!value) out[key] = value;
+  void flag(const char* key, std::optional<bool> value) {
+    if (value) out[key] = *value;
   }
   void immediate(const char* key, Switch value, Duration delay) {
     flag(key, is_on(value, delay == kDefaultRestartDelay));

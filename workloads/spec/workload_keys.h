@@ -194,7 +194,7 @@ void restart_keys(Part& part, Keys& keys) {
   keys.optional_duration("interval", interval);
   keys.optional_count("moves", moves);
   keys.immediate("immediate", immediate, initial);
-  keys.flag_unless_set("elsewhere", elsewhere);
+  keys.flag("elsewhere", elsewhere);
 }
 
 // `reschedule` is another way to write restart.attempts, restart.interval and restart.moves. It is

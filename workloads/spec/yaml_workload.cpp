@@ -275,6 +275,10 @@ class YamlKeys {
     }
     at.wrong("expected " + all + ", found " + in_quotes(written));
   }
+  template <class Enum>
+  void choice(const char* key, std::optional<Enum>& out, Enum last) {
+    if (from_.key(key).present()) choice(key, out.emplace(), last);
+  }
   void flag(const char* key, bool& out) { from_.key(key).read(out); }
   void duration(const char* key, Duration& out) { from_.key(key).read_duration(out); }
   void optional_duration(const char* key, Duration& out) { duration(key, out); }
@@ -315,7 +319,9 @@ class YamlKeys {
   void reaction(const char* key, OnFileChange& out) { read_reaction(from_.key(key), out); }
   void number(const char* key, std::uint32_t& out) { optional_number(key, out); }
   void explicit_flag(const char* key, bool& out) { flag(key, out); }
-  void flag_unless_set(const char* key, bool& out) { flag(key, out); }
+  void flag(const char* key, std::optional<bool>& out) {
+    if (bool written = false; from_.key(key).read(written)) out = written;
+  }
   // A file that sets the delay means every restart, unless it says otherwise.
   void immediate(const char* key, Switch& out, Duration delay) {
     bool wanted = !from_.key("initialDelay").present();

@@ -132,6 +132,14 @@ Result<SharedConfig> readable_by_all(const ClusterState& state, SharedConfig con
   return config;
 }
 
+// Replaces the values that an older master stores as the default with that default.
+void drop_newer_values(WorkloadSpec& spec, std::uint32_t version) {
+  if (version < kRelease0_11) spec.restart.immediate = Switch::Default;
+  if (version >= kRelease0_12) return;
+  if (spec.restart.elsewhere == true) spec.restart.elsewhere.reset();
+  if (spec.on_return == OnReturn::KeepReplacement) spec.on_return.reset();
+}
+
 }  // namespace
 
 PutConfig alerts_as_set(const ClusterState& state, const std::string& text) {
@@ -167,8 +175,10 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   }
   if (Status ok = check_readable(command.body, common); !ok) return ok;
   // An older master would drop these fields, and its state would then differ.
-  if (auto* put = get_if<PutWorkload>(&command.body); put && common.version < kRelease0_11)
-    put->spec.restart.immediate = Switch::Default;
+  if (auto* put = get_if<PutWorkload>(&command.body)) drop_newer_values(put->spec, common.version);
+  if (auto* manifest = get_if<ApplyManifest>(&command.body)) {
+    for (PutWorkload& put : manifest->workloads) drop_newer_values(put.spec, common.version);
+  }
   if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kRelease0_11)
     ping->age = {};
   if (Status ok = prepare_configuration(command, common.version); !ok) return ok;

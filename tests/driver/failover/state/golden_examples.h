@@ -56,6 +56,7 @@ class Examples {
     outages();
     for (CommandBody& body : release_examples()) add(std::move(body), {}, ann_, 0, 12);
     for (CommandBody& body : monitoring_examples(at_)) add(std::move(body), {}, ann_, 0, 12);
+    written_defaults();
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -370,6 +371,16 @@ class Examples {
     now(place);
     status.phase = Phase::Running;
     now(ReportInstances{{status}});
+  }
+
+  // Values that earlier versions store as the default.
+  void written_defaults() {
+    WorkloadSpec spec;
+    spec.name = "movable";
+    spec.command = {"/usr/bin/movable"};
+    spec.restart.elsewhere = true;
+    spec.on_return = OnReturn::KeepReplacement;
+    add(PutWorkload{spec}, {}, ann_, 0, kRelease0_12);
   }
 
   void conditions() {

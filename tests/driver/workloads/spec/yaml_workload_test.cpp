@@ -90,7 +90,9 @@ TEST(YamlWorkload, TheSettingsThatTheExampleLeavesOutAreTheDefaults) {
   EXPECT_EQ(spec.constraints.size(), 2U);
   EXPECT_EQ(spec.strategy, defaults.strategy);
   EXPECT_EQ(spec.priority, defaults.priority);
-  EXPECT_EQ(spec.on_return, defaults.on_return);
+  // These two are examples: no value stands for their defaults.
+  EXPECT_EQ(spec.on_return, OnReturn::KeepReplacement);
+  EXPECT_EQ(spec.restart.elsewhere, true);
   EXPECT_EQ(spec.exclusive, defaults.exclusive);
   EXPECT_EQ(spec.lease, kDefaultLeaseDuration);
 }

@@ -32,6 +32,20 @@ WallTime last_change(const ClusterState& state, const WorkloadRecord& record, Wa
   return std::min(last, now);
 }
 
+// Returns for how long probes had failed before the only instance became unready. That time counts
+// as part of the outage, because no second instance will end it.
+WallTime::duration probed_in_vain(const ClusterState& state, const WorkloadRecord& record) {
+  const BoxedOptional<ProbeSpec>& probe = record.spec.readiness;
+  const auto has_failed_probes = [&](const Placement* one) {
+    return stays_by_default(record, *one) && one->status.was_ready && !one->lost &&
+           one->status.phase == Phase::Running && one->wanted == Wanted::Run;
+  };
+  if (!probe || std::ranges::none_of(placements_of(state, record.spec.name), has_failed_probes))
+    return {};
+  const auto period = std::chrono::ceil<WallTime::duration>(probe->period);
+  return std::min<WallTime::duration>(period * (probe->failure_threshold - 1), kDownFor);
+}
+
 std::string describe_instance(const ClusterState& state, const WorkloadRecord& record,
                               const Placement& placement) {
   const std::string which =
@@ -324,7 +338,8 @@ void AvailabilityRules::follow_workload(const ClusterState& state, const std::st
   const auto known = outages_.find(name);
   if (!is_served(state, record)) {
     if (known != outages_.end()) return void(known->second.served_since = {});
-    outages_[name].since = unseen ? last_change(state, record, now) : now;
+    outages_[name].since =
+        (unseen ? last_change(state, record, now) : now) - probed_in_vain(state, record);
   } else if (known != outages_.end() && known->second.served_since == WallTime{}) {
     known->second.served_since = now;
   }

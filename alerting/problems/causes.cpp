@@ -186,6 +186,7 @@ void Diagnosis::quote_worst() {
   cause_.instance = worst_->instance;
   cause_.node = worst_->node;
   cause_.is_unreachable = trouble_ == Trouble::Unreachable;
+  cause_.stays = stays_by_default(record_, *worst_) && !keeps_data(record_.spec);
   cause_.since = std::max(worst_->placed_at, worst_->unready_since);
   if (!status.failures || trouble_ < Trouble::ProbeFails || trouble_ == Trouble::CannotStart)
     return;

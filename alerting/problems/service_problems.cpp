@@ -7,6 +7,7 @@
 #include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 
 namespace muster::alerting {
@@ -22,7 +23,8 @@ ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
   const auto as = [&](std::string_view kind, std::string title, std::string remedy) {
     return ClusterProblem{.kind = kind, .title = std::move(title), .remedy = std::move(remedy)};
   };
-  const std::string logs = "`muster logs " + name + "` shows its output";
+  std::string logs = "`muster logs " + name + "` shows its output";
+  if (cause.stays) logs.append("; ").append(kUnreadyRemedy);
   switch (cause.kind) {
     case Kind::RolloutFailed:
       return as("workload-rollout-failed", "the rollout of " + name + " failed",

@@ -92,6 +92,11 @@ std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime n
   return "it fails often: " + std::to_string(node.setbacks.size()) + " failures are on record";
 }
 
+bool stays_by_default(const WorkloadRecord& record, const Placement& placement) {
+  return placement.was_ready && record.replicas() == 1 && !record.spec.on_every_node &&
+         record.spec.restart.elsewhere != true;
+}
+
 bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status) {
   return status.phase == Phase::Ready && !status.paused &&
          (!has_active(spec) || status.standing == Standing::Active);

@@ -41,6 +41,14 @@ namespace muster {
 [[nodiscard]] std::string why_avoided(const NodeRecord& node, const Brakes& brakes, WallTime now);
 inline constexpr std::size_t kLostWorkUntilAvoided = 2;
 
+// Whether it is the only instance, has been ready on its node, and `restart.elsewhere` is not true.
+// It may have data there that the spec does not declare, so no fault of its own moves it.
+[[nodiscard]] bool stays_by_default(const WorkloadRecord& record, const Placement& placement);
+// What an operator can do about an instance that muster leaves alone although it is not ready.
+inline constexpr const char* kUnreadyRemedy =
+    "a `liveness` probe restarts a program that hangs, and `restart.elsewhere: true` lets one move "
+    "that keeps nothing on its node";
+
 // Whether the instance serves clients, according to its own status.
 [[nodiscard]] bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status);
 // Whether clients can reach the instance, as far as the masters know.

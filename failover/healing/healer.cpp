@@ -116,35 +116,40 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
     draft_.decide(KeepSecond{id, false}, {&second});
     return;
   }
-  const auto has_failed = [&] {
-    if (!stays(second) || second.was_ready || has_failed_at_once(second)) return true;
-    if (second.status.phase == Phase::Ready) return false;
-    const bool runs = second.status.phase != Phase::Pending;
-    return is_late(second, {},
-                   runs ? least_bound_of_second(tries_against(*first).own.failed) : Duration{});
-  };
-  if (!second.active && serves(*first))
+  if (!second.active && has_recovered(*first, second))
     return draft_.stop(second, instance_text(*first) + " is ready after all");
-  if (!second.active && has_failed())
+  if (!second.active && has_failed(*first, second))
     return draft_.stop(second, "it is no better than " + instance_text(*first));
   draft_.set_aside(second);
-  if (serves(second)) finish_won(*first, second, spares_standbys);
+  if (!serves(second) || serves(*first)) return;
+  if (!may_be_replaced(record_.spec, *first))
+    return add_wait_reason(instance_status_text(*first) + "; " + instance_text(second) +
+                           " is a spare until it is ready again");
+  // The fault may have ended for both, and only the next probe of the first would show that.
+  if (first->active || spares_standbys || (first->was_ready && !has_stayed_ready(second))) return;
+  std::string why = instance_text(second) + " is ready in its place";
+  const InstanceId loser = first->instance;
+  draft_.decide(KeepSecond{id, true, true}, {&second, first});
+  draft_.stop(*find(loser), std::move(why));
 }
 
-// Keeps the second instance, which is ready, and stops the first. A first instance that has been
-// ready gets time to recover: the fault may have ended for both, and only its next probe would show
-// that. The second instance serves meanwhile.
-void Healer::finish_won(const Placement& first, const Placement& second, bool spares_standbys) {
-  if (first.was_ready) {
-    const WallTime until = draft_.since(second.ready_at) + in_ms(recovery_time_of(record_.spec));
-    draft_.replan_at(until);
-    if (draft_.now() < until) return;
-  }
-  if (first.active || spares_standbys) return;
-  std::string why = instance_text(second) + " is ready in its place";
-  const InstanceId loser = first.instance;
-  draft_.decide(KeepSecond{second.instance, true, true}, {&second, &first});
-  draft_.stop(*find(loser), std::move(why));
+bool Healer::has_stayed_ready(const Placement& placement) {
+  const WallTime until = draft_.since(placement.ready_at) + in_ms(recovery_time_of(record_.spec));
+  draft_.replan_at(until);
+  return draft_.now() >= until;
+}
+
+// A spare that serves is not given up for a short recovery, such as the probation of an outlier.
+bool Healer::has_recovered(const Placement& first, const Placement& second) {
+  return serves(first) && (!first.was_ready || !works(second) || has_stayed_ready(first));
+}
+
+bool Healer::has_failed(const Placement& first, const Placement& second) {
+  if (!stays(second) || is_failing(second) || second.status.restarts != 0) return true;
+  if (has_served(second)) return false;
+  const bool runs = second.status.phase != Phase::Pending;
+  return is_late(second, {},
+                 runs ? least_bound_of_second(tries_against(first).own.failed) : Duration{});
 }
 
 // --- new second instances ---
@@ -227,8 +232,14 @@ Healer::Tries Healer::tries_against(const Placement& first) {
   Tries tries;
   for (const auto& [second, one] : draft_.second_tries()) {
     if (one.at < from || one.at > draft_.now()) continue;
-    if (one.kind == kind) tries.all.add(one);
-    if (one.workload == first.workload && one.revision == first.revision) tries.own.add(one);
+    // The try of a spare stays open for as long as the spare serves.
+    const auto spare = draft_.state().placements.find(second);
+    const bool has_helped = one.outcome == SecondTry::Outcome::Open &&
+                            spare != draft_.state().placements.end() && works(spare->second);
+    const SecondTry::Outcome outcome = has_helped ? SecondTry::Outcome::Won : one.outcome;
+    if (one.kind == kind) tries.all.add(outcome, one.at);
+    if (one.workload == first.workload && one.revision == first.revision)
+      tries.own.add(outcome, one.at);
   }
   return tries;
 }
@@ -238,10 +249,10 @@ std::string Healer::why_backs_off(const Placement& first) {
   if (!history(revision_for(first)).proven && own.open + own.failed != 0)
     return "its revision is not ready on two nodes";
   // The failures of other workloads do not hold back a workload that has stayed ready elsewhere.
-  const auto has_stayed_ready = [&](const Placement* other) {
+  const auto is_unaffected = [&](const Placement* other) {
     return works(*other) && other->ready_at <= unready_since(first);
   };
-  if (std::ranges::any_of(draft_.instances_of(record_).current, has_stayed_ready)) all = {};
+  if (std::ranges::any_of(draft_.instances_of(record_).current, is_unaffected)) all = {};
   const WallTime by_workload = next_try_of_workload(own);
   const WallTime until = std::max(by_workload, next_try_of_cluster(all));
   if (until <= draft_.now()) return "";
@@ -250,6 +261,17 @@ std::string Healer::why_backs_off(const Placement& first) {
     return "a second instance has not helped, so the next one waits";
   return all.failed != 0 ? "second instances have not helped other workloads, so this one waits"
                          : "a second instance is being tried";
+}
+
+std::string Healer::why_no_second(const Placement& first) {
+  if (std::string why = why_stays_on_its_node(record_, first); !why.empty()) return why;
+  if (record_.spec.restart.elsewhere == true) return "";
+  if (first.exclusive && first.status.pid != 0 && !is_failing(first))
+    return std::string("its exclusive process is not stopped while it runs; ") + kUnreadyRemedy;
+  if (first.was_ready && InstanceSets::ready(draft_.instances_of(record_).current) == 0 &&
+      InstanceSets::ready(draft_.instances_of(record_).old) == 0)
+    return "it gets no spare while no other instance is ready";
+  return "";
 }
 
 Choice Healer::choose(const Placement& first) const {
@@ -265,13 +287,6 @@ Choice Healer::choose(const Placement& first) const {
       continue;
     request.given_up_on.insert(request.given_up_on.end(), {one.from, one.to});
   }
-  Choice choice = draft_.occupancy().choose_for(spec, request);
-  // A hung process may be the only fault, so its own node is tried too. A crashed process is
-  // restarted there anyway.
-  if (!choice.node.empty() || !first.status.was_ready ||
-      first.status.excluded == Excluded::Unreachable)
-    return choice;
-  request.gone.clear();
   return draft_.occupancy().choose_for(spec, request);
 }
 
@@ -286,7 +301,7 @@ bool Healer::place_second(const Placement& first) {
     why.clear();
   }
   if (choice.node.empty()) {
-    if (first.was_ready) add_wait_reason("no node has room for a second instance");
+    if (first.was_ready) add_wait_reason("no other node has room for a second instance");
     return false;
   }
   if (why.empty()) why = holds_.why_no_move(first);
@@ -325,8 +340,8 @@ void Healer::place_seconds() {
     const auto [up, is_new] = dependencies_up.try_emplace(placement->node);
     if (is_new) up->second = dependencies_up_since(placement->node);
     if (!up->second || !is_late(*placement, *up->second)) continue;
-    if (stays_with_its_data(record_, *placement)) {
-      add_wait_reason("it stays on its node, where it keeps data");
+    if (const std::string why = why_no_second(*placement); !why.empty()) {
+      add_wait_reason(why);
     } else if (!place_second(*placement) || record_.spec.exclusive) {
       return;
     }

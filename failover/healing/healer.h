@@ -1,6 +1,8 @@
 // Heals an instance that is not ready in time, whatever the cause, by starting a second instance on
-// another node. Whichever of the two becomes ready first stays. An exclusive instance cannot run
-// beside its second instance, so it is stopped first.
+// another node. If the first instance has never been ready, whichever of the two becomes ready
+// first stays. Otherwise the second is a spare, which leaves when the first is ready again. An
+// exclusive instance cannot run beside its second instance, so it is stopped first.
+// docs/dev/design.md has the order of actions that these rules follow.
 //
 // Core; lives while its workload is planned. The other planners do not see a second instance until
 // it is kept. Placing a second instance is called a try. rules.h has the time limits, and the
@@ -38,7 +40,10 @@ class Healer {
                              Duration at_least = {});
 
   void settle(const Placement& second, bool spares_standbys);
-  void finish_won(const Placement& first, const Placement& second, bool spares_standbys);
+  // Whether the instance has been ready for recovery_time_of(). Pre: it is ready.
+  [[nodiscard]] bool has_stayed_ready(const Placement& placement);
+  [[nodiscard]] bool has_recovered(const Placement& first, const Placement& second);
+  [[nodiscard]] bool has_failed(const Placement& first, const Placement& second);
 
   // The revision that the second instance of `first` gets.
   [[nodiscard]] std::uint64_t revision_for(const Placement& first) const;
@@ -53,6 +58,8 @@ class Healer {
   [[nodiscard]] std::optional<WallTime> dependencies_up_since(const NodeName& node);
   [[nodiscard]] std::optional<WallTime> up_since(const std::string& workload,
                                                  const NodeName& node) const;
+  // Returns why a second instance could do harm; empty if `first` may get one.
+  [[nodiscard]] std::string why_no_second(const Placement& first);
   // Returns why `first` must wait for a second instance; empty if it need not wait.
   [[nodiscard]] std::string why_backs_off(const Placement& first);
   [[nodiscard]] Choice choose(const Placement& first) const;

@@ -32,8 +32,13 @@ WallTime next_try(const TryCount& tries, std::uint32_t free, Duration first_dela
 }  // namespace
 
 bool may_heal(const WorkloadSpec& spec) {
-  return spec.restart.elsewhere && spec.restart.when == RestartWhen::Always && !spec.job &&
+  return spec.restart.elsewhere != false && spec.restart.when == RestartWhen::Always && !spec.job &&
          !spec.on_every_node && spec.driver != kNoDriver;
+}
+
+bool may_be_replaced(const WorkloadSpec& spec, const Placement& placement) {
+  return !placement.was_ready || is_failing(placement) ||
+         (spec.restart.elsewhere == true && placement.status.excluded != Excluded::Unreachable);
 }
 
 StartHistory history_of(const WorkloadRecord& record, const Placements& placed,
@@ -91,10 +96,10 @@ Duration recovery_time_of(const WorkloadSpec& spec) {
   return probing + seconds(1);
 }
 
-void TryCount::add(const SecondTry& one) {
+void TryCount::add(SecondTry::Outcome outcome, WallTime at) {
   using enum SecondTry::Outcome;
-  ++(one.outcome == Open ? open : one.outcome == Won ? won : failed);
-  last = std::max(last, one.at);
+  ++(outcome == Open ? open : outcome == Won ? won : failed);
+  last = std::max(last, at);
 }
 
 WallTime next_try_of_workload(const TryCount& tries) { return next_try(tries, 1, kFirstDelay); }

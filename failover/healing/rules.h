@@ -13,6 +13,8 @@ namespace muster::failover {
 
 // Whether the workload's instances can get second instances at all.
 [[nodiscard]] bool may_heal(const WorkloadSpec& spec);
+// Whether an unready instance may be stopped once its second instance serves.
+[[nodiscard]] bool may_be_replaced(const WorkloadSpec& spec, const Placement& placement);
 
 // What is known about the starts of one revision.
 struct StartHistory {
@@ -43,7 +45,7 @@ struct TryCount {
   std::uint32_t failed = 0;
   std::uint32_t won = 0;
   WallTime last{};  // when the newest second instance was placed
-  void add(const SecondTry& one);
+  void add(SecondTry::Outcome outcome, WallTime at);
 };
 // These two return when the next second instance may be placed: the first by the tries of the same
 // workload, the second by the tries of all workloads.

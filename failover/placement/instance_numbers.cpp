@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "base/model/fitness.h"
 #include "failover/placement/feasibility.h"
 #include "failover/state/revisions.h"
 
@@ -104,6 +105,12 @@ bool stays_with_its_data(const WorkloadRecord& record, const Placement& placemen
   return placement.was_ready ||
          (placement.index &&
           std::ranges::count(record.homes, IndexHome{placement.node, *placement.index}) != 0);
+}
+
+std::string why_stays_on_its_node(const WorkloadRecord& record, const Placement& placement) {
+  if (stays_with_its_data(record, placement)) return "it stays on its node, where it keeps data";
+  if (!stays_by_default(record, placement)) return "";
+  return std::string("it stays on its node, where it has been ready; ") + kUnreadyRemedy;
 }
 
 Placements sharing_an_index(const Placements& current) {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
@@ -25,6 +26,9 @@ void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Pl
 // Whether the instance's index has been ready on its node and may have data there. No fault moves
 // such an instance to another node.
 [[nodiscard]] bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement);
+// Returns why no fault of the instance moves it; empty if one may.
+[[nodiscard]] std::string why_stays_on_its_node(const WorkloadRecord& record,
+                                                const Placement& placement);
 
 // Returns one group of instances in `current` that share an index; empty if all are unique.
 [[nodiscard]] Placements sharing_an_index(const Placements& current);

@@ -25,6 +25,9 @@ namespace muster::failover {
   return placement.wanted == Wanted::Run && !placement.lost &&
          placement.status.phase == Phase::Ready;
 }
+[[nodiscard]] inline bool has_served(const Placement& placement) {
+  return placement.was_ready || placement.status.phase == Phase::Ready;
+}
 
 // The few live nodes, and the instances, that the planners must treat specially. A node is
 // "vacated" if it is draining or leaving, and "cut off" if its agent is not registered with the

@@ -111,9 +111,8 @@ NodeName Relocation::draining_node() const {
 }
 
 void Relocation::move_unstartable(const Placement& placement) {
-  if (stays_with_its_data(record_, placement))
-    return draft_.wait(
-        record_, instance_status_text(placement) + "; it stays on its node, where it keeps data");
+  if (const std::string why = why_stays_on_its_node(record_, placement); !why.empty())
+    return draft_.wait(record_, instance_status_text(placement) + "; " + why);
   // RolloutJudge handles this, unless the rollout is paused and has no revision to fall back on.
   if (record_.roll.open() && is_new(record_, placement) &&
       (record_.roll.pause == Pause::No || fallback_of(draft_.state(), record_).has_value()))

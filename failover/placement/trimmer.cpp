@@ -22,6 +22,23 @@ WallTime runs_since(const Placement& placement) {
                                         : std::max(placement.placed_at, placement.status.at);
 }
 
+// An original that has served is the older of the two. If it is not ready now, its replacement is a
+// spare, unless the spec allows replacing an unready instance.
+bool has_served_longer(const WorkloadSpec& spec, const Placement& original,
+                       const Placement& replacement) {
+  if (!works(original)) return original.was_ready && spec.restart.elsewhere != true;
+  return original.was_ready || !works(replacement) || original.ready_at <= replacement.ready_at;
+}
+
+// Work leaves such a node for good, before further failures use up the workload's own flap budget.
+bool keeps_failing(const PlanDraft& draft, const NodeName& name) {
+  Brakes half = draft.context().brakes;
+  half.flaps = (half.flaps + 1) / 2;
+  const auto node = draft.state().nodes.find(name);
+  return node != draft.state().nodes.end() &&
+         flapping_until(node->second.setbacks, half, draft.now()) > draft.now();
+}
+
 }  // namespace
 
 // Stops the instances on vacated nodes that cannot wait for their replacement any longer.
@@ -121,7 +138,6 @@ void Trimmer::trim(const WorkloadRecord& record) {
   }
   if (draft_.instances_of(record).current.size() <= wanted) return free_shared_index(record);
   const std::set<InstanceId> first = yielding(record, draft_.instances_of(record));
-  const OnReturn rule = record.spec.on_return;
   const bool numbered = uses_index(record.spec) && !has_active(record.spec);
   for (;;) {
     const InstanceSets& instances = draft_.instances_of(record);
@@ -136,10 +152,12 @@ void Trimmer::trim(const WorkloadRecord& record) {
     }
     const bool counts = victim->status.phase == Phase::Ready || succeeded(*victim);
     const std::uint32_t ready = instances.proven() - (counts ? 1U : 0U);
-    if (ready < wanted && !is_failing(*victim)) return draft_.watch(record);
-    const bool ruled = rule != OnReturn::KeepReplacement && first.contains(victim->instance);
+    const bool yields = first.contains(victim->instance);
+    const bool is_useless = is_failing(*victim) || (yields && !counts && !victim->was_ready);
+    if (ready < wanted && !is_useless) return draft_.watch(record);
+    const std::optional<OnReturn> rule = yields ? record.spec.on_return : std::nullopt;
     draft_.stop(*victim,
-                surplus() + (ruled ? ", and onReturn is " + std::string(to_text(rule)) : ""));
+                surplus() + (rule ? ", and onReturn is " + std::string(to_text(*rule)) : ""));
   }
 }
 
@@ -175,7 +193,11 @@ std::set<InstanceId> Trimmer::yielding(const WorkloadRecord& record,
 // In a tie the replacement stays, because it has the higher fencing token.
 bool Trimmer::keeps_original(const WorkloadSpec& spec, const Placement& original,
                              const Placement& replacement) {
-  switch (spec.on_return) {
+  if (!spec.on_return) {
+    return has_served_longer(spec, original, replacement) &&
+           !draft_.nodes().cut_off.contains(original.node) && !keeps_failing(draft_, original.node);
+  }
+  switch (*spec.on_return) {
     case OnReturn::KeepReplacement: return false;
     case OnReturn::KeepOriginal: return true;
     case OnReturn::LongestRunning: return runs_since(original) < runs_since(replacement);

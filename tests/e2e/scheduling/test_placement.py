@@ -76,9 +76,10 @@ class Placement(unittest.TestCase):
 
     def test_on_return_decides_which_of_two_instances_is_kept(self):
         cluster = self.cluster
-        rules = {"keep-replacement": False, "keep-original": True, "best-score": True, "longest-running": True}
+        rules = {"keep-replacement": False, "keep-original": True, "best-score": True, "longest-running": True,
+                 "default": True}
         for rule in rules:
-            self.start(rule, onReturn=rule, affinity=["node == n2"])
+            self.start(rule, **{"onReturn": rule} if rule != "default" else {}, affinity=["node == n2"])
         self.start("bound", constraints=["node == n2"])
         before = {name: cluster.processes(name) for name in (*rules, "bound")}
         cluster.kill_agent("n2")

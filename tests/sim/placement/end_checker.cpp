@@ -1,13 +1,85 @@
 #include "end_checker.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/model/instance_index.h"
 #include "failover/leases/lease.h"
+#include "failover/placement/feasibility.h"
 #include "failover/placement/instances.h"
 #include "failover/state/revisions.h"
 
 namespace muster::sim {
+namespace {
+
+// Whether an operator, or the autoscaler, has asked for something that ends the instance.
+bool is_ordered(const ClusterState& state, const WorkloadRecord& record, const NodeRecord& node,
+                const Placement& placement) {
+  const WorkloadSpec& spec = record.spec;
+  const auto outranks = [&](const auto& other) {
+    return other.second.spec.priority > spec.priority;
+  };
+  return placement.revision != record.revision || record.roll.open() || node.vacates() ||
+         !placement.moves_to.empty() || failover::why_displaced(node, spec).has_value() ||
+         std::ranges::any_of(state.workloads, outranks);
+}
+
+// Whether the instance has failed in a way for which its spec allows a move.
+bool has_failed(const WorkloadRecord& record, const Placement& placement) {
+  const RestartSpec& restart = record.spec.restart;
+  if (placement.status.phase == Phase::Ready) return false;
+  return failover::done(placement) || restart.elsewhere == true ||
+         (failover::is_failing(placement) && (record.replicas() > 1 || restart.attempts != 0));
+}
+
+// Whether the instance is a spare or a replacement, or is ready and one too many.
+bool is_needless(const ClusterState& state, const WorkloadRecord& record,
+                 const Placement& placement) {
+  const Placements all = placements_of(state, placement.workload);
+  const auto is_original = [&](const Placement* other) {
+    return other->instance == placement.replaces && other->wanted == Wanted::Run;
+  };
+  const auto ready = std::ranges::count_if(all, [&](const Placement* other) {
+    return other->instance != placement.instance && failover::works(*other);
+  });
+  return placement.is_second || std::ranges::any_of(all, is_original) ||
+         (placement.status.phase == Phase::Ready &&
+          std::cmp_greater_equal(ready, record.replicas()));
+}
+
+}  // namespace
+
+// One call of on_state() may cover several commands, so a reason counts if either state has it.
+bool EndChecker::may_stop(const ClusterState& state, const Placement& placement) const {
+  const auto record = state.workloads.find(placement.workload);
+  const auto node = state.nodes.find(placement.node);
+  if (record == state.workloads.end() || node == state.nodes.end()) return true;
+  const WorkloadSpec& spec = record->second.spec;
+  // Once a node is back, `onReturn` chooses between the instance and its replacement.
+  const bool has_failed_node = placement.lost || node->second.cut_off ||
+                               !node->second.conditions.empty() ||
+                               unwanted_.contains(placement.instance);
+  const auto scaled = scaled_down_below_.find(placement.workload);
+  return spec.job || has_failed_node || has_failed(record->second, placement) ||
+         is_ordered(state, record->second, node->second, placement) ||
+         is_needless(state, record->second, placement) ||
+         (scaled != scaled_down_below_.end() && placement.instance < scaled->second);
+}
+
+void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>& wrong) {
+  state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
+    if (was != nullptr && (is == nullptr || is->second.replicas() < was->second.replicas()))
+      scaled_down_below_[was->first] = state.next_instance;
+  });
+  state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
+    if (was == nullptr || is == nullptr || was->second.wanted == is->second.wanted) return;
+    if (!failover::has_served(was->second) || may_stop(state_, was->second) ||
+        may_stop(state, is->second))
+      return;
+    wrong.push_back(failover::instance_status_text(was->second) +
+                    "; it has served, and is stopped without a reason");
+  });
+}
 
 void EndChecker::on_answer(const rpc::HeartbeatAck& ack, Instant asked, Instant now) {
   for (const rpc::LeaseAnswer& answer : ack.leases) {
@@ -19,6 +91,7 @@ std::vector<std::string> EndChecker::on_state(const ClusterState& state, const W
   const Instant now = clock.at;
   std::vector<std::string> wrong;
   if (state.index <= state_.index) return wrong;
+  check_stops(state, wrong);
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was == nullptr || is == nullptr) return;
     const Placement& before = was->second;

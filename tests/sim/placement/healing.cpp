@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 constexpr std::size_t kHealingMasters = 3;
 
-std::vector<WorkloadSpec> healed_workloads() {
+std::vector<WorkloadSpec> healed_workloads(bool may_move) {
   std::vector<WorkloadSpec> specs;
   for (const std::string name : {"web", "solo", "only", "edge", "db"}) {
     WorkloadSpec& spec = specs.emplace_back();
@@ -22,6 +22,7 @@ std::vector<WorkloadSpec> healed_workloads() {
     spec.command = {"service"};
     spec.replicas = name == "solo" || name == "only" ? 1 : 2;
     spec.exclusive = name == "only";
+    if (may_move && spec.replicas == 1) spec.restart.elsewhere = true;
     spec.readiness.emplace().kind = ProbeKind::Exec;
     spec.readiness->command = {"ready"};
     if (name == "db") spec.group = GroupSpec{1, {"up"}, {"down"}, {}, 30s, {}, false};
@@ -34,7 +35,7 @@ std::vector<WorkloadSpec> healed_workloads() {
 }  // namespace
 
 Healing::Healing(World& world, std::uint64_t seed)
-    : world_(world), seed_(seed), rng_(seed), specs_(healed_workloads()) {
+    : world_(world), seed_(seed), rng_(seed), specs_(healed_workloads(seed / 6 % 2 == 0)) {
   const std::vector<NodeName>& names = world_.names();
   const bool masters_work = rng_.chance(30);
   for (std::size_t i = 0; i < kHealingMasters; ++i)
@@ -67,13 +68,16 @@ bool Healing::is_served(const ClusterState& state, const WorkloadSpec& spec) con
   });
 }
 
-// True if the workload has a firing alert and cannot move: every remaining member has its data on
-// the sick node, or the member there may still be active.
+// True if the workload has a firing alert and cannot move: every remaining instance is on the sick
+// node and has served, may have data or holds a lease there, or the member there may still be
+// active.
 bool Healing::is_stuck_with_alert(const ClusterState& state, const WorkloadSpec& spec) const {
-  const bool stays =
-      keeps_data(spec) &&
-      std::ranges::all_of(placements_of(state, spec.name),
-                          [&](const Placement* one) { return one->node == sick_ || one->lost; });
+  const auto is_bound = [&](const Placement* one) {
+    const bool is_left_alone = one->was_ready || (one->exclusive && one->status.pid != 0);
+    return one->lost || (one->node == sick_ &&
+                         (keeps_data(spec) || (is_left_alone && spec.restart.elsewhere != true)));
+  };
+  const bool stays = std::ranges::all_of(placements_of(state, spec.name), is_bound);
   return (stays || needs_operator(state, spec)) &&
          std::ranges::any_of(state.alerts, [&](const auto& one) {
            return !one.second.over && text_in(one.second.labels, "workload") == spec.name;

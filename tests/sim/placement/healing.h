@@ -1,9 +1,9 @@
 // The mode `healing`: tests that workloads are served while one node, the sick node, has a fault
 // that no node condition describes and instances are placed on it.
 //
-// All settings are the defaults. The seed's number selects the fault: either the answers to one
-// kind of effect (world/answers.h) come late or never, or programs crash or stay unready on that
-// node only.
+// All settings are the defaults, except that single instances have `restart.elsewhere: true` in
+// half of the runs. The seed's number selects the fault: either the answers to one kind of effect
+// (world/answers.h) come late or never, or programs crash or stay unready on that node only.
 #pragma once
 
 #include <map>

@@ -33,6 +33,11 @@ struct Heals : testing::Test {
     return spec;
   }
 
+  static WorkloadSpec movable(WorkloadSpec spec) {
+    spec.restart.elsewhere = true;
+    return spec;
+  }
+
   // The workers are n4 to n7. Among equal nodes, n5 is chosen after n4.
   void form(const std::vector<WorkloadSpec>& specs, Duration start_takes = 1s) {
     unready.clear();
@@ -64,13 +69,14 @@ struct Heals : testing::Test {
     return world->node(world->coordinator()).master()->state();
   }
   [[nodiscard]] std::size_t serving(const std::string& name) const {
-    return std::ranges::count_if(placements_of(state(), name), [&](const Placement* placement) {
+    const auto serves = [&](const Placement* placement) {
       return placement->status.phase == Phase::Ready && !placement->lost &&
              std::ranges::any_of(world->processes_on(placement->node), [&](const auto& one) {
                return one.second.instance == placement->instance &&
                       world->answers(placement->node, one.second);
              });
-    });
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(placements_of(state(), name), serves));
   }
   [[nodiscard]] bool is_served_within(Duration limit, const std::string& name = "web") {
     return world->run_until([&] { return serving(name) != 0; }, limit);
@@ -87,6 +93,21 @@ struct Heals : testing::Test {
     std::set<InstanceId> all;
     for (const auto& [id, placement] : state().placements) all.insert(id);
     return all;
+  }
+  [[nodiscard]] std::set<std::pair<NodeName, std::int64_t>> processes() const {
+    std::set<std::pair<NodeName, std::int64_t>> all;
+    for (const NodeName& node : world->names()) {
+      for (const auto& [pid, process] : world->processes_on(node)) all.emplace(node, pid);
+    }
+    return all;
+  }
+  // Returns the description of the firing alert; empty if it does not fire.
+  [[nodiscard]] std::string alert(std::string_view name) const {
+    for (const auto& [id, one] : state().alerts) {
+      if (!one.over && text_in(one.labels, "alertname") == name)
+        return std::string(text_in(one.annotations, "description"));
+    }
+    return "";
   }
   void crash_all() {
     for (const NodeName& node : world->names()) {
@@ -113,7 +134,8 @@ TEST_F(Heals, ACrashAfterAGoodRunCostsLittleMoreThanTheStart) {
 TEST_F(Heals, AReplacementThatFailsBecauseOfItsNodeGetsASecondInstance) {
   for (const bool exclusive : {false, true}) {
     for (std::set<NodeName>* sick : {&crashing, &unready}) {
-      form({on_n4(service("web"), exclusive)});
+      const WorkloadSpec spec = on_n4(service("web"), exclusive);
+      form({exclusive && sick == &unready ? movable(spec) : spec});
       sick->insert("n5");
       world->power_off("n4");
       EXPECT_TRUE(is_served_within(sick == &crashing ? 8s : 17s)) << exclusive;
@@ -121,6 +143,107 @@ TEST_F(Heals, AReplacementThatFailsBecauseOfItsNodeGetsASecondInstance) {
       EXPECT_EQ(nodes_of(), Nodes{"n6"});
       EXPECT_EQ(extra(), 2U);
     }
+  }
+}
+
+TEST_F(Heals, ASingleInstanceThatHasBeenReadyStaysAndPagesWithinAMinute) {
+  for (const bool exclusive : {false, true}) {
+    for (std::set<NodeName>* sick : {&unready, &crashing}) {
+      form({on_n4(service("web"), exclusive)});
+      const auto before = processes();
+      sick->insert("n4");
+      if (sick == &crashing) crash_all();
+      world->run_for(45s);
+      EXPECT_NE(alert("WorkloadDown"), "");
+      EXPECT_TRUE(world->run_until(
+          [&] { return alert("WorkloadDown").find(kUnreadyRemedy) != std::string::npos; }, 15s))
+          << alert("WorkloadDown");
+      world->run_for(10min);
+      EXPECT_EQ(extra(), 0U);
+      EXPECT_EQ(processes() == before, sick == &unready);
+    }
+  }
+}
+
+TEST_F(Heals, ASlowRecoveryAfterACrashIsNotBrokenOff) {
+  for (const bool exclusive : {false, true}) {
+    form({on_n4(service("web"), exclusive)});
+    world->listens_after = [](const WorkloadSpec&) { return Duration(3min); };
+    crash_all();
+    world->run_for(1s);
+    EXPECT_TRUE(is_served_within(3min + 10s));
+    EXPECT_EQ(extra(), 0U);
+  }
+}
+
+TEST_F(Heals, AnExclusiveProcessIsNotStoppedInItsFirstStartOnANode) {
+  form({on_n4(service("web"), true)});
+  unready = {"n5"};
+  world->power_off("n4");
+  world->run_for(10min);
+  EXPECT_EQ(nodes_of(), Nodes{"n5"});
+  EXPECT_EQ(extra(), 1U);
+  EXPECT_NE(alert("WorkloadDown").find(kUnreadyRemedy), std::string::npos);
+}
+
+TEST_F(Heals, AnInstanceThatMayMoveIsReplacedButNeverDoubledOnItsOwnNode) {
+  WorkloadSpec pinned = movable(service("pinned"));
+  pinned.constraints = {{"node", true, "n4"}};
+  form({movable(on_n4(service("web"))), pinned});
+  unready = {"n4"};
+  world->run_for(5min);
+  EXPECT_EQ(nodes_of(), Nodes{"n5"});
+  EXPECT_EQ(extra(), 1U);
+}
+
+TEST_F(Heals, AnUnreadyReplicaGetsASpareThatLeavesWhenItRecovers) {
+  form({service("web", 3)});
+  const auto before = processes();
+  unready = {"n4"};
+  world->run_for(50s);
+  EXPECT_EQ(serving("web"), 3U);
+  world->run_for(10min);
+  EXPECT_TRUE(std::ranges::includes(processes(), before));
+  EXPECT_NE(alert("WorkloadFailing"), "");
+  // The spare has served too, so it is not stopped for being unready either.
+  const auto with_spare = processes();
+  unready = {"n4", "n5", "n6", "n7"};
+  world->run_for(5min);
+  EXPECT_EQ(processes(), with_spare);
+  unready.clear();
+  world->run_for(25s);
+  EXPECT_EQ(processes(), before);
+  EXPECT_EQ(extra(), 1U);
+}
+
+TEST_F(Heals, AllReplicasOnASickNodeGetSpares) {
+  std::vector<WorkloadSpec> many;
+  for (int i = 0; i < 20; ++i) many.push_back(service("web" + std::to_string(i), 4));
+  many.push_back(service("wide", 24));
+  form(many);
+  unready = {"n4"};
+  world->run_for(70s);
+  for (const WorkloadSpec& spec : many) EXPECT_EQ(serving(spec.name), spec.replicas) << spec.name;
+}
+
+TEST_F(Heals, AReplicaThatKeepsCrashingBesideServingSiblingsIsReplaced) {
+  form({service("web", 3)});
+  crashing = {"n4"};
+  crash_all();
+  world->run_for(2min);
+  EXPECT_EQ(nodes_of(), (Nodes{"n5", "n6", "n7"}));
+}
+
+TEST_F(Heals, ANodeThatStoodStillKeepsItsWork) {
+  for (const Duration pause : {Duration(3s), Duration(10s), Duration(10min)}) {
+    form({on_n4(service("web")), service("wide", 3)});
+    const auto before = processes();
+    world->freeze("n4");
+    world->run_for(pause);
+    world->thaw("n4");
+    world->run_for(15s);
+    EXPECT_EQ(extra(), 2U);
+    EXPECT_EQ(processes(), before);
   }
 }
 
@@ -164,7 +287,7 @@ TEST_F(Heals, AProgramThatNeedsThreeMinutesToStartGetsNoSecondInstance) {
 
 TEST_F(Heals, TheClientsOfAnUnavailableDatabaseAreNotMoved) {
   std::vector<WorkloadSpec> many;
-  for (int i = 0; i < 100; ++i) many.push_back(service("web" + std::to_string(i)));
+  for (int i = 0; i < 100; ++i) many.push_back(movable(service("web" + std::to_string(i))));
   for (const auto& specs : {std::vector{service("web", 100)}, many}) {
     for (std::set<NodeName>* fault : {&unready, &crashing}) {
       form(specs);
@@ -195,7 +318,8 @@ TEST_F(Heals, AProgramThatExitsSoonOnEveryNodeIsNotMoved) {
 }
 
 TEST_F(Heals, AnOutageOfOtherWorkloadsDoesNotDelayAFailover) {
-  form({on_n4(service("web")), service("a"), service("b"), service("c"), service("d")});
+  form({on_n4(service("web")), movable(service("a")), movable(service("b")), movable(service("c")),
+        movable(service("d"))});
   world->is_unready_on = [](const NodeName&, const std::string& name) { return name != "web"; };
   world->run_for(75s);
   world->crashes_on = [first = NodeName()](const NodeName& node, const WorkloadSpec& spec) mutable {
@@ -216,7 +340,7 @@ TEST_F(Heals, ASecondInstanceInADrainHasTheIndexOfTheDrainedOne) {
 }
 
 TEST_F(Heals, ServicesThatUseEachOtherLeaveASickNode) {
-  std::vector<WorkloadSpec> pair{on_n4(service("web")), on_n4(service("api"))};
+  std::vector<WorkloadSpec> pair{movable(on_n4(service("web"))), movable(on_n4(service("api")))};
   for (std::size_t i = 0; i < 2; ++i) {
     pair[i].auto_port = true;
     pair[i].uses = {pair[1 - i].name};
@@ -229,7 +353,7 @@ TEST_F(Heals, ServicesThatUseEachOtherLeaveASickNode) {
 
 TEST_F(Heals, ASickNodeLosesAllItsWorkAndIsThenChosenLast) {
   std::vector<WorkloadSpec> many;
-  for (int i = 0; i < 20; ++i) many.push_back(on_n4(service("web" + std::to_string(i))));
+  for (int i = 0; i < 20; ++i) many.push_back(movable(on_n4(service("web" + std::to_string(i)))));
   form(many);
   unready = {"n4"};
   world->run_for(70s);

@@ -33,8 +33,10 @@ void World::observe(HostId id) {
   if (const agent::Master* master = host.node->master()) {
     consensus_.happened(id, *master, now());
     for (std::string& wrong : ends_of_processes_.on_state(master->state(), {now(), wall(host)}))
-      violations_.add(
-          {now(), "a lease is honoured for its whole length", std::move(wrong), {names_[id]}});
+      violations_.add({now(),
+                       "the masters stop an instance only for a reason",
+                       std::move(wrong),
+                       {names_[id]}});
   }
   services_.observe(id, *host.node, now());
   if (++host.unobserved * kSquareAnEvent < hosts_.size() * hosts_.size()) return;

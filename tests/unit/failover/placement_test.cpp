@@ -263,7 +263,9 @@ TEST_F(PlacementTest, ScalingDownStopsTheYoungest) {
 TEST_F(PlacementTest, NothingIsStoppedBeforeTheWantedNumberIsReadyAfterANodeIsBack) {
   node("n1", "a");
   node("n2", "b");
-  ASSERT_TRUE(put(PutWorkload{spec("web", 2)}));
+  WorkloadSpec web = spec("web", 2);
+  web.on_return = OnReturn::KeepReplacement;
+  ASSERT_TRUE(put(PutWorkload{web}));
   settle();
   ASSERT_TRUE(put(NodeFailed{"n1", ""}));
   step();  // copy 3 on n2, not ready yet

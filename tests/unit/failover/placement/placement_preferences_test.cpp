@@ -8,7 +8,7 @@ namespace {
 
 struct OnReturnTest : PlanTest {
   // Makes instance 1 on n1 lost, and places instance 2 on n2 as its replacement.
-  void replace(OnReturn rule) {
+  void replace(std::optional<OnReturn> rule) {
     state = {};
     nodes(2);
     WorkloadSpec web = without_healing(spec("web", 1));
@@ -30,6 +30,57 @@ TEST_F(OnReturnTest, EachRuleKeepsTheExpectedInstance) {
     returns("n1");
     EXPECT_EQ(stopped(), Ids{ends}) << to_text(rule);
   }
+}
+
+TEST_F(OnReturnTest, ByDefaultTheInstanceThatHasServedLongerStays) {
+  replace(std::nullopt);
+  simulate_agents();
+  returns("n1");
+  EXPECT_EQ(stopped(), Ids{2});
+}
+
+TEST_F(OnReturnTest, ByDefaultAReplacementIsASpareUntilTheOriginalIsReadyAgain) {
+  replace(std::nullopt);
+  simulate_agents();
+  returns("n1");
+  is(1, Phase::Running);
+  EXPECT_TRUE(plans_nothing());
+  is(1, Phase::Ready);
+  EXPECT_EQ(stopped(), Ids{2});
+}
+
+TEST_F(OnReturnTest, AReplacementThatHasNeverServedStopsBesideAnUnreadyOriginal) {
+  replace(std::nullopt);
+  is(2, Phase::Running);
+  returns("n1");
+  is(1, Phase::Running);
+  EXPECT_EQ(stopped(), Ids{2});
+}
+
+TEST_F(OnReturnTest, ByDefaultAnOriginalThatBecameReadyLaterStops) {
+  nodes(2);
+  now(PutWorkload{spec("web", 1)});
+  turn();
+  fails("n1");
+  finish();
+  wall += 1min;
+  returns("n1");
+  is(1, Phase::Ready);
+  EXPECT_EQ(stopped(), Ids{1});
+}
+
+TEST_F(OnReturnTest, WorkLeavesANodeThatHasUsedHalfOfItsFlapBudget) {
+  nodes(2);
+  run(spec("web", 1));
+  for (std::uint32_t failures = 1; failures <= context.brakes.flaps / 2; ++failures) {
+    EXPECT_EQ(where("web"), Names{"n1"}) << failures;
+    wall += 10s;
+    fails("n1");
+    finish();
+    returns("n1");
+    finish();
+  }
+  EXPECT_EQ(where("web"), Names{"n2"});
 }
 
 TEST_F(OnReturnTest, NeitherInstanceStopsBeforeTheOtherIsReady) {

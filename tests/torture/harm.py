@@ -14,8 +14,9 @@ from harm_bed import PROGRAMS
 from harm_disturbances import CELLS, DISTURBANCES
 from harm_verdict import Figures, harms
 
-COLUMNS = {"rows_lost": "rows lost", "tasks_twice": "tasks twice", "without_service_s": "s unserved"}
-LEGEND = """Each column has the figure under muster, then that of the control.
+COLUMNS = {"rows_lost": "rows lost", "tasks_twice": "tasks twice", "without_service_s": "s unserved",
+           "originals_gone": "processes gone"}
+LEGEND = """Each column has the figure under muster, then that of the control. The last column is judged only for *.
 * the node was silent, so a replacement was allowed: the original, and the rows that it acknowledged, must remain"""
 
 

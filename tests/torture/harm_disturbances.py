@@ -7,6 +7,7 @@ import dataclasses
 import functools
 import random
 import signal
+import time
 from collections.abc import Callable, Iterator
 
 import cluster as harness
@@ -90,15 +91,22 @@ def firewall(sites: list[Site]) -> Iterator[None]:
 
 
 def slow_disks(sites: list[Site]) -> contextlib.AbstractContextManager[None]:
-    """Writes wait for up to 4 s on every machine, as under a backup of shared storage. Both sites stall alike."""
-    def stall(number: int, chance: random.Random) -> None:
-        with contextlib.ExitStack() as stack:
-            for site in sites:
-                stack.enter_context(frozen(site.disk(number)))
-            harness.pause(chance.uniform(1, 4))
-        harness.pause(0.3)
-    return together([Repeated(0.3, functools.partial(stall, number, random.Random(number)), overlaps=False)
-                     for number in MACHINES])
+    """Writes wait for up to 4 s on every machine, as under a backup of shared storage.
+
+    Machines with the same number follow the same schedule, so both sites stall at the same times.
+    """
+    def stalls(site: Site, number: int) -> Iterator[None]:
+        chance, due = random.Random(number), began
+        while True:
+            harness.pause(due - time.monotonic())
+            due += chance.uniform(1, 4)
+            with frozen(site.disk(number)):
+                harness.pause(due - time.monotonic())
+            due += 0.5
+            yield
+    began = time.monotonic()
+    return together([Repeated(0.0, stalls(site, number).__next__, overlaps=False)
+                     for site in sites for number in MACHINES])
 
 
 @contextlib.contextmanager

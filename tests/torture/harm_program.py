@@ -218,7 +218,8 @@ class Group(Directory):
             self.control(["promote", self.token])
 
     def register(self, _: int) -> None:
-        self.others = self.call("witness", "register", os.environ["MUSTER_ADDRESS"]).split()
+        with self.lock:  # a standby that waits for its disk does not offer itself
+            self.others = self.call("witness", "register", os.environ["MUSTER_ADDRESS"]).split()
 
     def check(self) -> None:
         pass
@@ -247,7 +248,7 @@ class Group(Directory):
         with self.lock:
             for other in self.others:
                 try:
-                    ask((other, REPLICATION_PORT), "/".join(["/copy", self.token, *self.rows]), 0.3)
+                    ask((other, REPLICATION_PORT), "/".join(["/copy", self.token, *self.rows]), 0.2)
                 except OSError:
                     self.others = [one for one in self.others if one != other]  # until it registers again
             self.call("witness", "commit", self.token, self.rows[-1])

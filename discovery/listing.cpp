@@ -40,6 +40,10 @@ auto endpoint_fields(const NodeRecord& node) {
   return std::tuple(node.state, restarts(node), node.info.rpc.host, node.info.router_metrics);
 }
 
+bool is_standby(const Placement& placement, const WorkloadSpec& spec) {
+  return spec.group && !(placement.active && placement.status.standing == Standing::Active);
+}
+
 EndpointState state_of(const Placement& placement, const WorkloadSpec& spec,
                        const NodeRecord& node) {
   if (node.state == NodeState::Left) return EndpointState::Stopping;
@@ -56,8 +60,7 @@ EndpointState state_of(const Placement& placement, const WorkloadSpec& spec,
     case Phase::Stopped: return EndpointState::Stopping;
     case Phase::Ready: break;
   }
-  const bool active = placement.active && placement.status.standing == Standing::Active;
-  return spec.group && !active ? EndpointState::Standby : EndpointState::Ready;
+  return is_standby(placement, spec) ? EndpointState::Standby : EndpointState::Ready;
 }
 
 // Returns the host of the instance's endpoint. A container may be published on a single address.
@@ -252,6 +255,8 @@ void Listing::follow_instance(InstanceId instance, const ClusterState& state) {
   const std::string host = served_at(placement, spec, node);
   if (host.empty()) return erase(service, instance);
   const EndpointState own = state_of(placement, spec, node);
+  const bool timed_out = own == EndpointState::NotReady && placement.status.timed_out &&
+                         !is_standby(placement, spec) && !is_critical(placement.node);
   put(service, instance,
       {placement.workload,
        placement.node,
@@ -260,7 +265,9 @@ void Listing::follow_instance(InstanceId instance, const ClusterState& state) {
        own == EndpointState::Ready && is_critical(placement.node) ? EndpointState::NotReady : own,
        restarts(node),
        placement.ports,
-       placement.index});
+       placement.index,
+       {},
+       timed_out});
 }
 
 // A workload that leaves a key at its default takes the value of the service's other workloads. The

@@ -1,6 +1,7 @@
 #include "discovery/service_list.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace muster::discovery {
 
@@ -29,6 +30,11 @@ EndpointState ServiceList::state_of(const Endpoint& endpoint) const {
   return left ? EndpointState::Stopping : EndpointState::NodeFailed;
 }
 
+bool ServiceList::may_get_traffic(const Endpoint& endpoint) const {
+  const EndpointState state = state_of(endpoint);
+  return state == EndpointState::Ready || (state == EndpointState::NotReady && endpoint.timed_out);
+}
+
 bool ServiceList::is_published(const ServiceSettings& terms, const Endpoint& endpoint) const {
   const EndpointState state = state_of(endpoint);
   return state == EndpointState::Ready ||
@@ -48,12 +54,15 @@ NamedPorts address_ports(const ServiceSettings& terms) {
 std::vector<Backend> backends_of(const ServiceList& list, const Service& service,
                                  std::string_view port) {
   std::vector<Backend> all;
+  std::vector<Backend> timed_out;
   for (const auto& [id, endpoint] : service.endpoints) {
-    if (list.state_of(endpoint) != EndpointState::Ready) continue;
+    if (!list.may_get_traffic(endpoint)) continue;
     const auto ip = parse_ip(endpoint.address.host);
     const std::uint16_t number = endpoint.port_named(port);
-    if (ip && number != 0) all.push_back({*ip, number, endpoint.weight});
+    if (ip && number != 0)
+      (endpoint.timed_out ? timed_out : all).push_back({*ip, number, endpoint.weight});
   }
+  if (all.empty()) all = std::move(timed_out);
   std::sort(all.begin(), all.end());
   const auto same = [](const Backend& a, const Backend& b) {
     return a.ip == b.ip && a.port == b.port;

@@ -45,6 +45,8 @@ struct ServiceList {
   [[nodiscard]] EndpointState state_of(const Endpoint& endpoint) const;
   // Returns null if there is no such registration.
   [[nodiscard]] const Endpoint* find_registered(const NodeName& node, std::string_view id) const;
+  // True if load balancers and service IPs may use the endpoint: it is ready, or only timed out.
+  [[nodiscard]] bool may_get_traffic(const Endpoint& endpoint) const;
   // True if DNS and templates list the endpoint.
   [[nodiscard]] bool is_published(const ServiceSettings& terms, const Endpoint& endpoint) const;
 
@@ -67,7 +69,8 @@ struct Backend {
   [[nodiscard]] std::string text() const { return Address{ip.text(), port}.text(); }
 };
 // Returns the service's endpoints that are ready and have a numeric address, sorted and without
-// duplicates. `port` is the name of a port, or empty for the main port.
+// duplicates. If none is ready, it returns those that have only timed out. `port` is the name of a
+// port, or empty for the main port.
 [[nodiscard]] std::vector<Backend> backends_of(const ServiceList& list, const Service& service,
                                                std::string_view port = {});
 // Returns all ports of the service IP. The main port comes first, with an empty name.

@@ -113,11 +113,12 @@ std::uint64_t digest_of(const Services& services) {
     for (const auto& [workload, tags, meta] : tagged) digest.add(workload, tags, meta);
     for (const auto& [id, endpoint] : service.endpoints) {
       const auto& [workload, node, address, weight, state, return_within_ms, own_ports, index,
-                   registered] = endpoint;
+                   registered, timed_out] = endpoint;
       digest.add(id, workload, node, address.host, address.port, weight, state, return_within_ms);
       for (const NamedPort& one : own_ports) digest.add(one.name, one.port);
       if (index) digest.add(*index);
       if (registered) add_registration(digest, *registered);
+      if (timed_out) digest.add(timed_out);
     }
   }
   return digest.value();

@@ -32,6 +32,8 @@ std::string why_listed(const View& view, const ServiceSettings& terms, const End
     case EndpointState::NotReady:
       if (std::string why = why_checks_fail(view, endpoint); !why.empty()) return why;
       if (endpoint.registered) return "a check of its node fails, or its weight is 0";
+      if (endpoint.timed_out)
+        return "its probe times out; it gets traffic while no instance is ready";
       if (!endpoint.node.empty()) return "it runs, and is not ready";
       return "its probe fails: see `muster why check " +
              endpoint_check_name(endpoint.workload, endpoint.address) + "`";

@@ -186,6 +186,7 @@ struct ProbeEnded {
   std::string text;             // for people
   WallTime certificate_ends{};  // expiry of the server's certificate; 0 if there was none
   std::string body{};           // as health::ProbeResult::body
+  bool is_too_slow = false;     // as health::ProbeResult::is_too_slow
 };
 struct OutputRead {  // result of a ReadOutput
   InstanceId instance = 0;

@@ -19,8 +19,7 @@ bool is_still_listed(const ServiceList& list, const Drain& drain) {
   const Service* service = list.find(drain.service);
   if (service == nullptr) return false;
   const auto endpoint = service->endpoints.find(drain.instance);
-  return endpoint != service->endpoints.end() &&
-         list.state_of(endpoint->second) == EndpointState::Ready;
+  return endpoint != service->endpoints.end() && list.may_get_traffic(endpoint->second);
 }
 
 bool is_in_use(const ServiceList& list, const Drain& drain, const ServersInUse& open) {

@@ -56,9 +56,9 @@ class Routing {
   void follow_servers(const std::string& name, const Pool& pool, const ServiceList& list,
                       std::vector<std::string>& commands);
 
-  ServiceList applied_;  // the ready endpoints of this list are the enabled servers
-  std::map<std::string, ServiceLayout> loaded_;               // by service
-  std::set<std::string> unreadable_;                          // CAs that cannot be read
+  ServiceList applied_;                          // backends_of() this list are the enabled servers
+  std::map<std::string, ServiceLayout> loaded_;  // by service
+  std::set<std::string> unreadable_;             // CAs that cannot be read
   std::map<std::string, std::string, std::less<>> services_;  // by backend
   std::set<std::string> retired_;
   std::set<std::string> tls_pools_;

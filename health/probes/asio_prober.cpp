@@ -168,6 +168,7 @@ void AsioProber::run_blocking(const std::string& key, Duration timeout, Work wor
     asio::post(io_, [threads, id, result = std::move(result)] { threads->answer(id, result); });
   };
   overdue.took = timeout;
+  overdue.is_too_slow = true;
   if (threads->overdue.contains(key)) return answer_now(std::move(overdue));
   const std::lock_guard lock(threads->mutex);
   if (threads->running >= at_once_)

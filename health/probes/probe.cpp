@@ -61,7 +61,11 @@ std::string_view to_text(ProbeRole role) {
 }
 
 Probe::Probe(const ProbeSpec& spec, ProbeRole role, Instant now, Rng& rng, bool spread)
-    : spec_(spec), role_(role), next_start_(now + spec.initial_delay), passing_(first_value(role)) {
+    : spec_(spec),
+      role_(role),
+      next_start_(now + spec.initial_delay),
+      refusals_left_(spread ? 1 : 0),
+      passing_(first_value(role)) {
   if (!spread && role != ProbeRole::Liveness) quick_since_ = next_start_;
   if (!spread) return;
   const bool soon = role == ProbeRole::Readiness;
@@ -90,7 +94,8 @@ void Probe::start(Instant now) {
   next_start_ = on_the_beat(next_start_, spec_.period);
 }
 
-void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool excused) {
+void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool excused,
+                      bool timed_out) {
   if (!running_ || running_->id != id) return;
   if (overdue(now)) result = CheckResult::NotMade;
   running_.reset();
@@ -106,7 +111,7 @@ void Probe::on_result(std::uint64_t id, CheckResult result, Instant now, bool ex
   prober_errors_ = 0;
   if (result == CheckResult::NotMade) return;
   held_ = hold(result, excused, now);
-  if (!held_) count(result == CheckResult::Passed);
+  if (!held_) count(result == CheckResult::Passed, timed_out);
 }
 
 // A busy machine gets fewer of them.
@@ -133,6 +138,7 @@ void Probe::reset(Instant now) {
   has_passed_ = false;
   running_.reset();
   streak_ = 0;
+  refusals_left_ = 0;
   prober_errors_ = 0;
   passing_ = first_value(role_);
   failing_since_ = kNever;
@@ -141,7 +147,10 @@ void Probe::reset(Instant now) {
   effects_.clear();
 }
 
-void Probe::adopt(bool passing) { passing_ = passing; }
+void Probe::adopt(bool passing) {
+  passing_ = passing;
+  refusals_left_ = passing ? spec_.failure_threshold : 0;
+}
 
 Instant Probe::deadline() const {
   if (running_) return running_->give_up_at + kAnswerGrace;
@@ -150,11 +159,17 @@ Instant Probe::deadline() const {
 
 std::vector<ProbeEffect> Probe::take_effects() { return std::exchange(effects_, {}); }
 
-void Probe::count(bool passed) {
+void Probe::count(bool passed, bool timed_out) {
   streak_ = passed ? std::max(streak_, 0) + 1 : std::min(streak_, 0) - 1;
   streak_ = std::clamp(streak_, -spec_.failure_threshold, spec_.success_threshold);
   const bool settled = streak_ >= spec_.success_threshold || -streak_ >= spec_.failure_threshold;
   const bool next = settled ? passed : passing_;
+  has_timed_out_ = has_timed_out_ || timed_out;
+  if (!passed && !timed_out) {
+    refusals_left_ = std::max(refusals_left_ - 1, 0);
+  } else if (next || refusals_left_ > 0) {
+    refusals_left_ = spec_.failure_threshold;
+  }
   // Whoever waits for a start hears also that there was none.
   const bool news = next != passing_ || (settled && role_ == ProbeRole::Startup);
   if (!news) return;

@@ -60,7 +60,9 @@ class Probe {
   // of a readiness probe: who cannot answer is not ready. That goes on for two minutes and ten
   // checks without a pass: a program that lacks time only has passed one by then, and one that
   // hangs must not live for as long as others keep the machine busy.
-  void on_result(std::uint64_t id, CheckResult result, Instant now, bool excused = false);
+  // `timed_out`: the check failed because it got no answer in time. Any other failure is a refusal.
+  void on_result(std::uint64_t id, CheckResult result, Instant now, bool excused = false,
+                 bool timed_out = false);
   // A new process: everything starts over, and nothing of the old one counts. The published value
   // goes back to the role's first one without an effect.
   void reset(Instant now);
@@ -70,6 +72,12 @@ class Probe {
 
   [[nodiscard]] Instant deadline() const;  // tick() has nothing to do before this moment
   [[nodiscard]] bool passing() const { return passing_; }
+  // True if the probe no longer passes, but still would if timeouts counted as passes. A run of
+  // `failure_threshold` refusals ends this until the probe passes again. The past of an adopted
+  // process is unknown, so its first result decides.
+  [[nodiscard]] bool fails_only_by_timeouts() const {
+    return !passing_ && has_timed_out_ && refusals_left_ > 0;
+  }
   [[nodiscard]] bool has_passed() const { return has_passed_; }  // one check at least
   [[nodiscard]] bool held() const { return held_; }              // the last failure was excused
   [[nodiscard]] std::vector<ProbeEffect> take_effects();         // oldest first; empties the queue
@@ -77,7 +85,7 @@ class Probe {
  private:
   void start(Instant now);
   void plan_extra(bool excused, Instant now);
-  void count(bool passed);
+  void count(bool passed, bool timed_out);
   [[nodiscard]] bool hold(CheckResult result, bool excused, Instant now);
   [[nodiscard]] bool overdue(Instant now) const;  // the check that runs
 
@@ -92,6 +100,8 @@ class Probe {
   std::optional<StartCheck> running_;  // at most one check at a time
   int streak_ = 0;                     // > 0: passes in a row, < 0: failures in a row
   int prober_errors_ = 0;              // of the check that is due or running
+  int refusals_left_;                  // until fails_only_by_timeouts() is false
+  bool has_timed_out_ = false;
   std::uint64_t last_id_ = 0;
   bool passing_;
   Instant failing_since_ = kNever;  // without a pass

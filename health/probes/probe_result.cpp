@@ -63,11 +63,13 @@ bool verifies_certificate(const ProbeOrder& order) {
 // The messages name the limit and not the measured time, so one cause always has the same message.
 void judge_response_time(const ProbeSpec& probe, Duration took, ProbeResult& result) {
   const ProbeOptions& options = options_of(probe);
+  const bool was_good = result.state != CheckState::Failing;
   for (const auto& [state, limit] : {std::pair{CheckState::Warning, options.warn_time},
                                      std::pair{CheckState::Failing, options.max_time}}) {
     if (limit != Duration{0} && took > limit)
       result.worsen(state, "slower than " + duration_text(limit));
   }
+  result.is_too_slow = was_good && result.state == CheckState::Failing;
 }
 
 void judge_certificate(const ProbeSpec& probe, const CertificateTimes& times, WallTime now,

@@ -68,6 +68,7 @@ struct ProbeResult {
   std::vector<PerformanceValue> performance{};
   std::string body{};  // from a failing HTTP response to a workload's probe; may contain secrets
   bool has_no_connection = false;  // a probe over TCP failed before it was connected
+  bool is_too_slow = false;  // it failed for slowness, possibly without waiting for the timeout
 
   // Sets the state and the message, but only if `to` is worse than the current state.
   void worsen(CheckState to, std::string why);

@@ -116,7 +116,6 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
     const auto took = std::chrono::ceil<std::chrono::milliseconds>(now - launched_at_).count();
     status_.start_ms = static_cast<std::uint32_t>(std::clamp<std::int64_t>(took, 1, kStartMaxMs));
   }
-  drain_.follow_status(now);
   status_.why = why.empty() && phase == Phase::Ready ? remark_ : std::move(why);
   status_.at = context_.wall.wall_at(now);
   status_.next_start = WallTime{};
@@ -124,6 +123,7 @@ void Instance::enter(Stage stage, Phase phase, std::string why, Instant now) {
     status_.next_start = context_.wall.wall_at(waiting->restart_at);
   }
   probes_.on_phase(status_, is_up());
+  drain_.follow_status(now);
   if (over()) save_retry_at_ = kNever;  // nothing is left to be found again
   context_.effects.emplace_back(StatusChanged{status_, spec().name});
 }

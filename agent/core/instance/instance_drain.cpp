@@ -21,8 +21,8 @@ Duration drain_of(const WorkloadSpec& spec) {
 }
 
 void InstanceDrain::follow_status(Instant now) {
-  const bool serves =
-      status_.phase == Phase::Ready && (!spec().group || status_.standing == Standing::Active);
+  const bool serves = (status_.phase == Phase::Ready || status_.timed_out) &&
+                      (!spec().group || status_.standing == Standing::Active);
   if (std::exchange(listed_, serves)) drained_at_ = now + drain_of(spec());
 }
 

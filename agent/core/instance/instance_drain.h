@@ -18,7 +18,7 @@ class InstanceDrain {
                 const InstanceStatus& status)
       : context_(context), assignment_(assignment), status_(status) {}
 
-  void follow_status(Instant now);  // call when the phase or the standing may have changed
+  void follow_status(Instant now);  // call when the status may have changed
   void assume_listed() { listed_ = true; }
 
   // Returns the request to confirm that no node sends traffic to the instance; nothing if no
@@ -35,7 +35,7 @@ class InstanceDrain {
   InstanceContext& context_;
   const rpc::Assignment& assignment_;
   const InstanceStatus& status_;
-  bool listed_ = false;                  // agents may consider the instance ready
+  bool listed_ = false;                  // agents may send traffic to the instance
   Instant drained_at_ = Instant::min();  // drain_of() after it was last listed
 };
 

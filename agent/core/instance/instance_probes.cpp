@@ -113,7 +113,10 @@ bool InstanceProbes::on(const ProbeEnded& event, bool late, Instant now) {
   context_.effects.emplace_back(
       ProbeCounted{assignment_.spec.name, event.role, result, now - entry->asked_at});
   const std::string_view excuse = context_.busy.excuse(entry->asked_at);
-  entry->probe.on_result(entry->running, result, now, !excuse.empty());
+  // Drivers round their timers, so a timeout may be reported slightly early.
+  const bool has_waited = now - entry->asked_at >= entry->resolved.timeout * 99 / 100;
+  const bool timed_out = result == CheckResult::Failed && (has_waited || event.is_too_slow);
+  entry->probe.on_result(entry->running, result, now, !excuse.empty(), timed_out);
   entry->excuse = entry->probe.held() ? excuse : "";
   return true;
 }
@@ -161,7 +164,13 @@ std::string InstanceProbes::blind() const {
   return "";
 }
 
+bool InstanceProbes::is_timed_out(const InstanceStatus& status, bool up) const {
+  return up && status.phase == Phase::Running && exclusion_.kind == Excluded::No && readiness_ &&
+         readiness_->probe.fails_only_by_timeouts();
+}
+
 void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
+  status.timed_out = is_timed_out(status, up);
   status.blind = blind();
   status.probe = why_unready(status, up);
   reported_remark_.clear();
@@ -171,12 +180,13 @@ void InstanceProbes::on_phase(InstanceStatus& status, bool up) {
 bool InstanceProbes::update(InstanceStatus& status, bool up, Instant now) {
   const std::string remark = probe_remark();
   report_at_ = kNever;
-  const bool blind_changed = status.blind != blind();
+  const bool is_urgent = status.blind != blind() || status.timed_out != is_timed_out(status, up);
   status.blind = blind();
-  if (why_unready(status, up) == status.probe && remark == reported_remark_) return blind_changed;
+  status.timed_out = is_timed_out(status, up);
+  if (why_unready(status, up) == status.probe && remark == reported_remark_) return is_urgent;
   if (now < report_not_before_) {
     report_at_ = report_not_before_;
-    return blind_changed;
+    return is_urgent;
   }
   report_interval_ = std::min(2 * report_interval_, kReportIntervalMax);
   report_not_before_ = now + report_interval_;

@@ -94,6 +94,7 @@ class InstanceProbes {
   // warning.
   [[nodiscard]] std::string probe_remark() const;
   [[nodiscard]] std::string blind() const;  // InstanceStatus::blind
+  [[nodiscard]] bool is_timed_out(const InstanceStatus& status, bool up) const;
 
   InstanceContext& context_;
   const rpc::Assignment& assignment_;

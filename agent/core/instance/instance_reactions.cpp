@@ -65,8 +65,9 @@ void Instance::report_failures() {
 }
 
 void Instance::report_probes(Instant now) {
-  if (probes_.update(status_, is_up(), now))
-    context_.effects.emplace_back(StatusChanged{status_, spec().name});
+  if (!probes_.update(status_, is_up(), now)) return;
+  drain_.follow_status(now);
+  context_.effects.emplace_back(StatusChanged{status_, spec().name});
 }
 
 void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant now) {

@@ -190,8 +190,11 @@ void AsioWorkloads::act(RunProbe& effect) {
   if (effect.probe.kind == ProbeKind::Exec) {
     if (still_hangs(effect)) {
       return asio::post(io_, [this, asked, program = effect.probe.command.front()] {
-        happened_(ProbeEnded{asked.instance, asked.role, asked.id, health::CheckResult::Failed,
-                             program + ": an earlier run hangs, and cannot be killed"});
+        ProbeEnded event = asked;
+        event.result = health::CheckResult::Failed;
+        event.text = program + ": an earlier run hangs, and cannot be killed";
+        event.is_too_slow = true;
+        happened_(event);
       });
     }
     add_volumes(volumes_, effect.spec, effect.env);
@@ -224,6 +227,7 @@ void AsioWorkloads::act(RunProbe& effect) {
     std::tie(event.result, event.text) = health::for_workload(probe, result);
     event.certificate_ends = result.certificate_ends();
     event.body = result.body;
+    event.is_too_slow = result.is_too_slow;
     happened_(event);
   };
   const auto permitted = gate_->probe(std::move(order), effect.spec);

@@ -95,6 +95,22 @@ TEST_F(ServicePublisherTest, ListsEachInstanceWithItsState) {
   EXPECT_TRUE(listed().empty());
 }
 
+TEST_F(ServicePublisherTest, ListsATimeoutUnlessTheInstanceMustGetNoTraffic) {
+  InstanceStatus status;
+  status.instance = place("web", "n1");
+  status.phase = Phase::Running;
+  status.timed_out = true;
+  ASSERT_TRUE(run(ReportInstances{{status}}));
+  const auto timed_out = [&] { return listed().at("web").endpoints.at(status.instance).timed_out; };
+  EXPECT_EQ(state_of(status.instance), EndpointState::NotReady);
+  EXPECT_TRUE(timed_out());
+  state.workloads["web"].spec.group.emplace();
+  EXPECT_FALSE(timed_out()) << "it is a standby";
+  state.workloads["web"].spec.group.reset();
+  ASSERT_TRUE(run(StopInstance{status.instance, ""}));
+  EXPECT_FALSE(timed_out());
+}
+
 TEST_F(ServicePublisherTest, AContainerIsListedWhereItIsPublished) {
   const InstanceId instance = place("web", "n1");
   state.workloads["web"].spec.driver = "podman";

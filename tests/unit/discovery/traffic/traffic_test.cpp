@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "discovery/traffic/drains.h"
 #include "discovery/traffic/nat_rules.h"
 #include "discovery/traffic/routing.h"
 #include "discovery/traffic/stale_peers.h"
@@ -69,6 +70,30 @@ TEST_F(TrafficOfTwo, HaproxyIsReloadedOnlyForABackend) {
   EXPECT_FALSE(routing.follow(send_list()).reload);
   services["db"].terms.routes = {{"db", "/"}};
   EXPECT_TRUE(routing.follow(send_list()).reload);
+}
+
+TEST_F(TrafficOfTwo, EndpointsThatOnlyTimedOutAreUsedWhileNoneIsReady) {
+  const auto make_unready = [&](EndpointId id, bool timed_out) {
+    services["web"].endpoints[id].state = EndpointState::NotReady;
+    services["web"].endpoints[id].timed_out = timed_out;
+    return send_list();
+  };
+  Routing routing;
+  static_cast<void>(routing.load(send_list()));
+  EXPECT_EQ(routing.follow(make_unready(1, true)).commands,
+            Commands{"disable server service_web/10.0.0.1_80"});
+  EXPECT_EQ(routing.follow(make_unready(2, true)).commands,
+            (Commands{"set server service_web/10.0.0.1_80 weight 10",
+                      "enable server service_web/10.0.0.1_80"}));
+  const Service& web = *directory.list().find("web");
+  EXPECT_FALSE(directory.list().is_published(web.terms, web.endpoints.at(2)));
+  const Drain drain{.instance = 2, .service = "web", .address = {"10.0.0.2", 80}};
+  EXPECT_TRUE(is_still_listed(directory.list(), drain));
+  EXPECT_EQ(routing.follow(make_unready(2, false)).commands,
+            Commands{"disable server service_web/10.0.0.2_80"});
+  EXPECT_FALSE(is_still_listed(directory.list(), drain));
+  report_member("n1", gossip::MemberState::Failed);
+  EXPECT_EQ(ready(), 0U);
 }
 
 TEST_F(TrafficOfTwo, ConnectionsAreClosedOnceAndOnlyToFailedNodes) {

@@ -57,6 +57,27 @@ struct ProbeTest : testing::Test {
   std::vector<bool> verdicts;  // as published
 };
 
+TEST_F(ProbeTest, ATimeoutIsNoRefusal) {
+  // + passes, t times out, and x is refused.
+  const auto is_only_slow_after = [&](std::string_view results, bool adopted = false) {
+    make(ProbeRole::Readiness, spec(), adopted);
+    for (const char one : results) {
+      const CheckResult result = one == '+' ? CheckResult::Passed : CheckResult::Failed;
+      const std::uint64_t id = advance().value().id;
+      probe->on_result(id, result, now, false, one == 't');
+      drain();
+    }
+    return probe->fails_only_by_timeouts();
+  };
+  for (const char* results : {"+ttt", "+xxt", "+txx", "+tttxxtxx", "+xxx+ttt"})
+    EXPECT_TRUE(is_only_slow_after(results)) << results;
+  for (const char* results : {"tttt", "+tt", "+ttt+", "+xxx", "+tttxxx", "+xxxttt", "+t+xxx"})
+    EXPECT_FALSE(is_only_slow_after(results)) << results;
+  EXPECT_TRUE(is_only_slow_after("t", true));
+  EXPECT_FALSE(is_only_slow_after("", true));
+  EXPECT_FALSE(is_only_slow_after("xt", true));
+}
+
 TEST_F(ProbeTest, AStartIsToldOnceAndRestsUntilANewProcess) {
   make(ProbeRole::Startup);
   EXPECT_FALSE(probe->passing());

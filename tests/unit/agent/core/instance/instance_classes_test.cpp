@@ -119,6 +119,17 @@ TEST_F(InstanceClassesTest, ADrainCountsFromWhenTheInstanceWasLastReady) {
   EXPECT_EQ(drain.earliest_end(), now + 1s + drain_of(assignment.spec));
 }
 
+TEST_F(InstanceClassesTest, AnInstanceThatOnlyTimesOutIsDrained) {
+  assignment.spec.service.emplace();
+  InstanceDrain drain(context, assignment, status);
+  status.phase = Phase::Running;
+  status.timed_out = true;
+  drain.follow_status(now);
+  status.timed_out = false;
+  drain.follow_status(now + 9s);
+  EXPECT_EQ(drain.earliest_end(), now + 9s + drain_of(assignment.spec));
+}
+
 TEST_F(InstanceClassesTest, WithoutACoordinatorTheConfirmationOfADrainIsAwaitedOnlyBriefly) {
   const InstanceDrain drain(context, assignment, status);
   context.alone_since = kNever;

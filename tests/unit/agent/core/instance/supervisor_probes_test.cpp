@@ -23,6 +23,35 @@ TEST_F(SupervisorTest, IsReadyOnlyWhenItsProbeSaysSo) {
   EXPECT_EQ(status().pid, 100) << "readiness kills nothing";
 }
 
+TEST_F(SupervisorTest, ReportsOnceThatItsProbeOnlyTimesOut) {
+  rpc::Assignment item = run(1);
+  item.spec.readiness = probe(1);
+  running(item);
+  const auto answer_after = [&](Duration took, bool passed) {
+    do next();
+    while (only<RunProbe>().empty());
+    now += took;
+    check(only<RunProbe>()[0], passed);
+  };
+  answer_after(0s, true);
+  answer_after(500ms, false);
+  ASSERT_FALSE(only<StatusChanged>().empty());
+  EXPECT_EQ(only<StatusChanged>()[0].status.phase, Phase::Running);
+  EXPECT_TRUE(only<StatusChanged>()[0].status.timed_out)
+      << "else it would get no traffic for a moment";
+  const InstanceStatus reported = status();
+  for (int i = 0; i < 5; ++i) answer_after(500ms, false);
+  EXPECT_TRUE(status() == reported);
+  answer_after(10ms, false);
+  ASSERT_FALSE(only<StatusChanged>().empty());
+  EXPECT_FALSE(status().timed_out);
+  answer_after(0s, true);
+  answer_after(500ms, false);
+  EXPECT_TRUE(status().timed_out);
+  assign({}, 2);
+  EXPECT_FALSE(status().timed_out) << "it is being stopped";
+}
+
 TEST_F(SupervisorTest, AFailedLivenessEndsItWithGraceThenKillThenBackOff) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(2);

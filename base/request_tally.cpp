@@ -20,7 +20,7 @@ double likelihood(const RequestTally& tally) {
 RequestTally RequestTally::of(const RequestCounts& counts) {
   return {static_cast<double>(counts.answers),
           static_cast<double>(std::min(counts.errors, counts.answers)),
-          static_cast<double>(counts.failed_connections), static_cast<double>(counts.overdue),
+          static_cast<double>(counts.failed_connections), static_cast<double>(counts.abandoned),
           static_cast<double>(counts.response_ms) / 1000};
 }
 
@@ -34,19 +34,19 @@ double RequestTally::mean_seconds() const {
 
 RequestTally RequestTally::operator+(const RequestTally& other) const {
   return {answers + other.answers, errors + other.errors,
-          failed_connections + other.failed_connections, overdue + other.overdue,
+          failed_connections + other.failed_connections, abandoned + other.abandoned,
           seconds + other.seconds};
 }
 
 RequestTally RequestTally::operator-(const RequestTally& part) const {
   const auto less = [](double whole, double some) { return std::max(whole - some, 0.0); };
   return {less(answers, part.answers), less(errors, part.errors),
-          less(failed_connections, part.failed_connections), less(overdue, part.overdue),
+          less(failed_connections, part.failed_connections), less(abandoned, part.abandoned),
           less(seconds, part.seconds)};
 }
 
 RequestTally RequestTally::operator*(double factor) const {
-  return {answers * factor, errors * factor, failed_connections * factor, overdue * factor,
+  return {answers * factor, errors * factor, failed_connections * factor, abandoned * factor,
           seconds * factor};
 }
 

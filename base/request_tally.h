@@ -10,18 +10,19 @@
 
 namespace muster {
 
+// Only requests that have ended count. One that still waits has neither succeeded nor failed.
 struct RequestTally {
   double answers = 0;
   double errors = 0;
   double failed_connections = 0;
-  double overdue = 0;
+  double abandoned = 0;
   double seconds = 0;  // total response time of the answers
 
   [[nodiscard]] static RequestTally of(const RequestCounts& counts);
-  [[nodiscard]] double requests() const { return answers + failed_connections + overdue; }
+  [[nodiscard]] double requests() const { return answers + failed_connections + abandoned; }
   // Requests that reached an instance.
-  [[nodiscard]] double received() const { return answers + overdue; }
-  [[nodiscard]] double failures() const { return errors + failed_connections + overdue; }
+  [[nodiscard]] double received() const { return answers + abandoned; }
+  [[nodiscard]] double failures() const { return errors + failed_connections + abandoned; }
   // These two return 0 if there are no requests.
   [[nodiscard]] double failure_share() const;
   [[nodiscard]] double mean_seconds() const;

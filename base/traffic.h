@@ -24,9 +24,6 @@ struct Threshold {            // a percentage, or `off`
   }
   bool operator==(const Threshold&) const = default;
 };
-inline constexpr std::uint32_t kDefaultOutlierPercent = 20;
-inline constexpr std::uint32_t kDefaultCanaryPercent = 5;
-inline constexpr std::uint32_t kDefaultLossPercent = 10;
 
 // The requests to one endpoint in one interval. With TCP, a connection counts as an answered
 // request.
@@ -35,8 +32,9 @@ struct RequestCounts {
   std::uint64_t answers = 0;
   std::uint64_t errors = 0;  // answers that have a 5xx status or are broken
   std::uint64_t failed_connections = 0;
-  std::uint64_t overdue = 0;      // requests that have waited much longer than usual
+  std::uint64_t overdue = 0;      // requests that have waited much longer than usual; not failures
   std::uint64_t response_ms = 0;  // total for all answers, measured until their headers arrive
+  std::uint64_t abandoned = 0;    // overdue requests that their clients have given up; since 0.12
   RequestCounts& operator+=(const RequestCounts& more) {
     requests += more.requests;
     answers += more.answers;
@@ -44,6 +42,7 @@ struct RequestCounts {
     failed_connections += more.failed_connections;
     overdue += more.overdue;
     response_ms += more.response_ms;
+    abandoned += more.abandoned;
     return *this;
   }
   bool operator==(const RequestCounts&) const = default;
@@ -55,8 +54,7 @@ struct EndpointCounts {
   bool operator==(const EndpointCounts&) const = default;
 };
 
-// An endpoint that one load balancer has ejected, because it performs much worse than the other
-// endpoints.
+// An endpoint that performs much worse than the other endpoints at one load balancer.
 struct Outlier {
   std::string workload;
   std::uint64_t endpoint = 0;
@@ -66,6 +64,7 @@ struct Outlier {
   bool cannot_connect = false;   // if set, the fault may be in the load balancer's own link
   bool is_on_probation = false;  // the endpoint gets a few requests again
   bool stays_bad = false;        // the endpoint has failed a probation
+  bool is_waiting = false;       // its requests have not failed, they only wait; since 0.12
   bool operator==(const Outlier&) const = default;
 };
 
@@ -73,6 +72,7 @@ inline constexpr std::size_t kTrafficRowsMax = 100'000;
 struct TrafficReport {  // agent to coordinator, while its load balancer has data to report
   std::vector<EndpointCounts> counts{};  // since the last report
   std::vector<Outlier> outliers{};       // the complete list
+  std::vector<Outlier> slow{};           // the complete list; they stay in rotation. Since 0.12
   bool operator==(const TrafficReport&) const = default;
 };
 

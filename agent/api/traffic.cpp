@@ -62,6 +62,9 @@ void add_traffic(const View& view, const std::string& workload, json& out) {
                         {"why", one.why},
                         {"on_trial", one.is_on_probation}});
   }
+  json& slow = traffic["slow"] = json::array();
+  for (const auto& [balancer, one] : summary.slow)
+    slow.push_back({{"endpoint", one.which}, {"load_balancer", balancer}, {"why", one.why}});
   traffic["history"] = history_json(*summary.history, view.clock);
 }
 

@@ -120,6 +120,10 @@ std::string traffic_text(const json& traffic) {
            (yes(one, "on_trial") ? " is on probation at" : " is taken out by") +
            " the load balancer on " + text(one, "load_balancer") + ": " + text(one, "why") + "\n";
   }
+  for (const json& one : objects(traffic, "slow")) {
+    out += text(one, "endpoint") + " is slow for the load balancer on " +
+           text(one, "load_balancer") + ": " + text(one, "why") + "\n";
+  }
   return out;
 }
 

@@ -196,27 +196,18 @@ struct ReachOrders {
   std::vector<ReachTarget> targets{};
   bool operator==(const ReachOrders&) const = default;
 };
-inline constexpr std::uint32_t kProbesInSeries = 30;
-inline constexpr Duration kSeriesProbeEvery = std::chrono::milliseconds(150);
-// The timeout of one probe. It expires before TCP resends its SYN, so a lost packet counts as a
-// miss.
-inline constexpr Duration kReachTimeout = std::chrono::milliseconds(900);
 // Coordinator to agent: measure now how many connections to these targets fail, with a series of
-// kProbesInSeries probes.
+// probes.
 struct ReachSeries {
   std::uint64_t series = 0;
   std::vector<ReachId> targets{};
-  // A host to which the first target could move. The target's port is also probed there. May be
-  // empty.
-  std::string other_host{};
   bool operator==(const ReachSeries&) const = default;
 };
 struct ReachResult {
   ReachId id;
   std::uint64_t series = 0;  // 0: a regular probe whose outcome differs from the previous one
   std::uint32_t probes = 0;
-  std::uint32_t missed = 0;           // probes that got no connection
-  bool is_dropped_elsewhere = false;  // ReachSeries::other_host did not respond either
+  std::uint32_t missed = 0;  // probes that got no connection
   bool operator==(const ReachResult&) const = default;
 };
 struct ReachResults {  // agent to coordinator

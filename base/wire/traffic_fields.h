@@ -16,7 +16,8 @@ MESSAGE(RequestCounts,
         field(3, "errors", &T::errors),
         field(4, "failed_connections", &T::failed_connections),
         field(5, "overdue", &T::overdue),
-        field(6, "response_ms", &T::response_ms));
+        field(6, "response_ms", &T::response_ms),
+        field(7, "abandoned", &T::abandoned));
 MESSAGE(EndpointCounts,
         "endpoint_counts",
         field(1, "workload", &T::workload, Text{kLabelBytesMax}),
@@ -31,11 +32,13 @@ MESSAGE(Outlier,
         field(5, "times", &T::times),
         field(6, "cannot_connect", &T::cannot_connect),
         field(7, "is_on_trial", &T::is_on_probation),
-        field(8, "stays_bad", &T::stays_bad));
+        field(8, "stays_bad", &T::stays_bad),
+        field(9, "is_waiting", &T::is_waiting));
 MESSAGE(TrafficReport,
         "traffic_report",
         list(1, "counts", &T::counts, kTrafficRowsMax),
-        list(2, "outliers", &T::outliers, kTrafficRowsMax));
+        list(2, "outliers", &T::outliers, kTrafficRowsMax),
+        list(3, "slow", &T::slow, kTrafficRowsMax));
 
 MESSAGE(Exclusion,
         "exclusion",
@@ -59,15 +62,13 @@ MESSAGE(ReachOrders,
 MESSAGE(ReachSeries,
         "reach_series",
         field(1, "series", &T::series),
-        list(2, "targets", &T::targets, kTrafficRowsMax),
-        field(3, "other_host", &T::other_host, Text{kHostBytesMax}));
+        list(2, "targets", &T::targets, kTrafficRowsMax));
 MESSAGE(ReachResult,
         "reach_result",
         field(1, "id", &T::id, Required{}),
         field(2, "series", &T::series),
         field(3, "probes", &T::probes),
-        field(4, "missed", &T::missed),
-        field(5, "is_dropped_elsewhere", &T::is_dropped_elsewhere));
+        field(4, "missed", &T::missed));
 MESSAGE(ReachResults, "reach_results", list(1, "items", &T::items, kTrafficRowsMax));
 
 MESSAGE(Drain,

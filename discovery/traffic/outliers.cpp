@@ -13,13 +13,17 @@ TrafficReport Outliers::on_counts(const ServiceList& list, CountsByService count
     const Service& service = *list.find(name);
     CountsByEndpoint& own = counts[name];
     comparison.on_counts(list, service, own, now);
-    comparison.add_outliers(service, report.outliers);
+    comparison.add_outliers(service, report);
     for (const auto& [id, some] : own) {
       if (some.counts != RequestCounts{})
         report.counts.push_back({service.endpoints.at(id).workload, id, some.counts});
     }
   }
   return report;
+}
+
+void Outliers::on_reload() {
+  for (auto& [name, comparison] : services_) comparison.forget_open_requests();
 }
 
 ServiceList Outliers::applied_to(const ServiceList& list) {

@@ -20,7 +20,9 @@ class Outliers {
   // Evaluates the counts since the last call. Pre: `list` has all endpoints in `counts`.
   [[nodiscard]] TrafficReport on_counts(const ServiceList& list, CountsByService counts,
                                         Instant now);
-  // Returns `list` with reduced weights for the endpoints that are suspected or on probation.
+  // The requests that an old HAProxy worker still serves can no longer be counted.
+  void on_reload();
+  // Returns `list` with reduced weights for the endpoints that are slow, suspected or on probation.
   // Endpoints that are taken out of rotation are marked as not ready.
   [[nodiscard]] ServiceList applied_to(const ServiceList& list);
 

@@ -236,6 +236,7 @@ Status PosixRouter::load(const ServiceList& list) {
   reloads_ += runs ? 1 : 0;
   routing_ = std::move(next);
   counters_ = {};
+  outliers_.on_reload();
   serves_default_ = with_default;
   retired_at_.clear();
   loaded_ = true;

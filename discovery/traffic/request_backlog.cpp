@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace muster::discovery {
 namespace {
@@ -12,9 +13,9 @@ std::uint64_t less(std::uint64_t whole, std::uint64_t part) {
 
 }  // namespace
 
-std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration timeout,
-                                      double usual_waiting, Instant now) {
-  const RequestCounts& counts = interval.counts;
+void RequestBacklog::advance(ServerCounts& interval, Duration timeout, double usual_waiting,
+                             Instant now) {
+  RequestCounts& counts = interval.counts;
   if (counts.requests != 0) young_.emplace_back(now, counts.requests);
   young_sum_ += counts.requests;
   for (; !young_.empty() && young_.front().first + timeout <= now; young_.pop_front())
@@ -27,11 +28,12 @@ std::uint64_t RequestBacklog::advance(const ServerCounts& interval, Duration tim
   // already counted as stuck.
   const std::uint64_t lasting = less(std::min(waiting_, waiting_before_), usual);
   const std::uint64_t timed_out = less(std::min(given_up, lasting), stuck_);
+  counts.abandoned = timed_out + std::min(given_up, stuck_);
   waiting_before_ = std::exchange(waiting_, unanswered - given_up);
   stuck_ = std::min(less(stuck_, given_up), waiting_);
   const std::uint64_t newly_stuck = less(waiting_, std::max(young_sum_, usual) + stuck_);
   stuck_ += newly_stuck;
-  return timed_out + newly_stuck;
+  counts.overdue = timed_out + newly_stuck;
 }
 
 }  // namespace muster::discovery

@@ -1,4 +1,5 @@
-// Finds the requests of one endpoint that have waited too long for an answer.
+// Finds the requests of one endpoint that have waited too long for an answer, and those of them
+// that their clients have given up.
 //
 // A core. HAProxy only reports how many requests have begun, were answered and are open. A request
 // that its client gives up quickly is not overdue, nor is a usual number of long polls.
@@ -23,10 +24,9 @@ struct ServerCounts {  // for one interval
 
 class RequestBacklog {
  public:
-  // Returns how many requests have become overdue in this interval. `usual_waiting` is the mean
-  // number of requests that wait for a healthy endpoint.
-  [[nodiscard]] std::uint64_t advance(const ServerCounts& interval, Duration timeout,
-                                      double usual_waiting, Instant now);
+  // Sets `overdue` and `abandoned` in the counts of `interval`. `usual_waiting` is the mean number
+  // of requests that wait for a healthy endpoint.
+  void advance(ServerCounts& interval, Duration timeout, double usual_waiting, Instant now);
   [[nodiscard]] std::uint64_t stuck() const { return stuck_; }  // overdue, and still waiting
 
  private:

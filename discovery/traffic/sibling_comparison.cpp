@@ -4,52 +4,23 @@
 #include <cmath>
 #include <utility>
 
+#include "base/traffic_rules.h"
 #include "base/value_text.h"
 
 namespace muster::discovery {
 namespace {
 
-using namespace std::chrono_literals;
+constexpr const TrafficRules::Requests& kRequests = kTrafficRules.requests;
+constexpr const TrafficRules::Outliers& kRules = kTrafficRules.outliers;
 
-constexpr Duration kRecentMemory = 3s;
-constexpr Duration kUsualMemory = 30s;
-constexpr Duration kForgottenAfter = 10min;
+Duration doubled(TrafficRules::Backoff delay, std::uint32_t times) {
+  return std::min(delay.first * (1U << std::min(times - 1, 10U)), delay.most);
+}
 
-// The minimum evidence for each decision, as passed to fails_more().
-constexpr double kToSuspect = 8;
-constexpr double kToConfirm = 16;
-constexpr double kToFailProbation = 6;
-constexpr double kToPutBack = 10;
-constexpr Duration kSuspectAtLeast = 1500ms;
-constexpr Duration kSuspectAtMost = 5min;
-constexpr double kRequestsToClear = 10;
-
-// A few slow requests raise a mean a lot, so only a run of slow intervals counts.
-constexpr double kSlowFactor = 4;
-constexpr double kTypicalSecondsMin = 0.005;  // HAProxy's timing is too coarse below this
-constexpr int kSlowToSuspect = 9;
-constexpr int kSlowToConfirm = 13;
-constexpr int kSlowToFailProbation = 4;
-constexpr Duration kWarmUp = 1min;  // a new instance may be slow during this time
-constexpr Duration kSameAge = 10s;
-
-// Request timeouts. The first requests to a new process may have to wait for its caches and
-// connections.
-constexpr Duration kTimeoutMin = 1s;
-constexpr Duration kTimeoutMax = 5min;
-constexpr Duration kColdTimeout = 5s;
-constexpr Duration kColdFor = 15s;
-constexpr std::uint64_t kStuckToConfirm = 3;
-constexpr Duration kSilentToConfirm = 4s;
-
-constexpr double kProbationRequests = 20;
-constexpr double kProbationFailuresMin = 3;
-constexpr Duration kProbationAtMost = 1min;
-constexpr Duration kRemovalReviewTime = 15s;
-constexpr double kRiseMin = 0.02;  // the least rise of the siblings' failed share that counts
-
-Duration doubled(Duration first, std::uint32_t times, Duration most) {
-  return std::min(first * (1U << std::min(times - 1, 10U)), most);
+// The time after which a request has waited much longer than the answers in `usual` took.
+Duration much_longer_than(const RequestTally& usual, Duration least) {
+  const std::chrono::duration<double> slow(kRequests.slow_factor * usual.mean_seconds());
+  return std::clamp(std::chrono::ceil<Duration>(slow), least, kRequests.overdue_max);
 }
 
 // For an even number of values, returns the lower of the middle two.
@@ -60,35 +31,42 @@ double median(std::vector<double>& values) {
 }
 
 bool mostly_fails_to_connect(const RequestTally& own) {
-  return own.failed_connections > own.errors && 2 * own.failed_connections >= own.overdue;
+  return own.failed_connections > own.errors && 2 * own.failed_connections >= own.abandoned;
 }
 
 std::string failures_text(const RequestTally& own, const RequestTally& siblings) {
   const std::string share = percent_text(own.failure_share());
   return (mostly_fails_to_connect(own) ? share + " of the connections to it fail"
-          : own.overdue > own.errors   ? "it does not answer " + share + " of its requests"
+          : own.abandoned > own.errors ? "it does not answer " + share + " of its requests"
                                        : "it answers " + share + " of its requests with errors") +
          "; its siblings fail " + percent_text(siblings.failure_share());
 }
 
 }  // namespace
 
-SiblingComparison::SiblingComparison() : answered_(kUsualMemory) {}
+SiblingComparison::SiblingComparison() : answered_(kRequests.usual_memory) {}
 
 void SiblingComparison::enter(Member& member, Stage stage, Instant now) {
   member.stage = stage;
   member.since = now;
   if (stage != Stage::Suspect) member.evidence = {};
+  if (stage == Stage::OnProbation) member.silence = {.failed = member.silence.failed};
   member.evidence.own = member.evidence.of_siblings = {};
+}
+
+// Ends a removal that was a mistake, so it does not count against the endpoint.
+void SiblingComparison::put_back(Member& member, Instant now) {
+  member.times = 0;
+  member.is_known_bad = false;
+  enter(member, Stage::Serving, now);
 }
 
 std::ptrdiff_t SiblingComparison::room() const {
   std::ptrdiff_t serving = 0;
   std::ptrdiff_t out = 0;
   for (const auto& [id, member] : members_) {
-    const bool is_out = member.stage == Stage::Out || member.stage == Stage::OnProbation;
-    out += is_out;
-    serving += !is_out && member.is_ready;
+    out += member.is_out();
+    serving += !member.is_out() && member.is_ready;
   }
   return (serving + out) / 2 - out;
 }
@@ -109,37 +87,39 @@ void SiblingComparison::follow(const ServiceList& list, const Service& service) 
   std::ptrdiff_t surplus = -room();
   is_undisturbed_ = true;
   for (auto& [id, member] : members_) {
-    if (member.stage == Stage::Serving) continue;
-    if (is_off || (member.stage != Stage::Suspect && surplus-- > 0))
-      enter(member, Stage::Serving, counted_at_);
-    is_undisturbed_ = is_undisturbed_ && member.stage == Stage::Serving;
+    if (is_off || (member.is_out() && surplus-- > 0)) enter(member, Stage::Serving, counted_at_);
+    is_undisturbed_ = is_undisturbed_ && member.is_undisturbed();
   }
+}
+
+void SiblingComparison::forget_open_requests() {
+  for (auto& [id, member] : members_) member.backlog = {};
 }
 
 void SiblingComparison::count(CountsByEndpoint& counts, Duration interval, Instant now) {
   for (const auto& [id, some] : counts) answered_.add(RequestTally::of(some.counts), now);
-  if (const RequestTally usual = answered_.at(now); usual.answers >= 1) {
-    const std::chrono::duration<double> slow(kSlowFactor * usual.mean_seconds());
-    timeout_ = std::clamp(std::chrono::ceil<Duration>(slow), kTimeoutMin, kTimeoutMax);
-  }
+  if (const RequestTally usual = answered_.at(now); usual.answers >= 1)
+    timeout_ = much_longer_than(usual, kRequests.overdue_min);
   // The mean number of requests that wait for one endpoint, by Little's law.
   const double usual_waiting = answered_.per_second(now).seconds /
                                static_cast<double>(std::max<std::size_t>(members_.size(), 1));
   for (auto& [id, member] : members_) {
-    const auto found = counts.find(id);
-    ServerCounts own = found == counts.end() ? ServerCounts{} : found->second;
-    if (own.counts.requests != 0) last_request_ = now;
-    if (own.counts.answers != 0) member.answered_at = now;
-    const bool is_cold =
-        member.first_seen > first_counted_at_ && now < member.first_seen + kColdFor;
-    const Duration timeout =
-        std::max(timeout_.value_or(kTimeoutMax), is_cold ? kColdTimeout : Duration{0});
-    const std::uint64_t overdue = member.backlog.advance(own, timeout, usual_waiting, now);
-    if (overdue != 0 && timeout_) own.counts.overdue = counts[id].counts.overdue = overdue;
-    const RequestTally tally = RequestTally::of(own.counts);
+    ServerCounts& server = counts[id];
+    RequestCounts& own = server.counts;
+    member.backlog.advance(server, timeout_.value_or(kRequests.overdue_max), usual_waiting, now);
+    if (!timeout_) own.overdue = own.abandoned = 0;
+    Silence& silence = member.silence;
+    if (own.requests != 0) silence.since = std::min(silence.since, last_request_ = now);
+    silence.overdue += own.overdue;
+    silence.failed += own.errors + own.abandoned;
+    if (own.answers > own.errors) {
+      silence = {.since = member.backlog.stuck() != 0 ? now : kNever};
+      if (member.is_out() && member.fault == Fault::Silence) put_back(member, now);
+    }
+    const RequestTally tally = RequestTally::of(own);
     Evidence& evidence = member.evidence;
-    evidence.recent = evidence.recent * faded(interval, kRecentMemory) + tally;
-    evidence.usual = evidence.usual * faded(interval, kUsualMemory) + tally;
+    evidence.recent = evidence.recent * faded(interval, kRequests.recent_memory) + tally;
+    evidence.usual = evidence.usual * faded(interval, kRequests.usual_memory) + tally;
   }
 }
 
@@ -149,81 +129,81 @@ SiblingComparison::Totals SiblingComparison::totals(const CountsByEndpoint& coun
   for (const auto& [id, member] : members_) {
     if (!member.gets_requests()) continue;
     const Evidence& evidence = member.evidence;
-    if (const auto own = counts.find(id); own != counts.end())
-      all.interval += RequestTally::of(own->second.counts);
-    all.with_stuck_requests += member.backlog.stuck() != 0 ? 1U : 0U;
+    all.interval += RequestTally::of(counts.at(id).counts);
+    ++all.members;
+    all.unanswering += member.silence.overdue != 0 ? 1U : 0U;
     all.recent += evidence.recent;
     all.usual += evidence.usual;
-    all.first_seen = std::min(all.first_seen, member.first_seen);
     // Leave out endpoints that mostly fail: one that only answers with errors is often the fastest.
     if (evidence.usual.answers >= 1 && evidence.recent.failure_share() < 0.5)
       times.push_back(std::max(evidence.usual.mean_seconds(), evidence.recent.mean_seconds()));
   }
-  if (times.size() >= 2) all.typical_seconds = std::max(median(times), kTypicalSecondsMin);
+  if (times.size() >= 2) all.typical_seconds = std::max(median(times), kRules.typical_seconds_min);
   return all;
 }
 
-void SiblingComparison::add_evidence(Member& member, const RequestTally& own, const Totals& all,
-                                     Instant now) {
+void SiblingComparison::add_evidence(Member& member, const RequestTally& own, const Totals& all) {
   Evidence& evidence = member.evidence;
   evidence.own += own;
   evidence.of_siblings += all.interval - own;
-  if (own.answers == 0) return;
-  // Averages two intervals, because HAProxy's mean moves in steps.
-  const double mean = (own + std::exchange(evidence.last_answered, own)).mean_seconds();
-  const bool warms_up =
-      now < member.first_seen + kWarmUp && member.first_seen > all.first_seen + kSameAge;
-  const bool is_slow =
-      !warms_up && all.typical_seconds > 0 && mean >= kSlowFactor * all.typical_seconds;
-  evidence.slow_intervals = is_slow ? evidence.slow_intervals + 1 : 0;
+  const auto is_slow = [&](const RequestTally& some) {
+    return all.typical_seconds > 0 &&
+           some.mean_seconds() >= kRequests.slow_factor * all.typical_seconds;
+  };
+  if (own.answers != 0) {
+    // Averages two intervals, because HAProxy's mean moves in steps.
+    const RequestTally both = own + std::exchange(evidence.last_answered, own);
+    evidence.slow_intervals =
+        is_slow(both) ? std::min(evidence.slow_intervals + 1, kRules.slow_intervals) : 0;
+  }
+  evidence.is_slow = (evidence.is_slow || evidence.slow_intervals == kRules.slow_intervals) &&
+                     evidence.usual.answers >= 1 && is_slow(evidence.recent);
+  if (evidence.is_slow && !member.is_out())
+    member.why = "it answers in " + value_text(evidence.recent.mean_seconds(), "s") +
+                 "; its siblings need at most " + value_text(all.typical_seconds, "s");
 }
 
-void SiblingComparison::take_out(Member& member, bool is_slow, const Totals& all, Instant now) {
+// Does not require new answers from the siblings, because all clients may be waiting for this
+// endpoint. An endpoint that is known to answer slowly gets more time.
+bool SiblingComparison::is_silent(const Member& member, const Totals& all, Instant now) {
+  return member.silence.overdue >= kRules.failures_min && 2 * all.unanswering <= all.members &&
+         now - much_longer_than(member.evidence.recent, kRules.silence) >= member.silence.since;
+}
+
+bool SiblingComparison::may_take_out(Instant now) const {
+  return now >= no_removal_until_ && room() > 0;
+}
+
+void SiblingComparison::take_out(Member& member, Fault fault, Instant now) {
   const Evidence& evidence = member.evidence;
-  const bool cannot_connect = !is_slow && mostly_fails_to_connect(evidence.own);
-  if (std::exchange(member.cannot_connect, cannot_connect) != cannot_connect) {
+  if (fault == Fault::Errors && mostly_fails_to_connect(evidence.own)) fault = Fault::NoConnection;
+  const bool cannot_connect = fault == Fault::NoConnection;
+  if ((std::exchange(member.fault, fault) == Fault::NoConnection) != cannot_connect) {
     member.times = 0;
     member.is_known_bad = false;
   }
   member.stays_bad = std::exchange(member.is_known_bad, true);
-  member.why = is_slow ? "it answers in " + value_text(evidence.own.mean_seconds(), "s") +
-                             "; its siblings need at most " + value_text(all.typical_seconds, "s")
-                       : failures_text(evidence.own, evidence.of_siblings);
-  ++member.times;
-  // A failed connection is retried at a sibling, so an early probation costs clients little.
+  member.why = fault == Fault::Silence ? "it does not answer, while its siblings do"
+                                       : failures_text(evidence.own, evidence.of_siblings);
   member.probation_at =
-      now + (cannot_connect ? doubled(2s, member.times, 30s) : doubled(30s, member.times, 5min));
+      now + doubled(cannot_connect ? kRules.unconnected_for : kRules.out_for, ++member.times);
   enter(member, Stage::Out, now);
 }
 
-void SiblingComparison::judge_suspect(EndpointId id, Member& member, const Totals& all,
-                                      double margin, Instant now) {
+void SiblingComparison::judge_suspect(EndpointId id, Member& member, double margin, Instant now) {
   const Evidence& evidence = member.evidence;
-  if (now < member.since + kSuspectAtLeast) return;
-  const bool fails = fails_more(evidence.own, evidence.of_siblings, margin, kToConfirm);
-  // If all clients are waiting for this endpoint, no further request arrives that could confirm the
-  // suspicion.
-  const bool holds_all_clients = member.backlog.stuck() >= kStuckToConfirm &&
-                                 all.with_stuck_requests == 1 &&
-                                 now >= member.answered_at + kSilentToConfirm;
-  const bool is_slow = !fails && !holds_all_clients && evidence.slow_intervals >= kSlowToConfirm;
-  if (fails || holds_all_clients || is_slow) {
-    if (room() <= 0 || now < no_removal_until_) return enter(member, Stage::Serving, now);
-    if (!fails && holds_all_clients)
-      member.evidence.own.overdue += static_cast<double>(member.backlog.stuck());
+  if (now < member.since + kRules.suspect_min) return;
+  if (fails_more(evidence.own, evidence.of_siblings, margin, kRequests.evidence)) {
+    if (!may_take_out(now)) return enter(member, Stage::Serving, now);
     const double share = (evidence.own + evidence.of_siblings).failure_share();
-    review_ = {id,
-               now + kRemovalReviewTime,
-               intervals_,
-               evidence.of_siblings,
-               std::max((share - evidence.of_siblings.failure_share()) / 2, kRiseMin),
-               is_slow ? evidence.own.mean_seconds() : 0};
-    return take_out(member, is_slow, all, now);
+    review_ = {id, now + kRules.review_for, evidence.of_siblings,
+               std::max((share - evidence.of_siblings.failure_share()) / 2, kRules.rise_min)};
+    return take_out(member, Fault::Errors, now);
   }
-  const bool is_cleared = evidence.slow_intervals < kSlowToSuspect &&
-                          evidence.own.requests() >= kRequestsToClear &&
+  const bool is_cleared = evidence.own.requests() >= kRules.requests_to_pass &&
                           !fails_more(evidence.own, evidence.of_siblings, margin, 0);
-  if (is_cleared || now >= member.since + kSuspectAtMost) enter(member, Stage::Serving, now);
+  if (is_cleared || now >= member.since + kRules.forgotten_after)
+    enter(member, Stage::Serving, now);
 }
 
 void SiblingComparison::judge_probation(Member& member, const Totals& all, double margin,
@@ -231,128 +211,117 @@ void SiblingComparison::judge_probation(Member& member, const Totals& all, doubl
   const Evidence& evidence = member.evidence;
   // probation starts once the endpoint is ready
   if (!member.is_ready) return enter(member, Stage::OnProbation, now);
-  const bool fails = evidence.own.failures() >= kProbationFailuresMin &&
-                     fails_more(evidence.own, evidence.of_siblings, margin, kToFailProbation);
-  if (fails || evidence.slow_intervals >= kSlowToFailProbation)
-    return take_out(member, !fails, all, now);
+  if (evidence.own.failures() >= kRules.failures_min &&
+      fails_more(evidence.own, evidence.of_siblings, margin, kRules.weak_evidence))
+    return take_out(member, Fault::Errors, now);
+  if (is_silent(member, all, now)) return take_out(member, Fault::Silence, now);
   // One successful connection shows that the port is open.
-  const double needed =
-      member.cannot_connect && evidence.own.failures() == 0 ? 1 : kProbationRequests;
-  const bool has_passed = evidence.own.requests() >= needed && evidence.slow_intervals == 0;
+  const bool is_open = member.fault == Fault::NoConnection && evidence.own.failures() == 0;
+  const bool has_passed = evidence.own.requests() >= (is_open ? 1 : kRules.requests_to_pass);
   if (has_passed) member.is_known_bad = false;
-  if (has_passed || now >= member.since + kProbationAtMost) enter(member, Stage::Serving, now);
+  if (has_passed || now >= member.since + kRules.trial_max) enter(member, Stage::Serving, now);
 }
 
 void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, double margin,
                               Instant now) {
-  const Evidence& evidence = member.evidence;
-  switch (member.stage) {
-    case Stage::Suspect: return judge_suspect(id, member, all, margin, now);
-    case Stage::OnProbation: return judge_probation(member, all, margin, now);
-    case Stage::Out:
-      if (now >= member.probation_at) enter(member, Stage::OnProbation, now);
-      return;
-    case Stage::Serving: break;
-  }
-  if (now >= member.since + kForgottenAfter) {
+  if (member.stage == Stage::Out && now >= member.probation_at)
+    return enter(member, Stage::OnProbation, now);
+  if (member.stage == Stage::OnProbation) return judge_probation(member, all, margin, now);
+  if (!member.gets_requests()) return;
+  if (is_silent(member, all, now) && may_take_out(now))
+    return take_out(member, Fault::Silence, now);
+  if (member.stage == Stage::Suspect) return judge_suspect(id, member, margin, now);
+  if (now >= member.since + kRules.forgotten_after) {
     member.times = 0;
     member.is_known_bad = false;
   }
-  if (!member.is_ready || now < no_removal_until_) return;
-  if (evidence.slow_intervals >= kSlowToSuspect ||
-      fails_more(evidence.recent, all.recent - evidence.recent, margin, kToSuspect) ||
-      fails_more(evidence.usual, all.usual - evidence.usual, margin, kToSuspect))
+  const Evidence& evidence = member.evidence;
+  if (now >= no_removal_until_ &&
+      (fails_more(evidence.recent, all.recent - evidence.recent, margin, kRules.weak_evidence) ||
+       fails_more(evidence.usual, all.usual - evidence.usual, margin, kRules.weak_evidence)))
     enter(member, Stage::Suspect, now);
 }
 
-bool SiblingComparison::has_trouble_moved(const Totals& all) const {
-  const RemovalReview& after = *review_;
-  if (fails_more(after.siblings_after, after.siblings_before, after.margin, kToPutBack))
-    return true;
-  const auto has_become_slow = [&](const auto& entry) {
-    const auto slow = static_cast<std::uint64_t>(entry.second.evidence.slow_intervals);
-    return slow >= kSlowToFailProbation && slow <= intervals_ - after.interval;
-  };
-  return after.slow_seconds > 0 && (2 * all.typical_seconds >= after.slow_seconds ||
-                                    std::ranges::any_of(members_, has_become_slow));
-}
-
-// Puts the endpoint back if its siblings fail or are slow in its place. The cause is then a client
-// that was bound to the endpoint, the load, or something that all instances share.
+// Puts the endpoint back if its siblings fail in its place. The cause is then a client that was
+// bound to the endpoint, the load, or something that all instances share.
 void SiblingComparison::review_removal(const Totals& all, Instant now) {
   if (!review_) return;
   const auto member = members_.find(review_->endpoint);
   if (now >= review_->until || member == members_.end() || member->second.stage != Stage::Out)
     return review_.reset();
   review_->siblings_after += all.interval;
-  if (!has_trouble_moved(all)) return;
+  if (!fails_more(review_->siblings_after, review_->siblings_before, review_->margin,
+                  kRules.weak_evidence))
+    return;
   review_.reset();
-  member->second.times = 0;
-  member->second.is_known_bad = false;
-  enter(member->second, Stage::Serving, now);
-  if (now >= no_removal_until_ + kForgottenAfter) useless_removals_ = 0;
-  no_removal_until_ = now + doubled(1min, ++useless_removals_, 30min);
+  put_back(member->second, now);
+  if (now >= no_removal_until_ + kRules.forgotten_after) useless_removals_ = 0;
+  no_removal_until_ = now + doubled(kRules.pause_for, ++useless_removals_);
 }
 
 void SiblingComparison::on_counts(const ServiceList& list, const Service& service,
                                   CountsByEndpoint& counts, Instant now) {
   const Duration interval = counted_at_ == kNever ? Duration{0} : now - counted_at_;
   counted_at_ = now;
-  first_counted_at_ = std::min(first_counted_at_, now);
   ++intervals_;
   for (const auto& [id, endpoint] : service.endpoints) {
-    if (endpoint.state == EndpointState::Ready && !members_.contains(id))
-      members_.emplace(id, Member{.first_seen = now, .since = now, .answered_at = now});
+    if (endpoint.state == EndpointState::Ready) members_.try_emplace(id, Member{.since = now});
   }
   follow(list, service);
   count(counts, interval, now);
   const std::optional<double> margin =
-      service.terms.outlier_threshold.share(kDefaultOutlierPercent);
+      service.terms.outlier_threshold.share(kRules.default_percent);
   if (!margin) return;
   const Totals all = totals(counts);
   review_removal(all, now);
   for (auto& [id, member] : members_) {
-    if (member.gets_requests()) {
-      const auto own = counts.find(id);
-      add_evidence(member,
-                   own == counts.end() ? RequestTally{} : RequestTally::of(own->second.counts), all,
-                   now);
-    }
+    if (member.gets_requests()) add_evidence(member, RequestTally::of(counts.at(id).counts), all);
     judge(id, member, all, *margin, now);
-    is_undisturbed_ = is_undisturbed_ && member.stage == Stage::Serving;
+    is_undisturbed_ = is_undisturbed_ && member.is_undisturbed();
   }
 }
 
 std::map<EndpointId, std::uint32_t> SiblingComparison::weights(const Service& service) const {
   std::map<EndpointId, std::uint32_t> weights;
   for (const auto& [id, member] : members_) {
-    if (member.stage == Stage::Serving) continue;
-    const std::uint32_t usual = service.endpoints.at(id).weight;
-    if (member.stage != Stage::Suspect) {
-      weights[id] = member.stage == Stage::Out ? 0 : std::max(usual / 10, 1U);
-    } else if (service.terms.balance == Balance::RoundRobin) {
-      // Keep changing the suspect's weight. If every third request is faulty, round robin with
-      // fixed weights would send all faulty requests to the same one of three instances.
-      weights[id] = std::max(usual * static_cast<std::uint32_t>(7 + intervals_ % 2) / 10, 1U);
-    }
+    // With another balancing method, a new weight would move clients or be of no use.
+    if (member.is_undisturbed() ||
+        (!member.is_out() && service.terms.balance != Balance::RoundRobin))
+      continue;
+    // Keep changing the suspect's weight. If every third request is faulty, round robin with fixed
+    // weights would send all faulty requests to the same one of three instances.
+    const std::uint32_t percent = member.is_out() ? kRules.probation_weight_percent
+                                  : member.stage == Stage::Suspect
+                                      ? kRules.suspect_weight_percent + intervals_ % 2 * 10
+                                      : kRules.slow_weight_percent;
+    const std::uint32_t reduced = std::max(service.endpoints.at(id).weight * percent / 100, 1U);
+    weights[id] = member.stage == Stage::Out ? 0 : reduced;
   }
   return weights;
 }
 
-void SiblingComparison::add_outliers(const Service& service, std::vector<Outlier>& all) const {
+void SiblingComparison::add_outliers(const Service& service, TrafficReport& report) const {
   for (const auto& [id, member] : members_) {
-    if (member.stage != Stage::Out && member.stage != Stage::OnProbation) continue;
+    if (!member.is_out() && !member.evidence.is_slow) continue;
     const Endpoint& endpoint = service.endpoints.at(id);
     const std::string which = (id & kNotAnInstance) != 0
                                   ? "endpoint " + endpoint.address.text()
                                   : "instance " + std::to_string(id) + " on " + endpoint.node;
-    all.push_back({endpoint.workload, id, which, member.why, member.times, member.cannot_connect,
-                   member.stage == Stage::OnProbation, member.stays_bad});
+    if (!member.is_out()) {
+      report.slow.push_back({endpoint.workload, id, which, member.why});
+      continue;
+    }
+    const bool is_waiting = member.fault == Fault::Silence && !member.stays_bad &&
+                            member.silence.failed < kRules.failures_min;
+    report.outliers.push_back({endpoint.workload, id, which, member.why, member.times,
+                               member.fault == Fault::NoConnection,
+                               member.stage == Stage::OnProbation, member.stays_bad, is_waiting});
   }
 }
 
 bool SiblingComparison::can_be_forgotten(Instant now) const {
-  return is_undisturbed_ && now >= std::max(last_request_ + kForgottenAfter, no_removal_until_);
+  return is_undisturbed_ &&
+         now >= std::max(last_request_ + kRules.forgotten_after, no_removal_until_);
 }
 
 }  // namespace muster::discovery

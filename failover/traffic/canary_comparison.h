@@ -1,4 +1,5 @@
-// Compares the failed requests of a workload's new revision with those of the old one.
+// Compares the failed requests of a workload's new revision with those of the old one,
+// interval by interval. An outage that both share then counts for neither.
 //
 // Core; one for each workload with requests.
 #pragma once
@@ -8,6 +9,7 @@
 
 #include "base/model/cluster_state.h"
 #include "base/request_tally.h"
+#include "base/traffic_rules.h"
 
 namespace muster::failover {
 
@@ -21,17 +23,36 @@ class CanaryComparison {
                                     Instant now) const;
 
  private:
+  // The intervals in which both revisions had requests. Plain totals would mislead, because the
+  // traffic shifts to the new revision.
+  struct SideBySide {
+    int intervals = 0;
+    RequestTally of_new{};
+    double old_requests = 0;
+    double expected_failures = 0;  // of `of_new`, had it failed like the old revision each time
+    // The sums of the Cochran-Mantel-Haenszel test.
+    double excess = 0;
+    double variance = 0;
+    void add(const RequestTally& fresh, const RequestTally& old);
+    [[nodiscard]] RequestTally of_old() const;  // weighted like `of_new`. Pre: intervals > 0
+    [[nodiscard]] bool differs() const;
+  };
   struct Rollout {
     std::uint64_t revision = 0;
-    RequestTally before{};  // before the rollout began
-    RequestTally of_new{};
-    RequestTally of_old{};
-    FadingTally of_old_lately{std::chrono::seconds(1)};
+    RequestTally before{};       // before the rollout began
     Instant new_since = kNever;  // the first request to the new revision
-    Instant old_until{};         // the last request to the old revision
+    RequestTally of_new{};       // this and of_old: since new_since
+    RequestTally of_old{};
+    Instant interval_began{};
+    RequestTally interval_new{};
+    RequestTally interval_old{};
+    SideBySide beside{};
   };
+  [[nodiscard]] std::string comparison(const WorkloadRecord& record, bool is_inherited,
+                                       double margin) const;
+
   // The workload's recent requests; during a rollout, only those of the stable revision.
-  FadingTally before_{std::chrono::minutes(2)};
+  FadingTally before_{kTrafficRules.requests.kept_for};
   Rollout rollout_;
 };
 

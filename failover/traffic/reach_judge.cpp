@@ -4,47 +4,21 @@
 
 #include "base/model/instance_index.h"
 #include "base/request_tally.h"
-#include "failover/healing/rules.h"
-#include "failover/placement/feasibility.h"
-#include "failover/placement/instance_numbers.h"
+#include "base/traffic_rules.h"
 
 namespace muster::failover {
 namespace {
 
 using namespace std::chrono_literals;
 
+constexpr const TrafficRules::Reach& kRules = kTrafficRules.reach;
+constexpr Duration kFirstPause = kRules.measure_again.first;
+constexpr Duration kMeasuredWithin =
+    kRules.series_probes * kRules.series_period + kRules.timeout + 3s;
+// Limits on work and memory.
 constexpr std::size_t kMeasurementsMax = 32;  // concurrent measurements
 constexpr std::size_t kSuspectsAtOnce = 16;   // per workload
-constexpr std::size_t kSiblingsMeasured = 2;
 constexpr std::size_t kRevisionsKept = 8;
-constexpr Duration kMeasuredWithin = kProbesInSeries * kSeriesProbeEvery + kReachTimeout + 3s;
-constexpr Duration kFirstPause = 5s;
-constexpr Duration kPauseMax = 1min;
-constexpr Duration kDoubtedFor = 5min;
-// If the instances on this many nodes in a row cannot be reached, moving does not help.
-constexpr std::uint32_t kUnaidedExclusionsMax = 2;
-
-bool is_alone(const ClusterState& state, const Placement& instance) {
-  return std::ranges::none_of(placements_of(state, instance.workload), [&](const Placement* one) {
-    return one != &instance && reach_target(state, {one->instance}).has_value();
-  });
-}
-
-// Returns the host of a node to which healing could move the instance; empty if there is none.
-// `turn` rotates through the candidates.
-std::string host_to_move_to(const ClusterState& state, const Placement& instance,
-                            std::uint64_t turn) {
-  constexpr std::size_t kCandidatesMax = 8;
-  const WorkloadRecord& record = state.workloads.at(instance.workload);
-  if (!may_heal(record.spec) || stays_with_its_data(record, instance)) return "";
-  std::vector<std::string> hosts;
-  for (const auto& [name, node] : state.nodes) {
-    if (name != instance.node && !why_closed(node) && ever_fits(node, record.spec))
-      hosts.push_back(node.info.rpc.host);
-    if (hosts.size() == kCandidatesMax) break;
-  }
-  return hosts.empty() ? "" : hosts[turn % hosts.size()];
-}
 
 }  // namespace
 
@@ -54,7 +28,7 @@ class ReachJudge::Conclusion {
   Conclusion(const WorkloadRecord& record, const Measurement& measurement)
       : measurement_(measurement),
         threshold_((record.spec.service ? record.spec.service->loss_threshold : Threshold{})
-                       .share(kDefaultLossPercent)
+                       .share(kRules.default_percent)
                        .value_or(1)) {}
 
   [[nodiscard]] std::vector<const Vote*> lossy_votes(ReachId id) const {
@@ -64,13 +38,19 @@ class ReachJudge::Conclusion {
     }
     return lossy;
   }
-  [[nodiscard]] bool is_down(ReachId id) const { return lossy_votes(id).size() >= kObserversMin; }
+  [[nodiscard]] bool is_down(ReachId id) const {
+    return lossy_votes(id).size() >= kRules.observers_min;
+  }
   [[nodiscard]] bool is_reached(ReachId id) const {
-    return !is_down(id) && measurement_.votes.at(id).size() >= kObserversMin;
+    return !is_down(id) && measurement_.votes.at(id).size() >= kRules.observers_min;
   }
   [[nodiscard]] bool is_blocked(ReachId id) const {
     return std::ranges::all_of(lossy_votes(id),
                                [](const Vote* vote) { return vote->missed == vote->probes; });
+  }
+  [[nodiscard]] bool is_cut_off(ReachId id) const {
+    return std::ranges::all_of(measurement_.votes.at(id),
+                               [](const Vote& vote) { return 2 * vote.missed > vote.probes; });
   }
 
   [[nodiscard]] bool has_reached_sibling(const Placement& instance) const {
@@ -78,13 +58,6 @@ class ReachJudge::Conclusion {
       const ReachId id = entry.first;
       return id.instance != instance.instance && !id.is_floating && is_reached(id);
     });
-  }
-  // Whether another node's port could be reached. One dissenting vote is disregarded: the other
-  // host may be one of the observers, and its firewall does not stop its own probe.
-  [[nodiscard]] bool would_move_help(ReachId id) const {
-    const std::vector<Vote>& votes = measurement_.votes.at(id);
-    const auto dropped = std::ranges::count(votes, true, &Vote::is_dropped_elsewhere);
-    return measurement_.can_move && (dropped == 0 || dropped + 1 < std::ssize(votes));
   }
 
   [[nodiscard]] std::string text(const Placement& instance, const ReachTarget& target) const {
@@ -126,7 +99,6 @@ void ReachJudge::measure_soon(const std::string& name, Workload& workload, Insta
 
 void ReachJudge::on_reached(const Placement& instance, ReachId id, Instant now) {
   Workload& workload = workloads_[instance.workload];
-  workload.unaided_exclusions.erase(id.is_floating);
   workload.reached_targets.insert(id);
   const bool is_first = workload.reached.emplace(instance.revision, id.is_floating).second;
   while (workload.reached.size() > kRevisionsKept) workload.reached.erase(workload.reached.begin());
@@ -156,8 +128,8 @@ void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
       std::ranges::count(votes->second, observer, &Vote::observer) != 0)
     return;
   // Fewer probes mean that the observer was not able to send them, so its vote is ignored.
-  if (2 * result.probes >= kProbesInSeries)
-    votes->second.push_back({observer, result.probes, result.missed, result.is_dropped_elsewhere});
+  if (2 * result.probes >= kRules.series_probes)
+    votes->second.push_back({observer, result.probes, result.missed});
   if (--workload.measurement->awaited == 0) schedule(name, workload, now);
 }
 
@@ -207,7 +179,7 @@ std::set<ReachId> ReachJudge::choose(const ClusterState& state, const std::strin
     chosen.insert({id, ReachId{id.instance}});
     workload.measured_last = id;
   }
-  const std::size_t most = chosen.size() + kSiblingsMeasured;
+  const std::size_t most = chosen.size() + kRules.siblings_measured;
   for (const Placement* sibling : chosen.empty() ? Placements() : placements_of(state, name)) {
     const ReachId id{sibling->instance};
     if (chosen.size() < most && !workload.suspects.contains(id) && reach_target(state, id))
@@ -221,10 +193,6 @@ void ReachJudge::begin(const ClusterState& state, const std::string& name, Workl
   const std::set<ReachId> chosen = choose(state, name, workload);
   if (chosen.empty()) return schedule(name, workload, kNever);
   Measurement& measurement = workload.measurement.emplace(Measurement{++last_series_});
-  const Placement& first = state.placements.at(chosen.begin()->instance);
-  const std::string other_host =
-      is_alone(state, first) ? host_to_move_to(state, first, last_series_) : "";
-  measurement.can_move = !other_host.empty();
   std::map<NodeName, std::vector<ReachId>> by_observer;
   for (const ReachId id : chosen) {
     measurement.votes[id];
@@ -234,32 +202,26 @@ void ReachJudge::begin(const ClusterState& state, const std::string& name, Workl
     }
   }
   for (auto& [observer, ids] : by_observer)
-    orders.emplace_back(observer, ReachSeries{measurement.series, std::move(ids), other_host});
+    orders.emplace_back(observer, ReachSeries{measurement.series, std::move(ids)});
   ++measurements_;
   schedule(name, workload, now + kMeasuredWithin);
 }
 
 // Returns nullopt if the target is unreachable, but that is not a fault.
 std::optional<Unreachable> ReachJudge::judge(const ClusterState& state, const Conclusion& found,
-                                             ReachId id, Workload& workload,
+                                             ReachId id, const Workload& workload,
                                              const IsAnswering& is_answering) const {
   const Placement& instance = state.placements.at(id.instance);
-  const bool is_single = is_alone(state, instance);
   if (!workload.reached.contains({instance.revision, id.is_floating}) ||
-      (!id.is_floating && found.is_blocked(id) && is_answering(instance, is_single)))
+      (!id.is_floating && found.is_blocked(id) && is_answering(instance)))
     return std::nullopt;
   const auto before = unreachable_.find(id.instance);
   Unreachable verdict = before != unreachable_.end()
                             ? before->second
                             : Unreachable{found.text(instance, *reach_target(state, id))};
-  const bool has_sibling = found.has_reached_sibling(instance);
   // A reachable sibling does not show that the floating IP would work on the sibling's node.
-  const bool is_aided = has_sibling && !id.is_floating;
-  const bool is_worth_a_try = has_sibling || (is_single && found.would_move_help({id.instance}));
-  verdict.is_excluded =
-      is_aided ||
-      (is_worth_a_try && (verdict.is_excluded ||
-                          workload.unaided_exclusions[id.is_floating]++ < kUnaidedExclusionsMax));
+  verdict.is_excluded = !id.is_floating && found.has_reached_sibling(instance);
+  verdict.is_cut_off = found.is_cut_off(id);
   return verdict;
 }
 
@@ -283,7 +245,7 @@ void ReachJudge::conclude(const ClusterState& state, const std::string& name, Wo
     if (found.is_reached(id) || has_too_few_observers) {
       workload.suspects.erase(id);
       for (const Vote* vote : found.lossy_votes(id))
-        doubted_until_[vote->observer] = now + kDoubtedFor;
+        doubted_until_[vote->observer] = now + kRules.doubted_for;
     }
     if (!found.is_down(id)) continue;
     workload.suspects.insert(id);
@@ -292,7 +254,7 @@ void ReachJudge::conclude(const ClusterState& state, const std::string& name, Wo
       verdicts[id.instance] = std::move(*verdict);
   }
   for (const auto& [id, votes] : measurement.votes) {
-    if (votes.size() >= kObserversMin || !workload.suspects.contains(id))
+    if (votes.size() >= kRules.observers_min || !workload.suspects.contains(id))
       unreachable_.erase(id.instance);
   }
   for (auto& [instance, verdict] : verdicts) unreachable_[instance] = std::move(verdict);
@@ -301,7 +263,7 @@ void ReachJudge::conclude(const ClusterState& state, const std::string& name, Wo
   });
   workload.pause = workload.suspects.empty()
                        ? Duration{0}
-                       : std::clamp(2 * workload.pause, kFirstPause, kPauseMax);
+                       : std::clamp(2 * workload.pause, kFirstPause, kRules.measure_again.most);
   if (!workload.suspects.empty())
     schedule(name, workload,
              now + (is_unmeasured ? std::min(workload.pause, kFirstPause) : workload.pause));

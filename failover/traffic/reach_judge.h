@@ -1,4 +1,5 @@
-// Decides which instances other nodes cannot reach, and which of those get no traffic.
+// Decides which instances other nodes cannot reach, and which of those lose their traffic to a
+// sibling that is reached.
 //
 // Core; the coordinator has one for each term. One missed probe makes an instance a suspect. All
 // its observers then measure its loss with a series of probes, and that of two siblings (instances
@@ -21,13 +22,14 @@ namespace muster::failover {
 struct Unreachable {
   std::string why;           // human-readable; names the node and the port
   bool is_excluded = false;  // false if it keeps its traffic, because nothing better is available
+  bool is_cut_off = false;   // most connections fail, so resent packets do not hide the loss
 };
 using Unreachables = std::map<InstanceId, Unreachable>;
 
 class ReachJudge {
  public:
   // See TrafficTable::is_answering().
-  using IsAnswering = std::function<bool(const Placement&, bool anywhere)>;
+  using IsAnswering = std::function<bool(const Placement&)>;
 
   // Pre: `targets` outlives this object.
   explicit ReachJudge(const ReachTargets& targets) : targets_(targets) {}
@@ -49,21 +51,16 @@ class ReachJudge {
     NodeName observer;
     std::uint32_t probes = 0;
     std::uint32_t missed = 0;
-    bool is_dropped_elsewhere = false;
   };
   struct Measurement {
     std::uint64_t series = 0;
     std::map<ReachId, std::vector<Vote>> votes{};
     std::size_t awaited = 0;
-    bool can_move = false;  // the workload has a single instance, which another node could take
   };
   struct Workload {
     // The revisions that have been reached, each with ReachId::is_floating.
     std::set<std::pair<std::uint64_t, bool>> reached;
     std::set<ReachId> reached_targets;  // kept because an in-place update changes their revision
-    // By ReachId::is_floating: how many instances were excluded from traffic although no reachable
-    // sibling showed that they were at fault. Reset when an instance is reached.
-    std::map<bool, std::uint32_t> unaided_exclusions;
     std::set<ReachId> suspects;
     ReachId measured_last{};
     std::optional<Measurement> measurement;
@@ -81,7 +78,7 @@ class ReachJudge {
   void begin(const ClusterState& state, const std::string& name, Workload& workload,
              std::vector<std::pair<NodeName, ReachSeries>>& orders, Instant now);
   [[nodiscard]] std::optional<Unreachable> judge(const ClusterState& state, const Conclusion& found,
-                                                 ReachId id, Workload& workload,
+                                                 ReachId id, const Workload& workload,
                                                  const IsAnswering& is_answering) const;
   void conclude(const ClusterState& state, const std::string& name, Workload& workload,
                 const IsAnswering& is_answering, Instant now);

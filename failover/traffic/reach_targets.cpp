@@ -4,16 +4,14 @@
 
 #include "base/hosts.h"
 #include "base/model/instance_index.h"
+#include "base/traffic_rules.h"
 #include "failover/state/revisions.h"
 #include "workloads/spec/container.h"
 
 namespace muster::failover {
 namespace {
 
-constexpr Duration kProbeEveryMin = std::chrono::seconds(5);
-constexpr Duration kProbeEveryMax = std::chrono::seconds(30);
-// Short, because all clients of the workload depend on the floating IP.
-constexpr Duration kFloatingProbeEvery = std::chrono::seconds(2);
+constexpr const TrafficRules::Reach& kRules = kTrafficRules.reach;
 constexpr std::size_t kInstancesReadAtOnce = 5000;  // takes a few milliseconds
 
 bool is_network_probe(const ProbeSpec& probe) {
@@ -69,23 +67,25 @@ std::optional<ReachTarget> reach_target(const ClusterState& state, ReachId id) {
     return std::nullopt;
   const WorkloadSpec& spec = spec_of(record->second, instance.revision);
   const BoxedOptional<ServiceSpec>& service = record->second.spec.service;
-  if (!spec.readiness || !is_network_probe(*spec.readiness) ||
-      (service && service->loss_threshold.is_off))
+  const Threshold threshold = service ? service->loss_threshold : Threshold{};
+  if (!spec.readiness || !is_network_probe(*spec.readiness) || threshold.is_off)
     return std::nullopt;
   if (id.is_floating &&
       !(spec.floating_address && (spec.exclusive || status.standing == Standing::Active)))
     return std::nullopt;
   ProbeSpec probe = for_observers(*spec.readiness);
+  // A server may count connections that never log in against their source, as MariaDB does.
+  if (probe.kind == ProbeKind::Tcp && threshold == Threshold{}) return std::nullopt;
   if (probe.port == 0) probe.port = instance.port;
   const std::string& own = node->second.info.rpc.host;
   probe.host = workloads::served_at(spec, probe.port, own);
   if (is_loopback(probe.host) && !is_loopback(own)) return std::nullopt;
-  probe.timeout = kReachTimeout;
-  probe.period = std::clamp(spec.readiness->period, kProbeEveryMin, kProbeEveryMax);
+  probe.timeout = kRules.timeout;
+  probe.period = std::clamp(spec.readiness->period, kRules.period_min, kRules.period_max);
   if (id.is_floating) {
     const std::string& prefix = spec.floating_address->ip;
     probe.host = prefix.substr(0, prefix.find('/'));
-    probe.period = kFloatingProbeEvery;
+    probe.period = kRules.floating_period;
   }
   return ReachTarget{id, std::move(probe)};
 }
@@ -99,12 +99,12 @@ const std::vector<NodeName>& ReachTargets::observers_of(const NodeName& node) co
 std::vector<NodeName> ReachTargets::choose_observers(const NodeName& node) const {
   std::vector<NodeName> observers;
   auto next = ring_.upper_bound({place_on_ring(node), node});
-  for (std::size_t left = ring_.size(); left != 0 && observers.size() < kObservers;
+  for (std::size_t left = ring_.size(); left != 0 && observers.size() < kRules.observers;
        --left, ++next) {
     if (next == ring_.end()) next = ring_.begin();
     if (next->second != node) observers.push_back(next->second);
   }
-  if (observers.size() < kObserversMin) observers.clear();
+  if (observers.size() < kRules.observers_min) observers.clear();
   return observers;
 }
 

@@ -16,10 +16,6 @@
 
 namespace muster::failover {
 
-inline constexpr std::size_t kObservers = 3;
-// a single observer cannot show whose link is broken
-inline constexpr std::size_t kObserversMin = 2;
-
 // Returns nullopt if other nodes do not probe this target.
 [[nodiscard]] std::optional<ReachTarget> reach_target(const ClusterState& state, ReachId id);
 

@@ -32,7 +32,8 @@ struct TrafficSummary {
   RequestTally total{};
   std::map<std::uint64_t, RequestTally> endpoints{};
   std::vector<std::pair<NodeName, Outlier>> outliers{};  // each with its load balancer
-  std::shared_ptr<const TrafficHistory> history{};       // never null
+  std::vector<std::pair<NodeName, Outlier>> slow{};
+  std::shared_ptr<const TrafficHistory> history{};  // never null
 };
 using TrafficSummaries = CowMap<std::string, TrafficSummary>;  // by workload
 

@@ -5,12 +5,7 @@
 namespace muster::failover {
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr Duration kReportLifetime = 15s;  // load balancers repeat their outliers every 5 s
-constexpr Duration kEndpointKept = 2min;   // after its last request
-constexpr Duration kBalancerMemory = 30s;  // for a load balancer's share of the requests
-constexpr Duration kAnsweredWithin = 2s;
+constexpr const TrafficRules::Requests& kRules = kTrafficRules.requests;
 
 }  // namespace
 
@@ -33,7 +28,13 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
     WorkloadTraffic& workload = entry_of(row.workload, now);
     workload.total.add(requests, now);
     workload.step += requests;
-    workload.balancers.try_emplace(balancer, kBalancerMemory).first->second.add(requests, now);
+    workload.balancers.try_emplace(balancer, kRules.usual_memory).first->second.add(requests, now);
+    if (row.counts.answers != 0) {
+      workload.answered_at = now;
+      workload.unconnected_since = kNever;
+    } else if (row.counts.failed_connections != 0) {
+      workload.unconnected_since = std::min(workload.unconnected_since, now);
+    }
     const auto instance = state.placements.find(row.endpoint);
     if (instance == state.placements.end() || instance->second.workload != row.workload ||
         record == state.workloads.end())
@@ -41,15 +42,16 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
     EndpointTraffic& endpoint = workload.endpoints[row.endpoint];
     endpoint.tally.add(requests, now);
     endpoint.counted_at = now;
-    if (row.counts.answers > row.counts.errors)
-      (instance->second.node == balancer ? endpoint.answered_own_node
-                                         : endpoint.answered_other_node) = now;
+    endpoint.has_answered = endpoint.has_answered || row.counts.answers != 0;
+    endpoint.had_overdue = endpoint.had_overdue || row.counts.overdue != 0;
+    if (row.counts.answers > row.counts.errors && instance->second.node != balancer)
+      endpoint.answered_other_node = now;
     workload.canary.add(record->second, instance->second, requests, now);
   }
-  if (report.outliers.empty()) {
+  if (report.outliers.empty() && report.slow.empty()) {
     balancers_.erase(balancer);
   } else {
-    balancers_[balancer] = {report.outliers, now};
+    balancers_[balancer] = {report.outliers, report.slow, now};
   }
 }
 
@@ -85,11 +87,14 @@ void TrafficTable::find_lasting(const WorkloadTraffic& workload, const TrafficSu
 
 void TrafficTable::refresh(const ClusterState& state, Instant now) {
   if (!std::exchange(has_refreshed_, true)) first_state_ = state.workloads;
-  std::erase_if(balancers_,
-                [&](const auto& one) { return now > one.second.reported_at + kReportLifetime; });
-  std::map<std::string_view, std::vector<std::pair<NodeName, Outlier>>> outliers;
+  std::erase_if(balancers_, [&](const auto& one) {
+    return now > one.second.reported_at + kRules.report_lifetime;
+  });
+  std::map<std::string_view, TrafficSummary> listed;
   for (const auto& [name, balancer] : balancers_) {
-    for (const Outlier& one : balancer.outliers) outliers[one.workload].emplace_back(name, one);
+    for (const Outlier& one : balancer.outliers)
+      listed[one.workload].outliers.emplace_back(name, one);
+    for (const Outlier& one : balancer.slow) listed[one.workload].slow.emplace_back(name, one);
   }
   std::erase_if(workloads_, [&](const auto& one) {
     const auto& [name, workload] = one;
@@ -101,13 +106,13 @@ void TrafficTable::refresh(const ClusterState& state, Instant now) {
   lasting_outliers_.clear();
   for (auto& [name, workload] : workloads_) {
     std::erase_if(workload.endpoints,
-                  [&](const auto& one) { return now > one.second.counted_at + kEndpointKept; });
+                  [&](const auto& one) { return now > one.second.counted_at + kRules.kept_for; });
     extend_history(workload, now);
-    TrafficSummary summary{.total = workload.total.per_second(now), .history = workload.history};
+    TrafficSummary summary = std::move(listed[name]);
+    summary.total = workload.total.per_second(now);
+    summary.history = workload.history;
     for (const auto& [id, endpoint] : workload.endpoints)
       summary.endpoints.emplace_hint(summary.endpoints.end(), id, endpoint.tally.per_second(now));
-    if (const auto own = outliers.find(name); own != outliers.end())
-      summary.outliers = std::move(own->second);
     find_lasting(workload, summary, now);
     summaries_.put(name, std::move(summary));
     const auto record = state.workloads.find(name);
@@ -120,13 +125,31 @@ void TrafficTable::refresh(const ClusterState& state, Instant now) {
   }
 }
 
-bool TrafficTable::is_answering(const Placement& instance, bool anywhere, Instant now) const {
+const TrafficTable::EndpointTraffic* TrafficTable::find(const Placement& instance) const {
   const auto workload = workloads_.find(instance.workload);
-  if (workload == workloads_.end()) return false;
+  if (workload == workloads_.end()) return nullptr;
   const auto endpoint = workload->second.endpoints.find(instance.instance);
-  if (endpoint == workload->second.endpoints.end()) return false;
-  return endpoint->second.answered_other_node >= now - kAnsweredWithin ||
-         (anywhere && endpoint->second.answered_own_node >= now - kAnsweredWithin);
+  return endpoint == workload->second.endpoints.end() ? nullptr : &endpoint->second;
+}
+
+bool TrafficTable::is_answering(const Placement& instance, Instant now) const {
+  const EndpointTraffic* endpoint = find(instance);
+  return endpoint != nullptr &&
+         endpoint->answered_other_node >= now - kTrafficRules.reach.answered_within;
+}
+
+bool TrafficTable::awaits_first_answer(const Placement& instance) const {
+  const EndpointTraffic* endpoint = find(instance);
+  return endpoint != nullptr && endpoint->had_overdue && !endpoint->has_answered;
+}
+
+std::optional<bool> TrafficTable::is_served(const std::string& workload, Instant now) const {
+  const auto found = workloads_.find(workload);
+  if (found == workloads_.end()) return std::nullopt;
+  // A failed connection is retried, so an answer may still follow.
+  if (found->second.unconnected_since <= now - kTrafficRules.alerts.failing_for) return false;
+  if (found->second.answered_at >= now - kRules.kept_for) return true;
+  return std::nullopt;
 }
 
 double TrafficTable::measure(const std::string& workload, InstanceId instance,

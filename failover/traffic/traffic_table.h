@@ -38,20 +38,24 @@ class TrafficTable {
     return lasting_outliers_;
   }
 
-  // Whether a load balancer on another node has just had a response from the instance. With
-  // `anywhere`, one on the instance's own node counts too.
-  [[nodiscard]] bool is_answering(const Placement& instance, bool anywhere, Instant now) const;
+  // Whether a load balancer on another node has just had a response from the instance.
+  [[nodiscard]] bool is_answering(const Placement& instance, Instant now) const;
+  // Whether the instance has had overdue requests, and has not answered a single request yet.
+  [[nodiscard]] bool awaits_first_answer(const Placement& instance) const;
+  // Whether the load balancers reach the workload; nullopt if they have not tried lately.
+  [[nodiscard]] std::optional<bool> is_served(const std::string& workload, Instant now) const;
   // Evaluates a traffic query of base/model/workload_rules.h. An `instance` of 0 means all
   // together.
   [[nodiscard]] double measure(const std::string& workload, InstanceId instance,
                                std::string_view query) const;
 
  private:
-  static constexpr Duration kMemory = std::chrono::seconds(10);
+  static constexpr Duration kMemory = kTrafficRules.requests.shown_memory;
   struct EndpointTraffic {
     FadingTally tally{kMemory};
     Instant counted_at{};
-    Instant answered_own_node = Instant::min();
+    bool has_answered = false;
+    bool had_overdue = false;
     Instant answered_other_node = Instant::min();
   };
   struct WorkloadTraffic {
@@ -61,18 +65,22 @@ class TrafficTable {
     CanaryComparison canary;
     RequestTally step;  // since history->until
     std::shared_ptr<const TrafficHistory> history;
+    Instant answered_at = Instant::min();
+    Instant unconnected_since = kNever;  // the first failed connection after answered_at
     Instant counted_at{};
   };
   struct Balancer {
     std::vector<Outlier> outliers;
+    std::vector<Outlier> slow;
     Instant reported_at{};
   };
   WorkloadTraffic& entry_of(const std::string& workload, Instant now);
+  [[nodiscard]] const EndpointTraffic* find(const Placement& instance) const;  // may be null
   static void extend_history(WorkloadTraffic& workload, Instant now);
   void find_lasting(const WorkloadTraffic& workload, const TrafficSummary& summary, Instant now);
 
   std::map<std::string, WorkloadTraffic> workloads_;
-  std::map<NodeName, Balancer> balancers_;  // only those that report outliers
+  std::map<NodeName, Balancer> balancers_;  // only those that report outliers or slow endpoints
   bool has_refreshed_ = false;
   decltype(ClusterState::workloads) first_state_;  // the workloads at the first refresh()
   TrafficSummaries summaries_;

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 
+#include "base/traffic_rules.h"
+
 namespace muster::health {
 namespace {
 
 constexpr const char* kCheckName = "(reach)";  // not a valid name for a check
 constexpr Duration kFirstProbeWithin = std::chrono::seconds(1);
 constexpr Duration kFirstProbeSpacing = std::chrono::milliseconds(10);  // on average
-constexpr std::uint32_t kProbesElsewhere = 3;
 constexpr Duration kSuccessReportDelay = std::chrono::milliseconds(500);
 
 SharedOrder order_for(const ProbeSpec& probe) {
@@ -30,7 +31,7 @@ void ReachProber::on_orders(const ReachOrders& orders, Instant now) {
   std::set<ReachId> gone = std::exchange(by_node_[orders.node], {});
   const Duration spread = kFirstProbeWithin + std::ssize(orders.targets) * kFirstProbeSpacing;
   for (const ReachTarget& one : orders.targets) {
-    if (is_local(one.probe.kind) || one.probe.period < kSeriesProbeEvery) continue;
+    if (is_local(one.probe.kind) || one.probe.period < kTrafficRules.reach.series_period) continue;
     by_node_[orders.node].insert(one.id);
     gone.erase(one.id);
     Target& target = targets_[one.id];
@@ -57,17 +58,8 @@ void ReachProber::on_series(const ReachSeries& series, Instant now) {
     }
     Target& target = found->second;
     target.series = {id, series.series};
-    target.probes_to_start = target.probes_to_finish = kProbesInSeries;
-    target.elsewhere = nullptr;
-    if (id == series.targets.front() && !series.other_host.empty()) {
-      ProbeSpec connection;
-      connection.host = series.other_host;
-      connection.port = target.order->spec.probe.port;
-      connection.timeout = kReachTimeout;
-      target.elsewhere = order_for(connection);
-      target.series.is_dropped_elsewhere = true;  // until the other host responds
-    }
-    schedule(id, target, now + rng_.below(kSeriesProbeEvery));
+    target.probes_to_start = target.probes_to_finish = kTrafficRules.reach.series_probes;
+    schedule(id, target, now + rng_.below(kTrafficRules.reach.series_period));
   }
 }
 
@@ -96,9 +88,6 @@ bool ReachProber::on(const CheckEnded& event, Instant now) {
   if (run.mapped().series == 0) {
     if (was_run && std::exchange(target.was_missed, is_missed) != is_missed)
       report({id, 0, 1, is_missed ? 1U : 0U}, is_missed ? now : now + kSuccessReportDelay);
-  } else if (run.mapped().series == target.series.series && run.mapped().is_elsewhere) {
-    if (!is_missed || 2 * event.result.took < kReachTimeout)
-      target.series.is_dropped_elsewhere = false;
   } else if (run.mapped().series == target.series.series) {
     target.series.probes += was_run ? 1 : 0;
     target.series.missed += is_missed ? 1 : 0;
@@ -121,15 +110,11 @@ std::vector<RunCheck> ReachProber::take_due(Instant now) {
     Target& target = targets_.at(id);
     runs_[++last_run_] = {id, target.probes_to_start != 0 ? target.series.series : 0};
     due.push_back({target.order, last_run_});
-    if (target.elsewhere && target.probes_to_start + kProbesElsewhere > kProbesInSeries) {
-      runs_[++last_run_] = {id, target.series.series, true};
-      due.push_back({target.elsewhere, last_run_});
-    }
     if (target.probes_to_start != 0) --target.probes_to_start;
     // Without jitter, the nodes that probe a target would stay synchronized after a series.
     const Duration period = target.order->spec.probe.period;
     schedule(id, target,
-             now + (target.probes_to_start != 0 ? kSeriesProbeEvery
+             now + (target.probes_to_start != 0 ? kTrafficRules.reach.series_period
                                                 : period * 3 / 4 + rng_.below(period / 2)));
   }
   return due;

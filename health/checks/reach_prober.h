@@ -38,14 +38,10 @@ class ReachProber {
     ReachResult series{};               // the newest series of probes
     std::uint32_t probes_to_start = 0;  // probes of the series that have not started
     std::uint32_t probes_to_finish = 0;
-    // The probe of ReachSeries::other_host, which runs with the first probes of the series; may be
-    // null.
-    SharedOrder elsewhere{};
   };
   struct Run {
     ReachId id;
     std::uint64_t series = 0;
-    bool is_elsewhere = false;
   };
   void schedule(ReachId id, Target& target, Instant due);
   void report(ReachResult result, Instant by);

@@ -18,7 +18,6 @@ from sampler import Background
 SERVICE = pathlib.Path(__file__).resolve().with_name("gray_service.py")
 BALANCER, BALANCER_PORT, PORT = "n1", 8000, 8001
 FLOATING_IP = f"{lan.NETWORK}50"
-SLOW = 0.09  # seconds; the service needs 0.01, or 0.1 when it is slow
 Request = collections.namedtuple("Request", "sent path status seconds instance")  # status 0: no answer
 
 

@@ -12,9 +12,17 @@ constexpr Duration kStepEvery = std::chrono::milliseconds(250);  // minimum inte
 constexpr Duration kTrafficInterval = std::chrono::seconds(1);
 constexpr Duration kInformedAfter = std::chrono::seconds(10);
 
-bool is_being_replaced(const ClusterState& state, const Placement& instance) {
+bool awaits_second(const ClusterState& state, const Placement& instance) {
   return std::ranges::any_of(placements_of(state, instance.workload), [&](const Placement* other) {
-    return other->is_second && other->replaces == instance.instance && other->wanted == Wanted::Run;
+    return other->is_second && other->replaces == instance.instance &&
+           other->wanted == Wanted::Run && other->status.phase != Phase::Ready && !other->was_ready;
+  });
+}
+
+bool has_serving_sibling(const ClusterState& state, const Placement& instance) {
+  return std::ranges::any_of(placements_of(state, instance.workload), [&](const Placement* other) {
+    return other->instance != instance.instance && other->wanted == Wanted::Run && !other->lost &&
+           other->status.phase == Phase::Ready;
   });
 }
 
@@ -51,14 +59,22 @@ void ClientObservations::on_reach(const ClusterState& state, StreamId stream,
   for (const ReachResult& result : results.items) judge_.on_result(state, node, result, now);
 }
 
+bool ClientObservations::has_balancer() const {
+  return std::ranges::any_of(
+      balancers_, [&](const NodeName& node) { return sessions_.of_node(node) != nullptr; });
+}
+
+bool ClientObservations::serves_clients(const WorkloadSpec& spec, Instant now) const {
+  const bool is_routed =
+      spec.service && (!spec.service->routes.empty() || spec.service->listen != 0);
+  return traffic_.is_served(spec.name, now)
+      .value_or(is_routed && !spec.floating_address && has_balancer());
+}
+
 Result<double> ClientObservations::measure(const std::string& workload, InstanceId instance,
                                            const Measure& measure, Instant now) const {
   if (!is_informed(now)) return fail(Code::Unavailable, "the load balancers have not reported yet");
-  const auto is_registered = [&](const NodeName& node) {
-    return sessions_.of_node(node) != nullptr;
-  };
-  if (std::ranges::none_of(balancers_, is_registered))
-    return fail(Code::NotFound, "no load balancer counts requests");
+  if (!has_balancer()) return fail(Code::NotFound, "no load balancer counts requests");
   return traffic_.measure(workload, instance, measure.query);
 }
 
@@ -72,8 +88,8 @@ void ClientObservations::follow_reach(const ClusterState& state, Instant now) {
   failover::ReachTargets::Changes update = targets_.follow(state);
   for (auto& [observer, orders] : update.orders) send(observer, std::move(orders));
   for (const std::string& workload : update.workloads) judge_.follow_workload(state, workload, now);
-  const auto is_answering = [&](const Placement& instance, bool anywhere) {
-    return traffic_.is_answering(instance, anywhere, now);
+  const auto is_answering = [&](const Placement& instance) {
+    return traffic_.is_answering(instance, now);
   };
   for (auto& [observer, series] : judge_.step(state, is_answering, now))
     send(observer, std::move(series));
@@ -93,12 +109,11 @@ std::map<InstanceId, Exclusion> ClientObservations::wanted_exclusions(const Clus
       if (instance == state.placements.end() || instance->second.node != node) continue;
       const auto again = wanted.find(one.instance);
       // An exclusion keeps its text, because a new text would be a replicated write. An outlier
-      // stays excluded while it is being replaced: giving it traffic again would cancel a slow
-      // replacement.
+      // stays excluded while its second instance starts: a probation would cancel a slow start.
       const bool stays = again != wanted.end()
                              ? again->second.kind == one.kind
                              : !is_informed(now) || (one.kind == Excluded::Outlier &&
-                                                     is_being_replaced(state, instance->second));
+                                                     awaits_second(state, instance->second));
       if (stays) wanted[one.instance] = one;
     }
   }
@@ -110,7 +125,8 @@ void ClientObservations::send_exclusions(const ClusterState& state, Instant now)
   for (const auto& [node, sent] : sent_) by_node[node];
   for (auto& [id, exclusion] : wanted_exclusions(state, now)) {
     const auto instance = state.placements.find(id);
-    if (instance == state.placements.end()) continue;
+    if (instance == state.placements.end() || !has_serving_sibling(state, instance->second))
+      continue;
     const auto record = state.workloads.find(instance->second.workload);
     if (record != state.workloads.end() && !record->second.unmanaged)
       by_node[instance->second.node].items.push_back(std::move(exclusion));

@@ -34,6 +34,9 @@ class ClientObservations {
 
   [[nodiscard]] const failover::TrafficTable& traffic() const { return traffic_; }
   [[nodiscard]] const failover::Unreachables& unreachable() const { return judge_.unreachable(); }
+  // Whether the load balancers show that the workload's clients are served, or would show it if
+  // they were not.
+  [[nodiscard]] bool serves_clients(const WorkloadSpec& spec, Instant now) const;
   // Computes a measure of MeasureKind::Traffic. `instance` 0 means all instances together.
   [[nodiscard]] Result<double> measure(const std::string& workload, InstanceId instance,
                                        const Measure& measure, Instant now) const;
@@ -41,6 +44,7 @@ class ClientObservations {
  private:
   // True once all agents have had time to report to this coordinator.
   [[nodiscard]] bool is_informed(Instant now) const;
+  [[nodiscard]] bool has_balancer() const;
   void send(const NodeName& node, rpc::Frame frame);
   void follow_reach(const ClusterState& state, Instant now);
   [[nodiscard]] std::map<InstanceId, Exclusion> wanted_exclusions(const ClusterState& state,

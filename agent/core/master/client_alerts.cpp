@@ -3,31 +3,17 @@
 #include <algorithm>
 
 #include "alerting/rules.h"
+#include "base/traffic_rules.h"
 
 namespace muster::agent {
 namespace {
-
-using namespace std::chrono_literals;
 
 constexpr const char* kTakenOut = "InstanceTakenOut";
 constexpr const char* kUnreachable = "EndpointUnreachable";
 constexpr const char* kErrors = "ServiceErrors";
 
 constexpr std::size_t kNamedMax = 3;
-constexpr Duration kKeptAfterElection = 40s;  // longer than it takes to detect each problem again
-// An alert keeps firing after its instance was replaced: that is not a recovery, and the node may
-// still have the fault.
-constexpr Duration kKeptAfterReplacement = 1min;
-// Failed connections raise an alert only after this many occurrences. If the node is dead, its
-// failure has been detected by then.
-constexpr std::uint32_t kFailedConnectionsMin = 3;
-constexpr double kErrorShare = 0.1;
-constexpr double kErrorsPerSecondMin = 0.2;
-constexpr Duration kErrorsFor = 15s;
-constexpr Duration kOverdueFor = 90s;
-// The text changes only when the share of failures grows by this much, because each new text is a
-// replicated write.
-constexpr double kRewordedAt = 0.2;
+constexpr const TrafficRules::Alerts& kRules = kTrafficRules.alerts;
 
 }  // namespace
 
@@ -38,7 +24,7 @@ void ClientAlerts::resume(const ClusterState& state, Instant now) {
         (name != kTakenOut && name != kUnreachable && name != kErrors))
       continue;
     firing_[{name, std::string(text_in(record.labels, "workload"))}] = {
-        alerting::alert_of(record), 0, now + kKeptAfterElection};
+        alerting::alert_of(record), 0, now + kRules.kept_after_election};
   }
 }
 
@@ -59,7 +45,11 @@ void ClientAlerts::find_outliers(const std::string& workload,
                                  Instant now) {
   std::map<std::uint64_t, std::pair<const Outlier*, std::vector<std::string>>> by_endpoint;
   for (const auto& [balancer, outlier] : summary.outliers) {
-    if (outlier.cannot_connect && outlier.times < kFailedConnectionsMin) continue;
+    // Failed connections raise an alert only when they recur. If the node is dead, its failure has
+    // been detected by then.
+    if (outlier.is_waiting ||
+        (outlier.cannot_connect && outlier.times < kTrafficRules.outliers.failures_min))
+      continue;
     by_endpoint.try_emplace(outlier.endpoint, &outlier, std::vector<std::string>())
         .first->second.second.push_back(balancer);
   }
@@ -86,50 +76,44 @@ void ClientAlerts::find_errors(const std::string& workload, const failover::Traf
   const RequestTally& total = summary.total;
   const double share = total.failure_share();
   const double threshold_factor = firing_.contains({kErrors, workload}) ? 0.5 : 1;
-  if (share < threshold_factor * kErrorShare ||
-      total.failures() < threshold_factor * kErrorsPerSecondMin)
+  if (share < threshold_factor * kRules.error_share ||
+      total.failures() < threshold_factor * kRules.errors_per_second_min)
     return void(failing_since_.erase(workload));
   const Instant since = failing_since_.try_emplace(workload, now).first->second;
-  // Requests that are slow by design (long polls) count as overdue until the first ones have been
-  // answered, so the alert waits longer if they may be the cause.
-  const bool may_be_polls = total.overdue < total.answers &&
-                            total.failures() - total.overdue < kErrorShare * total.requests();
-  if (threshold_factor == 1 && now < since + (may_be_polls ? kOverdueFor : kErrorsFor)) return;
+  if (threshold_factor == 1 && now < since + kRules.failing_for) return;
   Firing& firing = fire(kErrors, "critical", workload, wall, now);
   // The text does not change while the workload recovers.
-  if (firing.failure_share != 0 && share < firing.failure_share + kRewordedAt) return;
+  if (firing.failure_share != 0 && share < firing.failure_share + kRules.reworded_at) return;
   firing.failure_share = share;
-  const double most = std::max({total.errors, total.failed_connections, total.overdue});
+  const double most = std::max({total.errors, total.failed_connections, total.abandoned});
   firing.alert.annotations = {
       {"summary", "workload " + workload + " fails " + percent_text(share) + " of its requests"},
       {"description",
        std::string(most == total.errors ? "its instances answer with 5xx statuses, or not in full"
-                   : most == total.overdue ? "its instances do not answer"
-                                           : "the load balancers cannot connect to its instances") +
+                   : most == total.abandoned
+                       ? "its instances do not answer"
+                       : "the load balancers cannot connect to its instances") +
            "; `muster workloads " + workload + "` has the figures of each"}};
 }
 
-void ClientAlerts::find_unreachable(const ClusterState& state,
-                                    const failover::Unreachables& unreachable, WallTime wall,
-                                    Instant now) {
+// An instance whose traffic has moved to a sibling is only listed as not ready.
+void ClientAlerts::find_unreachable(const ClusterState& state, const ClientObservations& seen,
+                                    WallTime wall, Instant now) {
   std::map<std::string, std::vector<std::string>> causes;  // by workload
-  std::map<std::string, InstanceId> excluded;
-  for (const auto& [id, verdict] : unreachable) {
+  for (const auto& [id, verdict] : seen.unreachable()) {
     const auto instance = state.placements.find(id);
-    if (instance == state.placements.end()) continue;
-    causes[instance->second.workload].push_back(verdict.why);
-    if (verdict.is_excluded) excluded.emplace(instance->second.workload, id);
+    if (instance != state.placements.end() && verdict.is_cut_off && !verdict.is_excluded)
+      causes[instance->second.workload].push_back(verdict.why);
   }
   for (const auto& [workload, all] : causes) {
-    Firing& firing = fire(kUnreachable, "critical", workload, wall, now);
-    firing.instance = excluded[workload];
-    firing.alert.annotations = {
+    const auto record = state.workloads.find(workload);
+    if (record == state.workloads.end() || seen.serves_clients(record->second.spec, now)) continue;
+    fire(kUnreachable, "critical", workload, wall, now).alert.annotations = {
         {"summary", "workload " + workload + ": " + all.front()},
-        {"description",
-         alerting::first_of(all, kNamedMax) +
-             (firing.instance != 0 ? "; such an instance gets no traffic"
-                                   : "; no instance is better, so none is taken out") +
-             "; check the firewall and the link of the node"}};
+        {"description", alerting::first_of(all, kNamedMax) +
+                            "; no instance is better, so none is taken out; check the firewall and "
+                            "the link of the node, or set `service.lossThreshold: off` if the "
+                            "firewall admits only clients"}};
   }
 }
 
@@ -142,7 +126,7 @@ void ClientAlerts::evaluate(const ClusterState& state, const ClientObservations&
     find_errors(workload, summary, wall, now);
   }
   std::erase_if(failing_since_, [&](const auto& one) { return !summaries.contains(one.first); });
-  find_unreachable(state, seen.unreachable(), wall, now);
+  find_unreachable(state, seen, wall, now);
   std::size_t count = 0;
   for (auto entry = firing_.begin(); entry != firing_.end();) {
     Firing& firing = entry->second;
@@ -151,7 +135,7 @@ void ClientAlerts::evaluate(const ClusterState& state, const ClientObservations&
       const bool was_replaced =
           instance == state.placements.end() || instance->second.wanted == Wanted::Stop;
       if (was_replaced) {
-        firing.until = now + kKeptAfterReplacement;
+        firing.until = now + kRules.kept_after_replacement;
         alerting::Labels& texts = firing.alert.annotations;
         texts.set("summary", std::string(text_in(texts, "summary")) + " (it has been replaced)");
       }

@@ -38,8 +38,8 @@ class ClientAlerts {
                      WallTime wall, Instant now);
   void find_errors(const std::string& workload, const failover::TrafficSummary& summary,
                    WallTime wall, Instant now);
-  void find_unreachable(const ClusterState& state, const failover::Unreachables& unreachable,
-                        WallTime wall, Instant now);
+  void find_unreachable(const ClusterState& state, const ClientObservations& seen, WallTime wall,
+                        Instant now);
 
   std::string cluster_;
   bool has_resumed_ = false;

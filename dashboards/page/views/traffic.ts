@@ -13,6 +13,7 @@ interface Rates {
 export interface Traffic extends Rates {
   instances: (Rates & { instance: number })[];
   taken_out: { endpoint: string; load_balancer: string; why: string; on_trial: boolean }[];
+  slow?: { endpoint: string; load_balancer: string; why: string }[];
   history: { from_ms: number; step_ms: number; requests_per_second: Values; failed_ratio: Values; response_seconds: Values };
 }
 
@@ -32,6 +33,8 @@ export function requests(traffic: Traffic | null | undefined): Child {
   return section("Requests",
     traffic.taken_out.map((one) => quiet(prose(
       `${one.endpoint} is ${one.on_trial ? "on probation at" : "taken out by"} the load balancer on ${one.load_balancer}: ${one.why}`))),
+    (traffic.slow ?? []).map((one) => quiet(prose(
+      `${one.endpoint} is slow for the load balancer on ${one.load_balancer}: ${one.why}`))),
     plots({ ...history, series: [
       series("workload_requests", "1/s", history.requests_per_second),
       series("workload_failed", "ratio", history.failed_ratio),

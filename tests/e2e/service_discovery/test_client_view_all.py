@@ -13,14 +13,25 @@ class Outliers(client_view.ClientViewCase):
     def test_an_instance_that_hangs_is_taken_out(self):
         self.assert_outlier_is_taken_out("hang", "it does not answer")
 
-    def test_an_instance_that_is_ten_times_slower_is_taken_out(self):
-        self.assert_outlier_is_taken_out("slow", "it answers in")
+    def test_an_instance_that_is_ten_times_slower_is_listed_and_stays(self):
+        slow = self.deploy()["n5"]
+        clients = self.clients()
+        self.behave(slow, "slow")
+        listed = f"instance {slow} on n5 is slow for the load balancer on n1: it answers in"
+        self.wait(lambda: listed in self.muster("workloads", "shop"), "the instance to be listed", 30)
+        began = time.monotonic()
+        self.assert_left_alone(45)
+        answered = [one.instance for one in clients.since(began)]
+        self.assertTrue(0.05 < answered.count(slow) / len(answered) < 0.25, answered.count(slow))
+        self.assertEqual(self.problems(), "")
 
-    def test_an_instance_that_stays_bad_is_replaced(self):
+    def test_an_instance_that_stays_bad_gets_a_spare_and_keeps_running(self):
         bad = self.assert_outlier_is_taken_out("1", "it answers")
         self.wait(lambda: f"instance {bad} on n5 is not ready: it answers" in self.problems(), "a failed retry", 40)
-        self.wait(lambda: len(self.cluster.instances("shop")) == 3 and bad not in
-                  [one["instance"] for one in self.cluster.instances("shop")], "its replacement", 60)
+        self.wait(lambda: len(self.cluster.instances("shop")) == 4, "its spare", 60)
+        self.behave(bad, "0")
+        self.wait(lambda: len(self.cluster.instances("shop")) == 3 and self.ready().get("n5") == bad,
+                  "its probation to pass, and the spare to leave", 120)
 
     def test_an_instance_that_recovers_gets_requests_again(self):
         bad = self.assert_outlier_is_taken_out("1", "it answers")
@@ -92,6 +103,16 @@ class Reach(client_view.ClientViewCase):
         for name in WORKERS:
             self.cluster.hosts[name].filter()
         self.wait(lambda: "EndpointUnreachable" not in self.alerts(), "the alert to resolve", 30)
+
+    def test_a_firewall_that_admits_only_the_load_balancer_raises_no_alert(self):
+        self.deploy(replicas=1, port=PORT, restart={"elsewhere": True})
+        self.wait_until_observed()
+        self.clients(rate=0.25)
+        balancer = self.cluster.nodes[client_view.BALANCER].address
+        for name in WORKERS:
+            self.cluster.hosts[name].filter(f"iif eth0 ip saddr != {balancer} tcp dport {PORT} drop")
+        self.assert_left_alone(40)
+        self.assertEqual(self.problems(), "")
 
     def test_a_program_that_listens_on_loopback_is_not_taken_out(self):
         self.deploy(port=PORT, env={"LISTEN": "127.0.0.1"},

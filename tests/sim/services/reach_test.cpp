@@ -38,14 +38,13 @@ struct Reach : testing::Test {
     world.start_all();
     ASSERT_TRUE(
         world.run_until([&] { return world.state() && world.state()->nodes.size() == 8; }, 15s));
-    WorkloadSpec spec;
     spec.name = "web";
     spec.command = {"service"};
     spec.replicas = replicas;
     spec.exclusive = exclusive;
     spec.port = 8080;
     spec.affinity = {{"node", true, "n4"}};
-    spec.readiness.emplace().kind = ProbeKind::Tcp;
+    if (!spec.readiness) spec.readiness.emplace().kind = ProbeKind::Http;
     world.write(world.coordinator(), PutWorkload{spec});
     world.run_for(20s);
     ASSERT_EQ(ready().size(), replicas);
@@ -77,6 +76,7 @@ struct Reach : testing::Test {
   }
 
   World world{options(), 1};
+  WorkloadSpec spec;
   Rng rng{1};
   std::map<std::string, NodeName> nodes_by_host;
   std::map<NodeName, unsigned> loss_percent;
@@ -85,19 +85,59 @@ struct Reach : testing::Test {
   InstanceId placed = 0;
 };
 
-TEST_F(Reach, ABlockedInstanceIsReplacedOnAnotherNode) {
+TEST_F(Reach, ABlockedInstanceLosesItsTrafficUntilItIsReachedAgain) {
   place(3);
+  const std::set<NodeName> before = ready();
   loss_percent["n4"] = 100;
   EXPECT_TRUE(world.run_until([&] { return !ready().contains("n4"); }, 20s));
-  EXPECT_TRUE(world.run_until([&] { return fires() && ready().size() == 3; }, 30s));
-  EXPECT_TRUE(stays_ready(5min));
+  EXPECT_TRUE(world.run_until([&] { return ready().size() == 3; }, 30s));
+  EXPECT_TRUE(stays_ready(2min));
   EXPECT_FALSE(fires());
+  EXPECT_EQ(world.processes_on("n4").size(), 1U);
+  loss_percent.clear();
+  EXPECT_TRUE(world.run_until([&] { return ready() == before; }, 90s));
 }
 
-TEST_F(Reach, AnExclusiveInstanceLeavesANodeThatLosesAQuarterOfItsProbes) {
+TEST_F(Reach, AnExcludedInstanceGetsItsTrafficBackWhenNoSiblingServes) {
+  place(2);
+  loss_percent["n4"] = 100;
+  EXPECT_TRUE(world.run_until([&] { return !ready().contains("n4"); }, 20s));
+  world.is_unready_on = [](const NodeName& node, const std::string&) { return node != "n4"; };
+  EXPECT_TRUE(world.run_until([&] { return ready() == std::set<NodeName>{"n4"}; }, 1min));
+}
+
+TEST_F(Reach, TheOnlyInstanceStaysAndAlertsIfMostConnectionsFail) {
+  spec.restart.elsewhere = true;
   place(1, true);
   loss_percent["n4"] = 25;
-  EXPECT_TRUE(world.run_until([&] { return !ready().empty() && !ready().contains("n4"); }, 90s));
+  EXPECT_TRUE(stays_ready(2min));
+  EXPECT_FALSE(fires());
+  loss_percent["n4"] = 0;
+  world.run_for(1min);
+  loss_percent["n4"] = 100;
+  EXPECT_TRUE(world.run_until([&] { return fires(); }, 20s));
+  EXPECT_TRUE(stays_ready(5min));
+  EXPECT_EQ(world.state()->next_instance, placed);
+}
+
+TEST_F(Reach, AFloatingIpThatOnlyClientsMayReachStaysWhereItIs) {
+  spec.floating_address = FloatingAddress{"10.9.0.50/24", "eth0"};
+  place(2);
+  const std::vector<NodeName> holders = world.holders_of("10.9.0.50/24");
+  ASSERT_EQ(holders.size(), 1U);
+  world.misses = [](const NodeName&, const std::string& host) { return host == "10.9.0.50"; };
+  EXPECT_TRUE(stays_ready(5min));
+  EXPECT_EQ(world.holders_of("10.9.0.50/24"), holders);
+}
+
+TEST_F(Reach, ATcpProbeIsRepeatedOnlyWithAWrittenThreshold) {
+  spec.readiness.emplace().kind = ProbeKind::Tcp;
+  place(1);
+  world.run_for(1min);
+  EXPECT_EQ(probes, 0U);
+  spec.service.emplace().loss_threshold.percent = 10;
+  world.write(world.coordinator(), PutWorkload{spec});
+  EXPECT_TRUE(world.run_until([&] { return probes != 0; }, 30s));
 }
 
 TEST_F(Reach, SiblingsThatAreAllBlockedStayAndAlert) {
@@ -120,7 +160,6 @@ TEST_F(Reach, ASingleInstanceThatWouldBeBlockedEverywhereStays) {
 
 TEST_F(Reach, AnInPlaceUpdateRemembersThatAnInstanceWasReachable) {
   place(3);
-  WorkloadSpec spec = world.state()->workloads.at("web").spec;
   spec.labels["team"] = "pay";
   world.write(world.coordinator(), PutWorkload{spec});
   world.run_for(20s);

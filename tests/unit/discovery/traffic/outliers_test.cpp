@@ -76,8 +76,8 @@ struct Balancing : testing::Test {
   Instant now{1h};
 };
 
-TEST_F(Balancing, AnEndpointThatFailsHangsOrIsSlowIsOutWithinEightSeconds) {
-  for (const Answer bad : {Answer{true}, Answer{false, 0}, Answer{false, 100}}) {
+TEST_F(Balancing, AnEndpointThatFailsOrHangsIsOutWithinEightSeconds) {
+  for (const Answer bad : {Answer{true}, Answer{false, 0}}) {
     outliers = {};
     serve(3);
     answers = [](EndpointId) { return Answer{}; };
@@ -141,19 +141,24 @@ TEST_F(Balancing, AnEndpointIsPutBackIfItsFailuresFollowAClient) {
   EXPECT_EQ(run(50s), 0U);
 }
 
-TEST_F(Balancing, AnEndpointIsPutBackIfItsSlownessFollowsAClient) {
-  serve(4);
-  answers = [this](EndpointId id) {
-    return Answer{false, id == (report.outliers.empty() ? 2 : 1) ? 150U : 10U};
-  };
-  EXPECT_EQ(run(12s), 1U);
-  EXPECT_EQ(run(50s), 0U);
+TEST_F(Balancing, ASlowEndpointIsListedAndHasALowerWeightUntilItIsFastAgain) {
+  serve(3);
+  const auto weight = [&] { return outliers.applied_to(list).find("web")->endpoints.at(2).weight; };
+  answers = [](EndpointId id) { return Answer{false, id == 2 ? 150U : 10U}; };
+  EXPECT_EQ(run(5min), 0U);
+  ASSERT_EQ(report.slow.size(), 1U);
+  EXPECT_EQ(report.slow.front().why, "it answers in 150 ms; its siblings need at most 10.0 ms");
+  EXPECT_EQ(weight(), kDefaultWeight / 5);
+  answers = [](EndpointId) { return Answer{}; };
+  run(10s);
+  EXPECT_TRUE(report.slow.empty());
+  EXPECT_EQ(weight(), kDefaultWeight);
 }
 
 TEST_F(Balancing, AnEndpointIsPutBackIfItsSiblingsCannotCarryTheLoad) {
   serve(3);
   answers = [this](EndpointId id) {
-    return Answer{!report.outliers.empty() && rng.chance(25), id == 2 ? 500U : 10U};
+    return Answer{rng.chance(id == 2 ? 60 : report.outliers.empty() ? 0 : 40)};
   };
   EXPECT_EQ(run(12s), 1U);
   EXPECT_EQ(run(50s), 0U);
@@ -165,7 +170,7 @@ TEST_F(Balancing, RequestsThatClientsGiveUpAtOnceAreNoFailures) {
   answers = [this](EndpointId) { return Answer{false, rng.chance(30) ? 0U : 150U}; };
   for (int interval = 0; interval < 100; ++interval) {
     run(500ms);
-    for (const EndpointCounts& row : report.counts) ASSERT_EQ(row.counts.overdue, 0U);
+    for (const EndpointCounts& row : report.counts) ASSERT_EQ(row.counts.abandoned, 0U);
   }
 }
 
@@ -175,6 +180,19 @@ TEST_F(Balancing, AHangIsFoundEvenIfClientsWaitForever) {
   run(10s);
   answers = [](EndpointId id) { return Answer{false, id == 2 ? 0U : 10U}; };
   EXPECT_EQ(run(6s), 1U);
+  EXPECT_TRUE(report.outliers.at(0).is_waiting);
+}
+
+TEST_F(Balancing, RequestsThatAReloadHidesAreNotAbandoned) {
+  serve(3);
+  client_timeout = 1h;
+  run(10s);
+  answers = [](EndpointId id) { return Answer{false, id == 2 ? 0U : 10U}; };
+  run(6s);
+  outliers.on_reload();
+  given_up_at.clear();
+  run(2s);
+  EXPECT_TRUE(report.outliers.at(0).is_waiting);
 }
 
 TEST_F(Balancing, WithTheThresholdOffNothingIsOut) {

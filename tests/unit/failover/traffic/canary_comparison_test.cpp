@@ -64,10 +64,33 @@ TEST_F(Canaries, ADatabaseThatFailsDuringTheRolloutIsNotBlamedOnIt) {
   EXPECT_EQ(run(30s, 100, 100, 2), "");
 }
 
+TEST_F(Canaries, ASharedOutageCountsForNeitherWhileTheTrafficShifts) {
+  const auto rollbacks = [&](unsigned percent) {
+    int failed = 0;
+    for (int round = 0; round < 1000; ++round) {
+      comparison = {};
+      std::string why = run(10s, 0, 0);
+      why += run(8s, percent, percent, 3);
+      why += run(10s, 0, 0, 3);
+      why += run(10s, percent, 0, 0);  // after the last old instance
+      failed += why.empty() ? 0 : 1;
+    }
+    return failed;
+  };
+  EXPECT_EQ(rollbacks(100), 0);
+  EXPECT_LE(rollbacks(30), 10);
+}
+
+TEST_F(Canaries, ASharedOutageDoesNotHideABadRelease) {
+  EXPECT_EQ(run(8s, 100, 100, 100), "");
+  EXPECT_NE(run(10s, 100, 0), "");
+}
+
 TEST_F(Canaries, WithoutOldInstancesTheTimeBeforeCounts) {
   comparison.add(record, old, {.answers = 1000, .errors = 10}, now);
   EXPECT_EQ(run(9s, 100, 0, 0),
-            "it failed 100% of 42 requests; before the change, the workload failed 1% of 1000");
+            "it failed 100% of 42 requests; before the change, the workload failed 1% of 1000; "
+            "`update.errorThreshold: off` permits intended errors, such as a maintenance page");
 }
 
 TEST_F(Canaries, AfterAnElectionOnlyAMostlyFailingReleaseFailsWithoutAnythingToCompare) {

@@ -49,8 +49,16 @@ EVERYTHING = (
     ("a canary stands for a lost instance", "failover/rollout/surge_steps.cpp",
      "if (is_complete && tally.only_files_differ)", "if (is_complete)"),
 )
+# Random runs send no requests, so the scripted tests in services/ must notice these.
+TRAFFIC = (
+    ("a waiting request has failed", "base/request_tally.cpp", "counts.abandoned", "counts.overdue"),
+    ("a late answer brings no endpoint back", "discovery/traffic/sibling_comparison.cpp",
+     "member.is_out() && member.fault == Fault::Silence", "false"),
+    ("probes raise an alert while clients are served", "agent/core/master/client_alerts.cpp",
+     "seen.serves_clients(record->second.spec, now)", "false"),
+)
 MODES = {"services": (SERVICES, "45"), "config": (CONFIG, "120"), "rollouts": (ROLLOUTS, "120"),
-         "everything": (EVERYTHING, "120")}
+         "everything": (EVERYTHING, "120"), "traffic": (TRAFFIC, "")}
 
 
 def with_its_batch(build, file, text):
@@ -65,7 +73,12 @@ def with_its_batch(build, file, text):
 def main():
     build, seeds, mode = pathlib.Path(sys.argv[1]), sys.argv[2], sys.argv[3]
     mutants, seconds = MODES[mode]
-    commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", "muster-sim"], text=True)
+    target, sign = "muster-sim", "VIOLATION"
+    options = ["--mode", mode, "--seconds", seconds, "--seeds", f"1..{seeds}", "--until-violation"]
+    if mode == "traffic":
+        target, sign, options = "sim_tests", "[  FAILED  ]", ["--gtest_filter=Traffic.*", "--gtest_fail_fast"]
+        subprocess.run(["ninja", "-C", build, target], check=True)
+    commands = subprocess.check_output(["ninja", "-C", build, "-t", "commands", target], text=True)
     compiler, *words = shlex.split(commands.splitlines()[-1].strip(": &"))
     missed = 0
     with tempfile.TemporaryDirectory() as directory:
@@ -78,9 +91,8 @@ def main():
             source.write_text(with_its_batch(build, file, text.replace(old, new)))
             subprocess.run([compiler, "-std=c++20", "-w", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition",
                             *words, "-fsigned-char"], cwd=build, check=True)
-            said = subprocess.run([program, "--mode", mode, "--seconds", seconds, "--seeds", f"1..{seeds}",
-                                   "--until-violation"], capture_output=True, text=True, check=False).stdout
-            found = [line for line in said.splitlines() if line.startswith("VIOLATION")]
+            said = subprocess.run([program, *options], capture_output=True, text=True, check=False).stdout
+            found = [line for line in said.splitlines() if line.startswith(sign)]
             print(f"{name}: {found[0] if found else f'NOT NOTICED in {seeds} seeds'}", flush=True)
             missed += not found
     sys.exit(missed > 0)

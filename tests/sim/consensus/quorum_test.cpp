@@ -84,7 +84,7 @@ TEST(Quorum, AWriteOfAMinorityIsNotAcknowledgedAndItsReadsFail) {
 }
 
 TEST(Quorum, AMasterThatHasNotHeardOfItsVoteElectsTheNextLeader) {
-  for (const std::size_t masters : {2, 3, 5}) {
+  for (const std::size_t masters : {2U, 3U, 5U}) {
     QuorumOptions options;
     options.masters = masters;
     options.spares = 1;
@@ -101,7 +101,7 @@ TEST(Quorum, AMasterThatHasNotHeardOfItsVoteElectsTheNextLeader) {
 }
 
 TEST(Quorum, AMasterThatHasNotHeardOfItsRemovalDeposesNobody) {
-  for (const std::size_t masters : {3, 5}) {
+  for (const std::size_t masters : {3U, 5U}) {
     QuorumOptions options;
     options.masters = masters;
     Quorum quorum(options, masters);

@@ -269,21 +269,21 @@ void Crowd::act(std::uint32_t node, health::MemberChanged& effect) {
 }
 
 void Crowd::act(std::uint32_t /*node*/, health::NameTaken& /*effect*/) {
-  CHECK(!"names are unique here");
+  CHECK(false && "names are unique here");
 }
 void Crowd::act(std::uint32_t /*node*/, health::Conflict& /*effect*/) {
-  CHECK(!"names are unique here");
+  CHECK(false && "names are unique here");
 }
 void Crowd::act(std::uint32_t /*node*/, health::NameHeld& /*effect*/) {
-  CHECK(!"names are unique here");
+  CHECK(false && "names are unique here");
 }
 void Crowd::act(std::uint32_t /*node*/, health::OutsiderMet& /*effect*/) {
-  CHECK(!"there is one cluster here");
+  CHECK(false && "there is one cluster here");
 }
 
 // A crowd has no masters.
 void Crowd::act(std::uint32_t /*node*/, health::LeaderHeard& /*effect*/) {
-  CHECK(!"nobody leads a crowd");
+  CHECK(false && "nobody leads a crowd");
 }
 
 void Crowd::kill(std::size_t node, bool silent) {

@@ -221,6 +221,14 @@ void RaftEngine::propose(std::vector<std::pair<std::uint64_t, std::string>> comm
   fail_proposals(std::exchange(waiting_, {}), {Code::Unavailable, "consensus has stopped here"});
 }
 
+void RaftEngine::append_empty_entry(Instant now) {
+  if (!ready()) return;
+  advance(now);
+  if (Result<LibraryUpdate> step = library_.submit(now_ms_, {empty_entry()}))
+    carry_out(std::move(*step));
+  finish();
+}
+
 void RaftEngine::submit_waiting() {
   if (waiting_.empty() || !running()) return;
   if (role() != raft::Role::Leader || library_.transferring()) {
@@ -368,9 +376,11 @@ void RaftEngine::submit_barrier() {
   leading_->barrier = kRule4 ? last_index() : 1;
   if (!kRule4 || term_of(leading_->barrier) == term()) return;
   ++leading_->barrier;
-  carry_out("opening a term",
-            library_.submit(now_ms_, {{term(), raft::EntryType::Barrier,
-                                       std::make_shared<const std::string>(8, '\0')}}));
+  carry_out("opening a term", library_.submit(now_ms_, {empty_entry()}));
+}
+
+raft::Entry RaftEngine::empty_entry() const {
+  return {term(), raft::EntryType::Barrier, std::make_shared<const std::string>(8, '\0')};
 }
 
 // Each of these may call for another step: who wins an election owes a barrier, and what an only

@@ -85,6 +85,9 @@ class RaftEngine {
   void propose(std::vector<std::pair<std::uint64_t, std::string>> commands, Instant now);
   // Likewise for a large one, which later proposals may overtake (command_pieces.h).
   void propose_in_pieces(std::uint64_t id, std::string command, Instant now);
+  // Appends an entry that changes nothing, so that progress() shows how fast each disk stores it.
+  // Does nothing unless ready().
+  void append_empty_entry(Instant now);
   // A linearizable read: ends in one ReadReady or one ReadFailed with this id. A new leader answers
   // when it has applied what was agreed on before it.
   void read(std::uint64_t id, Instant now);
@@ -129,8 +132,6 @@ class RaftEngine {
     return open != 0 ? open : library_.committed_configuration_index();
   }
   [[nodiscard]] bool is_server(MasterId id) const { return library_.knows(id); }
-  // A majority of the voters have stored more of the log than this leader: they can elect another.
-  [[nodiscard]] bool is_behind() const;
   // How the others do, in the order of the configuration; nothing unless leading.
   [[nodiscard]] std::vector<Progress> progress() const;
   // This master's state holds all that had been agreed on then. Nothing: that is not known of any
@@ -359,6 +360,7 @@ class RaftEngine {
 
   void follow_up();
   void submit_barrier();
+  [[nodiscard]] raft::Entry empty_entry() const;
   void set_snapshot(const raft::SnapshotMeta& meta, raft::Blob data);
   void release_snapshot();
   void want_snapshot();

@@ -239,18 +239,6 @@ std::vector<Progress> RaftEngine::progress() const {
   return out;
 }
 
-bool RaftEngine::is_behind() const {
-  if (!running() || role() != raft::Role::Leader) return false;
-  std::size_t voters = 0;
-  std::size_t ahead = 0;
-  for (const raft::Server& server : library_.configuration()) {
-    if (!server.voter) continue;
-    ++voters;
-    if (server.id != self_ && library_.match_index(server.id) > library_.last_stored()) ++ahead;
-  }
-  return 2 * ahead > voters;
-}
-
 // --- how old the state may be ------------------------------------------------------------------
 
 // When a majority, this leader with it, was heard last.

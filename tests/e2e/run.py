@@ -69,6 +69,7 @@ FILES = ("security.test_long_life", "observability.test_problems", "service_disc
          "documentation.test_etcd", "web_ui.test_web_ui_incidents", "web_ui.test_web_ui_details",
          "web_ui.test_web_ui_actions", "high_availability.test_witnesses", "high_availability.test_active_members",
          "consul_clients.test_consul_kv", "consul_clients.test_consul_reference", "consul_clients.test_patroni",
+         "replication.test_slow_disks", "service_discovery.test_probe_timeouts",
          "replication.test_slow_links", "http_api.test_client_limits", "security.test_workload_permissions",
          "config_sets.test_secret_output", "security.test_lock_out", "command_line.test_json_output",
          "scheduling.test_manifests", "service_discovery.test_planned_stops", "health_checks.test_monitoring")

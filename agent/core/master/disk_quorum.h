@@ -1,8 +1,7 @@
 // Tracks whether a majority of the masters can write their logs.
 //
-// A core; owned by Master, which uses it while it is the coordinator. A coordinator whose own disk
-// fails transfers leadership. If too few disks work, no master could take over, and writes are
-// refused at once.
+// A core; owned by Master, which uses it while it is the coordinator. If too few disks work, writes
+// are refused at once.
 #pragma once
 
 #include <string>

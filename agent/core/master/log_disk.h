@@ -1,8 +1,7 @@
 // Does the disk under the consensus log do what it is asked for?
 //
 // A core; owned by Master. A disk that fails says so; one that hangs says nothing: it is one whose
-// oldest write waits for longer than the patience. A coordinator on either hands over. Snapshots
-// are large, and not waited for.
+// oldest write waits for longer than the patience. Snapshots are large, and not waited for.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +15,6 @@ namespace muster::agent {
 
 class LogDisk {
  public:
-  // `patience`: how long a coordinator stays in office on a disk that fails or hangs.
   explicit LogDisk(Duration patience) : patience_(patience) {}
 
   // A vote or entries with this ticket, the highest yet, are to be made durable.
@@ -30,8 +28,9 @@ class LogDisk {
   [[nodiscard]] std::optional<std::string> look(Instant now);
   [[nodiscard]] bool failing() const { return errors_ || hangs_; }
   [[nodiscard]] bool hangs() const { return hangs_; }
-  // A coordinator has put up with it for long enough; true again after another patience.
-  [[nodiscard]] bool is_time_to_hand_over(Instant now);
+  [[nodiscard]] bool has_errors() const { return errors_; }
+  // When the oldest unfinished write was requested; kNever if there is none.
+  [[nodiscard]] Instant waiting_since() const { return open_.empty() ? kNever : open_.front().at; }
   [[nodiscard]] Instant deadline() const;
 
  private:
@@ -47,7 +46,6 @@ class LogDisk {
   std::deque<Write> open_;
   bool errors_ = false;
   bool hangs_ = false;
-  Instant hand_over_at_ = kNever;
 };
 
 }  // namespace muster::agent

@@ -245,16 +245,17 @@ void Master::watch_disk(Instant now) {
   if (const auto news = disk_.look(now)) {
     emit(Notice{disk_.hangs() ? Level::Error : Level::Info, *news});
   }
-  if (!disk_.is_time_to_hand_over(now) || engine_->role() != raft::Role::Leader) return;
-  // Renewals need no disk, but votes do: without a majority of working disks nobody would lead.
-  if (disk_.hangs() ? !engine_->is_behind() : disks_.is_lost()) return;
+  if (!coordinating_ || now < coordinating_->disks.deadline(disk_.waiting_since())) return;
+  const auto [appends, successor] = coordinating_->disks.step(
+      engine_->progress(), engine_->last_index(), disk_.has_errors(), now);
+  if (appends) engine_->append_empty_entry(now);
   // Its writer may only lack CPU time. The other disks are a quorum meanwhile.
-  if (disk_.hangs() && work_pauses_.is_slow(now) &&
-      is_large_cluster(state(), coordinator_.members()))
+  if (successor == 0 || (disk_.hangs() && work_pauses_.is_slow(now) &&
+                         is_large_cluster(state(), coordinator_.members())))
     return;
-  if (engine_->transfer(0, now)) {
-    emit(Notice{Level::Warning, "handing leadership over: this disk fails"});
-  }
+  if (!engine_->transfer(successor, now)) return;
+  emit(Notice{Level::Warning, "handing leadership over to " + electorate_.name_of(successor) +
+                                  ": this disk " + (disk_.has_errors() ? "fails" : "is slower")});
 }
 
 void Master::watch_leader(Instant now) {
@@ -271,6 +272,7 @@ Instant Master::deadline() const {
   return std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(),
                    alerts_.deadline(), proposals_.deadline(), leader_.deadline(), reads_.deadline(),
                    breaker_.deadline(), formation_ ? formation_->deadline() : kNever,
+                   coordinating_ ? coordinating_->disks.deadline(disk_.waiting_since()) : kNever,
                    coordinating_ ? coordinating_->leases.deadline() : kNever,
                    coordinating_ ? coordinating_->sessions.deadline() : kNever});
 }

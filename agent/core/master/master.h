@@ -17,6 +17,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/core/master/cluster_formation.h"
+#include "agent/core/master/disk_comparison.h"
 #include "agent/core/master/disk_quorum.h"
 #include "agent/core/master/key_rotation.h"
 #include "agent/core/master/leader_watch.h"
@@ -148,6 +149,7 @@ class Master {
   struct Coordinating {
     failover::NamedLeases leases;
     failover::SessionTimers sessions;
+    DiskComparison disks;
     Instant yield_not_before{};
     bool alerts_await_clocks = false;  // an evaluation was left out for that
     alerting::RecurringSilences silences{};

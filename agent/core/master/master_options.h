@@ -40,7 +40,7 @@ struct MasterOptions {
   // the network and disk cost of one entry.
   bool gather = false;
   IssuingOptions issuing;
-  // A leader whose disk fails for this long transfers leadership to another master.
+  // A disk counts as hanging once a write has waited for this long.
   Duration disk_patience = std::chrono::seconds(1);
   // After this long without a known leader, a master reports that the quorum is lost.
   Duration quorum_patience = std::chrono::seconds(3);

@@ -346,8 +346,9 @@ void Master::take_over(raft::Term term, Instant now) {
   coordinator_.set_watched_until(watched_until(now));
   coordinator_.begin(term, engine_->election_reason(), now, engine_->handed_over());
   effects_.emplace_back(Leading{term});
-  coordinating_.emplace(
-      Coordinating{failover::NamedLeases(state(), now), failover::SessionTimers(state(), now)});
+  coordinating_.emplace(Coordinating{failover::NamedLeases(state(), now),
+                                     failover::SessionTimers(state(), now),
+                                     DiskComparison(id(), options_.raft.election_timeout / 2)});
   alerts_.begin(term, state(), alerts_version(), wall_.wall_at(now), now);
   if (state().id.empty()) {
     char id[33];

@@ -19,7 +19,7 @@ TEST(LogDisk, OneThatAnswersInTimeIsWell) {
   disk.on_durable(1);
   EXPECT_FALSE(disk.look(kStart + kPatience));
   EXPECT_FALSE(disk.failing());
-  EXPECT_FALSE(disk.is_time_to_hand_over(kStart + kPatience));
+  EXPECT_EQ(disk.waiting_since(), kNever);
 }
 
 TEST(LogDisk, OneThatDoesNotAnswerHangsUntilItDoes) {
@@ -30,10 +30,8 @@ TEST(LogDisk, OneThatDoesNotAnswerHangsUntilItDoes) {
   EXPECT_TRUE(disk.look(kStart + kPatience));
   EXPECT_TRUE(disk.hangs());
   EXPECT_FALSE(disk.look(kStart + seconds(2)));  // that is not new
-  EXPECT_TRUE(disk.is_time_to_hand_over(kStart + kPatience));
-  EXPECT_FALSE(disk.is_time_to_hand_over(kStart + kPatience));
-  EXPECT_EQ(disk.deadline(), kStart + seconds(2));
-  EXPECT_TRUE(disk.is_time_to_hand_over(kStart + seconds(2)));  // if it could not be done before
+  EXPECT_EQ(disk.waiting_since(), kStart);
+  EXPECT_EQ(disk.deadline(), kNever);
   disk.on_durable(2);
   EXPECT_TRUE(disk.look(kStart + seconds(2)));
   EXPECT_FALSE(disk.failing());
@@ -49,15 +47,15 @@ TEST(LogDisk, TheOldestWriteTellsThatItHangs) {
   EXPECT_TRUE(disk.look(kStart + milliseconds(1500)));
 }
 
-TEST(LogDisk, OneThatFailsIsLeftAfterAWhile) {
+TEST(LogDisk, OneThatReportsErrorsIsFailingAtOnce) {
   LogDisk disk(kPatience);
   disk.asked(1, kStart);
   disk.on_health(true, kStart + milliseconds(100));
   EXPECT_TRUE(disk.failing());
-  EXPECT_EQ(disk.deadline(), kStart + milliseconds(1100));
+  EXPECT_TRUE(disk.has_errors());
   EXPECT_FALSE(disk.look(kStart + seconds(1)));  // it said so itself
   disk.on_health(true, kStart + seconds(1));     // that moves nothing
-  EXPECT_TRUE(disk.is_time_to_hand_over(kStart + milliseconds(1100)));
+  EXPECT_EQ(disk.waiting_since(), kStart);
 }
 
 TEST(LogDisk, OneThatHangsAndThenFailsDoesNotAnswerAgain) {
@@ -76,7 +74,7 @@ TEST(LogDisk, OneThatWasMendedHasTimeForWhatWaited) {
   disk.on_health(false, kStart + seconds(9));
   EXPECT_FALSE(disk.failing());
   EXPECT_FALSE(disk.look(kStart + milliseconds(9999)));
-  EXPECT_FALSE(disk.is_time_to_hand_over(kStart + milliseconds(9999)));
+  EXPECT_EQ(disk.waiting_since(), kStart + seconds(9));
   EXPECT_TRUE(disk.look(kStart + seconds(10)));
 }
 

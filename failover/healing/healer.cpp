@@ -112,7 +112,8 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   }
   const Placement* first = find(second.replaces);
   const bool both_matter = first != nullptr && stays(*first) && !(second.active && serves(*first));
-  if (!both_matter || (second.active && !stays(second))) {
+  // A spare that serves and must leave its node moves like any other instance.
+  if (!both_matter || ((second.active || works(second)) && !stays(second))) {
     draft_.decide(KeepSecond{id, false}, {&second});
     return;
   }
@@ -120,13 +121,15 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
     return draft_.stop(second, instance_text(*first) + " is ready after all");
   if (!second.active && has_failed(*first, second))
     return draft_.stop(second, "it is no better than " + instance_text(*first));
-  draft_.set_aside(second);
-  if (!serves(second) || serves(*first)) return;
-  if (!may_be_replaced(record_.spec, *first))
-    return add_wait_reason(instance_status_text(*first) + "; " + instance_text(second) +
-                           " is a spare until it is ready again");
+  if (!serves(second) || serves(*first) || first->active) return draft_.set_aside(second, second);
+  if (!may_be_replaced(record_.spec, *first)) {
+    add_wait_reason(instance_status_text(*first) + "; " + instance_text(second) +
+                    " is a spare until it is ready again");
+    return draft_.set_aside(*first, second);
+  }
   // The fault may have ended for both, and only the next probe of the first would show that.
-  if (first->active || spares_standbys || (first->was_ready && !has_stayed_ready(second))) return;
+  if (spares_standbys || (first->was_ready && !has_stayed_ready(second)))
+    return draft_.set_aside(second, second);
   std::string why = instance_text(second) + " is ready in its place";
   const InstanceId loser = first->instance;
   draft_.decide(KeepSecond{id, true, true}, {&second, first});
@@ -146,7 +149,8 @@ bool Healer::has_recovered(const Placement& first, const Placement& second) {
 
 bool Healer::has_failed(const Placement& first, const Placement& second) {
   if (!stays(second) || is_failing(second) || second.status.restarts != 0) return true;
-  if (has_served(second)) return false;
+  if (works(second)) return false;
+  if (second.was_ready) return may_be_replaced(record_.spec, second);
   const bool runs = second.status.phase != Phase::Pending;
   return is_late(second, {},
                  runs ? least_bound_of_second(tries_against(first).own.failed) : Duration{});
@@ -314,7 +318,7 @@ bool Healer::place_second(const Placement& first) {
   placer_.place_second(record_, std::move(choice), first, revision_for(first),
                        history(revision_for(first)).proven);
   const Placement& newest = *draft_.occupancy().instances_of(record_.spec.name).back();
-  if (newest.replaces == replaced && !newest.exclusive) draft_.set_aside(newest);
+  if (newest.replaces == replaced && !newest.exclusive) draft_.set_aside(newest, newest);
   return true;
 }
 

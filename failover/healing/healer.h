@@ -4,9 +4,9 @@
 // exclusive instance cannot run beside its second instance, so it is stopped first.
 // docs/dev/design.md has the order of actions that these rules follow.
 //
-// Core; lives while its workload is planned. The other planners do not see a second instance until
-// it is kept. Placing a second instance is called a try. rules.h has the time limits, and the
-// limits on repeated tries.
+// Core; lives while its workload is planned. The other planners see only one instance of each pair:
+// the first, or a spare that serves in its place. Placing a second instance is called a try.
+// rules.h has the time limits, and the limits on repeated tries.
 #pragma once
 
 #include <optional>

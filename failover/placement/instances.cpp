@@ -35,7 +35,7 @@ std::uint32_t InstanceSets::proven() const {
 void classify_into(InstanceSets& instances, const Placement& placement,
                    const WorkloadRecord& record, const SpecialCases& nodes) {
   const bool runs = placement.wanted == Wanted::Run;
-  if (runs && placement.is_second && nodes.seconds.contains(placement.instance)) return;
+  if (runs && nodes.hidden.contains(placement.instance)) return;
   // An instance that has finished stays done, whatever happens to its node.
   if (nodes.has_lost(placement) && !done(placement)) {
     if (runs) instances.lost.push_back(&placement);

@@ -40,8 +40,8 @@ struct SpecialCases {
   // Instances that must leave a node that is not vacated, with the reason.
   std::map<InstanceId, std::string> displaced;
   NodeName returns_to;  // a draining node to go back to, if no other can start the instance
-  // each hidden second instance -> its first (see Healer)
-  std::map<InstanceId, InstanceId> seconds;
+  std::map<InstanceId, InstanceId> seconds;  // each second instance -> its first (see Healer)
+  std::set<InstanceId> hidden;               // one instance of each such pair
   // Whether the instance must move. An exclusive instance that has returned to a draining node
   // first gets a chance to start there.
   [[nodiscard]] bool moves(const Placement& placement) const {

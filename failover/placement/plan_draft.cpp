@@ -30,6 +30,7 @@ void PlanDraft::begin_workload(const WorkloadRecord& record) {
   nodes_.displaced.clear();
   nodes_.returns_to.clear();
   nodes_.seconds.clear();
+  nodes_.hidden.clear();
   refusal_.reset();
   instances_.reset();
   unsettled_ = false;
@@ -134,7 +135,8 @@ void PlanDraft::displace(const Placement& placement, std::string why) {
   instances_.reset();
 }
 
-void PlanDraft::set_aside(const Placement& second) {
+void PlanDraft::set_aside(const Placement& hidden, const Placement& second) {
+  nodes_.hidden.insert(hidden.instance);
   nodes_.seconds.emplace(second.instance, second.replaces);
   instances_.reset();
 }

@@ -56,8 +56,8 @@ class PlanDraft {
   // Marks an instance that must leave its node. failover/placement/relocation.h calls this before
   // the workload's first decision.
   void displace(const Placement& placement, std::string why);
-  // Hides a second instance from instances_of(), for as long as it is a second instance.
-  void set_aside(const Placement& second);
+  // Hides an instance from instances_of(). `hidden` is `second`, or the instance that it replaces.
+  void set_aside(const Placement& hidden, const Placement& second);
   void return_to(const NodeName& node) { nodes_.returns_to = node; }
   // Records, for the RolloutJudge, that a node cannot prepare the start of the newest revision.
   void note_refusal(StartFailure refusal) { refusal_ = std::move(refusal); }

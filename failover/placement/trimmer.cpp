@@ -22,21 +22,23 @@ WallTime runs_since(const Placement& placement) {
                                         : std::max(placement.placed_at, placement.status.at);
 }
 
-// An original that has served is the older of the two. If it is not ready now, its replacement is a
-// spare, unless the spec allows replacing an unready instance.
+// An original that is not ready now keeps its replacement as a spare, unless the spec allows
+// replacing an unready instance. A short absence does not count, however young the original is.
 bool has_served_longer(const WorkloadSpec& spec, const Placement& original,
-                       const Placement& replacement) {
+                       const Placement& replacement, WallTime returned) {
+  constexpr std::chrono::minutes kShortAbsence{5};
+  const auto absence = returned - replacement.placed_at;
+  if (has_served(replacement) && absence > kShortAbsence &&
+      absence > replacement.placed_at - original.placed_at)
+    return false;
   if (!works(original)) return original.was_ready && spec.restart.elsewhere != true;
   return original.was_ready || !works(replacement) || original.ready_at <= replacement.ready_at;
 }
 
 // Work leaves such a node for good, before further failures use up the workload's own flap budget.
-bool keeps_failing(const PlanDraft& draft, const NodeName& name) {
-  Brakes half = draft.context().brakes;
-  half.flaps = (half.flaps + 1) / 2;
-  const auto node = draft.state().nodes.find(name);
-  return node != draft.state().nodes.end() &&
-         flapping_until(node->second.setbacks, half, draft.now()) > draft.now();
+bool keeps_failing(const NodeRecord& node, Brakes brakes, WallTime now) {
+  brakes.flaps = (brakes.flaps + 1) / 2;
+  return flapping_until(node.setbacks, brakes, now) > now;
 }
 
 }  // namespace
@@ -194,8 +196,10 @@ std::set<InstanceId> Trimmer::yielding(const WorkloadRecord& record,
 bool Trimmer::keeps_original(const WorkloadSpec& spec, const Placement& original,
                              const Placement& replacement) {
   if (!spec.on_return) {
-    return has_served_longer(spec, original, replacement) &&
-           !draft_.nodes().cut_off.contains(original.node) && !keeps_failing(draft_, original.node);
+    const NodeRecord* node = draft_.occupancy().node(original.node);
+    return node != nullptr && !node->cut_off &&
+           has_served_longer(spec, original, replacement, node->since) &&
+           !keeps_failing(*node, draft_.context().brakes, draft_.now());
   }
   switch (*spec.on_return) {
     case OnReturn::KeepReplacement: return false;

@@ -74,11 +74,11 @@ class NodeDeath(ClusterCase):
         """Its copies lived on, so that there are too many of them for a while."""
         self.start_web()
         victim = self.worker_with()
+        originals = {one.group for one in self.cluster.processes("web")}
         since = self.cluster.last_event()
         self.cluster.kill_agent(victim)
         self.cluster.wait_event("node-failed", since, f"node/{victim}")
         self.cluster.wait_for(lambda: len(self.cluster.processes("web")) == self.wanted + 1,
                               "the copy besides the unseen one", 15, 0.02)
-        serving = {one.group for one in self.cluster.processes("web") if one.node != victim}
         self.come_back(victim)
-        self.assertEqual({one.group for one in self.cluster.processes("web")}, serving)  # the stale one has ended
+        self.assertEqual({one.group for one in self.cluster.processes("web")}, originals)  # the replacement has ended

@@ -76,32 +76,27 @@ class Healing(unittest.TestCase):
         self.assertEqual(self.cluster.muster("acknowledge", "node", "n4").returncode, 0)
         self.assertEqual(self.cluster.node_records(self.cluster.coordinator())["n4"]["avoided"], "")
 
-    def probed(self):
-        """Returns the keys of a workload that is unready while self.faults has a file with its instance's ID."""
-        return {"readiness": {"exec": {"command": ["/bin/sh", "-c", f"test ! -e {self.faults}/$MUSTER_INSTANCE_ID"]},
-                              "periodSeconds": 0.2, "timeoutSeconds": 5}}
-
     def pids(self, name):
         return {one["instance"]: one["pid"] for one in self.cluster.instances(name)}
 
     def test_an_instance_that_has_been_ready_is_replaced_only_if_its_file_allows_that(self):
-        cluster, probed = self.cluster, self.probed()
+        cluster, fault = self.cluster, self.faults / "unready-n4"
+        probed = {"readiness": {"exec": {"command": ["/bin/sh", "-c", f"test ! -e {self.faults}/unready-$MUSTER_NODE"]},
+                                "periodSeconds": 0.5, "timeoutSeconds": 5}}
         self.start("single", **probed)
         self.start("movable", port=PORT + 1, restart={"elsewhere": True}, **probed)
         self.start("pair", port=PORT + 2, replicas=2, **probed)
         cluster.wait_for(lambda: len(self.ready("pair")) == 2, "both replicas", 10, 0.05)
         before = {name: self.pids(name) for name in ("single", "movable", "pair")}
-        faults = [self.faults / str(min(pids)) for pids in before.values()]
-        for fault in faults:
-            fault.touch()
+        fault.touch()
         cluster.wait_for(lambda: min(before["movable"]) not in self.pids("movable"), "movable to be replaced", 30, 0.1)
         cluster.wait_for(lambda: "is a spare" in cluster.workload("pair")["waiting"], "a spare", 30, 0.1)
-        cluster.wait_for(lambda: "restart.elsewhere: true" in cluster.workload("single")["waiting"], "the remedy", 30, 0.1)
+        cluster.wait_for(lambda: "restart.elsewhere: true" in cluster.workload("single")["waiting"], "the remedy",
+                         30, 0.1)
         self.assertIn("a `liveness` probe restarts", cluster.muster("status").stdout)
         self.assertEqual(self.pids("single"), before["single"])
         self.assertLess(before["pair"].items(), self.pids("pair").items())
-        for fault in faults:
-            fault.unlink()
+        fault.unlink()
         cluster.wait_for(lambda: self.pids("pair") == before["pair"], "the spare to leave", 30, 0.1)
 
     def test_a_backoff_ends_when_the_database_is_back(self):

@@ -216,6 +216,44 @@ TEST_F(Heals, AnUnreadyReplicaGetsASpareThatLeavesWhenItRecovers) {
   EXPECT_EQ(extra(), 1U);
 }
 
+TEST_F(Heals, ASpareThatServesIsDrainedLikeAnyInstance) {
+  form({service("web", 2)});
+  unready = {"n4"};
+  world->run_for(1min);
+  ASSERT_EQ(nodes_of(), (Nodes{"n4", "n5", "n6"}));
+  world->write(world->coordinator(), MaintainNode{"n6", Maintenance::Draining, 1h});
+  EXPECT_FALSE(world->run_until([&] { return serving("web") < 2; }, 1min));
+  EXPECT_EQ(nodes_of(), (Nodes{"n4", "n5", "n7"}));
+}
+
+TEST_F(Heals, ASpareCountsWhenTheWorkloadIsScaledDown) {
+  WorkloadSpec spec = service("web", 3);
+  spec.env = {{"SHARD", "$(MUSTER_INDEX)"}};
+  form({spec});
+  unready = {"n4"};
+  world->run_for(1min);
+  spec.replicas = 2;
+  world->write(world->coordinator(), PutWorkload{spec});
+  world->run_for(30s);
+  EXPECT_EQ(nodes_of(), (Nodes{"n4", "n5", "n7"}));
+}
+
+TEST_F(Heals, AReleaseIsNotRolledBackForAnInstanceThatHasASpare) {
+  WorkloadSpec spec = service("web", 3);
+  form({spec});
+  spec.command.emplace_back("new");
+  spec.update.emplace().promote = Promotion::Manual;
+  world->write(world->coordinator(), PutWorkload{spec});
+  const auto roll = [&] { return state().workloads.at("web").roll; };
+  ASSERT_TRUE(world->run_until([&] { return roll().awaits_promotion; }, 1min));
+  unready = {placements_of(state(), "web").back()->node};
+  world->run_for(1min);
+  world->write(world->coordinator(), SteerRollout{"web", RolloutOrder::Promote});
+  world->run_for(15min);
+  EXPECT_EQ(state_of(roll()), RolloutState::Done);
+  EXPECT_EQ(serving("web"), 3U);
+}
+
 TEST_F(Heals, AllReplicasOnASickNodeGetSpares) {
   std::vector<WorkloadSpec> many;
   for (int i = 0; i < 20; ++i) many.push_back(service("web" + std::to_string(i), 4));
@@ -235,7 +273,7 @@ TEST_F(Heals, AReplicaThatKeepsCrashingBesideServingSiblingsIsReplaced) {
 }
 
 TEST_F(Heals, ANodeThatStoodStillKeepsItsWork) {
-  for (const Duration pause : {Duration(3s), Duration(10s), Duration(10min)}) {
+  for (const Duration pause : {Duration(3s), Duration(10s), Duration(2min)}) {
     form({on_n4(service("web")), service("wide", 3)});
     const auto before = processes();
     world->freeze("n4");

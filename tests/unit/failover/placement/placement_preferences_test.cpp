@@ -39,6 +39,20 @@ TEST_F(OnReturnTest, ByDefaultTheInstanceThatHasServedLongerStays) {
   EXPECT_EQ(stopped(), Ids{2});
 }
 
+TEST_F(OnReturnTest, AfterALongAbsenceTheReplacementMayHaveServedLonger) {
+  for (const auto& [age, ends] : {std::pair{30min, 1U}, std::pair{90min, 2U}}) {
+    state = {};
+    nodes(2);
+    run(spec("web", 1));
+    wall += age;
+    fails("n1");
+    finish();
+    wall += 1h;
+    returns("n1");
+    EXPECT_EQ(stopped(), Ids{ends});
+  }
+}
+
 TEST_F(OnReturnTest, ByDefaultAReplacementIsASpareUntilTheOriginalIsReadyAgain) {
   replace(std::nullopt);
   simulate_agents();

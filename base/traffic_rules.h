@@ -78,7 +78,7 @@ struct TrafficRules {
     std::uint32_t series_probes = 30;
     Duration series_period = Millis(150);
     std::size_t siblings_measured = 2;
-    Backoff measure_again{Seconds(5), Minutes(1)};
+    Backoff measure_again{Seconds(5), Seconds(30)};
     Duration doubted_for = Minutes(5);  // an observer that was alone in missing a target
     // A load balancer's answer outweighs the probes for this long.
     Duration answered_within = Seconds(2);

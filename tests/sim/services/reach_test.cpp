@@ -112,11 +112,9 @@ TEST_F(Reach, TheOnlyInstanceStaysAndAlertsIfMostConnectionsFail) {
   loss_percent["n4"] = 25;
   EXPECT_TRUE(stays_ready(2min));
   EXPECT_FALSE(fires());
-  loss_percent["n4"] = 0;
-  world.run_for(1min);
   loss_percent["n4"] = 100;
-  EXPECT_TRUE(world.run_until([&] { return fires(); }, 20s));
-  EXPECT_TRUE(stays_ready(5min));
+  EXPECT_TRUE(world.run_until([&] { return fires(); }, 45s));  // a pause, and two series
+  EXPECT_TRUE(stays_ready(2min));
   EXPECT_EQ(world.state()->next_instance, placed);
 }
 

@@ -129,6 +129,7 @@ struct Endpoint {
   NamedPorts ports{};  // see Placement::ports
   std::optional<std::uint32_t> index{};
   SharedOptional<ListedRegistration> registered{};
+  bool timed_out = false;  // with NotReady: InstanceStatus::timed_out; since 0.12
   bool operator==(const Endpoint&) const = default;
   // The port with this name, or the main port for an empty name. Returns 0 if there is no such
   // port.

@@ -343,7 +343,8 @@ MESSAGE(Endpoint,
         field(7, "return_within_ms", &T::return_within_ms),
         list(8, "ports", &T::ports, kTextsMax),
         field(9, "index", &T::index),
-        field(10, "registered", &T::registered));
+        field(10, "registered", &T::registered),
+        field(11, "timed_out", &T::timed_out));
 
 MESSAGE(WorkloadTags,
         "workload_tags",

@@ -76,6 +76,8 @@ struct PlanContext {
   // Returns the evidence that the new revision fails more requests than the old one. If the
   // function is unset or its result is empty, there is no such evidence.
   std::function<std::string(const WorkloadRecord&)> why_canary_failed{};
+  // Whether requests wait for the instance's first answer. May be unset.
+  std::function<bool(const Placement&)> awaits_first_answer{};
   // How many workloads without an instance one plan examines; see Agenda::take().
   std::size_t idle_max = SIZE_MAX;
   // Once a plan has this many commands, or has cost as much work, new instances wait for the next

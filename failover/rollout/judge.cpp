@@ -314,6 +314,11 @@ bool RolloutJudge::note_healthy(const WorkloadRecord& record, const Placements& 
       if (!record.roll.awaits_promotion)
         draft_.wait(record, instance_text(*placement) + " is healthy when it has been ready for " +
                                 duration_text(min_ready));
+    } else if (const auto& awaits = draft_.context().awaits_first_answer;
+               awaits && awaits(*placement)) {
+      // A cold cache looks like a hang until the requests end.
+      draft_.replan_at(draft_.now() + std::chrono::seconds(1));
+      draft_.wait(record, instance_text(*placement) + " has not answered its first requests yet");
     } else if (std::string lacks = gate_without_data(record, *placement); !lacks.empty()) {
       draft_.wait(record, std::move(lacks));
     } else {

@@ -281,6 +281,8 @@ void Coordinator::add_plan(CommandBatch& batch, Instant now) {
                 found != failed.end() && found->second.revision == record.revision;
             return has_failed ? found->second.why : "";
           },
+      .awaits_first_answer =
+          [&](const Placement& one) { return term_->clients.traffic().awaits_first_answer(one); },
       .idle_max = std::min(kIdleWorkloadsMax, kIdlePairsMax / (nodes_ + 1)),
       .commands_max = kPlannedCommandsMax,
       .on_workload = options_.abort_recorder.set_workload};

@@ -272,11 +272,11 @@ TEST_F(Traffic, AReleaseThatAnswersWithErrorsIsRolledBack) {
 }
 
 TEST_F(Traffic, AReleaseThatAnswersNothingIsRolledBackWhenClientsGiveUp) {
-  patience = 5s;
   place(3);
   let_new(kHang);
   release();
   EXPECT_EQ(outcome(), RolloutState::Reverted);
+  EXPECT_EQ(ready(), originals);
 }
 
 TEST_F(Traffic, AFirewallThatAdmitsOnlyTheLoadBalancerChangesNothing) {

@@ -40,8 +40,8 @@ struct TrafficRules {
     std::uint32_t failures_min = 3;      // fewer failed or overdue requests prove nothing
     double requests_to_pass = 20;        // as a suspect, or on probation
     Duration suspect_min = Millis(1500);
-    Duration trial_max = Minutes(1);  // on probation
-    Duration silence = Seconds(4);    // without an answer
+    Duration probation_max = Minutes(1);  // on probation
+    Duration silence = Seconds(4);        // without an answer
     Backoff out_for{Seconds(30), Minutes(5)};
     // A failed connection is retried at a sibling, so an early probation costs clients little.
     Backoff unconnected_for{Seconds(2), Seconds(30)};
@@ -88,6 +88,7 @@ struct TrafficRules {
     double error_share = 0.1;
     double errors_per_second_min = 0.2;
     Duration failing_for = Seconds(15);
+    Duration unanswered_for = Seconds(45);  // requests wait, and no instance answers any
     // The text changes only when the failed share grows by this much, because each new text is a
     // replicated write.
     double reworded_at = 0.2;

@@ -219,7 +219,7 @@ void SiblingComparison::judge_probation(Member& member, const Totals& all, doubl
   const bool is_open = member.fault == Fault::NoConnection && evidence.own.failures() == 0;
   const bool has_passed = evidence.own.requests() >= (is_open ? 1 : kRules.requests_to_pass);
   if (has_passed) member.is_known_bad = false;
-  if (has_passed || now >= member.since + kRules.trial_max) enter(member, Stage::Serving, now);
+  if (has_passed || now >= member.since + kRules.probation_max) enter(member, Stage::Serving, now);
 }
 
 void SiblingComparison::judge(EndpointId id, Member& member, const Totals& all, double margin,

@@ -148,7 +148,7 @@ bool Healer::has_recovered(const Placement& first, const Placement& second) {
 }
 
 bool Healer::has_failed(const Placement& first, const Placement& second) {
-  if (!stays(second) || is_failing(second) || second.status.restarts != 0) return true;
+  if (!stays(second) || has_failed_at_once(second)) return true;
   if (works(second)) return false;
   if (second.was_ready) return may_be_replaced(record_.spec, second);
   const bool runs = second.status.phase != Phase::Pending;

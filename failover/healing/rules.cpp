@@ -37,7 +37,7 @@ bool may_heal(const WorkloadSpec& spec) {
 }
 
 bool may_be_replaced(const WorkloadSpec& spec, const Placement& placement) {
-  return !placement.was_ready || is_failing(placement) ||
+  return !placement.was_ready || keeps_crashing(placement) ||
          (spec.restart.elsewhere == true && placement.status.excluded != Excluded::Unreachable);
 }
 

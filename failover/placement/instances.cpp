@@ -15,6 +15,13 @@ bool is_failing(const Placement& placement) {
          (done(placement) && placement.status.failed);
 }
 
+bool keeps_crashing(const Placement& placement) {
+  const InstanceStatus& status = placement.status;
+  if (status.phase != Phase::Backoff) return is_failing(placement);
+  // After a good run, the restart does not wait.
+  return status.cannot_start || (status.restarts >= 2 && status.next_start > status.at);
+}
+
 bool SpecialCases::has_second(const Placement& first) const {
   return std::ranges::any_of(seconds,
                              [&](const auto& one) { return one.second == first.instance; });

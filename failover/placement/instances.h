@@ -20,6 +20,8 @@ namespace muster::failover {
   return done(placement) && !placement.status.failed;
 }
 [[nodiscard]] bool is_failing(const Placement& placement);
+// Whether it is failing for more than a single crash.
+[[nodiscard]] bool keeps_crashing(const Placement& placement);
 // Whether the instance serves clients, as far as the masters know.
 [[nodiscard]] inline bool works(const Placement& placement) {
   return placement.wanted == Wanted::Run && !placement.lost &&

@@ -148,6 +148,10 @@ void Trimmer::trim(const WorkloadRecord& record) {
         numbered ? surplus_by_index(instances.current) : sharing_an_index(instances.current);
     if (among.empty()) among = instances.current;
     const Placement* victim = first_to_scale_down(draft_.state(), among, first);
+    // An original that has returned is not given up for a single crash.
+    if (!record.spec.on_return && victim->was_ready && is_failing(*victim) &&
+        !keeps_crashing(*victim) && !first.empty() && !first.contains(victim->instance))
+      return draft_.watch(record);
     if (has_active(record.spec) && !is_failing(*victim)) {
       const Placements crowded = crowded_standbys(instances.current);
       if (!crowded.empty()) victim = first_to_stop(crowded, first);

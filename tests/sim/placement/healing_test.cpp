@@ -216,6 +216,19 @@ TEST_F(Heals, AnUnreadyReplicaGetsASpareThatLeavesWhenItRecovers) {
   EXPECT_EQ(extra(), 1U);
 }
 
+TEST_F(Heals, OneCrashEndsNeitherASpareNorItsOriginal) {
+  form({service("web", 2)});
+  unready = {"n4"};
+  world->run_for(2min);
+  const std::set<InstanceId> before = running();
+  ASSERT_EQ(before.size(), 3U);
+  for (const char* node : {"n4", "n6"}) {
+    world->kill_process(node, world->processes_on(node).begin()->first);
+    world->run_for(1min);
+    EXPECT_EQ(running(), before) << node;
+  }
+}
+
 TEST_F(Heals, ASpareThatServesIsDrainedLikeAnyInstance) {
   form({service("web", 2)});
   unready = {"n4"};

@@ -94,14 +94,14 @@ struct Traffic : testing::Test {
       ++sent[id];
       counts[id].counts += {.requests = 1, .failed_connections = reply.connects ? 0U : 1U};
       if (reply.connects)
-        open.push_back({id, world.now() + std::min(reply.after, patience), reply});
+        open.push_back({id, world.now() + std::min(reply.after, client_timeout), reply});
     }
     world.run_for(kInterval);
     std::erase_if(open, [&](const Request& one) {
       discovery::ServerCounts& server = counts[one.endpoint];
       const bool has_ended = one.ends_at <= world.now();
       server.open += has_ended ? 0 : 1;
-      if (has_ended && one.reply.after < patience)
+      if (has_ended && one.reply.after < client_timeout)
         server.counts += {.answers = 1,
                           .errors = one.reply.is_error ? 1U : 0U,
                           .response_ms = static_cast<std::uint64_t>(one.reply.after / 1ms)};
@@ -169,7 +169,7 @@ struct Traffic : testing::Test {
   WorkloadSpec spec;
   std::function<Reply(const Placement&)> replies = [](const Placement&) { return kGood; };
   double rate = 20;  // requests per second
-  Duration patience = 40s;
+  Duration client_timeout = 40s;
 
   std::set<InstanceId> originals;
   InstanceId first = 0;
@@ -196,7 +196,7 @@ TEST_F(Traffic, AFailingInstanceGetsASpareAndReturnsWhenItRecovers) {
 }
 
 TEST_F(Traffic, AnInstanceThatAnswersNothingGoesOutAndAlertsWhenItStaysSo) {
-  patience = 1h;
+  client_timeout = 1h;
   place(3);
   let_first(kHang);
   EXPECT_TRUE(run_until([&] { return was_taken_out; }, 6s));
@@ -231,8 +231,16 @@ TEST_F(Traffic, AServiceThatIsSlowAsAWholeAlertsOnlyIfClientsGiveUp) {
   replies = [](const Placement&) { return kGood; };
   expect_left_alone(4min);
   replies = [](const Placement&) { return kHang; };
-  EXPECT_TRUE(run_until([&] { return alerts.contains("ServiceErrors"); }, patience + 20s));
+  EXPECT_TRUE(run_until([&] { return alerts.contains("ServiceErrors"); }, client_timeout + 20s));
   EXPECT_FALSE(was_taken_out);
+}
+
+TEST_F(Traffic, AServiceThatAnswersNothingAlertsAlthoughItsClientsWait) {
+  client_timeout = 1h;
+  place(3);
+  replies = [](const Placement&) { return kHang; };
+  expect_left_alone(40s);
+  EXPECT_TRUE(run_until([&] { return alerts.contains("ServiceErrors"); }, 15s));
 }
 
 TEST_F(Traffic, AReleaseWithAColdCacheSucceedsWithoutAnAlert) {

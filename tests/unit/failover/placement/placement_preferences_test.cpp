@@ -59,6 +59,8 @@ TEST_F(OnReturnTest, ByDefaultAReplacementIsASpareUntilTheOriginalIsReadyAgain) 
   returns("n1");
   is(1, Phase::Running);
   EXPECT_TRUE(plans_nothing());
+  is(1, Phase::Backoff);
+  EXPECT_TRUE(plans_nothing());
   is(1, Phase::Ready);
   EXPECT_EQ(stopped(), Ids{2});
 }

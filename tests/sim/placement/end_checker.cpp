@@ -73,7 +73,8 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
   });
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was == nullptr || is == nullptr || was->second.wanted == is->second.wanted) return;
-    if (!failover::has_served(was->second) || may_stop(state_, was->second) ||
+    // An instance without a probe that crashes in its first seconds has not served.
+    if (!failover::has_served(is->second) || may_stop(state_, was->second) ||
         may_stop(state, is->second))
       return;
     wrong.push_back(failover::instance_status_text(was->second) +

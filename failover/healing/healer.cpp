@@ -272,8 +272,12 @@ std::string Healer::why_no_second(const Placement& first) {
   if (record_.spec.restart.elsewhere == true) return "";
   if (first.exclusive && first.status.pid != 0 && !is_failing(first))
     return std::string("its exclusive process is not stopped while it runs; ") + kUnreadyRemedy;
-  if (first.was_ready && InstanceSets::ready(draft_.instances_of(record_).current) == 0 &&
-      InstanceSets::ready(draft_.instances_of(record_).old) == 0)
+  // After a shared fault, each instance needs up to a probe period to show that it is ready again.
+  const auto has_served_a_while = [&](const Placement* other) {
+    return works(*other) && has_stayed_ready(*other);
+  };
+  if (first.was_ready &&
+      std::ranges::none_of(draft_.occupancy().instances_of(first.workload), has_served_a_while))
     return "it gets no spare while no other instance is ready";
   return "";
 }

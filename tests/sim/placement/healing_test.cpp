@@ -287,7 +287,7 @@ TEST_F(Heals, AReplicaThatKeepsCrashingBesideServingSiblingsIsReplaced) {
 
 TEST_F(Heals, ANodeThatStoodStillKeepsItsWork) {
   for (const Duration pause : {Duration(3s), Duration(10s), Duration(2min)}) {
-    form({on_n4(service("web")), service("wide", 3)});
+    form({on_n4(service("web")), service("wide", 4)});
     const auto before = processes();
     world->freeze("n4");
     world->run_for(pause);

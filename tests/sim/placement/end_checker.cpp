@@ -60,7 +60,8 @@ bool EndChecker::may_stop(const ClusterState& state, const Placement& placement)
                                !node->second.conditions.empty() ||
                                unwanted_.contains(placement.instance);
   const auto scaled = scaled_down_below_.find(placement.workload);
-  return spec.job || has_failed_node || has_failed(record->second, placement) ||
+  return spec.job || has_failed_node || drained_.contains(placement.instance) ||
+         has_failed(record->second, placement) ||
          is_ordered(state, record->second, node->second, placement) ||
          is_needless(state, record->second, placement) ||
          (scaled != scaled_down_below_.end() && placement.instance < scaled->second);
@@ -70,6 +71,10 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr && (is == nullptr || is->second.replicas() < was->second.replicas()))
       scaled_down_below_[was->first] = state.next_instance;
+  });
+  state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* /*is*/) {
+    if (was == nullptr || !was->second.vacates()) return;
+    for (const Placement* one : placements_on(state_, was->first)) drained_.insert(one->instance);
   });
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was == nullptr || is == nullptr || was->second.wanted == is->second.wanted) return;

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,6 +42,8 @@ class EndChecker {
   std::map<InstanceId, Instant> unwanted_;
   // For each workload: the instances below this ID were placed before it was last scaled down.
   std::map<std::string, InstanceId> scaled_down_below_;
+  // Instances whose node was drained. A stop may be committed just after the drain is cancelled.
+  std::set<InstanceId> drained_;
 };
 
 }  // namespace muster::sim

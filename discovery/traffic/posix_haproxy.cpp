@@ -83,10 +83,14 @@ Status PosixHaproxy::start() {
   launch.start.working_dir = directory_;
   if (!workloads::check_start(launch.start))
     return fail(Code::NotFound, "haproxy is not there: install it");
-  // HAProxy writes a log only to a socket or to its standard output.
-  launch.start.command.insert(
-      launch.start.command.begin(),
-      {"/bin/sh", "-c", std::string("umask 027; exec \"$@\" >>") + kAccessLog, "sh"});
+  // HAProxy writes a log only to a socket or to its standard output. It would wait for a file on a
+  // stalled disk, and with it every request, but it never waits for a pipe. The reader must not be
+  // HAProxy's child, because HAProxy exits only after all its children.
+  const std::string script =
+      std::string("umask 027; rm -f access.pipe; mkfifo access.pipe || exit; (env -u ") +
+      kRouterVariable + " /bin/sh -c 'until cat; do sleep 1; done' <access.pipe >&3 3>&- &) 3>>" +
+      kAccessLog + " || exit; exec >access.pipe; rm access.pipe; exec \"$@\"";
+  launch.start.command.insert(launch.start.command.begin(), {"/bin/sh", "-c", script, "sh"});
   launch.start.output_path = directory_ + kRouterLog;
   launch.group = "muster-" + agent_id_ + "-router";
   launch.workload = kRouterService;

@@ -294,6 +294,11 @@ TEST_F(PlacementTest, ASurplusCopyThatCannotRunIsGivenUpFirst) {
   node("n1");
   ASSERT_TRUE(put(KeepInstance{1}));
   report(1, Phase::Backoff);
+  EXPECT_TRUE(step().empty()) << "one crash is not enough";
+  InstanceStatus crashing = state.placements.at(1).status;
+  crashing.restarts = 2;
+  crashing.next_start = crashing.at + 20s;
+  ASSERT_TRUE(put(ReportInstances{{crashing}}));
   const auto stopped = only<StopInstance>(step());
   ASSERT_EQ(stopped.size(), 1U);
   EXPECT_EQ(stopped[0].instance, 1U);

@@ -12,7 +12,7 @@ namespace {
 
 using Millis = WallTime::duration;
 
-constexpr long kDigits = 64;
+constexpr long kRadix = 64;
 constexpr double kLevelsPerE = 180;  // resolution of the logarithm; the highest level is two hours
 
 std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
@@ -132,8 +132,8 @@ UptimeHistory history_of(const CheckRecord& record, WallTime now) {
 // Encodes a run as one digit for the state, and two digits for the logarithm of the duration.
 void append_run(std::string& recent, CheckRun run) {
   const double micros = std::max(1.0, seconds(run.took) * 1e6);
-  const long level = std::min(std::lround(std::log(micros) * kLevelsPerE), kDigits * kDigits - 1);
-  for (const long digit : {static_cast<long>(run.state), level / kDigits, level % kDigits})
+  const long level = std::min(std::lround(std::log(micros) * kLevelsPerE), kRadix * kRadix - 1);
+  for (const long digit : {static_cast<long>(run.state), level / kRadix, level % kRadix})
     recent += static_cast<char>('0' + digit);
   recent.erase(0, recent.size() - std::min(recent.size(), kRecentRunsMax * kBytesPerRun));
 }
@@ -144,7 +144,7 @@ std::vector<CheckRun> runs_in(std::string_view recent) {
     const auto digit = [&](std::size_t i, long most) {
       return std::clamp<long>(recent[i] - '0', 0, most);
     };
-    const auto level = static_cast<double>(digit(1, kDigits - 1) * kDigits + digit(2, kDigits - 1));
+    const auto level = static_cast<double>(digit(1, kRadix - 1) * kRadix + digit(2, kRadix - 1));
     runs.push_back({static_cast<CheckState>(digit(0, static_cast<long>(CheckState::Failing))),
                     std::chrono::microseconds(std::llround(std::exp(level / kLevelsPerE)))});
   }

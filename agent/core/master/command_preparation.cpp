@@ -176,8 +176,8 @@ Status CommandPreparation::prepare(Command& command, const CommonVersion& common
   if (Status ok = check_readable(command.body, common); !ok) return ok;
   // An older master would drop these fields, and its state would then differ.
   if (auto* put = get_if<PutWorkload>(&command.body)) drop_newer_values(put->spec, common.version);
-  if (auto* manifest = get_if<ApplyManifest>(&command.body)) {
-    for (PutWorkload& put : manifest->workloads) drop_newer_values(put.spec, common.version);
+  if (auto* edited = get_if<ApplyManifest>(&command.body)) {
+    for (PutWorkload& put : edited->workloads) drop_newer_values(put.spec, common.version);
   }
   if (auto* ping = get_if<PingCheck>(&command.body); ping && common.version < kRelease0_11)
     ping->age = {};

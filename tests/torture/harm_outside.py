@@ -89,7 +89,7 @@ class Client:
             self.acknowledged[row] = int(answer)
 
     def work(self, seconds: float) -> None:
-        self.sample(f"/work/{seconds}", seconds + TIMEOUT)
+        self.sample(f"/busy/{seconds}", seconds + TIMEOUT)
 
     def warm_up(self) -> None:
         """Writes one of the first rows, or only reads once they are written."""

@@ -6,7 +6,7 @@ Each program is an HTTP server with a few workers and a short queue, which its h
     /health      200 if the program can work
     /write/ROW   stores a row, and answers with the process ID
     /rows        all rows
-    /work/N      occupies a worker for N seconds
+    /busy/N      occupies a worker for N seconds
 
 These files on DISK change what a program does:
 
@@ -112,7 +112,7 @@ class Stateless:
             self.write(argument)
         elif action == "rows":
             return " ".join(self.read())
-        elif action == "work":
+        elif action == "busy":
             time.sleep(float(argument))
         return str(os.getpid())
 

@@ -145,12 +145,14 @@ class Agents(OwnCase):
         """
         with self.without_masters():
             cluster = self.begin(3, 2)
+            began = time.monotonic()
             self.agents("logs: {keep: 4}")
             self.wait(lambda: self.versions().count(1) == 1, "the canary to use it")
-            began = time.monotonic()
             self.assertIn(self.rollout()["nodes"], (["n4"], ["n5"]))
-            self.wait(lambda: time.monotonic() - began > 29.8, "its time to be nearly over", 40)
-            self.assertEqual(self.versions().count(1), 1)
+            while (updated := self.versions().count(1)) and time.monotonic() - began < 29.8:
+                self.assertEqual(updated, 1)
+                harness.pause(0.1)
+            self.assertTrue(updated)
             cluster.kill_node(cluster.coordinator())
             self.wait(lambda: self.versions() == [0, 0, 1, 1], "step two")
             self.wait(lambda: self.versions() == [1] * 4, "step three", 45)

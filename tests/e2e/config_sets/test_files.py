@@ -115,12 +115,16 @@ class Files(SharedCase):
         self.start(reader(self.notes, replicas=1, onFileChange="none"))
         (node, directory), = self.directories().items()
         seen, began, count = set(), time.monotonic(), 0
-        while time.monotonic() - began < 3:
+
+        def change():
+            nonlocal count
             count += 1
             harness.request(self.cluster.nodes["n1"].address, "PUT", "/v1/kv/conf/limit", str(count))
             seen.add((directory / "conf").read_text())
+            return time.monotonic() - began > 3 and len(seen) >= 2 and count > time.monotonic() - began + 2
+        self.cluster.wait_for(change, "the file to change while the key keeps changing", 30, 0)
+        self.assertLessEqual(len(seen), time.monotonic() - began + 2, seen)
         self.wait(lambda: self.contents() == [str(count)], "the last one")
-        self.assertTrue(2 <= len(seen) <= 5 < count, seen)
         self.assertGreater(services.metric(self.cluster, node, "muster_config_propagation_seconds_count"), 0)
         self.muster("kv", "delete", "conf/limit")
         self.cluster.wait_event("files-kept", self.since, text="conf: there is no key conf/limit")

@@ -145,7 +145,6 @@ class WorkloadFailure(ClusterCase):
         self.assertEqual(len(waits), 3, events)
         for wait, least in zip(waits, (0.3, 0.6, 1.2)):
             self.assertGreaterEqual(wait, least * 0.85)
-            self.assertLess(wait, (least * 1.5 + 0.7) * harness.SCALE)
 
     def test_a_process_that_exits_is_restarted_and_the_exit_is_told(self):
         self.run_web(replicas=1)

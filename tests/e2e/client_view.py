@@ -12,6 +12,7 @@ import unittest
 
 import cluster as harness
 import lan
+import speed
 from configured import Configuring
 from sampler import Background
 
@@ -148,7 +149,7 @@ class ClientViewCase(Configuring, unittest.TestCase):
         self.wait(lambda: len(clients.since(began + 10)) > 150, "further requests", 30)
         hit = [one.sent - began for one in clients.since(began) if one.instance in (bad, 0)]
         print(f"{behaviour}: the last request reached the instance after {max(hit):.1f} s")
-        self.assertLess(max(hit), 10)
+        speed.below(self, max(hit), 10, "seconds until the last request reached the instance")
         return bad
 
     def assert_release_is_rolled_back(self, share):
@@ -172,4 +173,4 @@ class ClientViewCase(Configuring, unittest.TestCase):
         self.wait(lambda: len(clients.since(moved + 2)) > 60, "further requests", 30)
         last = max(one.sent for one in clients.since(began) if one.status != 200 or one.seconds > 1) - began
         print(f"{rule}: the last bad request was sent after {last:.1f} s")
-        self.assertLess(last, min(30, moved + 2 - began))
+        speed.below(self, last, min(30, moved + 2 - began), "seconds until the last bad request")

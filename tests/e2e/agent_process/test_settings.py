@@ -9,6 +9,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 from receiver import Receiver
 from shared import ClusterCase
 
@@ -174,6 +175,7 @@ class Settings(unittest.TestCase):
         self.assertEqual(set(re.findall(r'^node_systemd_unit_state{name="([^"]+)"', text, re.M)),
                          {"cron.service", "failed@one.service"})
 
+    @speed.limited
     def test_members_probe_and_gossip_at_the_configured_intervals(self):
         made = self.cluster(
             "membership: {profile: local, probe_interval: 50ms, probe_timeout: 20ms, "
@@ -185,7 +187,7 @@ class Settings(unittest.TestCase):
         made.wait_for(lambda: self.value(made, "muster_gossip_probes_total") >= before + 40,
                       "40 probes", 30, 0.05)
         # With the default settings, 40 probes take 8 s.
-        self.assertLess(time.monotonic() - began, 7 * harness.SCALE)
+        speed.below(self, time.monotonic() - began, 7 * harness.SCALE, "seconds for 40 probes")
         made.kill_node("n3")
         made.wait_for(lambda: made.members("n1")["n3"]["state"] == "failed", "n3 to be missed", 20)
 

@@ -8,6 +8,7 @@ from concurrent import futures
 
 import cluster as harness
 import lan
+import speed
 from alerting import serving
 from check_targets import CLOSED, DNS, SCRIPTS, SECRETS, TLS, Targets
 from checking import PLUGINS, Checking, documents, fake_systemd, samples
@@ -242,6 +243,7 @@ class Kinds(Checking, unittest.TestCase):
         self.assertIn("add --secret bearer=FILE", self.muster("check", "try", "-f", file, status=2))
         self.assertEqual(self.checks(), {})
 
+    @speed.limited
     def test_targets_that_hang_drip_or_flood_cost_one_timeout_and_delay_nothing_else(self):
         def memory():
             return self.scrape("n1")["process_resident_memory_bytes"][0][1]
@@ -262,10 +264,11 @@ class Kinds(Checking, unittest.TestCase):
         self.apply_checks(bad, **{**ONCE, "timeoutSeconds": timeout})
         served = self.targets.requests()
         checks = self.results()
-        self.assertGreater(self.targets.requests() - served, 60, "two probes, each 10 times a second")
+        self.assertGreater(self.targets.requests(), served)
+        speed.above(self, self.targets.requests() - served, 60, "two probes, each 10 times a second")
         for name in bad:
             self.assertEqual(checks[name]["state"], "failing", checks[name])
-            self.assertLess(checks[name]["latency_seconds"], 1.5 * timeout, name)
+            speed.below(self, checks[name]["latency_seconds"], 1.5 * timeout, name)
         self.assertEqual([one["kind"] for one in self.cluster.events(since) if one["subject"] == "check/quick"],
                          ["check-applied"])
         self.assertEqual(self.cluster.instances("web")[0]["restarts"], 0)

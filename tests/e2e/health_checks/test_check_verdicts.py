@@ -8,6 +8,7 @@ from concurrent import futures
 
 import cluster as harness
 import lan
+import speed
 from check_targets import Targets
 from checking import Checking, documents, fake_systemd
 from configured import OwnCase
@@ -92,21 +93,25 @@ class Verdicts(Checking, unittest.TestCase):
             harness.pause(coordinator_dies_after)
             self.cluster.kill_node(coordinator)
         at, _ = self.wait_alert("CheckFailed", name)
-        self.assertLess(at - began, (PERIOD * THRESHOLD + TIMEOUT + 2) * harness.SCALE)
+        speed.below(self, at - began, (PERIOD * THRESHOLD + TIMEOUT + 2) * harness.SCALE, "seconds until the alert")
         self.up.set()
         self.wait_alert("CheckFailed", name, "resolved")
         self.assertEqual([(one["labels"]["alertname"], one["status"]) for _, one in self.receiver.alerts(check=name)],
                          [("CheckFailed", "firing"), ("CheckFailed", "resolved")])
 
+    @speed.limited
     def test_a_target_that_goes_down_gives_one_alert_in_time(self):
         self.goes_down("down")
 
+    @speed.limited
     def test_an_alert_is_in_time_when_the_coordinator_dies_with_the_target(self):
         self.goes_down("together", 0)
 
+    @speed.limited
     def test_an_alert_is_in_time_when_the_coordinator_dies_while_the_failures_are_counted(self):
         self.goes_down("meanwhile", PERIOD * (THRESHOLD - 1))
 
+    @speed.limited
     def test_a_second_failing_check_does_not_wait_for_the_group_interval(self):
         flags = {name: self.write(name, "") for name in ("first", "second")}
         self.apply_checks({name: {"file": {"path": str(flag)}} for name, flag in flags.items()}, "--wait",
@@ -114,7 +119,8 @@ class Verdicts(Checking, unittest.TestCase):
         flags["first"].unlink()
         first, _ = self.wait_alert("CheckFailed", "first")
         flags["second"].unlink()
-        self.assertLess(self.wait_alert("CheckFailed", "second")[0] - first, 4)
+        second, _ = self.wait_alert("CheckFailed", "second")
+        speed.below(self, second - first, 4, "seconds between the alerts")
 
     def test_a_checker_that_dies_is_replaced_without_an_alert(self):
         self.watch_target("replaced")

@@ -10,6 +10,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 from browser import Browser
 from checking import Checking
 from receiver import Receiver
@@ -162,6 +163,7 @@ class Monitoring(Checking, unittest.TestCase):
             browser.picture(self.cluster.binary, f"status-{width}-{scheme}")
         self.assertEqual((len(browser.asked()), browser.complaints()), (1, []))
 
+    @speed.limited
     def test_the_status_page_answers_a_thousand_requests_a_second(self):
         def earlier_alerts_are_resolved():
             last = {one["fingerprint"]: one["status"] for _, one in self.receiver.alerts() if "check" in one["labels"]}
@@ -180,7 +182,7 @@ class Monitoring(Checking, unittest.TestCase):
         elapsed = time.monotonic() - began
         # The time in which other programs keep the client or the server off the CPUs does not count.
         waited = sum(cpu_wait_since(times, pid) for pid, times in before.items())
-        self.assertLess(elapsed - waited, 3 * harness.SCALE, (elapsed, waited))
+        speed.below(self, elapsed - waited, 3 * harness.SCALE, f"{elapsed} s, of which {waited} s without a CPU")
         self.assertEqual(self.check("steady")["index"], index)
 
     def test_without_a_quorum_a_ping_is_kept_and_the_status_page_is_marked_out_of_date(self):

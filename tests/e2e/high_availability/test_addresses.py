@@ -7,6 +7,7 @@ import unittest
 
 import cluster as harness
 import lan
+import speed
 from receiver import Receiver
 
 LEASE = 2 + harness.SCALE  # seconds
@@ -111,6 +112,7 @@ class FloatingAddresses(unittest.TestCase):
         self.answered_in_turn(asker, first, second)
         self.assertEqual([route.get("expires") for route in host.ip(f"route show table all {lan.NETWORK6}/64")], [None])
 
+    @speed.limited
     def test_one_of_two_instances_has_the_address_until_its_node_is_drained_or_its_agent_freezes(self):
         asker = self.asker(FOUR)
         self.place("two", FOUR, replicas=2, exclusive=None, port=8080)
@@ -119,7 +121,7 @@ class FloatingAddresses(unittest.TestCase):
         self.addCleanup(self.lan.muster, "node", "uncordon", first)
         self.lan.muster("node", "drain", first, check=True)
         second = self.holder(asker, besides=first)
-        self.assertLess(asker.unanswered(), 0.7 * LEASE, "it has waited for the lease to run out")
+        speed.below(self, asker.unanswered(), 0.7 * LEASE, "it has waited for the lease to run out")
         self.lan.muster("node", "uncordon", first, check=True)
         self.lan.wait_whole()
         agent = self.lan.nodes[second].agent
@@ -130,6 +132,7 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.wait_whole()
         self.answered_in_turn(asker, first, second, first)
 
+    @speed.limited
     def test_a_restarted_agent_keeps_the_address_and_a_stop_removes_it(self):
         asker = self.asker(FOUR)
         self.place("kept", FOUR, lease=f"{4 * LEASE:g}s")
@@ -145,7 +148,7 @@ class FloatingAddresses(unittest.TestCase):
         self.lan.wait_whole()
         self.assertEqual(self.lan.processes("kept"), processes)
         # No gap: probing for address conflicts again would leave the address unanswered for 0.15 s.
-        self.assertLess(asker.unanswered(), 0.15)
+        speed.below(self, asker.unanswered(), 0.15, "seconds without an answer")
         self.lan.remove("kept")
         self.assertNotIn(FOUR, host.addresses())
 

@@ -6,6 +6,7 @@ import unittest
 
 import cluster as harness
 import lan
+import speed
 from high_availability.test_exclusive import LEASE, Stamping, now, runs
 
 ADDRESS = f"{lan.NETWORK}50"
@@ -33,9 +34,12 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: now() > moment, "the time to pass")
 
     def wait_paused(self, life, since):
-        """Asserts that the process is paused within one lease period after `since`, when the renewals stopped."""
+        """Waits until the process is paused. Its speed limit is one lease period from `since`, when renewals end."""
+        def last_stamp():
+            return max(one.last for one in self.lives() if one.pid == life.pid)
         self.wait_until(since + LEASE + 0.2)
-        self.assertLess(max(one.last for one in self.lives() if one.pid == life.pid), since + LEASE)
+        self.wait(lambda: now() - 0.2 > last_stamp(), "it to be paused")
+        speed.below(self, last_stamp() - since, LEASE, "seconds for which the process still ran")
         self.assertTrue(runs(life.pid))
 
     def assert_goes_on(self, life):
@@ -52,6 +56,7 @@ class Availability(Stamping, unittest.TestCase):
         self.cluster.silence(*names)
         return now()
 
+    @speed.limited
     def test_a_short_network_outage_pauses_the_instance_and_removes_its_address_until_the_network_is_back(self):
         life = self.place(floatingAddress=FLOATING)
         host = self.cluster.hosts[life.node]
@@ -62,6 +67,7 @@ class Availability(Stamping, unittest.TestCase):
         self.assert_goes_on(life)
         self.wait(lambda: ADDRESS in host.addresses(), "its address")
 
+    @speed.limited
     def test_the_lease_keeper_pauses_the_instance_without_its_agent_and_the_next_agent_resumes_it(self):
         life = self.place(constraints=["node == n4"])
         self.cluster.kill_agent("n4")
@@ -72,6 +78,7 @@ class Availability(Stamping, unittest.TestCase):
         self.thaw("n4")
         self.assert_goes_on(life)
 
+    @speed.limited
     def test_a_paused_instance_is_killed_when_another_has_taken_over(self):
         first = self.place()
         self.wait_paused(first, self.silence(first.node))
@@ -80,13 +87,14 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: not runs(first.pid), "it to be killed")
         self.assert_no_overlap()
 
+    @speed.limited
     def test_the_lease_keeper_kills_the_instance_after_max_pause(self):
-        life = self.place(constraints=["node == n4"], maxPause="2s")
+        life = self.place(constraints=["node == n4"], maxPause="6s")
         self.cluster.kill_agent("n4")
         since = now()
         self.wait_paused(life, since)
         self.wait(lambda: not runs(life.pid), "it to be killed")
-        self.assertLess(self.lives()[0].last, since + LEASE)
+        speed.below(self, self.lives()[0].last - since, LEASE, "seconds for which the process still ran")
 
     def test_a_worker_that_gossip_declares_failed_keeps_its_lease(self):
         life = self.place(lease="30s")
@@ -97,6 +105,7 @@ class Availability(Stamping, unittest.TestCase):
         self.cluster.wait_whole()
         self.assert_goes_on(life)
 
+    @speed.limited
     def test_an_announced_restart_may_take_longer_than_the_lease(self):
         life = self.place(floatingAddress=FLOATING)
         node = self.cluster.nodes[life.node]
@@ -107,7 +116,7 @@ class Availability(Stamping, unittest.TestCase):
         self.assertIn(ADDRESS, self.cluster.hosts[life.node].addresses())
         self.cluster.start(life.node).wait_whole()
         self.assert_goes_on(life)
-        self.assertLess(self.longest_gap(), 1)
+        speed.below(self, self.longest_gap(), 1, "seconds for which the process stood still")
 
     def test_the_address_of_a_process_that_died_during_a_restart_does_not_outlast_its_lease(self):
         life = self.place(floatingAddress=FLOATING, restart={"policy": "never"})

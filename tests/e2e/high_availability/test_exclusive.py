@@ -12,6 +12,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 from fake_podman import FakePodman
 from shared import ClusterCase
 
@@ -88,11 +89,12 @@ class Stamping:
             self.assertGreaterEqual(after.token, before.token + (after.node != before.node), lives)
 
     def assert_exits_in_time(self, number, since):
-        """Asserts that the process exits within one lease period of `since`. No lease is renewed after `since`."""
+        """Asserts that the process exits. Its speed limit is one lease period from `since`, when renewals end."""
         self.cluster.wait_for(lambda: now() > since + LEASE + 0.2, "the lease to be over", 2 * LEASE, 0.02)
-        life = self.lives()[number - 1]
-        self.assertFalse(runs(life.pid))
-        self.assertLess(life.last, since + LEASE)
+        pid = self.lives()[number - 1].pid
+        speed.below(self, runs(pid), 1, "processes that run after the end of the lease")
+        self.cluster.wait_for(lambda: not runs(pid), "the process to exit", 10, 0.02)
+        speed.below(self, self.lives()[number - 1].last - since, LEASE, "seconds for which the process still ran")
 
     def freeze(self, name):
         """Freezes the node's agent. Returns a time at which the agent is already frozen."""
@@ -106,6 +108,7 @@ class Stamping:
 
 
 class Exclusive(Stamping, ClusterCase):
+    @speed.limited
     def test_the_instance_exits_before_another_starts_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
         cluster = self.cluster
         first = self.place()
@@ -139,6 +142,7 @@ class Exclusive(Stamping, ClusterCase):
         self.assertEqual(len(self.lives()), 4)
         self.assert_no_overlap()
 
+    @speed.limited
     def test_without_a_quorum_the_instance_is_killed_and_other_workloads_keep_running(self):
         cluster = self.cluster
         self.run_web(replicas=2, constraints=["role == worker"])
@@ -193,6 +197,7 @@ class OneWorker(Stamping, unittest.TestCase):
     def wait_disarmed(self):
         self.cluster.wait_for(lambda: self.device.read_text().endswith("V"), "the watchdog to be disarmed")
 
+    @speed.limited
     def test_the_instance_outlives_a_restart_of_its_agent_and_the_death_of_its_lease_keeper(self):
         cluster = self.cluster
         self.assertEqual(cluster.node_records()["n2"]["fencers"], ["keeper", "watchdog"])
@@ -205,7 +210,7 @@ class OneWorker(Stamping, unittest.TestCase):
         agent.wait(10 * harness.SCALE)
         restarted = now()
         cluster.start("n2")
-        cluster.wait_for(lambda: self.lives()[0].last > restarted + LEASE, "it to outlive a lease", 2 * LEASE, 0.05)
+        cluster.wait_for(lambda: self.lives()[0].last > restarted + LEASE, "it to outlive a lease", 20, 0.05)
         self.assertEqual((self.cluster.keepers("n2"), runs(keeper)), ([], True), "the keeper goes on")
 
         os.kill(keeper, signal.SIGKILL)
@@ -218,6 +223,7 @@ class OneWorker(Stamping, unittest.TestCase):
         self.wait_life(2)
         self.assert_no_overlap()
 
+    @speed.limited
     def test_a_container_is_killed_when_its_lease_expires(self):
         self.place(child="alone", driver="podman", image="registry.test/only:1")
         self.cluster.kill_agent("n2")

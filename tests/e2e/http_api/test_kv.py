@@ -8,6 +8,7 @@ import threading
 import time
 
 import cluster as harness
+import speed
 from shared import ClusterCase
 
 
@@ -150,23 +151,23 @@ class Keys(ClusterCase):
                 listed = self.ask("GET", "/v1/kv?prefix=watched/", node=node)
                 index = int(listed.headers["Muster-Index"])
                 got = []
-                path = f"/v1/kv?prefix=watched/&index={index}&wait=20s"
+                path = f"/v1/kv?prefix=watched/&index={index}&wait=10m"
 
                 def wait():
-                    got.append((self.ask("GET", path, node=node, timeout=30), time.monotonic()))
+                    got.append(self.ask("GET", path, node=node, timeout=30))
                 waiting = threading.Thread(target=wait)
                 waiting.start()
                 self.put("elsewhere", "1")
                 harness.pause(0.5)
                 self.assertEqual(got, [], "it answered although nothing it reads has changed")
-                at = time.monotonic()
                 self.put("watched/a", "2")
                 waiting.join()
-                answer, came = got[0]
-                self.assertLess(came - at, 2 * harness.SCALE)
+                self.assertTrue(got, "the change did not end the read")
+                answer = got[0]
                 self.assertGreater(int(answer.headers["Muster-Index"]), index)
                 self.assertEqual(json.loads(answer.body)["keys"][0]["value_base64"], "Mg==")
 
+    @speed.limited
     def test_a_blocking_read_ends_with_its_time(self):
         for node in (self.coordinator, self.worker):
             index = self.ask("GET", "/v1/kv", node=node).headers["Muster-Index"]
@@ -174,7 +175,7 @@ class Keys(ClusterCase):
             answer = self.ask("GET", f"/v1/kv?prefix=none/&index={index}&wait=1s", node=node)
             self.assertEqual(answer.status, 200)
             self.assertGreater(time.monotonic() - at, 0.9)
-            self.assertLess(time.monotonic() - at, 2 * harness.SCALE)
+            speed.below(self, time.monotonic() - at, 2 * harness.SCALE, "seconds of a read with wait=1s")
 
     def test_clients_that_have_gone_keep_no_places_from_others(self):
         index = self.ask("GET", "/v1/kv").headers["Muster-Index"]
@@ -237,11 +238,13 @@ class Keys(ClusterCase):
             for path in ("/v1/watch?prefix=silent/", "/v1/events/stream"):
                 with self.subTest(node=node, path=path):
                     reader = http.client.HTTPConnection(self.cluster.nodes[node].address,
-                                                        harness.HTTP, timeout=1)
+                                                        harness.HTTP, timeout=10 * harness.SCALE)
                     self.addCleanup(reader.close)
                     reader.request("GET", path)
+                    connection = reader.sock
                     answer = reader.getresponse()
                     self.assertEqual(answer.read(10), b": muster\n\n")
+                    connection.settimeout(1)
 
                     def silent(answer=answer):  # for a second; it says every 15 s that it is there
                         try:

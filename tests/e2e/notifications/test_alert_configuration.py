@@ -6,6 +6,7 @@ import time
 import zoneinfo
 
 import cluster as harness
+import speed
 from alerting import API, AlertingCase
 
 WRONG = {
@@ -232,6 +233,7 @@ class Failovers(AlertingCase):
         self.assertEqual(kinds, ["alert-firing", "alert-escalated", "alert-resolved"])
         self.assertIn("Unseen is resolved", self.muster("why", "alert", unseen))
 
+    @speed.limited
     def test_without_a_quorum_the_last_configuration_applies_and_the_heartbeat_stops(self):
         (self.files / "ping").write_text(self.receiver.root + "/ping\r\n")
         self.apply(heartbeat={"url_file": str(self.files / "ping"), "interval": "1s"})
@@ -240,7 +242,10 @@ class Failovers(AlertingCase):
         since = time.time()
         self.cluster.kill_node(*[node.name for node in self.cluster.masters() if node.name != last])
         self.wait_alert("QuorumLost", since=since, node=last)
-        self.assertEqual([one for one in self.receiver.at("/ping") if one.at > since + 1.1 * harness.SCALE], [])
+        pings = self.receiver.at("/ping")
+        harness.pause(2)  # two intervals
+        self.assertEqual(len(self.receiver.at("/ping")), len(pings))
+        speed.below(self, pings[-1].at - since, 1.1 * harness.SCALE, "seconds until the last heartbeat")
         self.cluster.start()
         self.came("/ping", len(self.receiver.at("/ping")) + 1)
         self.cluster.wait_whole(30)

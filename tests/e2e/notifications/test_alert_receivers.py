@@ -9,6 +9,7 @@ import threading
 import time
 
 import cluster as harness
+import speed
 from alerting import AlertingCase, certificate, serving
 from receiver import Receiver
 
@@ -176,6 +177,7 @@ class Receivers(AlertingCase):
                                                     "headers": came.headers}))
         self.assertEqual(verified.stdout, "firing\n", verified.stderr)
 
+    @speed.limited
     def test_each_unhealthy_integration_retries_by_its_own_rules_and_delays_no_other(self):
         over = threading.Event()
         self.addCleanup(over.set)
@@ -205,7 +207,7 @@ class Receivers(AlertingCase):
             first, second = self.came(path), self.came(path, 2)
             self.assertGreater(second.at - first.at, wait - 0.1, path)
             self.assertEqual(second.headers.get("Idempotency-Key"), first.headers.get("Idempotency-Key"))
-        self.assertLess(self.came("/alerts").at, self.came("/mute").at + 2)
+        speed.below(self, self.came("/alerts").at - self.came("/mute").at, 2, "seconds behind the silent integration")
         self.came("/302", 2)
         self.assertEqual((len(self.receiver.at("/413")), self.receiver.at("/elsewhere")), (1, []))
         self.assertEqual(self.metric('muster_notifications_total{outcome="rejected",receiver="hook"}'), rejected + 1)

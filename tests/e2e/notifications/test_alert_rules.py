@@ -4,6 +4,7 @@ import os
 import time
 import unittest
 
+import speed
 from alerting import AlertingCase, certificate, show
 from observability.test_hung_mount import DEVICE, hung_mount
 
@@ -169,6 +170,7 @@ class Rules(RuleCase):
 class Outages(RuleCase):
     MASTERS, WORKERS = 3, 2
 
+    @speed.limited
     def test_alerts_survive_the_loss_of_coordinator_and_node_and_downtime_does_not_count_as_pending(self):
         self.apply(rules=[{"alert": "High", "metric": "level", "above": 1},
                           {"alert": "Long", "metric": "level", "above": 1, "for": "9s"}])
@@ -185,7 +187,9 @@ class Outages(RuleCase):
         self.cluster.start()
         back = time.time()
         self.wait_alert("Long")
-        self.assertAlmostEqual(time.time() - back, 9 - held, delta=2.5)
+        late = time.time() - back - (9 - held)
+        self.assertGreaterEqual(late, -2.5)
+        speed.below(self, late, 2.5, "seconds by which the alert is late")
         self.assertEqual({(one["status"], one["startsAt"]) for _, one in self.receiver.alerts("High")},
                          {("firing", fired["startsAt"])})
         self.cluster.kill_node("n5")

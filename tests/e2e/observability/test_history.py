@@ -14,6 +14,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 
 WANTED = ("cpu_busy", "memory_used", "load1", "muster_memory", "muster_members_alive")
 
@@ -167,6 +168,7 @@ class History(unittest.TestCase):
             with self.subTest(stop=stop):
                 self.assert_restored(b"q", stop)
 
+    @speed.limited
     def test_top_ends_at_once_while_nobody_answers(self):
         agent = self.cluster.nodes["n1"].agent
         terminal, inside = pty.openpty()
@@ -181,7 +183,7 @@ class History(unittest.TestCase):
             at = time.monotonic()
             self.until(terminal, b"\x1b[?1049l")
             self.assertEqual(top.wait(20), 0)
-            self.assertLess(time.monotonic() - at, 0.7 * harness.SCALE)
+            speed.below(self, time.monotonic() - at, 0.7 * harness.SCALE, "seconds until top exits")
         finally:
             agent.send_signal(signal.SIGCONT)
             self.end(top, terminal, inside)

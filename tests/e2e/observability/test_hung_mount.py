@@ -8,6 +8,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 from scrape_differences import parse
 from shared import ClusterCase
 
@@ -53,6 +54,7 @@ class HungMount(ClusterCase):
     def threads(self):
         return len(list(pathlib.Path(f"/proc/{self.node.agent.pid}/task").iterdir()))
 
+    @speed.limited
     def test_a_mount_that_hangs_costs_itself_only(self):
         self.node = self.cluster.nodes["n1"]
         before, _ = self.scrape()
@@ -66,7 +68,7 @@ class HungMount(ClusterCase):
                     self.value(families, "node_scrape_collector_success", collector="filesystem"), 1)
                 self.assertIsNone(self.value(families, "node_filesystem_size_bytes", mountpoint=place))
                 # Half a second for what hangs, and the rest of a scrape on a busy machine.
-                self.assertLess(took, 2 * harness.SCALE)
+                speed.below(self, took, 2 * harness.SCALE, "seconds of a scrape")
                 return families
 
             families = shown()

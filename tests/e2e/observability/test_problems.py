@@ -8,6 +8,7 @@ import unittest
 
 import cluster as harness
 import incidents as stage
+import speed
 from configured import OwnCase
 
 
@@ -41,19 +42,21 @@ class Problems(stage.IncidentCase):
         (self.certificates / "shop.pem").write_text(stage.make_certificate(self.here / "ca", 15))
         self.wait(lambda: self.receiver.alerts("ComponentFailing", "resolved", component="router.expiry"), "its end")
 
+    @speed.limited
     def test_a_power_cut_is_an_outage_and_a_hung_load_balancer_is_replaced(self):
         self.place("web", constraints=["node == n4"])
         self.wait(lambda: self.cluster.get("/v1/workloads/web")["uptime_24h"] == 1, "its uptime")
         cut = self.cluster.kill_node(*self.cluster.nodes)[1]
         # A master touches `alive` every 2 s, and later assumes that it ran for one more second. The power stays off
         # beyond that moment, so that an outage that is dated from the restart fails the test.
-        touched = max((node.data / "alive").stat().st_mtime for node in self.cluster.masters())
-        latest = max(time.time(), touched + 1) + 0.05  # a margin for conversions between clocks
+        touched = [(node.data / "alive").stat().st_mtime for node in self.cluster.masters()]
+        latest = max(time.time(), max(touched) + 1) + 0.05  # a margin for conversions between clocks
         self.wait(lambda: time.time() > latest, "the latest possible start of the outage to pass")
         self.cluster.start().wait_whole()
         outage, = self.wait(lambda: [one for one in self.cluster.get("/v1/workloads/web")["outages"] if one["end"]],
                             "its record")
-        self.assertTrue(cut - 3 < outage["start_ms"] / 1000 <= latest, (cut, latest, outage))
+        self.assertTrue(min(cut, *touched) - 1 < outage["start_ms"] / 1000 <= latest, (cut, touched, latest, outage))
+        speed.below(self, cut - outage["start_ms"] / 1000, 3, "seconds by which the outage is dated too early")
 
         def haproxies():
             return {pid for pid in self.cluster.hosts["n5"].pids()

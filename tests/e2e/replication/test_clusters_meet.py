@@ -6,6 +6,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 from security.test_secured import SecuredCase
 
 
@@ -164,6 +165,7 @@ class TwoClusters(unittest.TestCase):
 
 
 class Moved(unittest.TestCase):
+    @speed.limited
     def test_an_agent_that_returns_immediately_at_another_address_keeps_its_name(self):
         cluster = harness.Cluster(masters=1, workers=3, label="moved")
         self.addCleanup(cluster.close)
@@ -183,7 +185,7 @@ class Moved(unittest.TestCase):
             cluster.wait_whole(15)
             self.assertEqual(cluster.members("n1")["n4"]["address"],
                              f"{node.address}:{harness.GOSSIP}")
-            self.assertLess(time.monotonic() - began, 10 * harness.SCALE)
+            speed.below(self, time.monotonic() - began, 10 * harness.SCALE, "seconds until the cluster is whole")
 
 
 class LostMasters(SecuredCase):

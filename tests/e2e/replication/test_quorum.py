@@ -3,6 +3,7 @@ import json
 import time
 
 import cluster as harness
+import speed
 from shared import ClusterCase
 
 
@@ -64,6 +65,7 @@ class QuorumLoss(ClusterCase):
         cluster.apply(cluster.spec("other", replicas=1, port=8081))
         cluster.wait_for(lambda: cluster.settled("other"), "writes to work again", 15, 0.02)
 
+    @speed.limited
     def test_a_master_that_starts_again_without_a_quorum_goes_on_saying_so(self):
         cluster = self.cluster
         since = time.time()
@@ -89,7 +91,7 @@ class QuorumLoss(ClusterCase):
             at, again = told("firing", since)
             self.assertEqual(again["startsAt"], first["startsAt"])
             self.assertEqual(again["fingerprint"], first["fingerprint"])
-            self.assertLess(at - answering, PATIENCE * 0.7)
+            speed.below(self, at - answering, PATIENCE * 0.7, "seconds until the alert fires again")
 
         cluster.start(coordinator, *others)
         cluster.wait_whole(30)

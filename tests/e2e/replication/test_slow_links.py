@@ -2,10 +2,12 @@
 import os
 import unittest
 
+import speed
 from slow_case import MIB, RATE, SlowCase
 
 
 class SlowLinks(SlowCase):
+    @speed.limited
     def test_the_largest_config_set_reaches_the_masters_and_a_worker(self):
         self.lan.set_rate(RATE)
         sent = self.lan.received(self.coordinator)
@@ -13,7 +15,7 @@ class SlowLinks(SlowCase):
         self.wait(lambda: self.lan.received(self.coordinator) - sent > MIB // 4, "the transfer to begin")
         behind = [self.background.submit(self.request, "PUT", f"/v1/kv/{size}", os.urandom(size))
                   for size in (20_000, 100_000)]
-        self.assertLess(self.slowest_write_until(put.done), 2)
+        speed.below(self, self.slowest_write_until(put.done), 2, "seconds of the slowest small write")
         for write in (put, *behind):
             write.result()
         received = self.lan.received("n4")

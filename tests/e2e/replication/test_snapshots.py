@@ -6,6 +6,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 
 WRITERS = 4
 VALUE = "x" * 2000
@@ -81,6 +82,7 @@ class Snapshots(unittest.TestCase):
             start = listed["next"]
         return keys
 
+    @speed.limited
     def test_a_snapshot_under_writes_is_the_state_of_one_moment_and_hinders_nobody(self):
         cluster = self.cluster
         through = [cluster.coordinator(), "n2", "n3", "n4"]
@@ -100,7 +102,7 @@ class Snapshots(unittest.TestCase):
         for writer in writers:
             writer.end()
             self.assertIsNone(writer.problem)
-            self.assertLess(writer.longest, 2 * harness.SCALE)
+            speed.below(self, writer.longest, 2 * harness.SCALE, "seconds of the slowest write")
         # All that was written at or before its index, and nothing else.
         expected = {writer.key(count) for writer in writers
                     for count, index in enumerate(writer.indices) if index <= info["index"]}

@@ -12,6 +12,7 @@ import unittest
 import urllib.parse
 
 import cluster as harness
+import speed
 from security.test_secured import SecuredCase
 
 
@@ -86,9 +87,11 @@ class Guards(SecuredCase):
         for thread in threads:
             thread.join(30 * harness.SCALE)
             self.assertFalse(thread.is_alive())
-        self.assertLess(time.monotonic() - begun, within * harness.SCALE)
+        self.assertEqual(sorted(answers), ["read", "stream"], "the agent must close both connections")
+        speed.below(self, time.monotonic() - begun, within * harness.SCALE, "seconds until both connections end")
         return answers
 
+    @speed.limited
     def test_open_reads_and_streams_end_when_the_token_is_revoked(self):
         for node in ("n1", "n2"):
             with self.subTest(node=node):
@@ -101,12 +104,14 @@ class Guards(SecuredCase):
                 self.ask("kv", "put", "held", "secret", status=0)
                 self.assertNotIn("c2VjcmV0", str(answers))
 
+    @speed.limited
     def test_open_reads_and_streams_end_when_a_user_certificate_is_revoked(self):
         certificate, made = self.user("vera")
         held = self.held(certificate=certificate)
         self.ask("revoke", "--serial", made["serial"], status=0)
         self.assertRegex(self.ended(*held)["read"], "^HTTP/1.1 401 ")
 
+    @speed.limited
     def test_when_a_ca_is_retired_its_clients_are_disconnected(self):
         certificate, _ = self.user("olga")
         with contextlib.closing(self.connect(certificate=certificate)) as idle:

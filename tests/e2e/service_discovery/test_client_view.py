@@ -4,10 +4,12 @@ import re
 
 import client_view
 import cluster as harness
+import speed
 from client_view import BALANCER, PORT
 
 
 class Faults(client_view.ClientViewCase):
+    @speed.limited
     def test_an_instance_that_answers_500_is_taken_out_and_shown(self):
         bad = self.assert_outlier_is_taken_out("1", "it answers")
         self.assertIn("InstanceTakenOut", self.alerts())
@@ -15,8 +17,10 @@ class Faults(client_view.ClientViewCase):
         self.assertRegex(text, r"REQUESTS +FAILED +TIME")
         self.assertIn(f"instance {bad} on n5 is taken out by the load balancer on {BALANCER}", text)
         traffic = self.cluster.get("/v1/workloads/shop", "n4")["traffic"]
-        self.assertAlmostEqual(traffic["requests_per_second"], 50, delta=15)
-        self.assertTrue(0.005 < traffic["response_seconds"] < 0.5, traffic)
+        self.assertGreater(traffic["requests_per_second"], 0)
+        self.assertGreater(traffic["response_seconds"], 0.005)
+        speed.below(self, abs(traffic["requests_per_second"] - 50), 15, "deviation from 50 requests a second")
+        speed.below(self, traffic["response_seconds"], 0.5, "seconds of a response")
         self.assertTrue(traffic["history"]["requests_per_second"])
         metrics = harness.request(self.cluster.nodes[BALANCER].address, "GET", "/metrics").body.decode()
         of_bad = dict(re.findall(rf'muster_router_(\w+)\{{copy="{bad}",workload="shop"\}} (\S+)', metrics))
@@ -27,6 +31,7 @@ class Faults(client_view.ClientViewCase):
     def test_a_release_that_fails_a_fifth_of_its_requests_is_rolled_back(self):
         self.assert_release_is_rolled_back("0.2")
 
+    @speed.limited
     def test_a_floating_ip_leaves_a_filtered_port(self):
         self.assert_floating_ip_moves(f"iif eth0 tcp dport {PORT} drop", "cannot be reached")
 

@@ -16,6 +16,7 @@ import unittest
 
 import cluster as harness
 import lan
+import speed
 from services import Clients, backend, dig, external, metric, parts, ready_nodes, wait_listed, within
 from system import send
 
@@ -222,6 +223,7 @@ class Failures(Case):
     def clients(self, **more):
         return Clients(self.lan.switch, self.router, 80, headers=HOST, **more)
 
+    @speed.limited
     def test_a_pulled_cable_fails_no_get_request_and_aborts_connections_to_the_node(self):
         self.shop()
         address = self.service_ip()
@@ -238,7 +240,7 @@ class Failures(Case):
                 direct.wait_more()
             routed.wait_more()
         self.assertEqual((routed.failures, direct.failures), ([], []))
-        self.assertLess(max(routed.longest, direct.longest), 4 * harness.SCALE)
+        speed.below(self, max(routed.longest, direct.longest), 4 * harness.SCALE, "seconds of the slowest request")
         self.assertEqual(sorted(one.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR) != 0 for one in idle[:2]),
                          [False, True])
         self.assertGreaterEqual(metric(self.lan, "n3", "muster_connections_ended_total"), 2)
@@ -314,6 +316,7 @@ class Failures(Case):
             self.assertEqual(quiet.getresponse().status, 200)
         self.assertEqual(clients.failures, [])
 
+    @speed.limited
     def test_a_restart_of_a_load_balancer_that_is_killed_under_load_is_immediate(self):
         self.shop()
         before = self.lan.haproxies("n1")
@@ -324,7 +327,7 @@ class Failures(Case):
             began = time.monotonic()
             self.wait(lambda: not set(before) & set(self.lan.haproxies("n1")) and self.get("/").status == 200,
                       "another")
-            self.assertLess(time.monotonic() - began, 2 * harness.SCALE)
+            speed.below(self, time.monotonic() - began, 2 * harness.SCALE, "seconds without a load balancer")
             clients.wait_more()
             clients.failures.clear()
             clients.wait_more()

@@ -11,6 +11,7 @@ import time
 import unittest
 
 import cluster as harness
+import speed
 from described import Described
 from receiver import Receiver
 from shared import ClusterCase
@@ -178,6 +179,7 @@ class Live(ApiClient, ClusterCase):
         self.cluster.wait_for(lambda: self.cluster.get("/v1/failovers", "n5"), "n5 to find the coordinator")
         return self.cluster.wait_for(over, "the failover to be over", every=0.1)[0]
 
+    @speed.limited
     def test_a_failover_has_each_step_with_its_time_and_evidence(self):
         self.run_web(replicas=2, constraints=["role == worker"], port="auto")
         since = self.cluster.last_event()
@@ -185,7 +187,7 @@ class Live(ApiClient, ClusterCase):
         one = self.failover_of("n4", since)
         times = [one[step]["at_ms"] for step in STEPS if step != "elected"]
         self.assertEqual((times, one["elected"], one["moved"]), (sorted(times), None, 1))
-        self.assertLessEqual(times[0], killed * 1000 + 50)
+        speed.below(self, times[0] - killed * 1000, 50, "milliseconds from the kill to the last message")
         self.assertIn("last heard", one["failed"]["evidence"][0])
         self.assertIn("replaces instance", one["placed"]["evidence"][0])
         self.assertEqual((one["copies"][0]["workload"], one["copies"][0]["node"]), ("web", "n5"))

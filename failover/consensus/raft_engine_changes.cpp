@@ -95,7 +95,7 @@ void RaftEngine::advance_change() {
   if (change_->stage == ChangeStage::Hearing) return hear_quorum();
   if (change_->stage == ChangeStage::HandOver) {
     if (!library_.transferring())
-      end_change(Code::Timeout, "no master took over the leadership in time");
+      end_change(Code::Unavailable, "no master took over the leadership in time");
     return;
   }
   if (change_->stage == ChangeStage::Submitted) return;

@@ -196,6 +196,19 @@ TEST(RaftChanges, ALeaderThatCannotHandOverStays) {
   EXPECT_NE(cluster.undone[0].second.code, Code::Unknown);
 }
 
+// Unavailable means that nothing was changed, so clients repeat the request.
+TEST(RaftChanges, RemovingTheLeaderCanBeRepeatedAfterItsSuccessorWasTooSlow) {
+  Cluster cluster(3, 8);
+  const MasterId old = cluster.elect();
+  cluster.run(seconds(1));
+  cluster.isolate(old == 1 ? 2 : 1);  // the successor; the third master keeps the quorum
+  ASSERT_TRUE(cluster.change(old, ChangeKind::Remove, old).has_value());
+  ASSERT_TRUE(cluster.run_until(seconds(2), [&] { return !cluster.undone.empty(); }));
+  ASSERT_EQ(cluster.ready_leader(), old);
+  EXPECT_EQ(cluster.undone[0].second.code, Code::Unavailable);
+  EXPECT_EQ(cluster.members().size(), 3U);
+}
+
 TEST(RaftChanges, OneAtATimeAndOnlyByAReadyLeader) {
   Cluster cluster(3, 9, {}, 2);
   const MasterId leader = cluster.elect();

@@ -117,16 +117,16 @@ class SecuredApi(Described, SecuredCase):
         # n1 looks for the join token in its own copy of the state, which may lag.
         index = self.body("GET", "/v1/status", node=self.coordinator())["index"]
         self.wait(lambda: self.body("GET", "/v1/status")["index"] >= index, "n1 to know the join token")
-        source, statuses, regained, began = "127.10.0.1", [], 0, time.monotonic()
+        source, statuses, began = "127.10.0.1", [], time.monotonic()
         while not statuses or (statuses[-1] == 401 and len(statuses) < 50):
             statuses.append(self.answer_to("GET", "/v1/status", token="wrong", source=source).status)
-        self.assertEqual(statuses[-1], 429, statuses)
-        self.assertGreater(len(statuses), 5)
+        regained = statuses.count(401) - 10  # an address may fail ten times, then once more every 6 s
+        self.assertTrue(statuses[-1] == 429 and 0 <= 6 * regained <= time.monotonic() - began, statuses)
         for template, method, operation in self.operations():
             if operation["x-role"] == "none" and template != "/v1/join":
                 continue
             while (answer := self.answer_to(method, self.path_of(template), source=source, token="bad")).status != 429:
-                regained += 1  # an address regains one attempt every 6 s
+                regained += 1
                 self.assertEqual(answer.status, 400 if template == "/v1/join" else 401, f"{method} {template}")
                 self.assertLessEqual(6 * regained, time.monotonic() - began, f"{method} {template}")
             self.described(template, method, answer)

@@ -137,23 +137,7 @@ class AddressSyntax(unittest.TestCase):
     def test_a_wrong_address_in_a_configuration_is_refused_with_its_cause(self):
         for text, cause in (
                 ("listen: {address: fe80::1%eth0}", "has a zone"),
-                ("listen: {address: fe80::1}", "is link-local"),
-                ("listen: {address: fd00::1/64}", "has a prefix"),
-                ("listen: {address: ff02::1}", "is a multicast address"),
-                ("listen: {address: fd00::1::2}", "is no address of IPv6"),
-                ('listen: {address: "[::1]:7946"}', "has a port"),
-                ("listen: {address: fd00::1}", "can be reached from outside"),
-                ('listen: {address: "::"}\ninsecure: true', "others cannot connect to ::"),
-                ("listen:\n  address: ::", "an address of IPv6, which YAML takes in quotes"),
-                ("join:\n  - [fd00::1]:7946", "an address of IPv6, which YAML takes in quotes"),
-                ('join: ["fd00::1:7946"]', "an address of IPv6 stands in brackets"),
-                ('join: ["[fd00::1:7946"]', "lacks one of its two brackets"),
-                ('join: ["[fd00::1]:"]', "write host:port"),
-                ('join: ["[10.0.0.1]:7946"]', "which are for addresses of IPv6"),
-                ('metrics: {listen: "[::]:9100"}', "can be reached from outside"),
-                ('metrics: {listen: "[::]:7948"}\ninsecure: true', "is listen.http_port too"),
-                ('alerts: {receivers: [{name: a, url: "http://fd00::1:9093/"}]}', "stands in brackets"),
-                ('alerts: {receivers: [{name: a, url: "http://[fd00::1/"}]}', "lacks one of its two brackets")):
+                ('join: ["fd00::1:7946"]', "an address of IPv6 stands in brackets")):
             with self.subTest(text):
                 self.refused(self.validate(f"{self.ONE}{text}\n"), cause)
         self.refused(self.validate(self.ONE.replace("{name: n1}", "{name: n1, address: fd00::1}")), "of another kind")

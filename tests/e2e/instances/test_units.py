@@ -34,12 +34,6 @@ class Units(ClusterCase):
         path = self.cluster.directory / "bad.yaml"
         for lines, place, word in (
                 ("unit: ssh", "3:7: unit", "ssh.service is one that every node needs"),
-                ("unit: web.socket", "3:7: unit", "not the name of a service"),
-                ("unit: muster.service", "3:7: unit", "is muster itself"),
-                ("unit: systemd-journald.service", "3:7: unit", "needs for itself"),
-                ("unit: db.service\ncommand: [/bin/db]", "4:10: command", "beside unit"),
-                ("unit: db.service\nlimits: {pids: 3}", "4:9: limits", "in its own file"),
-                ("dynamicUser: true\nuser: me\ncommand: [/bin/db]", "4:7: user", "beside dynamicUser"),
                 ("replicas: 1", "command", "is missing")):
             with self.subTest(lines):
                 path.write_text(f"name: db\ndriver: systemd\n{lines}\n")

@@ -11,33 +11,6 @@ from alerting import API, AlertingCase
 
 WRONG = {
     "route: {receiver: nobody}": "1:19: route.receiver: no receiver is called \"nobody\"",
-    "rules: [{alert: A, series: memory_usd, above: 1}]": "1:28: rules[0].series: no series is called",
-    "rules: [{alert: A, series: filesystem_used, above: 1%}]": "there is one series for each device",
-    "rules: [{alert: A, series: memory_used, above: 90}]": "write 90%",
-    "rules: [{alert: A, series: load1, above: 1, clear: 2}]": "would resolve as soon as it fires",
-    "rules: [{alert: A, series: load1, over: 5m, above: 1}]": "needs take",
-    "rules: [{alert: A, expr: up == 0}]": "PromQL is not supported",
-    "rules: [{alert: A, metric: 'rate(x[5m])', above: 1}]": "no PromQL beyond that",
-    "rules: [{alert: NodeFailed, series: load1, above: 1}]": "the cluster itself has an alert of this name",
-    "rules: [{alert: A, series: load1, above: 1, annotations: {s: '{{devise}}'}}]": "there is no name \"devise\"",
-    "rules: [{alert: A, series: load1, above: 1, annotations: {s: '{{ $value }}'}}]": "is of Go's templates",
-    "rules: [{alert: A, series: load1, above: 1, nodes: ['a=~\"(\"']}]": "is no regular expression",
-    "time_intervals: [{name: a, time_intervals: [{location: Mars/Olympus}]}]": "no time zone is called",
-    "time_intervals: [{name: a, time_intervals: [{location: /etc/passwd}]}]": "no time zone is called",
-    "time_intervals: [{name: a, time_intervals: [{times: [{start_time: '22:00', end_time: '06:00'}]}]}]":
-        "over midnight write two",
-    "alertmanagers: ['<secret>']": "the placeholder for a hidden secret",
-    '{"route": {"receiver": "\\ud83d\\ude42"}}': "write the character itself",
-    "{route: {receiver: a}, receivers: [{name: a, email_configs: [{to: a@b.test, from: a@b.test, smarthost: 'b:25', "
-    "headers: {BCC: c@b.test}}]}]}": "every recipient would see",
-    "templates: a.tmpl": "1:12: templates: expected a list of paths",
-    "{route: {receiver: a}, receivers: [{name: a, wechat_configs: [{}]}]}": "muster has no such receiver",
-    "{route: {receiver: a, matchers: [a=b]}, receivers: [{name: a}]}": "the top route takes every alert",
-    "{route: {receiver: a}, receivers: [{name: a, webhook_configs: [{url: 'http://a', payload: '{{^text}}{{txet}}"
-    "{{/text}}{{titel}}'}]}]}": "there is no name \"t",
-    "{route: {receiver: a}, receivers: [{name: a, webhook_configs: [{url: 'http://a', payload: '{{#alerts}}{{#alerts}}"
-    "{{/alerts}}{{/alerts}}'}]}]}": "stands within itself",
-    "rules: [{alert: A, series: load1, above: 1, annotations: {s: '" + "{{#node}}" * 500 + "'}}]": "at most",
     "# " + "x" * 140_000: "at most 131072 bytes",
     "": "the configuration is empty",
 }

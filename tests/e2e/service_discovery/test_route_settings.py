@@ -233,14 +233,6 @@ class Requests(SiteCase):
         file = self.lan.directory / "bad.yaml"
         for service, complaint in (
                 ("routes: [{rewrite: '/a\" if TRUE'}]", r"4:30: service.routes\[0\].rewrite: .* is not a path"),
-                ("routes: [{rewrite: /a/../b}]", r"rewrite: .* has /\.\./"),
-                ("routes: [{requestHeaders: {'a b': c}}]", r"4:\d+: .*is not a header's name"),
-                ('routes: [{responseHeaders: {a: "b\\r\\nc: d"}}]', r"4:\d+: .*responseHeaders.a: .*one line"),
-                ("routes: [{requestHeaders: {Content-Length: 1}}]", "is managed by the load balancer"),
-                ("routes: [{allow: [10.0.0.1/8]}]", r"allow\[0\]: .*write 10.0.0.0/8"),
-                ("routes: [{allow: []}]", "allow: is empty"), ("routes: [{port: admin}]", "no port named admin"),
-                ("routes: [{}], tls: {}", "needs serverName"), ("sticky: cookie", "write routes"),
-                ("routes: [{}], tls: {serverName: a, ca: /etc/ca.pem}", "tls.ca: expected the text"),
                 ("listen: 20001", "reserved for `port: auto`")):
             file.write_text(f"name: web\ncommand: [/bin/true]\nport: 80\nservice: {{{service}}}\n")
             done = self.lan.muster("apply", "-f", file)

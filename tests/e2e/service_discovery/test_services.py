@@ -121,21 +121,11 @@ class Lists(Case):
         for spec, words in (
                 (external("b", ["10.0.0.2:80"], routes=[{"host": "shop.example", "path": "/api"}]), "by workload shop"),
                 (external("b", ["10.0.0.2:81"], name="shop"), "port 80 by workload shop"),
-                (external("b", ["db.example:80"], address="auto"), "needs a numeric address"),
-                (external("b", ["10.0.0.256:80"]), "not a host name or numeric address"),
-                (external("b", ["224.0.0.1:80"]), "is a multicast or reserved address"),
-                (external("b", ["10.0.0.2:80"], name="a..b"), "two dots in a row"),
-                (external("b", ["10.0.0.2:80"], weight=257), "from 1 to 256"),
-                (external("b", ["10.0.0.2:80"], address="10.96.0.1"), "expected auto or none"),
-                (external("b", ["10.0.0.2:80"], clusterIP="None"), "write address: auto"),
                 (backend(self.cluster, port=None, readiness=None, service={}), "needs port")):
             self.assertIn(words, self.refusal(spec))
         file = self.cluster.directory / "taken.yaml"
         file.write_text(external("b", ["10.0.0.2:81"], name="shop"))
         self.assertIn("by workload shop", self.cluster.muster("apply", "--dry-run", "-f", file).stderr)
-        for bad in ("a b", 'a"b', "a\nb", "a;b", "a#b", "a\\b", "a'b"):
-            self.assertIn("is not a host", self.refusal(external("b", ["10.0.0.2:80"], routes=[{"host": bad}])))
-            self.assertIn("is not a path", self.refusal(external("b", ["10.0.0.2:80"], routes=[{"path": "/" + bad}])))
 
     def test_without_a_quorum_failed_nodes_leave_and_a_restarted_agent_answers(self):
         self.place(replicas=5, constraints=None)

@@ -338,6 +338,35 @@ TEST(YamlConfig, BadInputIsRefusedWithItsPlaceAndPath) {
   }
 }
 
+TEST(YamlConfig, AnInvalidIpv6AddressIsRefusedWithTheReason) {
+  const BadConfig cases[] = {
+      {"listen: {address: fe80::1%eth0}", "has a zone"},
+      {"listen: {address: fe80::1}", "is link-local"},
+      {"listen: {address: fd00::1/64}", "has a prefix"},
+      {"listen: {address: ff02::1}", "is a multicast address"},
+      {"listen: {address: fd00::1::2}", "is no address of IPv6"},
+      {R"(listen: {address: "[::1]:7946"})", "has a port"},
+      {"listen: {address: fd00::1}", "can be reached from outside"},
+      {"listen: {address: \"::\"}\ninsecure: true", "others cannot connect to ::"},
+      {"listen:\n  address: ::", "an address of IPv6, which YAML takes in quotes"},
+      {"join:\n  - [fd00::1]:7946", "an address of IPv6, which YAML takes in quotes"},
+      {R"(join: ["fd00::1:7946"])", "an address of IPv6 stands in brackets"},
+      {R"(join: ["[fd00::1:7946"])", "lacks one of its two brackets"},
+      {R"(join: ["[fd00::1]:"])", "write host:port"},
+      {R"(join: ["[10.0.0.1]:7946"])", "which are for addresses of IPv6"},
+      {R"(metrics: {listen: "[::]:9100"})", "can be reached from outside"},
+      {"metrics: {listen: \"[::]:7948\"}\ninsecure: true", "is listen.http_port too"},
+      {R"(alerts: {receivers: [{name: a, url: "http://fd00::1:9093/"}]})", "stands in brackets"},
+      {R"(alerts: {receivers: [{name: a, url: "http://[fd00::1/"}]})",
+       "lacks one of its two brackets"},
+  };
+  for (const BadConfig& bad : cases) {
+    const auto config = parse_config(kMinimal + bad.added + "\n", "f.yaml");
+    ASSERT_FALSE(config) << bad.added;
+    EXPECT_NE(config.error().text.find(bad.problem), std::string::npos) << config.error().text;
+  }
+}
+
 TEST(YamlConfig, MastersAreRefusedWithTheReason) {
   const auto problem = [](const std::string& masters) {
     const auto config = parse_config("node: {name: n1}\nmasters:\n" + masters, "f.yaml");

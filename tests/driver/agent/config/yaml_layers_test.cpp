@@ -43,5 +43,24 @@ TEST(Layers, ASettingThatIsNotSharedIsRefusedWithAdvice) {
             "metrics, nodes");
 }
 
+TEST(Layers, AnInvalidDocumentIsRefusedWithTheReason) {
+  for (const auto& [text, reason] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"membership: {profile: wan}",
+            "a.yaml:1:1: membership: unknown key: must be equal on all nodes"},
+           {"log: {}\nlisten: {http_port: 1}",
+            "a.yaml:2:1: listen: unknown key: belongs to each node"},
+           {"metrics: {listen: '127.0.0.1:9100'}",
+            "metrics.listen: unknown key: belongs to each node"},
+           {"snapshots: {dir: /tmp}", "snapshots.dir: unknown key: belongs to each node"},
+           {"log: {}\n---\nlog: {levle: info}", "a.yaml:3:7: log.levle: unknown key"},
+           {"log: {level: loud}", "a.yaml:1:14: log.level: "},
+           {"metrics: {enable: [none]}", "metrics.enable"},
+           {"nodes: [zone]", "not a constraint"}}) {
+    const auto layers = read_layers({{"a.yaml", text}});
+    ASSERT_FALSE(layers) << text;
+    EXPECT_NE(layers.error().text.find(reason), std::string::npos) << layers.error().text;
+  }
+}
+
 }  // namespace
 }  // namespace muster::agent

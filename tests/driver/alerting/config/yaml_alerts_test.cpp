@@ -83,6 +83,62 @@ TEST(YamlAlerts, ExplicitKeysOverrideMergedKeysAndEarlierMergesOverrideLaterOnes
   EXPECT_EQ((*config)->shown.find("http://"), std::string::npos);
 }
 
+TEST(YamlAlerts, InvalidConfigurationsAreRefusedWithTheReason) {
+  std::string sections;
+  for (int i = 0; i < 500; ++i) sections += "{{#node}}";
+  const std::pair<std::string, const char*> cases[] = {
+      {"route: {receiver: nobody}", R"(1:19: route.receiver: no receiver is called "nobody")"},
+      {"rules: [{alert: A, series: memory_usd, above: 1}]",
+       "1:28: rules[0].series: no series is called"},
+      {"rules: [{alert: A, series: filesystem_used, above: 1%}]",
+       "there is one series for each device"},
+      {"rules: [{alert: A, series: memory_used, above: 90}]", "write 90%"},
+      {"rules: [{alert: A, series: load1, above: 1, clear: 2}]",
+       "would resolve as soon as it fires"},
+      {"rules: [{alert: A, series: load1, over: 5m, above: 1}]", "needs take"},
+      {"rules: [{alert: A, expr: up == 0}]", "PromQL is not supported"},
+      {"rules: [{alert: A, metric: 'rate(x[5m])', above: 1}]", "no PromQL beyond that"},
+      {"rules: [{alert: NodeFailed, series: load1, above: 1}]",
+       "the cluster itself has an alert of this name"},
+      {"rules: [{alert: A, series: load1, above: 1, annotations: {s: '{{devise}}'}}]",
+       R"(there is no name "devise")"},
+      {"rules: [{alert: A, series: load1, above: 1, annotations: {s: '{{ $value }}'}}]",
+       "is of Go's templates"},
+      {R"(rules: [{alert: A, series: load1, above: 1, nodes: ['a=~"("']}])",
+       "is no regular expression"},
+      {"time_intervals: [{name: a, time_intervals: [{location: Mars/Olympus}]}]",
+       "no time zone is called"},
+      {"time_intervals: [{name: a, time_intervals: [{location: /etc/passwd}]}]",
+       "no time zone is called"},
+      {"time_intervals: [{name: a, time_intervals: [{times: [{start_time: '22:00', end_time: "
+       "'06:00'}]}]}]",
+       "over midnight write two"},
+      {"alertmanagers: ['<secret>']", "the placeholder for a hidden secret"},
+      {R"({"route": {"receiver": "\ud83d\ude42"}})", "write the character itself"},
+      {with_receiver("email_configs: [{to: a@b.test, from: a@b.test, smarthost: 'b:25', headers: "
+                     "{BCC: c@b.test}}]"),
+       "every recipient would see"},
+      {"templates: a.tmpl", "1:12: templates: expected a list of paths"},
+      {with_receiver("wechat_configs: [{}]"), "muster has no such receiver"},
+      {"{route: {receiver: a, matchers: [a=b]}, receivers: [{name: a}]}",
+       "the top route takes every alert"},
+      {with_receiver(
+           "webhook_configs: [{url: 'http://a', payload: '{{^text}}{{txet}}{{/text}}{{titel}}'}]"),
+       R"(there is no name "t)"},
+      {with_receiver("webhook_configs: [{url: 'http://a', payload: "
+                     "'{{#alerts}}{{#alerts}}{{/alerts}}{{/alerts}}'}]"),
+       "stands within itself"},
+      {"rules: [{alert: A, series: load1, above: 1, annotations: {s: '" + sections + "'}}]",
+       "at most"},
+      {"# " + std::string(140'000, 'x'), "at most 131072 bytes"},
+      {"", "the configuration is empty"},
+  };
+  for (const auto& [text, reason] : cases) {
+    const std::string error = error_in(text);
+    EXPECT_NE(error.find(reason), std::string::npos) << reason << " is not in: " << error;
+  }
+}
+
 TEST(YamlAlerts, AliasesAreBounded) {
   std::string doubling = "a0: &a0 [x, x]\n";
   for (int i = 1; i < 30; ++i) {

@@ -273,6 +273,82 @@ TEST(YamlWorkload, BadInputIsRefusedWithItsPlaceAndPath) {
   }
 }
 
+// Expects that `text` is refused with one line that contains `place` and then `reason`.
+void expect_refused(const std::string& text, const char* place, const char* reason) {
+  const auto specs = parse_workloads(text, "w.yaml");
+  ASSERT_FALSE(specs) << text;
+  const std::string& error = specs.error().text;
+  const std::size_t at = error.find(place);
+  EXPECT_LT(error.find(reason, at), error.find('\n', at)) << text << "\n" << error;
+}
+
+struct Refusal {
+  const char* keys;
+  const char* place;
+  const char* reason;
+};
+
+TEST(YamlWorkload, AnInvalidUnitIsRefusedWithItsPlace) {
+  const Refusal cases[] = {
+      {"unit: ssh", "3:7: unit", "ssh.service is one that every node needs"},
+      {"unit: web.socket", "3:7: unit", "not the name of a service"},
+      {"unit: muster.service", "3:7: unit", "is muster itself"},
+      {"unit: systemd-journald.service", "3:7: unit", "needs for itself"},
+      {"unit: db.service\ncommand: [/bin/db]", "4:10: command", "beside unit"},
+      {"unit: db.service\nlimits: {pids: 3}", "4:9: limits", "in its own file"},
+      {"dynamicUser: true\nuser: me\ncommand: [/bin/db]", "4:7: user", "beside dynamicUser"},
+      {"replicas: 1", "command", "is missing"},
+  };
+  for (const auto& [keys, place, reason] : cases) {
+    expect_refused(std::string("name: db\ndriver: systemd\n") + keys, place, reason);
+  }
+}
+
+TEST(YamlWorkload, AnInvalidServiceIsRefusedWithItsPlace) {
+  const Refusal cases[] = {
+      {"routes: [{rewrite: '/a\" if TRUE'}]", "4:30: service.routes[0].rewrite: ", "is not a path"},
+      {"routes: [{rewrite: /a/../b}]", "rewrite: ", "has /../"},
+      {"routes: [{requestHeaders: {'a b': c}}]", "w.yaml:4:", "is not a header's name"},
+      {R"(routes: [{responseHeaders: {a: "b\r\nc: d"}}])",
+       "4:42: service.routes[0].responseHeaders.a: ", "one line"},
+      {"routes: [{requestHeaders: {Content-Length: 1}}]", "requestHeaders",
+       "is managed by the load balancer"},
+      {"routes: [{allow: [10.0.0.1/8]}]", "allow[0]: ", "write 10.0.0.0/8"},
+      {"routes: [{allow: []}]", "routes[0]", "allow: is empty"},
+      {"routes: [{port: admin}]", "routes[0]", "no port named admin"},
+      {"routes: [{}], tls: {}", "tls", "needs serverName"},
+      {"sticky: cookie", "sticky", "write routes"},
+      {"routes: [{}], tls: {serverName: a, ca: /etc/ca.pem}", "service",
+       "tls.ca: expected the text"},
+      {"listen: 20001", "listen", "reserved for `port: auto`"},
+  };
+  const std::string web = "name: web\ncommand: [web]\n";
+  for (const auto& [keys, place, reason] : cases) {
+    expect_refused(web + "port: 80\nservice: {" + keys + "}", place, reason);
+  }
+  expect_refused(web + "service: {}", "service", "needs port");
+}
+
+TEST(YamlWorkload, AnInvalidExternalServiceIsRefusedWithItsPlace) {
+  const Refusal cases[] = {
+      {"['db.example:80']\nservice: {address: auto}", "external", "needs a numeric address"},
+      {"['10.0.0.256:80']", "external", "not a host name or numeric address"},
+      {"['224.0.0.1:80']", "external", "is a multicast or reserved address"},
+      {"['10.0.0.2:80']\nservice: {name: a..b}", "service.name", "two dots in a row"},
+      {"['10.0.0.2:80']\nservice: {weight: 257}", "service.weight", "from 1 to 256"},
+      {"['10.0.0.2:80']\nservice: {address: 10.96.0.1}", "service.address",
+       "expected auto or none"},
+      {"['10.0.0.2:80']\nservice: {clusterIP: None}", "service.clusterIP", "write address: auto"},
+  };
+  const std::string external = "name: b\nexternal: ";
+  for (const auto& [keys, place, reason] : cases) expect_refused(external + keys, place, reason);
+  const std::string route = external + "['10.0.0.2:80']\nservice:\n  routes:\n  - ";
+  for (const char* bad : {"a b", R"(a\"b)", R"(a\nb)", "a;b", "a#b", R"(a\\b)", "a'b"}) {
+    expect_refused(route + "host: \"" + bad + "\"", "routes[0]: ", "is not a host");
+    expect_refused(route + "path: \"/" + bad + "\"", "routes[0]: ", "is not a path");
+  }
+}
+
 // What is written for another tool, and means one thing, is taken as it means it there.
 TEST(YamlWorkload, SpellingsOfOtherToolsAreTaken) {
   const auto specs = parse_workloads(

@@ -88,7 +88,6 @@ struct TrafficRules {
     double error_share = 0.1;
     double errors_per_second_min = 0.2;
     Duration failing_for = Seconds(15);
-    Duration unanswered_for = Seconds(45);  // requests wait, and no instance answers any
     // The text changes only when the failed share grows by this much, because each new text is a
     // replicated write.
     double reworded_at = 0.2;

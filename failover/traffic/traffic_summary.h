@@ -34,7 +34,6 @@ struct TrafficSummary {
   std::vector<std::pair<NodeName, Outlier>> outliers{};  // each with its load balancer
   std::vector<std::pair<NodeName, Outlier>> slow{};
   std::shared_ptr<const TrafficHistory> history{};  // never null
-  bool answers_nothing = false;  // for a long time, although several requests are overdue
 };
 using TrafficSummaries = CowMap<std::string, TrafficSummary>;  // by workload
 

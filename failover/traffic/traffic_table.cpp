@@ -29,10 +29,6 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
     workload.total.add(requests, now);
     workload.step += requests;
     workload.balancers.try_emplace(balancer, kRules.usual_memory).first->second.add(requests, now);
-    workload.overdue += row.counts.overdue;
-    workload.overdue -= std::min(workload.overdue, row.counts.abandoned);
-    if (row.counts.answers != 0) workload.overdue = 0;
-    workload.overdue_since = workload.overdue == 0 ? kNever : std::min(workload.overdue_since, now);
     if (row.counts.answers != 0) {
       workload.answered_at = now;
       workload.unconnected_since = kNever;
@@ -115,8 +111,6 @@ void TrafficTable::refresh(const ClusterState& state, Instant now) {
     TrafficSummary summary = std::move(listed[name]);
     summary.total = workload.total.per_second(now);
     summary.history = workload.history;
-    summary.answers_nothing = workload.overdue >= kTrafficRules.outliers.failures_min &&
-                              workload.overdue_since <= now - kTrafficRules.alerts.unanswered_for;
     for (const auto& [id, endpoint] : workload.endpoints)
       summary.endpoints.emplace_hint(summary.endpoints.end(), id, endpoint.tally.per_second(now));
     find_lasting(workload, summary, now);

@@ -67,8 +67,6 @@ class TrafficTable {
     std::shared_ptr<const TrafficHistory> history;
     Instant answered_at = Instant::min();
     Instant unconnected_since = kNever;  // the first failed connection after answered_at
-    Instant overdue_since = kNever;      // likewise, the first overdue request
-    std::uint64_t overdue = 0;           // since then, and not abandoned
     Instant counted_at{};
   };
   struct Balancer {

@@ -73,12 +73,6 @@ void ClientAlerts::find_outliers(const std::string& workload,
 
 void ClientAlerts::find_errors(const std::string& workload, const failover::TrafficSummary& summary,
                                WallTime wall, Instant now) {
-  if (summary.answers_nothing) {
-    fire(kErrors, "critical", workload, wall, now).alert.annotations = {
-        {"summary", "workload " + workload + " answers none of its requests"},
-        {"description", "requests wait, and its instances do not answer"}};
-    return;
-  }
   const RequestTally& total = summary.total;
   const double share = total.failure_share();
   const double threshold_factor = firing_.contains({kErrors, workload}) ? 0.5 : 1;

@@ -235,12 +235,11 @@ TEST_F(Traffic, AServiceThatIsSlowAsAWholeAlertsOnlyIfClientsGiveUp) {
   EXPECT_FALSE(was_taken_out);
 }
 
-TEST_F(Traffic, AServiceThatAnswersNothingAlertsAlthoughItsClientsWait) {
+TEST_F(Traffic, AServiceThatAnswersOnlyLongRequestsAlertsNobody) {
   client_timeout = 1h;
   place(3);
-  replies = [](const Placement&) { return kHang; };
-  expect_left_alone(40s);
-  EXPECT_TRUE(run_until([&] { return alerts.contains("ServiceErrors"); }, 15s));
+  replies = [](const Placement&) { return Reply{2min}; };
+  expect_left_alone(5min);
 }
 
 TEST_F(Traffic, AReleaseWithAColdCacheSucceedsWithoutAnAlert) {

@@ -267,17 +267,12 @@ std::string Healer::why_backs_off(const Placement& first) {
                          : "a second instance is being tried";
 }
 
-std::string Healer::why_no_second(const Placement& first) {
+std::string Healer::why_no_second(const Placement& first, bool has_steady_instance) const {
   if (std::string why = why_stays_on_its_node(record_, first); !why.empty()) return why;
   if (record_.spec.restart.elsewhere == true) return "";
   if (first.exclusive && first.status.pid != 0 && !is_failing(first))
     return std::string("its exclusive process is not stopped while it runs; ") + kUnreadyRemedy;
-  // After a shared fault, each instance needs up to a probe period to show that it is ready again.
-  const auto has_served_a_while = [&](const Placement* other) {
-    return works(*other) && has_stayed_ready(*other);
-  };
-  if (first.was_ready &&
-      std::ranges::none_of(draft_.occupancy().instances_of(first.workload), has_served_a_while))
+  if (first.was_ready && !has_steady_instance)
     return "it gets no spare while no other instance is ready";
   return "";
 }
@@ -342,13 +337,16 @@ void Healer::place_seconds() {
     return;
   std::map<NodeName, std::optional<WallTime>> dependencies_up;
   const Placements all = draft_.occupancy().instances_of(record_.spec.name);
+  // After a shared fault, each instance needs up to a probe period to show that it is ready again.
+  const bool has_steady_instance = std::ranges::any_of(
+      all, [&](const Placement* other) { return works(*other) && has_stayed_ready(*other); });
   for (const Placement* placement : all) {
     if (!std::ranges::binary_search(candidates, placement->instance) || !is_late(*placement))
       continue;
     const auto [up, is_new] = dependencies_up.try_emplace(placement->node);
     if (is_new) up->second = dependencies_up_since(placement->node);
     if (!up->second || !is_late(*placement, *up->second)) continue;
-    if (const std::string why = why_no_second(*placement); !why.empty()) {
+    if (const std::string why = why_no_second(*placement, has_steady_instance); !why.empty()) {
       add_wait_reason(why);
     } else if (!place_second(*placement) || record_.spec.exclusive) {
       return;

@@ -59,7 +59,7 @@ class Healer {
   [[nodiscard]] std::optional<WallTime> up_since(const std::string& workload,
                                                  const NodeName& node) const;
   // Returns why a second instance could do harm; empty if `first` may get one.
-  [[nodiscard]] std::string why_no_second(const Placement& first);
+  [[nodiscard]] std::string why_no_second(const Placement& first, bool has_steady_instance) const;
   // Returns why `first` must wait for a second instance; empty if it need not wait.
   [[nodiscard]] std::string why_backs_off(const Placement& first);
   [[nodiscard]] Choice choose(const Placement& first) const;

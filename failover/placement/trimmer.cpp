@@ -36,7 +36,7 @@ bool has_served_longer(const WorkloadSpec& spec, const Placement& original,
 }
 
 // Work leaves such a node for good, before further failures use up the workload's own flap budget.
-bool keeps_failing(const NodeRecord& node, Brakes brakes, WallTime now) {
+bool fails_too_often(const NodeRecord& node, Brakes brakes, WallTime now) {
   brakes.flaps = (brakes.flaps + 1) / 2;
   return flapping_until(node.setbacks, brakes, now) > now;
 }
@@ -203,7 +203,7 @@ bool Trimmer::keeps_original(const WorkloadSpec& spec, const Placement& original
     const NodeRecord* node = draft_.occupancy().node(original.node);
     return node != nullptr && !node->cut_off &&
            has_served_longer(spec, original, replacement, node->since) &&
-           !keeps_failing(*node, draft_.context().brakes, draft_.now());
+           !fails_too_often(*node, draft_.context().brakes, draft_.now());
   }
   switch (*spec.on_return) {
     case OnReturn::KeepReplacement: return false;

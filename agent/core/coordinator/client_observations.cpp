@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/model/instance_index.h"
+#include "failover/placement/instances.h"
 
 namespace muster::agent {
 namespace {
@@ -21,8 +22,7 @@ bool awaits_second(const ClusterState& state, const Placement& instance) {
 
 bool has_serving_sibling(const ClusterState& state, const Placement& instance) {
   return std::ranges::any_of(placements_of(state, instance.workload), [&](const Placement* other) {
-    return other->instance != instance.instance && other->wanted == Wanted::Run && !other->lost &&
-           other->status.phase == Phase::Ready;
+    return other->instance != instance.instance && failover::works(*other);
   });
 }
 

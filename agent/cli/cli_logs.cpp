@@ -410,6 +410,10 @@ Exit show_logs(const Target& target, const LogArguments& from) {
   const bool over = is_over(*workloads, from.what);
   std::map<std::string, Error> unread;
   if (copies.empty()) copies = ended_copies(target, *nodes, from.what, unread);
+  for (const Copy& one : copies_in(*workloads)) {
+    if (copies.empty() && one.lost && one.workload == from.what)
+      unread.try_emplace(one.node, Error{Code::Unavailable, "the node has failed"});
+  }
   const Exit missing = name_unread(unread);
   if (copies.empty() && missing != Exit::Done && !from.follow) return missing;
   const bool known = std::any_of(workloads->begin(), workloads->end(), [&](const json& workload) {

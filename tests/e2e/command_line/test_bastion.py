@@ -7,7 +7,7 @@ import unittest
 import cluster as harness
 import lan
 from configured import Configuring, SharedCase, reader
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
@@ -38,6 +38,8 @@ class Bastion(Configuring, unittest.TestCase):
         self.assertIn(self.cluster.name, self.muster("snapshot", "inspect", self.here / "saved"))
 
         self.cluster.kill_node("n3")
+        self.assertRegex(self.muster("logs", "app", status=4), "on n3 is missing")
+        self.wait(lambda: self.cluster.get("/v1/workloads/app", "n2")["instances"][0]["lost"], "app to be lost")
         self.assertRegex(self.muster("logs", "app", status=4), "on n3 is missing")
 
 

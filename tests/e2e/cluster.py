@@ -20,6 +20,7 @@ import sys
 import tempfile
 import time
 
+import detection
 from agent_log import Log
 from sampler import Background, Sampler
 from system import (GOSSIP, HTTP, ROOT, RPC, SCALE, Broken, Failure, binary, free_network, pause,
@@ -81,6 +82,7 @@ class Cluster:
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix=f"muster-{label}-", dir=self.parent))
         self.receivers = list(receivers)
         self.group_wait = group_wait
+        self.detection = detection.settings
         self.nodes = {}
         self.findings = []
         self.master_count = masters
@@ -120,6 +122,7 @@ class Cluster:
             f"  rpc_port: {RPC}",
             f"  http_port: {HTTP}",
             f"podman: {{socket: {node.directory}/podman.sock}}",  # never the machine's own
+            *self.detection.splitlines(),
             "join:",
             *[f"  - {m.address}:{GOSSIP}" for m in self.masters()],
             "masters:",
@@ -261,7 +264,7 @@ class Cluster:
                                     *text.splitlines()[-lines:]]))
         return "\n".join(parts)
 
-    def wait_for(self, condition, what, timeout=10.0, every=0.005):
+    def wait_for(self, condition, what, timeout=10.0, every=None):
         def checked():
             for node in self.nodes.values():
                 if node.wanted and not node.alive():

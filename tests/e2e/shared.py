@@ -1,7 +1,8 @@
-"""Which cluster do the test classes share? Five agents, three of them masters, and a receiver."""
+"""The cluster that the tests of one file share: five agents, three of them masters, and a receiver."""
 import unittest
 
 import cluster as harness
+import detection
 from receiver import Receiver
 
 five = None
@@ -11,6 +12,9 @@ receiver = None
 def shared_cluster():
     """The running cluster, whole and with no workloads; a new one when that is beyond repair."""
     global five, receiver
+    if five is not None and five.detection != detection.settings:
+        five.close()
+        five = None
     if five is not None:
         try:
             return five.restore(20)

@@ -1,7 +1,7 @@
 """Limits on elapsed time and rates that only real processes can show, and that hold only on a quiet machine.
 
-A test with the decorator `limited` checks its limits only if the environment has MUSTER_SPEED_LIMITS=1. A test without
-the decorator always checks them, so a missing decorator cannot disable a limit.
+A test with the decorator `limited` checks its limits only in `./run bench limits`, or with MUSTER_SPEED_LIMITS=1 in the
+environment. A test without the decorator always checks them, so a missing decorator cannot disable a limit.
 """
 import os
 

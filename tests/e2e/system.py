@@ -10,6 +10,7 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SCALE = float(os.environ.get("MUSTER_TIME_SCALE", "1"))
 GOSSIP, RPC, HTTP = 7946, 7947, 7948
+poll_interval = 0.005  # of wait_for(), unless its caller gives one
 
 Process = collections.namedtuple("Process", "pid group node workload instance token command")
 Response = collections.namedtuple("Response", "status headers body")
@@ -56,7 +57,7 @@ def request(address, method, path, body=None, port=HTTP, timeout=2.0, headers=No
         connection.close()
 
 
-def wait_for(condition, what, timeout=10.0, every=0.005, context=None):
+def wait_for(condition, what, timeout=10.0, every=None, context=None):
     """The first true value of condition(). OSError, KeyError and Failure count as not yet.
 
     `what` completes "waited for ..."; context() adds to the text of the failure.
@@ -74,7 +75,7 @@ def wait_for(condition, what, timeout=10.0, every=0.005, context=None):
         if time.monotonic() > deadline:
             more = "\n" + context() if context else ""
             raise Failure(f"waited {timeout * SCALE:g} s for {what}; last: {last!r}{more}")
-        pause(every)
+        pause(poll_interval if every is None else every)
 
 
 def process_of(pid):

@@ -17,7 +17,7 @@ import tempfile
 import unittest
 
 import cluster as harness
-from security import test_secured
+from secured import SecuredCase
 from fake_podman import FakePodman
 from receiver import Receiver
 
@@ -237,7 +237,7 @@ alerts: {{group_wait: 100ms, group_interval: 500ms, receivers: [{{name: hook, ur
             cluster.remove("web")
 
 
-class Secured(test_secured.SecuredCase):
+class Secured(SecuredCase):
     joining = (("n2", "agent"), ("n4", "agent"))
     identity = "  certificate_life: 20s\n"
 

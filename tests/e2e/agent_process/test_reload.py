@@ -10,7 +10,7 @@ import unittest
 
 import cluster as harness
 from receiver import Receiver
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 CHATTER = "name: talk\ncommand: [/bin/sh, -c, 'seq 5000; exec sleep 600']\nconstraints: [node == n2]\n"
 

@@ -11,7 +11,7 @@ import cluster as harness
 import lan
 from configured import Configuring, OwnCase
 from receiver import Receiver
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 def clock_ahead(seconds):

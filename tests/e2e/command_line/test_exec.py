@@ -12,7 +12,7 @@ import cluster as harness
 from configured import SharedCase
 from described import Described
 from terminal import on_terminal
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class Exec(Described, SharedCase):

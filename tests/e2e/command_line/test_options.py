@@ -10,7 +10,7 @@ import unittest
 
 import cluster as harness
 from shared import ClusterCase
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 FIXTURES = harness.ROOT / "tests/fixtures"
 

@@ -13,7 +13,7 @@ from checking import Checking
 from configured import OwnCase
 from fake_podman import FakePodman
 from receiver import Receiver
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 PASSWORD = "tulip-peony-orchid"  # no digits, because a timestamp could match them by chance
 PARTS = re.compile("tulip|peony|orchid")

@@ -7,7 +7,7 @@ import subprocess
 import unittest
 
 import cluster as harness
-from security import test_secured
+from secured import SecuredCase
 from configured import OwnCase, reader, variables
 from receiver import Receiver
 
@@ -206,7 +206,7 @@ class Keys(OwnCase):
         self.assertNotIn("s3cret", self.muster("alerts", "document"))
 
 
-class Secured(test_secured.SecuredCase):
+class Secured(SecuredCase):
     joining = (("n2", "agent"),)
 
     @classmethod

@@ -12,7 +12,7 @@ import unittest
 import cluster as harness
 from consul_api import Client
 from services import backend, dig, ready_nodes, running, wait_listed
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 SERVICE, CHECK = "/v1/agent/service/", "/v1/agent/check/"
 

@@ -11,7 +11,7 @@ import unittest
 
 import cluster as harness
 from consul_api import PORT, Client, Writable
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class OneReadOnly(Writable):

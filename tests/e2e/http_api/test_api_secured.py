@@ -14,7 +14,7 @@ from alerting import API, stamp
 from described import Described
 from receiver import Receiver
 from system import Response
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 SPEC = """name: web
 replicas: 1

@@ -10,7 +10,7 @@ import unittest
 
 import cluster as harness
 from health_checks.test_probes import results
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 # A classic daemon: it forks twice and starts its own session, and the original process exits.
 DAEMON = """

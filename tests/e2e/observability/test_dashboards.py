@@ -16,7 +16,7 @@ from checking import documents
 from prometheus import Prometheus
 from receiver import Receiver
 from shared import ClusterCase
-from security.test_secured import SecuredCase as Secured
+from secured import SecuredCase as Secured
 
 DASHBOARDS = harness.ROOT / "dashboards"
 BUILT_IN = {"__rate_interval": "10s", "__interval": "1s", "__range": "5m"}

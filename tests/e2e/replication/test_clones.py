@@ -4,7 +4,7 @@ import shutil
 import signal
 
 import cluster as harness
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class Clones(SecuredCase):

@@ -7,7 +7,7 @@ import unittest
 
 import cluster as harness
 import speed
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class TwoClusters(unittest.TestCase):

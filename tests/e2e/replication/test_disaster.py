@@ -11,7 +11,7 @@ import types
 import unittest
 
 import cluster as harness
-from security import test_secured
+from secured import SecuredCase
 
 PAGE = harness.ROOT / "docs" / "MASTERS.md"
 BLOCK = re.compile(r"^```sh\n(.*?)^```", re.DOTALL | re.MULTILINE)
@@ -339,7 +339,7 @@ class Disaster(OnThePage, unittest.TestCase):
         self.assert_all_start_again()
 
 
-class SecuredDisaster(OnThePage, test_secured.SecuredCase):
+class SecuredDisaster(OnThePage, SecuredCase):
     joining = (("n2", "master"), ("n3", "master"), ("n4", "agent"))
     secured = True
     executed = set()

@@ -9,7 +9,7 @@ import cluster as harness
 from service_discovery import test_traffic
 from services import backend, wait_listed
 from steered import IDLE, ON_WORKERS, QUICK, ClassCase, InstanceHistory, Steering, version
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 LABELS, TAINTS = "/v1/nodes/{name}/labels", "/v1/nodes/{name}/taints"
 

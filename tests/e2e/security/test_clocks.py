@@ -5,7 +5,7 @@ import unittest
 import unittest.mock
 
 import cluster as harness
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 DAY = 24 * 60 * 60
 

@@ -8,7 +8,7 @@ import subprocess
 import time
 
 import cluster as harness
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class LongNames(SecuredCase):

@@ -3,7 +3,7 @@ import json
 import unittest
 
 import cluster as harness
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class Access(SecuredCase):

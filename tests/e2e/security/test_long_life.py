@@ -9,7 +9,7 @@ import unittest
 
 import cluster as harness
 from receiver import Receiver
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 SLEEP = {"name": "app", "replicas": 2, "command": ["/bin/sleep", "600"], "stopGracePeriod": "1s"}
 

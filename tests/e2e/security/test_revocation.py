@@ -13,7 +13,7 @@ import urllib.parse
 
 import cluster as harness
 import speed
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class Guards(SecuredCase):

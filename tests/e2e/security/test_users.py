@@ -5,7 +5,7 @@ import json
 import ssl
 
 import cluster as harness
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 
 class Users(SecuredCase):

@@ -4,7 +4,7 @@ import shlex
 
 import cluster as harness
 from browser import Browser
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 SLEEPS = ["/bin/sleep", "600"]
 # Makes the web UI send its next change request with another token.

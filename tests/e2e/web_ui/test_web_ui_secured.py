@@ -6,7 +6,7 @@ import urllib.parse
 
 import cluster as harness
 from browser import Browser
-from security.test_secured import SecuredCase
+from secured import SecuredCase
 
 SPEC = 'name: web\ncommand: ["/bin/sh", "-c", "echo hello; exec sleep 300"]\nconstraints: ["node == n3"]\n'
 OF_WORKLOAD = {"Restart", "Scale", "Delete"}

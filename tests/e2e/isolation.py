@@ -1,0 +1,59 @@
+"""Runs each file of tests in its own process, with its own clusters and, for root, its own network namespace."""
+import collections
+import multiprocessing
+import multiprocessing.connection
+import os
+import pathlib
+import pickle
+import subprocess
+import tempfile
+import time
+
+import cluster as harness
+import lan
+
+FORK = multiprocessing.get_context("fork")
+FILE_SECONDS_MAX = 1200 * harness.SCALE
+Running = collections.namedtuple("Running", "process item report deadline")
+
+
+def enter_own_network():
+    namespace = lan.new_namespace()
+    if namespace is not None:
+        lan.enter(namespace)
+        os.close(namespace)
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+def work(function, item, report):
+    enter_own_network()
+    report.write_bytes(pickle.dumps(function(item)))
+
+
+def end(process):
+    process.terminate()  # lets it stop its clusters
+    process.join(30)
+    process.kill()
+    process.join()
+
+
+def run_each(function, items, jobs):
+    """Calls function(item) for `jobs` items at a time. Yields (item, result), with None if its process ended early."""
+    waiting, running = collections.deque(enumerate(items)), []
+    with tempfile.TemporaryDirectory(prefix="muster-outcomes-") as directory:
+        try:
+            while waiting or running:
+                while waiting and len(running) < jobs:
+                    number, item = waiting.popleft()
+                    report = pathlib.Path(directory, str(number))
+                    process = FORK.Process(target=work, args=(function, item, report))
+                    process.start()
+                    running.append(Running(process, item, report, time.monotonic() + FILE_SECONDS_MAX))
+                multiprocessing.connection.wait([one.process.sentinel for one in running], timeout=1)
+                for one in [one for one in running if not one.process.is_alive() or time.monotonic() > one.deadline]:
+                    end(one.process)
+                    running.remove(one)
+                    yield one.item, pickle.loads(one.report.read_bytes()) if one.report.exists() else None
+        finally:
+            for one in running:
+                end(one.process)

@@ -1,0 +1,41 @@
+"""Lists the end-to-end tests, and decides in which order their files start."""
+import pathlib
+import random
+import unittest
+
+HERE = pathlib.Path(__file__).resolve().parent
+# These take minutes, so they start first in every order. Otherwise one of them would end long after all others.
+SLOWEST = ("security.test_long_life", "observability.test_problems", "service_discovery.test_client_view")
+# These have their own commands in ./run.
+HEAVY = ("replication.test_slow_links_large", "observability.test_incidents_all",
+         "service_discovery.test_client_view_all", "documentation.test_stack")
+ALONE = "health_checks.test_busy"  # occupies all CPUs, so it runs after the others
+AUDIT = "test_used"  # examines what the others have used
+
+
+def files(heavy, seed):
+    """Returns the module names of the files that can run side by side. A seed shuffles them."""
+    found = (f"{path.parent.name}.{path.stem}" for path in sorted(HERE.glob("*/test_*.py")))
+    rest = [name for name in found if name not in (*SLOWEST, *HEAVY, ALONE)]
+    if seed is not None:
+        random.Random(seed).shuffle(rest)
+    return [*(HEAVY if heavy else ()), *SLOWEST, *rest]
+
+
+def tests_in(suite):
+    for item in suite:
+        if isinstance(item, unittest.TestSuite):
+            yield from tests_in(item)
+        else:
+            yield item
+
+
+def load(names, is_chosen):
+    """Returns the chosen tests of each of these files that has any."""
+    lists = (list(filter(is_chosen, tests_in(unittest.defaultTestLoader.loadTestsFromName(name)))) for name in names)
+    return [tests for tests in lists if tests]
+
+
+def quick_names():
+    """Returns the names of the tests that `./run test` runs."""
+    return {line for line in (HERE / "quick.txt").read_text().splitlines() if line and not line.startswith("#")}

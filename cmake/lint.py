@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """Runs the linters on the files that they apply to. `./run check` calls it.
 
-  lint.py scripts                        flake8, mypy and shellcheck
-  lint.py sources BUILD [REVISION | all] clang-tidy, and a check that each file compiles alone
+  lint.py scripts                                 flake8, mypy and shellcheck
+  lint.py sources BUILD [REVISION | all] [FOLDER] clang-tidy, and a check that each file compiles alone
+  lint.py sources BUILD --record                  the same, and if it passes, moves LAST_CHECKED to HEAD
 
 `sources` covers the product's files that differ from REVISION, by default LAST_CHECKED. BUILD is a configured
 build directory that compiles each source separately. Files that existed in the first release, under any name, get
@@ -26,7 +27,7 @@ import batches
 
 ROOT = batches.ROOT
 FIRST_RELEASE = "2e9f99a"
-LAST_CHECKED = "e761c1ab"  # by default, only later changes are linted; advance it to keep the run short
+LAST_CHECKED = "cmake/lint_checked.txt"  # its last line is a commit; by default, only later changes are linted
 EXCEPTIONS = "cmake/lint_exceptions.txt"
 NO_HISTORY = 77  # the exit status that .ci/run reports as skipped
 CORES = len(os.sched_getaffinity(0))
@@ -231,15 +232,34 @@ def compile_alone(files: list[str], build: pathlib.Path) -> bool:
         return all(list(pool.map(compiles, files)))
 
 
-def lint_sources(build: pathlib.Path, revision: str) -> bool:
+def last_checked() -> str:
+    return batches.text_of(LAST_CHECKED).split()[-1]
+
+
+def lint_and_record(build: pathlib.Path) -> bool:
+    if files_since("HEAD"):
+        sys.exit("check: --record needs a tree without uncommitted changes")
+    head = git("rev-parse", "HEAD")[0]
+    if not lint_sources(build, last_checked()):
+        return False
+    (ROOT / LAST_CHECKED).write_text(batches.text_of(LAST_CHECKED).replace(last_checked(), head), encoding="utf-8")
+    print(f"check: {LAST_CHECKED} now names {head[:8]}; commit it")
+    return True
+
+
+def lint_sources(build: pathlib.Path, revision: str, folder: str | None = None) -> bool:
     if revision != "all" and not is_commit(revision):
         sys.exit(f"check: '{revision}' is not a commit of this clone")
     folders = {room["room"].split("/")[0] for room in json.loads(batches.text_of("cmake/rooms.json"))["rooms"]}
+    if folder is not None:
+        if folder not in folders:
+            sys.exit(f"check: '{folder}' is none of {', '.join(sorted(folders))}")
+        folders = {folder}
     files = {name for name in files_since(None if revision == "all" else revision)
              if name.split("/")[0] in folders and name.endswith((".h", ".cpp"))}
     changes = [*sorted(files_since("HEAD")), *git("log", "--format=", "--name-only", "-n", "1000")]
     latest = [name for name in dict.fromkeys(changes) if name in files and name.endswith(".cpp")][:LATEST_SOURCES]
-    alone = [name for name in sorted(files) if name.endswith(".h") or name in latest or revision != LAST_CHECKED]
+    alone = [name for name in sorted(files) if name.endswith(".h") or name in latest or revision != last_checked()]
     return all([compile_alone(alone, build), tidy(files, latest, build)])
 
 
@@ -250,7 +270,10 @@ def main(arguments: list[str]) -> bool:
         sys.exit(NO_HISTORY)
     if arguments == ["scripts"]:
         return lint_scripts()
-    return lint_sources(pathlib.Path(arguments[1]).resolve(), arguments[2] if arguments[2:] else LAST_CHECKED)
+    build = pathlib.Path(arguments[1]).resolve()
+    if arguments[2:] == ["--record"]:
+        return lint_and_record(build)
+    return lint_sources(build, *(arguments[2:] or [last_checked()]))
 
 
 if __name__ == "__main__":

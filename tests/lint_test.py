@@ -28,6 +28,7 @@ class Lint(unittest.TestCase):
         self.first = self.commit({"CMakeLists.txt": PROJECT, "agent/main.cpp": GOOD, "base/old.cpp": BAD + 9 * "//\n",
                                   "base/old.h": "#pragma once\n"})
         self.last = self.commit({"base/released.cpp": "int OtherBadName() { return 2; }\n"})
+        self.commit({"cmake/lint_checked.txt": f"# A comment.\n{self.last}\n"})
 
     def git(self, *arguments):
         return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.org", *arguments],
@@ -47,7 +48,7 @@ class Lint(unittest.TestCase):
     def lint(self, *arguments, passes, latest=0):
         subprocess.run(["cmake", "-G", "Ninja", "-B", "build", "-DCMAKE_EXPORT_COMPILE_COMMANDS=ON"], cwd=self.root,
                        check=True, capture_output=True)
-        script = (f"import lint, sys; lint.FIRST_RELEASE, lint.LAST_CHECKED = {self.first!r}, {self.last!r}; "
+        script = (f"import lint, sys; lint.FIRST_RELEASE = {self.first!r}; "
                   f"lint.LATEST_SOURCES = {latest}; sys.exit(not lint.main(sys.argv[1:]))")
         done = subprocess.run(["/usr/bin/python3", "-Bc", script, "sources", "../build", *arguments], text=True,
                               cwd=self.root / "cmake", stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
@@ -63,6 +64,19 @@ class Lint(unittest.TestCase):
         self.assertNotIn("OtherBadName", output)
         self.lint("HEAD~1", passes=True)
         self.assertIn("OtherBadName", self.lint("all", passes=False))
+        self.lint("all", "agent", passes=True)
+
+    def test_only_a_passing_run_is_recorded(self):
+        def recorded():
+            return (self.root / "cmake/lint_checked.txt").read_text().split()[-1]
+        self.commit({"base/new.cpp": BAD})
+        self.lint("--record", passes=False)
+        self.write({"base/new.cpp": GOOD})
+        self.assertIn("uncommitted", self.lint("--record", passes=False))
+        self.assertEqual(recorded(), self.last)
+        fixed = self.commit({})
+        self.lint("--record", passes=True)
+        self.assertEqual(recorded(), fixed)
 
     def test_the_analyzer_reads_every_source_of_a_batch(self):
         self.write({"base/a.cpp": "int pick(bool bad);\nint safe() { return pick(false); }\n",

@@ -13,6 +13,17 @@ if(MUSTER_PRECOMPILE)
   set(MUSTER_TEST_OPTIONS -O0)
 endif()
 
+# Tests in virtual time run with the CPU time that other tests leave, so that is what limits them.
+set(cpu_limit ${CMAKE_CURRENT_SOURCE_DIR}/cpu_limit.sh)
+set(unit_limit ${cpu_limit} 300)
+set(sim_limit ${cpu_limit} 400)
+if(CMAKE_CXX_FLAGS MATCHES "-fsanitize")
+  set(unit_limit ${cpu_limit} 1500)
+endif()
+if(NOT CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo")
+  set(sim_limit ${cpu_limit} 6000)
+endif()
+
 # tests/unit/<room>/<file>_test.cpp: virtual time, no IO, links the pure half of the folder.
 foreach(folder IN LISTS MUSTER_FOLDERS)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS unit/${folder}/*_test.cpp)
@@ -21,6 +32,7 @@ foreach(folder IN LISTS MUSTER_FOLDERS)
     muster_batches(unit_${folder})
     target_compile_options(unit_${folder} PRIVATE ${MUSTER_TEST_OPTIONS})
     target_link_libraries(unit_${folder} PRIVATE ${folder}_core GTest::gtest_main)
+    set_target_properties(unit_${folder} PROPERTIES CROSSCOMPILING_EMULATOR "${unit_limit}")
     gtest_discover_tests(unit_${folder} TEST_PREFIX unit.${folder}. DISCOVERY_MODE PRE_TEST
                          PROPERTIES LABELS unit)
   endif()
@@ -106,68 +118,63 @@ muster_batches(sim_tests)
 target_compile_options(sim_tests PRIVATE ${MUSTER_TEST_OPTIONS})
 target_link_libraries(sim_tests PRIVATE sim_world GTest::gtest_main)
 target_compile_definitions(sim_tests PRIVATE SCENARIOS="${CMAKE_CURRENT_SOURCE_DIR}/sim/scenarios")
-# Seconds until a test counts as hung. `./run test` gives these tests only the CPU time that the end-to-end tests leave,
-# and the sanitizers take several times as long.
-set(patience 1500)
-gtest_discover_tests(sim_tests TEST_PREFIX sim. DISCOVERY_MODE PRE_TEST PROPERTIES LABELS sim
-                     TIMEOUT ${patience})
+set_target_properties(sim_tests PROPERTIES CROSSCOMPILING_EMULATOR "${sim_limit}")
+gtest_discover_tests(sim_tests TEST_PREFIX sim. DISCOVERY_MODE PRE_TEST PROPERTIES LABELS sim)
+
+# muster_sim_test(NAME ARGUMENT...): a run of muster-sim.
+function(muster_sim_test name)
+  add_test(NAME sim.${name} COMMAND ${sim_limit} $<TARGET_FILE:muster-sim> ${ARGN})
+  set_tests_properties(sim.${name} PROPERTIES LABELS sim)
+endfunction()
+# muster_sim_seeds(MODE SEEDS seed... [OPTIONS option...]): single seeds that once failed.
+function(muster_sim_seeds mode)
+  cmake_parse_arguments(arg "" "" "SEEDS;OPTIONS" ${ARGN})
+  foreach(seed IN LISTS arg_SEEDS)
+    muster_sim_test(${mode}.${seed} --mode ${mode} --seed ${seed} ${arg_OPTIONS})
+  endforeach()
+endfunction()
+
 # 200 seeds in four parts, so that they run beside each other; `./run sim` runs more.
 foreach(seeds 1..50 51..100 101..150 151..200)
-  add_test(NAME sim.seeds.${seeds} COMMAND muster-sim --seeds ${seeds})
-  set_tests_properties(sim.seeds.${seeds} PROPERTIES LABELS sim TIMEOUT ${patience})
+  muster_sim_test(seeds.${seeds} --seeds ${seeds})
 endforeach()
-
-# 500 seeds of consensus alone.
 foreach(seeds 1..250 251..500)
-  add_test(NAME sim.consensus.${seeds} COMMAND muster-sim --mode consensus --seeds ${seeds})
-  set_tests_properties(sim.consensus.${seeds} PROPERTIES LABELS sim TIMEOUT ${patience})
+  muster_sim_test(consensus.${seeds} --mode consensus --seeds ${seeds})
 endforeach()
 # Those that begin with one master, as `muster init` does.
-add_test(NAME sim.leases COMMAND muster-sim --mode leases --seeds 1..100 --seconds 60)
-add_test(NAME sim.leases.without_margin COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
-                                                --without-margin --until-violation)
-add_test(NAME sim.leases.thaw_unconfirmed COMMAND muster-sim --mode leases --seeds 1..200 --seconds 60
-                                                  --thaw-unconfirmed --until-violation)
-# Twice as many seeds as there are pairs of a command and a situation.
-add_test(NAME sim.operations COMMAND muster-sim --mode operations --seeds 1..480)
-# Rare orders of events: a standby that is back on its old stream (3508), that is removed (3477) or that returns after a
-# recovery (6306), a node that is forgotten while its stream lives (3657), and a stop amid an unproven promotion (3878).
-foreach(seed 3477 3508 3657 3878 6306)
-  add_test(NAME sim.operations.${seed} COMMAND muster-sim --mode operations --seed ${seed})
-  set_tests_properties(sim.operations.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
-endforeach()
-# Each sickness twice.
-add_test(NAME sim.healing COMMAND muster-sim --mode healing --seeds 1..186)
-add_test(NAME sim.alerts COMMAND muster-sim --mode alerts --seeds 1..200 --seconds 45)
-add_test(NAME sim.services COMMAND muster-sim --mode services --seeds 1..200 --seconds 45)
-add_test(NAME sim.config COMMAND muster-sim --mode config --seeds 1..100)
-add_test(NAME sim.everything COMMAND muster-sim --mode everything --seeds 1..100)
-add_test(NAME sim.rollouts COMMAND muster-sim --mode rollouts --seeds 1..100)
-# They found loops of placing and stopping, repairs that waited, and an address that outlasted its lease.
-foreach(seed 732 953 1116 1722 2108 2645 3209 3495 4054 6977)
-  add_test(NAME sim.everything.${seed} COMMAND muster-sim --mode everything --seed ${seed})
-  set_tests_properties(sim.everything.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
-endforeach()
-add_test(NAME sim.week COMMAND muster-sim --mode week --nodes 100)
-# A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
-# one that has left waits to join again.
-add_test(NAME sim.rollouts.3268 COMMAND muster-sim --mode rollouts --seed 3268)
-add_test(NAME sim.rollouts.796 COMMAND muster-sim --mode rollouts --seed 796)
-add_test(NAME sim.config.4740 COMMAND muster-sim --mode config --seed 4740)
-# An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
-foreach(seed 559 1675 2824 4858)
-  add_test(NAME sim.alerts.${seed} COMMAND muster-sim --mode alerts --seed ${seed} --seconds 45)
-  set_tests_properties(sim.alerts.${seed} PROPERTIES LABELS sim TIMEOUT ${patience})
-endforeach()
-set_tests_properties(sim.alerts sim.services sim.config sim.config.4740 sim.rollouts sim.rollouts.796
-                     sim.rollouts.3268 sim.everything sim.operations sim.healing sim.week
-                     sim.leases sim.leases.without_margin sim.leases.thaw_unconfirmed
-                     PROPERTIES LABELS sim TIMEOUT ${patience})
+muster_sim_test(consensus.one --mode consensus --masters 1 --seeds 1..100)
+muster_sim_test(leases --mode leases --seeds 1..100 --seconds 60)
+muster_sim_test(leases.without_margin --mode leases --seeds 1..200 --seconds 60 --without-margin --until-violation)
+muster_sim_test(leases.thaw_unconfirmed --mode leases --seeds 1..200 --seconds 60 --thaw-unconfirmed --until-violation)
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 set_tests_properties(sim.leases.thaw_unconfirmed
                      PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*(never two|fencing tokens only grow)")
-add_test(NAME sim.consensus.one COMMAND muster-sim --mode consensus --masters 1 --seeds 1..100)
-set_tests_properties(sim.consensus.one PROPERTIES LABELS sim TIMEOUT ${patience})
+# Twice as many seeds as there are pairs of a command and a situation.
+muster_sim_test(operations --mode operations --seeds 1..480)
+# Rare orders of events: a standby that is back on its old stream (3508), that is removed (3477) or that returns after a
+# recovery (6306), a node that is forgotten while its stream lives (3657), and a stop amid an unproven promotion (3878).
+muster_sim_seeds(operations SEEDS 3477 3508 3657 3878 6306)
+# Each sickness twice.
+muster_sim_test(healing --mode healing --seeds 1..186)
+muster_sim_test(alerts --mode alerts --seeds 1..200 --seconds 45)
+muster_sim_test(services --mode services --seeds 1..200 --seconds 45)
+muster_sim_test(config --mode config --seeds 1..100)
+muster_sim_test(everything --mode everything --seeds 1..100)
+muster_sim_test(rollouts --mode rollouts --seeds 1..100)
+# They found loops of placing and stopping, repairs that waited, and an address that outlasted its lease.
+muster_sim_seeds(everything SEEDS 732 953 1116 1722 2108 2645 3209 3495 4054 6977)
+muster_sim_test(week --mode week --nodes 100)
+# A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
+# one that has left waits to join again.
+muster_sim_seeds(rollouts SEEDS 3268 796)
+muster_sim_seeds(config SEEDS 4740)
+# An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
+muster_sim_seeds(alerts SEEDS 559 1675 2824 4858 OPTIONS --seconds 45)
+# What `./run test` runs without optimization.
+foreach(mode consensus leases operations healing alerts services config rollouts everything)
+  muster_sim_test(short.${mode} --mode ${mode} --seed 1)
+  set_tests_properties(sim.short.${mode} PROPERTIES LABELS short)
+endforeach()
 
 # tests/property: random commands, and everything that reads the state; `./run property` runs more.
 file(GLOB sources CONFIGURE_DEPENDS property/*.cpp)
@@ -176,8 +183,8 @@ muster_batches(muster-property)
 target_compile_options(muster-property PRIVATE ${MUSTER_TEST_OPTIONS})
 target_link_libraries(muster-property PRIVATE agent_core base)
 set_target_properties(muster-property PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR})
-add_test(NAME property COMMAND muster-property 400 10000)
-set_tests_properties(property PROPERTIES LABELS sim TIMEOUT ${patience})
+add_test(NAME property COMMAND ${sim_limit} $<TARGET_FILE:muster-property> 400 10000)
+set_tests_properties(property PROPERTIES LABELS sim)
 
 add_test(NAME layers COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/check_layers.py
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -185,13 +192,18 @@ set_tests_properties(layers PROPERTIES LABELS check)
 add_test(NAME commands COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/commands_test.py
                                $<TARGET_FILE:muster>)
 set_tests_properties(commands PROPERTIES LABELS driver)
+foreach(script build run_script torture/linearizable)
+  get_filename_component(name ${script} NAME)
+  add_test(NAME scripts.${name} COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/${script}_test.py)
+  set_tests_properties(scripts.${name} PROPERTIES LABELS driver)
+endforeach()
 
 # Rules for Prometheus and dashboards for Grafana; Debian's python3, for which there are python3-yaml and -jsonschema.
-add_test(NAME dashboards COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dashboards_check.py)
+add_test(NAME dashboards COMMAND ${unit_limit} /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/dashboards_check.py)
 add_test(NAME dashboards.schema
-         COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/grafana_schema_check.py
+         COMMAND ${unit_limit} /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/grafana_schema_check.py
                  ${PROJECT_BINARY_DIR}/grafana-schema)
-set_tests_properties(dashboards dashboards.schema PROPERTIES LABELS check TIMEOUT ${patience})
+set_tests_properties(dashboards dashboards.schema PROPERTIES LABELS check)
 set_tests_properties(dashboards.schema PROPERTIES SKIP_RETURN_CODE 77)
 
 # A small real HTTP service: the workload of the demo and of the end-to-end tests.
@@ -292,8 +304,8 @@ foreach(source IN LISTS sources)
     target_link_libraries(replay_${name} PRIVATE replay_main ${libraries})
     target_compile_options(replay_${name} PRIVATE ${MUSTER_TEST_OPTIONS})
     add_test(NAME fuzz.${name}
-             COMMAND replay_${name} ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${name})
-    set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz TIMEOUT ${patience})
+             COMMAND ${unit_limit} $<TARGET_FILE:replay_${name}> ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/corpus/${name})
+    set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz)
   endif()
 endforeach()
 if(NOT MUSTER_FUZZ)
@@ -304,7 +316,7 @@ if(NOT MUSTER_FUZZ)
   target_compile_options(fuzz_seeds PRIVATE ${MUSTER_TEST_OPTIONS})
 endif()
 
-# `./run test` builds tests in two presets. The tests with the label `sim` need optimized code, or they take hours.
+# `./run test all` builds tests in two presets. The tests with the label `sim` need optimized code, or they take hours.
 # Every other target of this file is built without optimization, which compiles sooner.
 set(simulators muster-sim sim_tests muster-property)
 add_custom_target(sim-tests DEPENDS ${simulators})

@@ -1,4 +1,4 @@
-"""Tests the build's tools: batches of sources, warnings, the progress of ./run and the summary of .ci/run."""
+"""Tests the build's tools: batches of sources, warnings, limits on CPU time, and the steps of ./run."""
 import json
 import pathlib
 import shutil
@@ -66,11 +66,14 @@ class Warnings(InDirectory):
         self.assertEqual(fatal("check", ""), {True})
 
 
-class Progress(InDirectory):
+class WithScripts(InDirectory):
     def setUp(self):
         super().setUp()
         self.copy("run", "debian/control", "cmake/rooms.json")
+        shutil.copytree(ROOT / "scripts", self.directory / "scripts")
 
+
+class Progress(WithScripts):
     def test_progress_shows_the_time_left_and_passes_failures_through(self):
         self.write({"lines": "[20/100] ok\nFAIL one\n[21/100] ok\nlast"})
         lines = self.bash("source ./run; show_progress tests <lines").splitlines()
@@ -79,45 +82,92 @@ class Progress(InDirectory):
 
     def test_skipped_tests_are_named_and_a_missing_log_is_a_failure(self):
         self.write({"log": "90% tests passed, 1 tests failed out of 10\n\t  4 - driver.ipv6 (Skipped)\n"})
-        output = self.bash("source ./run; passed=0 failed=0 skipped=0; count_ctest log; count_ctest missing; "
-                           "echo $passed $failed $skipped")
-        self.assertIn("skipped: driver.ipv6\n", output)
-        self.assertTrue(output.endswith("8 2 1\n"), output)
+        lines = self.bash("source ./run; count_ctest log", 1).splitlines()
+        self.assertEqual([lines[0], lines[-1]], ["skipped: driver.ipv6", "8 passed, 1 failed, 1 skipped"])
+        self.assertIn("has no summary", self.bash("source ./run; count_ctest missing", 1))
+
+
+class CpuLimit(InDirectory):
+    LIMITED = f"{ROOT}/tests/cpu_limit.sh 1"
+
+    def test_waiting_is_free_and_the_exit_status_is_kept(self):
+        self.assertEqual(self.bash(f"{self.LIMITED} sh -c 'sleep 1.2; exit 3'", 3), "")
+
+    def test_an_endless_loop_fails_even_if_a_child_runs_it(self):
+        for script in ("while :; do :; done", "(while :; do :; done); (while :; do :; done); true"):
+            self.assertIn("CPU LIMIT", self.bash(f"{self.LIMITED} sh -c '{script}'", 1))
 
 
 class EndToEndRunner(InDirectory):
-    def test_passes_and_failures_of_all_processes_are_counted(self):
-        output = self.bash("MUSTER_BINARY=/bin/false MUSTER_HELLO=/bin/false /usr/bin/python3 -B "
-                           f"{ROOT}/tests/e2e/run.py --jobs 2 --failures failures "
-                           "build_test.Progress test_bad_input.", 1)
-        self.assertRegex(output.splitlines()[-1], r"^2 passed, [1-9]\d* failed$")
-        self.assertIn("test_bad_input.", (self.directory / "failures").read_text())
+    def test_the_failures_of_all_processes_are_counted_and_repeated(self):
+        output = self.bash(f"MUSTER_BINARY=/bin/false MUSTER_HELLO=/bin/false {ROOT}/tests/e2e/run.py "
+                           "BadStart.test_a_missing_file_is_named test_restarts. test_used.", 1)
+        self.assertRegex(output.splitlines()[-1], r"^0 passed, 5 failed, \d+ skipped$")
+        self.assertIn("BadStart.test_a_missing_file_is_named\n", output.partition("\nFailures:\n")[2])
+
+    def test_only_tests_without_a_fault_get_slow_failure_detection(self):
+        self.write({"sample.py": """import unittest, detection
+class Case(unittest.TestCase):
+    def crash(self): self.cluster.kill_node("n1")
+    def test_calm(self): self.muster("stop", "web")
+    def test_fault(self): (lambda: self.crash())()
+    def test_settings(self): self.configure("membership: {profile: wan}")
+for names in (["calm"], ["fault"], ["settings"], ["calm", "fault"]):
+    detection.choose_for(Case(f"test_{name}") for name in names)
+    print(detection.settings == detection.SLOW, end=" ")
+"""})
+        self.assertEqual(self.bash(f"PYTHONPATH={ROOT}/tests/e2e python3 -B sample.py"), "True False False False ")
 
 
-class ContinuousIntegration(InDirectory):
-    PASSING = "part test echo 3 passed, 0 failed, 0 skipped"
+class Steps(WithScripts):
+    PASSING = "step test echo 3 passed, 0 failed, 0 skipped"
 
-    def last_lines(self, parts, status):
-        self.copy(".ci/run", "run", "debian/control", "cmake/rooms.json")
-        output = self.bash(f"source .ci/run; mkdir -p $LOGS; {parts}; echo END; summary", status)
+    def last_lines(self, steps, status):
+        output = self.bash(f"source ./run; begin_steps logs; {steps}; echo END; summary", status)
         return output.partition("END\n")[2].splitlines()
 
     def test_the_last_lines_name_everything_that_was_skipped(self):
-        parts = ("part promises promises; part fleet sh -c 'echo no namespaces; exit 77'; "
-                 r"part test printf 'skipped: one: needs root\n3 passed, 0 failed, 1 skipped\n'")
-        self.assertEqual(self.last_lines(parts, 0), [
-            "skipped in promises: the data of earlier releases is not here",
-            "skipped in fleet: no namespaces", "skipped in test: one: needs root",
-            "3 passed, 0 failed, 1 skipped"])
+        steps = ("step fleet sh -c 'echo no namespaces; exit 77'; step systemd echo 2 passed, 0 failed; "
+                 r"step test printf 'skipped: one: needs root\n3 passed, 0 failed, 1 skipped\n'")
+        self.assertEqual(self.last_lines(steps, 0), [
+            "skipped in fleet: no namespaces", "skipped in test: one: needs root", "5 passed, 0 failed, 2 skipped"])
 
     def test_a_compile_error_of_the_demo_fails_the_run(self):
-        parts = "part demo sh -c 'echo a.cpp:1:1: error: bad; exit 1'; " + self.PASSING
-        self.assertEqual(self.last_lines(parts, 1),
-                         ["FAILED: demo", "a.cpp:1:1: error: bad", "3 passed, 1 failed, 0 skipped"])
+        steps = "step demo sh -c 'echo a.cpp:1:1: error: bad; exit 1'; " + self.PASSING
+        self.assertEqual(self.last_lines(steps, 1), [
+            "Failures:", "FAILED: demo (logs/demo.log)", "a.cpp:1:1: error: bad", "3 passed, 1 failed, 0 skipped"])
 
     def test_the_failed_tests_are_repeated_at_the_end(self):
-        parts = "part test sh -c 'echo Failures:; echo test_one; echo 3 passed, 1 failed, 0 skipped; exit 1'"
-        self.assertEqual(self.last_lines(parts, 1), ["FAILED: test", "test_one", "3 passed, 1 failed, 0 skipped"])
+        steps = "step test sh -c 'echo Failures:; echo test_one; echo 3 passed, 1 failed, 0 skipped; exit 1'"
+        self.assertEqual(self.last_lines(steps, 1),
+                         ["Failures:", "FAILED: test (logs/test.log)", "test_one", "3 passed, 1 failed, 0 skipped"])
+
+    def test_a_function_fails_at_its_first_failed_command_and_so_does_one_in_the_background(self):
+        steps = "two() { false; true; }; step two two; start_in_background false; finish_in_background other"
+        self.assertEqual(self.last_lines(steps, 1)[-1], "0 passed, 2 failed, 0 skipped")
+
+
+class ReleaseCheck(WithScripts):
+    def check(self, words, status):
+        """Runs release-check on three suites, of which `flaky` needs build/ok and `absent` needs build/here."""
+        return self.bash("source ./real; release_suites() { printf '%s\\n' 'good a' 'flaky b' 'absent c'; }; "
+                         f"release_check {words}", status)
+
+    def test_it_resumes_and_names_what_has_not_passed(self):
+        (self.directory / "run").rename(self.directory / "real")
+        self.write({".gitignore": "build\n", "run": """#!/bin/sh
+printf $1 >>build/ran
+case $1 in b) test -e build/ok ;; c) test -e build/here || { echo no root; exit 77; } ;; esac
+"""})
+        self.bash("git init -q; chmod +x run")
+        self.assertIn("flaky: not run (./run b)", self.check("good", 1))
+        output = self.check("", 1)
+        self.assertIn("flaky: FAILED (./run b)\nabsent: not run: no root (./run c)\n", output)
+        self.write({"build/ok": "", "build/here": ""})
+        self.assertIn("0 of 3 suites have not passed", self.check("", 0))
+        self.assertEqual((self.directory / "build/ran").read_text(), "abcbc")
+        self.write({"changed": ""})
+        self.assertIn("3 of 3 suites have not passed", self.check("--list", 1))
 
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """Does ./run find the mirror for backports in every form of apt sources that Debian uses?"""
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -83,6 +84,12 @@ class Commands(unittest.TestCase):
         done = self.run_script()
         self.assertEqual(done.returncode, 0)
         self.assertIn("usage: ./run COMMAND", done.stdout)
+        self.assertLessEqual(len(done.stdout.splitlines()), 12)
+
+    def test_help_all_names_every_command(self):
+        commands = re.findall(r"(?m)^    ([a-z0-9-]+)\)", (ROOT / "run").read_text())
+        listed = re.findall(r"(?m)^  ([a-z0-9-]+)", self.run_script("help", "all").stdout)
+        self.assertEqual(set(commands), set(listed))
 
     def test_refuses_an_unknown_command_by_name(self):
         done = self.run_script("frobnicate")

@@ -1,0 +1,50 @@
+# shellcheck shell=bash
+# Runs the benchmarks.
+
+# What speaks etcd's own protocol: the build knows of it only once its library is there.
+build_grpc_load() {
+  cmake --preset release >build/release/configure.log || die "cmake failed: see above"
+  build release muster-load-grpc
+}
+
+find_nomad() {
+  [[ -n ${MUSTER_NOMAD:-} ]] || MUSTER_NOMAD=$(from_conda_forge nomad) || die "set MUSTER_NOMAD to a nomad binary"
+  export MUSTER_NOMAD
+}
+
+# What one of the benchmarks needs besides the usual packages.
+bench_packages() {
+  case $1 in
+    failover) echo keepalived corosync pacemaker pacemaker-cli-utils cluster-glue systemd-container mmdebstrap procps ;;
+    availability) echo keepalived patroni etcd-server python3-etcd python3-psycopg2 e2fsprogs \
+      systemd-container mmdebstrap procps ;;
+    membership) echo serf stress-ng ;;
+    health) echo monit stress-ng systemd-container mmdebstrap procps podman runc busybox-static ;;
+    masters | config) echo etcd-server libgrpc++-dev ;;
+    discovery) echo dnsperf wrk ;;
+    rollouts) echo cron ;;
+    page) echo "${BROWSER[@]}" netdata-core netdata-web ;;
+  esac
+}
+
+bench() {
+  # shellcheck disable=SC2046
+  deps $(bench_packages "${1:-}")
+  if [[ ${1:-} == limits ]]; then
+    page_deps
+    build release muster muster-hello made-up-systemd other-clock
+    exec /usr/bin/python3 tests/e2e/run.py --binaries build/release --speed "${@:2}"
+  fi
+  if [[ ${1:-} == codec || ${1:-} == placement ]]; then
+    build release "bench_$1"
+    exec "build/release/bench_$1"
+  fi
+  build release muster muster-hello muster-load
+  [[ ${1:-} != masters && ${1:-} != config ]] || build_grpc_load
+  [[ ${1:-} != nomad ]] || find_nomad
+  [[ ${1:-} != availability || " $* " == *" --no-peers "* ]] || find_nomad
+  [[ ${1:-} != config ]] || build release bench_template
+  [[ ${1:-} != metrics ]] || build release bench_history
+  [[ ${1:-} != health ]] || build release bench_probes muster-said
+  exec /usr/bin/python3 tests/bench/run.py --binaries build/release "$@"
+}

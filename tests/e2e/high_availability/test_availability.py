@@ -34,12 +34,9 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: now() > moment, "the time to pass")
 
     def wait_paused(self, life, since):
-        """Waits until the process is paused. Its speed limit is one lease period from `since`, when renewals end."""
-        def last_stamp():
-            return max(one.last for one in self.lives() if one.pid == life.pid)
+        """Asserts that the process is paused within one lease period after `since`, when the renewals stopped."""
         self.wait_until(since + LEASE + 0.2)
-        self.wait(lambda: now() - 0.2 > last_stamp(), "it to be paused")
-        speed.below(self, last_stamp() - since, LEASE, "seconds for which the process still ran")
+        self.assertLess(max(one.last for one in self.lives() if one.pid == life.pid), since + LEASE)
         self.assertTrue(runs(life.pid))
 
     def assert_goes_on(self, life):
@@ -56,7 +53,6 @@ class Availability(Stamping, unittest.TestCase):
         self.cluster.silence(*names)
         return now()
 
-    @speed.limited
     def test_a_short_network_outage_pauses_the_instance_and_removes_its_address_until_the_network_is_back(self):
         life = self.place(floatingAddress=FLOATING)
         host = self.cluster.hosts[life.node]
@@ -67,7 +63,6 @@ class Availability(Stamping, unittest.TestCase):
         self.assert_goes_on(life)
         self.wait(lambda: ADDRESS in host.addresses(), "its address")
 
-    @speed.limited
     def test_the_lease_keeper_pauses_the_instance_without_its_agent_and_the_next_agent_resumes_it(self):
         life = self.place(constraints=["node == n4"])
         self.cluster.kill_agent("n4")
@@ -78,7 +73,6 @@ class Availability(Stamping, unittest.TestCase):
         self.thaw("n4")
         self.assert_goes_on(life)
 
-    @speed.limited
     def test_a_paused_instance_is_killed_when_another_has_taken_over(self):
         first = self.place()
         self.wait_paused(first, self.silence(first.node))
@@ -87,14 +81,13 @@ class Availability(Stamping, unittest.TestCase):
         self.wait(lambda: not runs(first.pid), "it to be killed")
         self.assert_no_overlap()
 
-    @speed.limited
     def test_the_lease_keeper_kills_the_instance_after_max_pause(self):
         life = self.place(constraints=["node == n4"], maxPause="6s")
         self.cluster.kill_agent("n4")
         since = now()
         self.wait_paused(life, since)
         self.wait(lambda: not runs(life.pid), "it to be killed")
-        speed.below(self, self.lives()[0].last - since, LEASE, "seconds for which the process still ran")
+        self.assertLess(self.lives()[0].last, since + LEASE)
 
     def test_a_worker_that_gossip_declares_failed_keeps_its_lease(self):
         life = self.place(lease="30s")

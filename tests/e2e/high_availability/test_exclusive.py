@@ -12,7 +12,6 @@ import time
 import unittest
 
 import cluster as harness
-import speed
 from fake_podman import FakePodman
 from shared import ClusterCase
 
@@ -89,12 +88,11 @@ class Stamping:
             self.assertGreaterEqual(after.token, before.token + (after.node != before.node), lives)
 
     def assert_exits_in_time(self, number, since):
-        """Asserts that the process exits. Its speed limit is one lease period from `since`, when renewals end."""
+        """Asserts that the process exits within one lease period of `since`. No lease is renewed after `since`."""
         self.cluster.wait_for(lambda: now() > since + LEASE + 0.2, "the lease to be over", 2 * LEASE, 0.02)
-        pid = self.lives()[number - 1].pid
-        speed.below(self, runs(pid), 1, "processes that run after the end of the lease")
-        self.cluster.wait_for(lambda: not runs(pid), "the process to exit", 10, 0.02)
-        speed.below(self, self.lives()[number - 1].last - since, LEASE, "seconds for which the process still ran")
+        life = self.lives()[number - 1]
+        self.assertFalse(runs(life.pid))
+        self.assertLess(life.last, since + LEASE)
 
     def freeze(self, name):
         """Freezes the node's agent. Returns a time at which the agent is already frozen."""
@@ -108,7 +106,6 @@ class Stamping:
 
 
 class Exclusive(Stamping, ClusterCase):
-    @speed.limited
     def test_the_instance_exits_before_another_starts_when_its_agent_is_frozen_or_killed_or_its_node_dies(self):
         cluster = self.cluster
         first = self.place()
@@ -142,7 +139,6 @@ class Exclusive(Stamping, ClusterCase):
         self.assertEqual(len(self.lives()), 4)
         self.assert_no_overlap()
 
-    @speed.limited
     def test_without_a_quorum_the_instance_is_killed_and_other_workloads_keep_running(self):
         cluster = self.cluster
         self.run_web(replicas=2, constraints=["role == worker"])
@@ -197,7 +193,6 @@ class OneWorker(Stamping, unittest.TestCase):
     def wait_disarmed(self):
         self.cluster.wait_for(lambda: self.device.read_text().endswith("V"), "the watchdog to be disarmed")
 
-    @speed.limited
     def test_the_instance_outlives_a_restart_of_its_agent_and_the_death_of_its_lease_keeper(self):
         cluster = self.cluster
         self.assertEqual(cluster.node_records()["n2"]["fencers"], ["keeper", "watchdog"])
@@ -223,7 +218,6 @@ class OneWorker(Stamping, unittest.TestCase):
         self.wait_life(2)
         self.assert_no_overlap()
 
-    @speed.limited
     def test_a_container_is_killed_when_its_lease_expires(self):
         self.place(child="alone", driver="podman", image="registry.test/only:1")
         self.cluster.kill_agent("n2")

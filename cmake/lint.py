@@ -2,7 +2,7 @@
 """Runs the linters on the files that they apply to. `./run check` calls it.
 
   lint.py scripts                                 flake8, mypy and shellcheck
-  lint.py sources BUILD [REVISION | all] [FOLDER] clang-tidy, and a check that each file compiles alone
+  lint.py sources BUILD [REVISION | all [FOLDER]] clang-tidy, and a check that each file compiles alone
   lint.py sources BUILD --record                  the same, and if it passes, moves LAST_CHECKED to HEAD
 
 `sources` covers the product's files that differ from REVISION, by default LAST_CHECKED. BUILD is a configured

@@ -8,7 +8,7 @@ check_deps() {
   deps $(clang_packages) flake8 git mypy shellcheck node-typescript
 }
 
-# check [REVISION | all] [FOLDER], or check --record
+# check [REVISION | all [FOLDER]], or check --record
 check() {
   local format failed=0 status=0
   check_deps

@@ -211,7 +211,7 @@ clang_packages() {
   fi
 }
 
-# What the page's tests need: a browser, and axe-core in build/axe. A Node from elsewhere has its own
+# A browser, and the npm packages of the tests in build/axe. A Node from elsewhere has its own
 # npm, with which Debian's conflicts.
 page_deps() {
   deps "${BROWSER[@]}"
@@ -219,7 +219,7 @@ page_deps() {
   if [[ ! -d build/axe/node_modules ]] || ! cmp -s {tests/e2e,build}/axe/package-lock.json; then
     mkdir -p build/axe
     cp tests/e2e/axe/package*.json build/axe
-    npm ci --prefix build/axe --ignore-scripts --no-audit --no-fund --silent || die "axe-core cannot be fetched"
+    npm ci --prefix build/axe --ignore-scripts --no-audit --no-fund --silent || die "the npm packages cannot be fetched"
   fi
 }
 

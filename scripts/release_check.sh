@@ -36,7 +36,10 @@ say_unfinished() {
   local name arguments result left=0
   while read -r name arguments; do
     result=$(cat "$1/$name.result" 2>/dev/null || echo "not run")
-    [[ $result != passed ]] || continue
+    if [[ $result == passed ]]; then
+      sed -n "s/^skipped: /$name: skipped: /p" "$1/$name.log" | cut -c 1-240
+      continue
+    fi
     echo "$name: $result (./run $arguments)"
     left=$((left + 1))
   done < <(release_suites)

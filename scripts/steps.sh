@@ -73,7 +73,7 @@ say_failure() {
 summary() {
   local name passed=0 failed=0 skipped=0 counts
   for name in "${steps[@]}"; do
-    sed -n "s/^skipped: /skipped in $name: /p; /^skipped in /p" "$LOGS/$name.log" | cut -c 1-240 | awk '!seen[$0]++'
+    sed -n "s/^skipped: /skipped in $name: /p" "$LOGS/$name.log" | cut -c 1-240
     read -ra counts < <(sed -nE 's/^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?$/\1 \2 \4/p' \
       "$LOGS/$name.log" | tail -n 1 | grep . || echo 0 0 "$(grep -c '^skipped: ' "$LOGS/$name.log")")
     if has_failed "$name" && ((counts[1] == 0)); then counts[1]=1; fi

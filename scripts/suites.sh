@@ -34,7 +34,8 @@ systemd_files() {
     return 77
   fi
   as_root "$bed" "$directory" wipe # after a run that was killed
-  if ! as_root tests/systemd/rootfs.sh "$directory" || ! as_root "$bed" "$directory" up 1; then
+  as_root tests/systemd/rootfs.sh "$directory"
+  if ! as_root "$bed" "$directory" up 1; then
     tail -n 5 "$directory/n1/console.log" >&2 || true
     as_root "$bed" "$directory" wipe
     echo "skipped: the tests under systemd: this machine cannot boot their nodes"

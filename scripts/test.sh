@@ -58,10 +58,7 @@ quick_steps() {
 
 # The real Consul is the reference for the Consul API. Without it, those tests are skipped.
 all_end_to_end() {
-  if [[ -z ${MUSTER_CONSUL:-} ]]; then
-    MUSTER_CONSUL=$(from_conda_forge consul) || (($? == 77))
-    export MUSTER_CONSUL
-  fi
+  [[ ! -x build/consul/bin/consul ]] || export MUSTER_CONSUL=${MUSTER_CONSUL:-$PWD/build/consul/bin/consul}
   end_to_end release
 }
 
@@ -90,6 +87,7 @@ remaining_steps() {
   step release release_build
   if has_failed release; then return; fi
   start_in_background ctest_of release sim "$LOGS/simulator.ctest"
+  step consul from_conda_forge consul
   step all-end-to-end all_end_to_end
   step consul-sd consul_sd
   step package package_for_systemd

@@ -11,7 +11,7 @@ import types
 # 2 s is the most that the default lease allows.
 SLOW = "membership: {suspicion_mult: 9}\nconsensus: {election_timeout: 1500ms}\n"
 FAULTS = {"kill_node", "kill_agent", "SIGSTOP", "SIGKILL", "SIGTERM", "kill", "terminate", "stop", "cut", "silence",
-          "part", "filter"}
+          "part", "filter", "send_signal"}
 OWN_SETTINGS = {"membership:", "consensus:"}
 # These inject their faults through other modules, or follow the manual to the letter.
 ALWAYS_DEFAULT = ("high_availability.", "replication.test_slow_", "documentation.", "observability.test_incidents_all",

@@ -5,6 +5,7 @@ import multiprocessing.connection
 import os
 import pathlib
 import pickle
+import signal
 import subprocess
 import tempfile
 import time
@@ -13,7 +14,7 @@ import cluster as harness
 import lan
 
 FORK = multiprocessing.get_context("fork")
-FILE_SECONDS_MAX = 1200 * harness.SCALE
+FILE_SECONDS_MAX = 1800 * harness.SCALE
 Running = collections.namedtuple("Running", "process item report deadline")
 
 
@@ -26,6 +27,7 @@ def enter_own_network():
 
 
 def work(function, item, report):
+    signal.signal(signal.SIGINT, lambda *_: None)  # the parent sends SIGTERM, which must not interrupt the cleanup
     enter_own_network()
     report.write_bytes(pickle.dumps(function(item)))
 

@@ -112,6 +112,9 @@ def run_here(tests):
     try:
         File(tests).run(result)
     finally:
+        for test in tests:  # unittest omits this after an interruption
+            test.doCleanups()
+            test.doClassCleanups()
         shared.close()
         harness.close_all()
     print(f"[{result.started.shared.value}/{result.total}] file  {time.monotonic() - began:6.2f} s  "

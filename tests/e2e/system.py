@@ -122,18 +122,21 @@ def free_network():
     free_network.count += 1
     for attempt in range(64):
         prefix = f"127.{77 + (free_network.count + attempt) % 150}.{os.getpid() % 254 + 1}."
-        probe = socket.socket()
+        probe, claim = socket.socket(), socket.socket(socket.AF_UNIX)
         try:
             probe.bind((prefix + "1", HTTP))
+            claim.bind(f"\0muster-tests-{prefix}")  # also holds while no agent listens
+            free_network.claims.append(claim)
             return prefix
         except OSError:
-            continue
+            claim.close()
         finally:
             probe.close()
     raise SystemExit("no free network in 127.0.0.0/8")
 
 
 free_network.count = -1
+free_network.claims = collections.deque(maxlen=32)  # the older ones are closed
 
 
 class Load:

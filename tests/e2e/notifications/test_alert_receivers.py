@@ -3,7 +3,6 @@ import base64
 import hashlib
 import hmac
 import json
-import shutil
 import subprocess
 import threading
 import time
@@ -167,12 +166,8 @@ class Receivers(AlertingCase):
         self.assertEqual(came.headers["webhook-id"], came.headers["Idempotency-Key"])
 
     def test_the_library_of_standard_webhooks_accepts_the_signature(self):
-        install = ["npm", "install", "--ignore-scripts", "--no-audit", "--fetch-retries=0", "--fetch-timeout=20000",
-                   "--prefix", self.files, "standardwebhooks@1.0.0"]
-        if not shutil.which("npm") or subprocess.run(install, capture_output=True).returncode != 0:
-            self.skipTest("npm cannot install standardwebhooks here")
-        came = self.signed()
-        verified = subprocess.run(["node", "-e", VERIFY], cwd=self.files, capture_output=True, text=True,
+        came, packages = self.signed(), harness.ROOT / "build/axe"  # ./run test installs them
+        verified = subprocess.run(["node", "-e", VERIFY], cwd=packages, capture_output=True, text=True,
                                   input=json.dumps({"secret": SECRET, "body": came.body.decode(),
                                                     "headers": came.headers}))
         self.assertEqual(verified.stdout, "firing\n", verified.stderr)

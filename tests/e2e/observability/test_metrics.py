@@ -75,7 +75,8 @@ class Metrics(ClusterCase):
 
         def series(text):
             return {line.rsplit(" ", 1)[0] for line in text.splitlines() if line[:1] != "#"
-                    and not line.startswith("muster_") and 'le="' not in line}
+                    # Other tests mount file systems meanwhile.
+                    and not line.startswith(("muster_", "node_filesystem_")) and 'le="' not in line}
 
         plain = scrape()
         metrics = scrape(Accept="application/openmetrics-text;version=1.0.0,text/plain;q=0.5")

@@ -264,7 +264,7 @@ class Cluster:
                                     *text.splitlines()[-lines:]]))
         return "\n".join(parts)
 
-    def wait_for(self, condition, what, timeout=10.0, every=None):
+    def wait_for(self, condition, what, timeout=10.0, every=0.005):
         def checked():
             for node in self.nodes.values():
                 if node.wanted and not node.alive():

@@ -16,14 +16,23 @@ import lan
 FORK = multiprocessing.get_context("fork")
 FILE_SECONDS_MAX = 1800 * harness.SCALE
 Running = collections.namedtuple("Running", "process item report deadline")
+has_own_network = False
 
 
 def enter_own_network():
+    global has_own_network
     namespace = lan.new_namespace()
-    if namespace is not None:
+    has_own_network = namespace is not None
+    if has_own_network:
         lan.enter(namespace)
         os.close(namespace)
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+
+def add_interface():
+    """Gives this file's network namespace an interface besides loopback, as every real machine has."""
+    if has_own_network:
+        subprocess.run(["ip", "link", "add", "eth0", "type", "veth", "peer", "name", "veth0"], check=True)
 
 
 def work(function, item, report):

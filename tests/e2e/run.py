@@ -162,8 +162,7 @@ def main():
         harness.use_binaries(options.binaries)
     if options.speed:
         speed.ENABLED = True
-    else:
-        system.poll_interval = 0.02
+    system.poll_interval_max = 0 if speed.ENABLED else 0.2
     used.watch()
     used.whole = not (options.words or options.quick or options.speed)
     quick = suite.quick_names() if options.quick else None

@@ -10,7 +10,8 @@ import time
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SCALE = float(os.environ.get("MUSTER_TIME_SCALE", "1"))
 GOSSIP, RPC, HTTP = 7946, 7947, 7948
-poll_interval = 0.005  # of wait_for(), unless its caller gives one
+# The longer wait_for() has waited, the less often it asks, up to this interval. Measurements leave it at 0.
+poll_interval_max = 0.0
 
 Process = collections.namedtuple("Process", "pid group node workload instance token command")
 Response = collections.namedtuple("Response", "status headers body")
@@ -57,12 +58,13 @@ def request(address, method, path, body=None, port=HTTP, timeout=2.0, headers=No
         connection.close()
 
 
-def wait_for(condition, what, timeout=10.0, every=None, context=None):
+def wait_for(condition, what, timeout=10.0, every=0.005, context=None):
     """The first true value of condition(). OSError, KeyError and Failure count as not yet.
 
     `what` completes "waited for ..."; context() adds to the text of the failure.
     """
-    deadline = time.monotonic() + timeout * SCALE
+    began = time.monotonic()
+    deadline = began + timeout * SCALE
     last = None
     while True:
         try:
@@ -75,7 +77,7 @@ def wait_for(condition, what, timeout=10.0, every=None, context=None):
         if time.monotonic() > deadline:
             more = "\n" + context() if context else ""
             raise Failure(f"waited {timeout * SCALE:g} s for {what}; last: {last!r}{more}")
-        pause(poll_interval if every is None else every)
+        pause(max(every, min((time.monotonic() - began) / 5, poll_interval_max)))
 
 
 def process_of(pid):

@@ -11,6 +11,7 @@ import urllib.request
 import yaml
 
 import cluster as harness
+import isolation
 from alerting import certificate, serving
 from checking import documents
 from prometheus import Prometheus
@@ -177,6 +178,7 @@ class Dashboards(ClusterCase):
         return empty
 
     def test_every_query_of_every_panel_and_every_recording_rule_returns_data(self):
+        isolation.add_interface()
         masters = [node.address for node in self.cluster.masters()]
         with Prometheus(self.cluster, configuration=configuration("scrape.yml", masters)) as self.prometheus:
             began = time.time()

@@ -4,6 +4,7 @@ tests/fixtures/released has a folder for each release. The folder holds the data
 its output for that data, and its commands, routes, settings and metrics.
 """
 import calendar
+import functools
 import json
 import os
 import pathlib
@@ -16,6 +17,7 @@ import unittest
 import yaml
 
 import cluster as harness
+import used
 from machine import Machine
 
 RELEASED = harness.ROOT / "tests" / "fixtures" / "released"
@@ -152,15 +154,15 @@ class Released(unittest.TestCase):
                 self.assertEqual(json.loads(shown)["cluster"], "released")
 
     def test_commands_and_their_options_still_exist(self):
+        help_of = functools.cache(lambda command: self.machine.shell(f"muster {command} --help"))
         for release in self.releases("cli.txt"):
             for command, text in sections((release / "cli.txt").read_text()):
-                here = self.machine.shell(f"muster {command} --help")
-                self.assertLessEqual(options(text), options(here), command)
+                self.assertLessEqual(options(text), options(help_of(command)), command)
 
     def test_routes_and_their_fields_still_exist(self):
-        now = yaml.safe_load((harness.ROOT / "docs/openapi.yaml").read_text())
+        now = yaml.load((harness.ROOT / "docs/openapi.yaml").read_text(), used.LOADER)
         for release in self.releases("openapi.yaml"):
-            before = yaml.safe_load((release / "openapi.yaml").read_text())
+            before = yaml.load((release / "openapi.yaml").read_text(), used.LOADER)
             for path, operations in before["paths"].items():
                 for method, operation in operations.items():
                     here = now["paths"][path][method]

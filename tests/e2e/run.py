@@ -151,7 +151,7 @@ def parse_options():
     kind.add_argument("--heavy", action="store_true", help="add the tests that take minutes each")
     kind.add_argument("--speed", action="store_true", help="only the tests with limits on time, and enforce those")
     parser.add_argument("--jobs", type=int, help="how many files run at once; default: 6, or 1 with --heavy or --speed")
-    parser.add_argument("--order", type=int, metavar="SEED", help="shuffle the files")
+    parser.add_argument("--order", type=int, default=0, metavar="SEED", help="another order of the files")
     parser.add_argument("words", nargs="*")
     return parser.parse_args()
 

@@ -5,7 +5,8 @@ import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 # These take minutes, so they start first in every order. Otherwise one of them would end long after all others.
-SLOWEST = ("security.test_long_life", "observability.test_problems", "service_discovery.test_client_view")
+SLOWEST = ("security.test_long_life", "web_ui.test_web_ui", "high_availability.test_torture",
+           "observability.test_problems")
 # These have their own commands in ./run.
 HEAVY = ("replication.test_slow_links_large", "observability.test_incidents_all",
          "service_discovery.test_client_view_all", "documentation.test_stack")
@@ -14,11 +15,13 @@ AUDIT = "test_used"  # examines what the others have used
 
 
 def files(heavy, seed):
-    """Returns the module names of the files that can run side by side. A seed shuffles them."""
+    """Returns the module names of the files that can run side by side.
+
+    They are shuffled, because the files of one folder need the same resources, such as the CPU for a browser.
+    """
     found = (f"{path.parent.name}.{path.stem}" for path in sorted(HERE.glob("*/test_*.py")))
     rest = [name for name in found if name not in (*SLOWEST, *HEAVY, ALONE)]
-    if seed is not None:
-        random.Random(seed).shuffle(rest)
+    random.Random(seed).shuffle(rest)
     return [*(HEAVY if heavy else ()), *SLOWEST, *rest]
 
 

@@ -154,11 +154,18 @@ class ActionsByRole(SecuredCase):
         self.assertFalse(self.read("brake")["engaged"])
 
     def test_acknowledgements_and_silences_show_the_name_of_the_token(self):
-        self.apply("huge", resources={"memory": "900GiB"})
-        self.do("", "No node can run huge", "Acknowledge WorkloadUnplaceable")
+        # A check keeps one alert. A workload would get a second one after 30 s, which nobody has acknowledged.
+        file = self.directory / "check.yaml"
+        file.write_text(json.dumps({"kind": "Check", "name": "closed", "periodSeconds": 1, "failureThreshold": 1,
+                                    "tcpSocket": {"host": self.address("n1"), "port": 9}}))
+        self.ask("apply", "-f", file, status=0)
+        self.addCleanup(self.wait, lambda: "CheckFailed" not in self.ask("alerts").stdout, "its alert to resolve", 30)
+        self.addCleanup(self.ask, "check", "delete", "closed", status=0)
+        self.wait(lambda: "CheckFailed" in self.ask("alerts").stdout, "its alert", 30)
+        self.do("", "closed", "Acknowledge CheckFailed")
         self.browser.shows("acknowledged by On call", "#wrong")
         self.assertIn("Signed in as On call", self.browser.text("#whose"))
-        self.do("alerts", "huge", "Silence WorkloadUnplaceable")
+        self.do("alerts", "closed", "Silence CheckFailed")
         self.browser.shows("silenced by On call", "#alerts")
         self.assertRegex(self.do("alerts", "On call", "End silence"), r"^muster silence end \w+$")
         self.browser.wait(lambda: "silenced" not in self.browser.text("#alerts"), "the silence to end")

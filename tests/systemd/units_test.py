@@ -28,6 +28,8 @@ UNITS = {
     "looping.service": "[Service]\nExecStart=/bin/false\nRestart=always\nRestartSec=1h\n",
     "garbled.service": '[Service]\nExecStartPre=/usr/bin/printf "\\xff"\nExecStart=/usr/bin/sleep infinity\n',
     "removed.service": "[Service]\nExecStart=/usr/bin/sleep infinity\n",
+    "store.service": "[Service]\nExecStart=/bin/sh -c 'echo start >>/run/store; exec sleep infinity'\n"
+                     "ExecStop=/bin/sh -c 'sleep 2; echo end >>/run/store'\n",
     "leisurely.service": "[Service]\nExecStart=/usr/bin/sleep infinity\nTimeoutStopSec=60\n"
                          "ExecReload=/bin/true\n"
                          "ExecStop=/bin/sh -c 'until test -e /run/stopped; do sleep 0.05; done'\n",
@@ -403,6 +405,21 @@ class Units(bed.Bed):
         self.assertTrue(all("plain.service is instance" in one for one in reasons), reasons)
         self.unit("other", "plain.service")
         self.wait_for("a refusal", lambda: self.workloads()["other"]["unplaceable"])
+
+    def test_a_release_ends_a_unit_first_and_keeps_its_node_although_others_are_free(self):
+        def notes():
+            return {node: self.bed("sh", node, "sh", "-c", "touch /run/store; cat /run/store").split()
+                    for node in ("n1", "n2", "n3")}
+
+        def release(port):
+            self.apply(json.dumps({"name": "store", "driver": "systemd", "unit": "store.service", "port": port,
+                                   "readiness": {"exec": {"command": ["test", "-s", "/run/store"]}},
+                                   "update": {"minReady": "0s"}}), "--wait", "--timeout", "30s")
+            return self.ready("store")[0]
+        old, new = release(9001), release(9002)
+        self.assertNotEqual(new["instance"], old["instance"])
+        self.wait_for("the second start", lambda: sum(notes().values(), []).count("start") == 2)
+        self.assertEqual(notes(), {"n1": [], "n2": [], "n3": [], old["node"]: ["start", "end", "start"]})
 
     def test_a_unit_that_starts_at_boot_causes_a_warning(self):
         self.bed("sh", "n2", "systemctl", "enable", "--quiet", "postgresql@15-main")

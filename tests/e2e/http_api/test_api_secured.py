@@ -185,6 +185,7 @@ class SecuredApi(Described, SecuredCase):
         self.assertEqual(self.body("GET", "/v1/self")["role"], "admin")
 
     def workloads(self):
+        self.check("POST", "/v1/dry-run", SPEC, node="n4", query="?comment=first&retry")
         self.check("POST", "/v1/workloads", SPEC, headers={"Muster-Request-Id": "api-web"})
 
         def runs():
@@ -197,7 +198,6 @@ class SecuredApi(Described, SecuredCase):
         started = self.body("POST", "/v1/nodes/{name}/exec", {"instance": copy["instance"], "command": ["cat"]},
                             name=copy["node"])
         self.check("POST", "/v1/nodes/{name}/exec/io", {**started, "close": True}, name=copy["node"])
-        self.check("GET", "/v1/workloads")
         self.check("GET", "/v1/why/workload/{name}", name="web")
         self.check("GET", "/v1/why/alert/{name}", name="NodeFailed")
         self.check("GET", "/v1/why/instance/{instance}", instance=str(copy["instance"]))

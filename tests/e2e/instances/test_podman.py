@@ -70,6 +70,19 @@ class Podman(unittest.TestCase):
         self.cluster.wait_for(lambda: "frozen 0" in events.read_text(), "it to be thawed", 20)
         self.assertEqual(self.wait_phase("only", "ready")["pid"], pid)
 
+    def test_a_release_ends_a_container_with_a_writable_volume_before_it_starts_the_next(self):
+        volume = self.cluster.directory / "volume"
+        volume.mkdir()
+        notes = volume / "notes"
+        script = ("trap 'sleep 2; echo end $RELEASE >>/data/notes; exit' TERM; echo start $RELEASE >>/data/notes; "
+                  "while :; do sleep 0.1; done")
+        self.addCleanup(self.cluster.remove, "store")
+        for release in "12":
+            self.apply("store", command=["/bin/sh", "-c", script], volumes=[f"{volume}:/data"], port="auto",
+                       env={"RELEASE": release}, stopGracePeriod="30s", update=harness.AT_ONCE)
+            self.cluster.wait_for(lambda: f"start {release}" in notes.read_text(), f"release {release}", 60, 0.05)
+        self.assertEqual(notes.read_text().splitlines(), ["start 1", "end 1", "start 2"])
+
     def test_files_are_validated_in_a_container_of_the_same_image(self):
         def put(text, *words):
             (self.cluster.directory / "checked").write_text(text)

@@ -51,6 +51,17 @@ class Secured(SecuredCase):
         for path in (viewer, operator):
             self.assertNotIn(path.read_text().strip(), audit)
 
+    def test_a_viewer_may_make_a_dry_run_but_may_not_apply(self):
+        viewer, path = self.token("viewer"), self.directory / "tried.yaml"
+        path.write_text("name: tried\ncommand: [/bin/sleep, '600']\n")
+        for node in ("n1", "n4"):
+            with self.subTest(node=node):
+                self.wait(lambda: self.ask("status", node=node, token=viewer).returncode == 0, "the token to be known")
+                shown = self.ask("apply", "--dry-run", "-f", path, node=node, token=viewer, status=0)
+                self.assertIn("workload tried would be created", shown.stdout)
+                self.assertIn("operator", self.ask("apply", "-f", path, node=node, token=viewer, status=1).stderr)
+        self.ask("workloads", "tried", status=3)
+
     def test_a_join_token_works_once(self):
         token = self.token("agent")
         self.join("n7", "agent", token)

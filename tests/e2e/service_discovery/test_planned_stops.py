@@ -85,6 +85,18 @@ class Stops(Case):
         self.muster("stop", "brief")
         self.assertEqual([endless.is_whole(), download.is_whole()], [False, True])
 
+    def test_a_release_does_not_wait_for_a_request_while_no_other_instance_takes_new_ones(self):
+        self.lan.remove("web")
+        keys = {"constraints": ["node == n4"], "port": 8080, "stopGracePeriod": "10m"}
+        self.place("single", 1, {**SHOP, "drain": "0s"}, **keys)
+        self.wait(lambda: self.get_json("/")["workload"] == "single", "the route")
+        before = self.lan.processes("single")
+        endless = Download(self.router, 80, 600)
+        self.place("single", 1, {**SHOP, "drain": "0s"}, env={"RELEASE": "2"}, **keys)
+        self.wait(lambda: self.lan.processes("single") != before and self.lan.settled("single"), "the new instance")
+        self.wait(lambda: self.get("/").status == 200, "the new instance to get requests")
+        self.assertFalse(endless.is_whole())
+
 
 if __name__ == "__main__":
     unittest.main()

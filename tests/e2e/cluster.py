@@ -33,6 +33,16 @@ __all__ = ["GOSSIP", "HTTP", "ROOT", "RPC", "SCALE", "Background", "Broken", "Cl
 FINDINGS = re.compile(
     r"ERROR: \w*Sanitizer|WARNING: ThreadSanitizer|runtime error: |invariant broken")
 AT_ONCE = {"minReady": "0s"}  # as `update`: a new copy is healthy when it is ready, not 10 s later
+RUN_DIR = f"/dev/shm/muster-{os.geteuid()}" if os.geteuid() else "/run/muster"  # only root may use the default
+
+
+def groups_of_children(pid):
+    """Finds a child that has left its parent's process group and has no environment to recognize it by."""
+    groups = set()
+    with contextlib.suppress(OSError):  # the process has exited
+        for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+            groups.add(os.getpgid(int(child)))
+    return groups
 
 
 class Node:
@@ -49,7 +59,7 @@ class Node:
     def alive(self):
         return self.agent is not None and self.agent.poll() is None
 
-    def files_dir(self, run_dir="/run/muster"):
+    def files_dir(self, run_dir=RUN_DIR):
         """Where its agent has the files of copies."""
         digest, info = 14695981039346656037, self.data.stat()
         for byte in f"{info.st_dev}:{info.st_ino}".encode():
@@ -116,6 +126,7 @@ class Cluster:
             f"  address: {changes.get('listen', node.address)}",
             f"  busy_percent: {self.busy_percent}",
             f"data_dir: {changes.get('data_dir', node.data)}",
+            *([f"run_dir: {RUN_DIR}"] if os.geteuid() else []),
             "listen:",
             f"  address: {changes.get('listen', node.address)}",
             f"  gossip_port: {GOSSIP}",
@@ -188,7 +199,8 @@ class Cluster:
 
         Returns (monotonic, unix) seconds of the moment before the first signal.
         """
-        groups = {process.group for process in self.processes() if process.node in names}
+        groups = {group for process in self.processes() if process.node in names
+                  for group in {process.group, *groups_of_children(process.pid)}}
         agents = [self.nodes[name].agent.pid for name in names]
         for name in names:
             self.nodes[name].wanted = False

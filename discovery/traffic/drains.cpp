@@ -24,10 +24,12 @@ bool is_still_listed(const ServiceList& list, const Drain& drain) {
 
 bool is_in_use(const ServiceList& list, const Drain& drain, const ServersInUse& open) {
   const std::optional<IpAddress> ip = parse_ip(drain.address.host);
+  const bool is_served = has_ready_instance(list, drain);
+  const bool is_deleted = list.find(drain.service) == nullptr;
   const auto is_open = [&](std::uint16_t port) {
     const std::string address = Address{ip->text(), port}.text();
-    return open.http.contains(address) ||
-           (open.tcp.contains(address) && has_ready_instance(list, drain));
+    return (open.http.contains(address) && (is_served || is_deleted)) ||
+           (open.tcp.contains(address) && is_served);
   };
   return ip && (is_open(drain.address.port) ||
                 std::ranges::any_of(drain.ports, is_open, &NamedPort::port));

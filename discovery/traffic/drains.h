@@ -1,8 +1,9 @@
 // Decides whether this node still sends traffic to an instance that is about to stop (connection
 // draining).
 //
-// Pure functions. A drain always waits for an open HTTP request. A plain TCP connection shows no
-// requests and may be idle, so a drain waits for it only while another instance serves new clients.
+// Pure functions. A drain waits for open requests and connections only while another instance
+// serves new clients, because these would otherwise wait too. A deleted service has no new clients,
+// so its HTTP requests may finish. Its TCP connections may be idle, and are not awaited.
 #pragma once
 
 #include <set>

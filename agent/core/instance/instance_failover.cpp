@@ -16,9 +16,14 @@ namespace {
 
 constexpr const char* kPausedText = "paused: its lease has run out";
 
-// The grace period of a member that must exit before the next member is promoted.
-Duration member_grace(const WorkloadSpec& spec) {
+// The grace period of a member that has failed, and must exit before the next member is promoted.
+Duration fencing_grace(const WorkloadSpec& spec) {
   return std::min(spec.stop_grace, lease_of(spec));
+}
+
+// A member that is ready hands over in a planned stop, and renews its lease until it has exited.
+Duration demotion_grace(const WorkloadSpec& spec, const InstanceStatus& status) {
+  return status.phase == Phase::Ready ? spec.stop_grace : fencing_grace(spec);
 }
 
 }  // namespace
@@ -71,7 +76,7 @@ void Instance::adopt_lease(const std::optional<failover::ResumedGuard>& guard, b
   if (spec().exclusive || !(guard || assignment_.active || may_be_active)) return;
   if (spec().group && !assignment_.active) {
     role_.promote(Standing::Demoting, "");
-    return kill_for_restart(member_grace(spec()), "its agent ended amid a promotion or demotion",
+    return kill_for_restart(fencing_grace(spec()), "its agent ended amid a promotion or demotion",
                             now);
   }
   // The instance counts as the active one until a new assignment arrives.
@@ -291,7 +296,8 @@ void Instance::demote(Instant now) {
     return begin_hook(Hook::Demote, now + spec().group->timeout, now);
   }
   if (command_of(spec(), Hook::Promote).empty()) return on_group_hook(Hook::Demote, "", now);
-  kill_for_restart(member_grace(spec()), "without group.demote a restart makes it a standby", now);
+  kill_for_restart(demotion_grace(spec(), status_),
+                   "without group.demote a restart makes it a standby", now);
   std::get<Ending>(stage_).planned = true;
 }
 
@@ -307,7 +313,7 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
     return terminate(ending->kill_at, now);
   }
   if (hook == Hook::Promote) return failure.empty() ? follow_role(now) : unfit(failure, now);
-  if (!failure.empty()) return kill_for_restart(member_grace(spec()), failure, now);
+  if (!failure.empty()) return kill_for_restart(demotion_grace(spec(), status_), failure, now);
   role_.become_standby("");
   if (spec().group) save();
 }
@@ -315,7 +321,7 @@ void Instance::on_group_hook(Hook hook, const std::string& failure, Instant now)
 void Instance::unfit(const std::string& why, Instant now) {
   role_.mark_unfit(why, now);
   // The next candidate waits until this member has exited.
-  if (spec().group) return kill_for_restart(member_grace(spec()), why, now);
+  if (spec().group) return kill_for_restart(fencing_grace(spec()), why, now);
   role_.cancel_promotion();
 }
 

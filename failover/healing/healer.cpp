@@ -329,8 +329,14 @@ void Healer::place_seconds() {
   if (candidates.empty()) return;
   draft_.keep_on_agenda();
   const auto has_lease = [](const Placement* placement) { return placement->status.pid != 0; };
+  // The successor's time begins when the end of its predecessor is committed, which is after this
+  // plan.
+  const auto has_just_ended = [](const Placement* placement) {
+    return placement->status.phase == Phase::Stopped;
+  };
   if (record_.spec.exclusive &&
-      std::ranges::any_of(draft_.instances_of(record_).stopping, has_lease))
+      (std::ranges::any_of(draft_.instances_of(record_).stopping, has_lease) ||
+       std::ranges::any_of(placements_of(draft_.state(), record_.spec.name), has_just_ended)))
     return;
   if (InstanceSets::ready(draft_.instances_of(record_).current) >= record_.replicas() ||
       !what_is_missing(draft_.state(), record_.pins).empty())

@@ -29,7 +29,6 @@ inline constexpr std::array<std::string_view, 16> kAvailabilityAlertNames{
     "ServiceErrors"};
 
 inline constexpr std::chrono::seconds kDownFor{30};
-inline constexpr std::chrono::minutes kLeftFor{10};
 
 struct AvailabilityContext {  // Facts that only the coordinator knows. The pointers may be null.
   const CowMap<std::string, std::string>* waits = nullptr;  // failover::Plan::waits

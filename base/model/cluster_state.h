@@ -166,6 +166,9 @@ struct WorkloadRecord {
   // These two: since 0.11. They are of instances that are no longer ready.
   StartTime start_time{};
   std::vector<IndexHome> homes{};  // oldest first
+  // It has a lease, and the change that created it has pruned a workload with a lease, whose
+  // instances end first. Cleared by its first instance. Since 0.12.
+  bool follows_pruned = false;
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->replicas : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;

@@ -143,6 +143,8 @@ struct IndexHome {
   std::uint32_t index = 0;
   bool operator==(const IndexHome&) const = default;
 };
+// A node that has left is expected back for this long, as after a reboot.
+inline constexpr std::chrono::minutes kLeftFor{10};
 inline constexpr std::size_t kIndexHomesMax = 2048;  // per workload; the newest are kept
 
 }  // namespace muster

@@ -56,6 +56,12 @@ std::size_t JobRecord::running() const {
       runs.begin(), runs.end(), [](const JobRun& run) { return run.state == RunState::Running; }));
 }
 
+bool JobRecord::is_followed(const JobRun& run, const JobSpec& spec) const {
+  return spec.overlap == Overlap::Forbid && std::ranges::any_of(runs, [&](const JobRun& one) {
+           return one.state == RunState::Running && one.number > run.number && !one.placed;
+         });
+}
+
 const JobRun* JobRecord::last_ended() const {
   const JobRun* found = nullptr;
   for (const JobRun& run : runs) {

@@ -151,6 +151,8 @@ struct JobRecord {
 
   [[nodiscard]] const JobRun* find(std::uint64_t number) const;  // null if the run is not stored
   [[nodiscard]] std::size_t running() const;
+  // Whether a later run waits for `run`, because the two must not overlap.
+  [[nodiscard]] bool is_followed(const JobRun& run, const JobSpec& spec) const;
   // The run that most recently succeeded or failed, or null if there is none.
   [[nodiscard]] const JobRun* last_ended() const;
   bool operator==(const JobRecord&) const = default;

@@ -52,6 +52,8 @@ struct ApplyManifest {
   std::vector<std::string> origins{};
   // Workloads and checks that have this label and are not in the lists above are deleted.
   std::optional<PruneLabel> prune{};
+  // The coordinator answers with agent::dry_run(), and proposes nothing. Since 0.12.
+  bool dry_run = false;
   bool operator==(const ApplyManifest&) const = default;
 
   [[nodiscard]] std::size_t size() const {
@@ -82,7 +84,8 @@ enum class RolloutStep {
   Finish,
   Fail,      // rolls back or pauses, as UpdateSpec::on_failure specifies
   LackData,  // sets Pause::NoData
-  PassOver   // sets WorkloadRollout::refused_on
+  PassOver,  // sets WorkloadRollout::refused_on
+  Extend     // restarts the deadline during a planned wait; since 0.12
 };
 struct StepRollout {
   static constexpr CommandKind kKind{.field = 69, .name = "step-rollout", .since = kRelease0_9};

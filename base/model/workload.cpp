@@ -94,10 +94,17 @@ bool has_fixed_port(const WorkloadSpec& spec, std::uint16_t port) {
          (spec.port == port || std::ranges::count(spec.named_ports, port, &NamedPort::port) != 0);
 }
 
-bool keeps_data(const WorkloadSpec& spec) {
+bool has_data_volume(const WorkloadSpec& spec) {
   const auto is_written = [](const std::string& volume) { return !volume.ends_with(":ro"); };
-  return !spec.host_volumes.empty() || std::ranges::any_of(spec.volumes, is_written) ||
-         !spec.unit.empty() || spec.group;
+  return !spec.host_volumes.empty() || std::ranges::any_of(spec.volumes, is_written);
+}
+
+bool keeps_data(const WorkloadSpec& spec) {
+  return has_data_volume(spec) || !spec.unit.empty() || spec.group;
+}
+
+bool is_replaced_at_home(const WorkloadSpec& spec) {
+  return keeps_data(spec) && update_of(spec).make_room && !spec.job && !spec.on_every_node;
 }
 
 bool uses_index(const WorkloadSpec& spec) {

@@ -301,6 +301,10 @@ inline constexpr std::uint16_t kAutoPortLast = 31999;
 
 // An instance that has been ready may have left data on its node.
 [[nodiscard]] bool keeps_data(const WorkloadSpec& spec);
+[[nodiscard]] bool has_data_volume(const WorkloadSpec& spec);  // a host volume or a writable one
+// Whether an instance ends before its successor starts on the same node, because of its data.
+// `update.makeRoom: false` declares that the data is on shared storage.
+[[nodiscard]] bool is_replaced_at_home(const WorkloadSpec& spec);
 // Its program relies on MUSTER_INDEX, so the indexes are kept without gaps.
 [[nodiscard]] bool uses_index(const WorkloadSpec& spec);
 // The least kStateVersion of a load balancer that serves it correctly. An older one would ignore

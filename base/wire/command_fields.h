@@ -191,7 +191,8 @@ MESSAGE(ApplyManifest,
         list(2, "services", &T::services, kTextsMax),
         list(3, "checks", &T::checks, kTextsMax),
         list(4, "origins", &T::origins, kManifestDocumentsMax, Text{kLabelBytesMax}),
-        field(5, "prune", &T::prune));
+        field(5, "prune", &T::prune),
+        field(6, "dry_run", &T::dry_run));
 
 // --- keys and leases ---
 

@@ -14,7 +14,7 @@ ENUMERATORS(RolloutHealth, None, Healthy, Lapsed);
 ENUMERATORS(RevisionOutcome, Done, Superseded, Reverted);
 ENUMERATORS(RunState, Running, Succeeded, Failed, Replaced, Missed);
 ENUMERATORS(TaintEffect, NoSchedule, NoExecute);
-ENUMERATORS(RolloutStep, Await, Promote, Finish, Fail, LackData, PassOver);
+ENUMERATORS(RolloutStep, Await, Promote, Finish, Fail, LackData, PassOver, Extend);
 ENUMERATORS(RolloutOrder, Pause, Resume, Promote, Revert);
 ENUMERATORS(TaskEnd, Succeeded, Failed, Lost, Skipped, Abandoned, Moved);
 ENUMERATORS(JobOrder, Start, Suspend, Resume);

@@ -165,7 +165,8 @@ MESSAGE(WorkloadRecord,
         field(14, "after_met", &T::after_met),
         field(15, "holder_unknown", &T::holder_unknown),
         field(16, "start_time", &T::start_time, Optional{}),
-        list(17, "homes", &T::homes, 16 * kIndexHomesMax));
+        list(17, "homes", &T::homes, 16 * kIndexHomesMax),
+        field(18, "follows_pruned", &T::follows_pruned));
 
 MESSAGE(InstanceStatus,
         "instance_status",

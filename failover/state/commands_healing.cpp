@@ -33,8 +33,13 @@ bool remember_readiness(ClusterState& state, const Placement& placement, WallTim
   if (found == state.workloads.end()) return false;
   const WorkloadRecord& record = found->second;
   const WorkloadSpec& spec = spec_of(record, placement.revision);
-  if (spec.job || !counts_as_ready(spec, placement, at)) return false;
-  const StartTime time = next_start_time(record.start_time, placement);
+  const bool counts = counts_as_ready(spec, placement, at);
+  // The successor needs the data of an instance that is stopped, however briefly that was ready.
+  const bool leaves_data = state.version >= kRelease0_12 && placement.wanted == Wanted::Stop &&
+                           !placement.lost && keeps_data(spec) &&
+                           (placement.was_ready || placement.status.phase == Phase::Ready);
+  if (spec.job || (!counts && !leaves_data)) return false;
+  const StartTime time = counts ? next_start_time(record.start_time, placement) : record.start_time;
   const IndexHome home{placement.node, placement.index.value_or(0)};
   const auto newest =
       std::ranges::find(record.homes.rbegin(), record.homes.rend(), home.index, &IndexHome::index);

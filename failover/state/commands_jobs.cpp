@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "base/model/instance_index.h"
 #include "base/quantity.h"
 #include "failover/state/applying.h"
 #include "failover/state/commands_failover.h"
@@ -18,6 +19,8 @@ namespace {
 constexpr std::chrono::seconds kRetryFirst{10};
 // Limits JobRun::why, which lists the nodes on which a run has not succeeded.
 constexpr std::size_t kRunReasonBytesMax = 1000;
+
+bool is_running(const JobRun& run) { return run.state == RunState::Running; }
 
 void prune_runs(JobRecord& job) {
   std::map<RunState, std::size_t> newer;
@@ -60,12 +63,33 @@ void end_run(Applying& applying, const std::string& name, JobRun& run, RunState 
       {{"run", std::to_string(run.number)}, {"state", to_text(state)}, {"reason", run.why}});
 }
 
+bool has_attempt(const ClusterState& state, const std::string& name, const JobRun& run) {
+  return std::ranges::any_of(placements_of(state, name), [&](const Placement* placement) {
+    return placement->run == run.number && placement->wanted == Wanted::Run;
+  });
+}
+
+enum class Replaces { None, Waiting, All };  // which of the runs that have not ended
+
+Replaces replaced_by_next_run(const WorkloadSpec& spec) {
+  return spec.job->overlap == Overlap::Replace ? Replaces::All : Replaces::None;
+}
+
+// A run that has no attempt now would continue with the new revision, so the new run replaces it.
+Replaces replaced_by_revision(const ClusterState& state, const WorkloadSpec& spec) {
+  const bool all = state.version < kRelease0_12 || spec.job->overlap == Overlap::Replace ||
+                   state.jobs.at(spec.name).running() >= kRunningMax;
+  return all ? Replaces::All : Replaces::Waiting;
+}
+
 std::string begin_run(Applying& applying, const WorkloadSpec& spec, WallTime scheduled,
-                      bool replaces) {
+                      Replaces replaces) {
   ClusterState& state = applying.state();
   JobRecord& job = state.jobs[spec.name];
   for (JobRun& other : job.runs) {
-    if (!replaces || other.state != RunState::Running) continue;
+    if (replaces == Replaces::None || other.state != RunState::Running ||
+        (replaces == Replaces::Waiting && has_attempt(state, spec.name, other)))
+      continue;
     other.why = "run " + std::to_string(job.next_run) + " has taken its place";
     end_run(applying, spec.name, other, RunState::Replaced);
   }
@@ -150,7 +174,17 @@ void update_job_record(Applying& applying, const WorkloadSpec& before, const Wor
   const bool changed =
       schedule_changed || (cause != RevisionCause::Files && !runs_alike(state, before, spec));
   if (changed) cancel_retry_delays(state.jobs[spec.name], applying.at());
-  if (spec.job->schedule.empty() && changed) begin_run(applying, spec, applying.at(), true);
+  if (spec.job->schedule.empty() && changed)
+    begin_run(applying, spec, applying.at(), replaced_by_revision(state, spec));
+}
+
+std::string retry_failed_job(Applying& applying, const WorkloadSpec& spec) {
+  const ClusterState& state = applying.state();
+  if (state.version < kRelease0_12 || !spec.job || !spec.job->schedule.empty()) return "";
+  const JobRecord& job = state.jobs.at(spec.name);
+  const JobRun* last = job.last_ended();
+  if (job.running() != 0 || last == nullptr || last->state != RunState::Failed) return "";
+  return begin_run(applying, spec, applying.at(), Replaces::None);
 }
 
 Applying::Said Applying::operator()(const KeepSchedule& c) {
@@ -183,7 +217,7 @@ Applying::Said Applying::operator()(const KeepSchedule& c) {
                  {"reason", c.why}});
   }
   if (!c.begins) return "noted";
-  return begin_run(*this, record.spec, c.until, record.spec.job->overlap == Overlap::Replace);
+  return begin_run(*this, record.spec, c.until, replaced_by_next_run(record.spec));
 }
 
 Applying::Said Applying::operator()(const AdvanceRun& c) {
@@ -195,7 +229,18 @@ Applying::Said Applying::operator()(const AdvanceRun& c) {
   if (run == job->runs.end()) return fail(Code::Conflict, "that run of " + c.workload + " is over");
   const WorkloadSpec spec = std::as_const(state_).workloads.at(c.workload).spec;
   for (const TaskResult& result : c.results) end_task(*this, spec, *run, result);
-  if (!run->tasks.empty() && c.failure.empty()) return "noted";
+  JobRun* const next = state_.version >= kRelease0_12 && job->is_followed(*run, *spec.job)
+                           ? &*std::find_if(run + 1, job->runs.end(), is_running)
+                           : nullptr;
+  const bool continues = !run->tasks.empty() && c.failure.empty();
+  if (continues && (next == nullptr || has_attempt(state_, c.workload, *run))) return "noted";
+  if (next != nullptr && !next->placed) next->began = at_;  // its timeout does not count the wait
+  if (continues) {
+    run->why = "run " + std::to_string(next->number) + " has taken its place";
+    end_run(*this, c.workload, *run, RunState::Replaced);
+    prune_runs(*job);
+    return "the run is over";
+  }
   const bool succeeded = run->tasks.empty() && run->failed == 0 && run->succeeded != 0;
   if (!run->tasks.empty()) {
     run->why = c.failure;
@@ -222,7 +267,7 @@ Applying::Said Applying::operator()(const SteerJob& c) {
         return "the run of " + c.workload + " that waits for a retry is tried now";
       return tl::unexpected(ok.error());
     }
-    return begin_run(*this, spec, at_, spec.job->overlap == Overlap::Replace);
+    return begin_run(*this, spec, at_, replaced_by_next_run(spec));
   }
   const bool suspends = c.order == JobOrder::Suspend;
   if (suspends && spec.job->schedule.empty())

@@ -1,5 +1,7 @@
 // Applies all documents of a manifest atomically, and prunes the workloads and checks that it no
 // longer lists.
+#include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 #include <vector>
@@ -65,6 +67,48 @@ Status check_relations(const ClusterState& state, const ApplyManifest& manifest,
   return publishes ? check_public_names(state) : Status();
 }
 
+// `before` is the state before the manifest. A file that was moved or forgotten must not delete
+// what the other files still need.
+Status check_pruned_is_unused(const ClusterState& before, const ClusterState& state,
+                              const ApplyManifest& manifest, const Pruned& pruned) {
+  std::set<std::string_view> names;
+  std::map<std::string_view, std::string_view> services;  // with a workload that provided each
+  for (const StopWorkload& one : pruned.workloads) {
+    names.insert(one.name);
+    const std::string_view service = service_of(before.workloads.at(one.name).spec);
+    if (workloads_of_service(state, service).empty()) services.emplace(service, one.name);
+  }
+  for (std::size_t i = 0; i < manifest.workloads.size(); ++i) {
+    const WorkloadSpec& spec = manifest.workloads[i].spec;
+    const auto refuse = [&](const char* key, std::string_view needed) {
+      const std::string text = std::string(key) + ": " + spec.name + " needs " +
+                               std::string(needed) +
+                               ", which would be pruned: add its file, or remove it from " + key;
+      return tl::unexpected(manifest.located(i, {Code::Conflict, text + "; nothing was changed"}));
+    };
+    for (const std::string& name : spec.after) {
+      if (names.contains(name)) return refuse("after", name);
+    }
+    for (const std::string& name : spec.uses) {
+      if (services.contains(name)) return refuse("uses", services.at(name));
+    }
+  }
+  return {};
+}
+
+// Sets WorkloadRecord::follows_pruned.
+void order_after_pruned(const ClusterState& before, ClusterState& state,
+                        const ApplyManifest& manifest, const Pruned& pruned) {
+  const auto had_lease = [&](const StopWorkload& one) {
+    return lease_of(before.workloads.at(one.name).spec) != Duration{0};
+  };
+  if (std::ranges::none_of(pruned.workloads, had_lease)) return;
+  for (const PutWorkload& put : manifest.workloads) {
+    if (lease_of(put.spec) != Duration{0} && !before.workloads.contains(put.spec.name))
+      state.workloads[put.spec.name].follows_pruned = true;
+  }
+}
+
 }  // namespace
 
 // Conflicts between workloads are evaluated in the final state, so that two workloads can swap
@@ -103,10 +147,13 @@ Applying::Said Applying::operator()(const ApplyManifest& c) {
                       [this](const DeleteCheck& one) { return delete_check(one.name); });
   if (done) done = check_workloads(state_, c, version_);
   if (done) done = check_relations(state_, c, !pruned.checks.empty());
+  const bool is_0_12 = state_.version >= kRelease0_12;
+  if (done && is_0_12) done = check_pruned_is_unused(before, state_, c, pruned);
   if (!done) {
     state_ = before;
     return tl::unexpected(done.error());
   }
+  if (is_0_12) order_after_pruned(before, state_, c, pruned);
   already_done_ = all_unchanged;
   return lines;
 }

@@ -154,6 +154,7 @@ Applying::Said Applying::operator()(const StepRollout& c) {
       roll.refused_on = c.node;
       if (state_.version >= kRelease0_11) roll.progress_at = at_;
       return c.node + " is passed over";
+    case RolloutStep::Extend: roll.progress_at = at_; return "its deadline is extended";
     case RolloutStep::Fail: break;
     case RolloutStep::Finish: {
       // Without any instance, the revision has not been shown to work.

@@ -11,6 +11,7 @@
 #include "failover/state/commands_config.h"
 #include "failover/state/commands_counts.h"
 #include "failover/state/commands_failover.h"
+#include "failover/state/commands_jobs.h"
 #include "failover/state/healing_records.h"
 #include "failover/state/limits.h"
 #include "failover/state/pins.h"
@@ -31,6 +32,19 @@ void time_readiness(Placement& copy, const InstanceStatus& said, WallTime at) {
   if (well && still) return;
   copy.ready_at = well ? at : WallTime{};
   if (copy.rollout_health == RolloutHealth::Healthy) copy.rollout_health = RolloutHealth::Lapsed;
+}
+
+// A new member of a group has proved itself only as a standby, so `minReady` begins again.
+void note_active(const ClusterState& state, Placement& member, WallTime at) {
+  member.failed_promotions = 0;
+  const auto record = state.workloads.find(member.workload);
+  if (state.version < kRelease0_12 || record == state.workloads.end() ||
+      !record->second.spec.group || !record->second.roll.open() ||
+      !is_new(record->second, member) || member.status.phase != Phase::Ready)
+    return;
+  member.ready_at = at;
+  if (member.rollout_health == RolloutHealth::Healthy)
+    member.rollout_health = RolloutHealth::Lapsed;
 }
 
 // Keeps WorkloadRecord::holder_unknown.
@@ -159,6 +173,8 @@ Applying::Said Applying::put_workload(const PutWorkload& c) {
   if (!failure.empty()) change.cause = RevisionCause::Retried;
   if (!fresh && record.spec == c.spec && record.pins == change.pins && failure.empty() &&
       given_up_everywhere(state_, record).empty()) {
+    if (std::string text = c.retry ? retry_failed_job(*this, c.spec) : ""; !text.empty())
+      return "workload " + c.spec.name + " is tried again: " + text;
     if (c.spec.scale || !record.count)
       return unchanged("workload " + c.spec.name + " is unchanged");
     const std::string text = set_count(*this, record, {c.spec.replicas}, "as its file says");
@@ -170,6 +186,8 @@ Applying::Said Applying::put_workload(const PutWorkload& c) {
       fresh ? "workload-applied.created" : "workload-applied", {"workload", c.spec.name},
       {{"revision", std::to_string(fresh ? 1 : record.revision + 1)}, {"comment", c.comment}});
   revise(*this, record, change);
+  if (const std::string run = c.retry ? retry_failed_job(*this, c.spec) : ""; !run.empty())
+    text += "; " + run;
   if (const std::string missing = what_is_missing(state_, record.pins); !missing.empty())
     text += "; no copy of it starts until there is a " + missing;
   return text + unless_unmanaged(record);
@@ -278,6 +296,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   const InstanceId instance = placement.instance;
   const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
   state_.placements.put(instance, std::move(placement));
+  if (record.follows_pruned) state_.workloads[c.workload].follows_pruned = false;
   if (meets_after && keeps_conditions()) state_.workloads[c.workload].after_met = true;
   if (run != nullptr && !run->placed && keeps_conditions())
     std::ranges::find(state_.jobs[c.workload].runs, c.run, &JobRun::number)->placed = true;
@@ -338,7 +357,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     if (turned && (status.standing == Standing::Promoting || status.standing == Standing::Active))
       promoted.emplace_back(placement.instance, placement.token);
     if (turned && status.standing == Standing::Unfit) ++placement.failed_promotions;
-    if (turned && status.standing == Standing::Active) placement.failed_promotions = 0;
+    if (turned && status.standing == Standing::Active) note_active(state_, placement, at_);
     if (turned) {
       const std::string role(to_text(status.standing));
       events_.add_status("member-" + role + ".role", placement, std::max(status.at, at_),

@@ -19,6 +19,15 @@ constexpr std::chrono::hours kRevertedFor{1};
 constexpr std::size_t kReasonsMax = 5;
 constexpr std::size_t kSweptAtOnce = 10'000;  // workloads; takes about 20 ms
 
+// Whether a workload that is replaced on its own node has had an instance on `node`.
+bool has_data(const ClusterState& state, const NodeName& node) {
+  return std::ranges::any_of(state.workloads, [&](const auto& one) {
+    const WorkloadRecord& record = one.second;
+    return std::ranges::count(record.homes, node, &IndexHome::node) != 0 &&
+           is_replaced_at_home(record.spec) && !record.spec.group;
+  });
+}
+
 // Returns the time of the last change that may have started the outage. A new coordinator needs
 // this estimate, because it did not see the change happen.
 WallTime last_change(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
@@ -205,7 +214,9 @@ void AvailabilityRules::Evaluation::nodes() {
       add(labels_of("NodeLeft", "warning", "node", name), node.since + kLeftFor,
           "node " + name + " was shut down and has not come back",
           ("start it; or if that is intended, `muster node cordon " + name)
-              .append("` or `muster node forget " + name + "`"));
+              .append("` or `muster node forget " + name + "`")
+              .append(has_data(state_, name) ? "; instances with data there now start without it"
+                                             : ""));
     }
   }
 }

@@ -40,6 +40,19 @@ std::vector<std::string> lost_workloads(const ClusterState& state, const NodeNam
   return names;
 }
 
+// A new member of a group gets its data from the active one.
+std::string lost_data_text(const ClusterState& state, std::vector<std::string> workloads) {
+  std::erase_if(workloads, [&](const std::string& name) {
+    const auto record = state.workloads.find(name);
+    return record == state.workloads.end() || !is_replaced_at_home(record->second.spec) ||
+           record->second.spec.group;
+  });
+  return workloads.empty()
+             ? ""
+             : "; on another node these start without the data that they keep there: " +
+                   joined(workloads);
+}
+
 bool was_told(const ClusterState& state, const Labels& labels) {
   const auto found = state.alerts.find(fingerprint(labels));
   if (found == state.alerts.end() || found->second.over) return false;
@@ -268,7 +281,8 @@ void Evaluation::node_failed() {
     add("NodeFailed", "critical", node.since, "node " + name + " failed",
         "no member of the cluster reaches " + name + " since " + "it was declared failed; " +
             (lost.empty() ? std::string("no workload ran there")
-                          : "workloads that ran there: " + joined(lost)))
+                          : "workloads that ran there: " + joined(lost)) +
+            lost_data_text(state_, lost))
         .labels = std::move(labels);
   }
 }

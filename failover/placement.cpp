@@ -137,7 +137,7 @@ void PlanningRound::plan_for(const WorkloadRecord& record) {
 // against the flap budget (as one Setback) and not twice.
 void PlanningRound::plan_service(const WorkloadRecord& record) {
   const RolloutLimits limits(draft_.state(), record);
-  RolloutJudge judge(draft_, limits);
+  RolloutJudge judge(draft_, holds_, limits);
   SurgePlanner surge(draft_, holds_, placer_, limits);
   Trimmer trimmer(draft_);
   Healer healer(draft_, holds_, placer_, record);
@@ -149,7 +149,7 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   if (!record.spec.on_every_node) surges ? surge.surge(record) : placer_.fill(record);
   const std::string inactive = activate(record);
   if (record.spec.on_every_node) {
-    EveryNodePlanner(draft_, holds_, placer_, limits).cover_nodes(record);
+    EveryNodePlanner(draft_, holds_, limits).cover_nodes(record);
   } else {
     trimmer.vacate(record);
     if (!is_holder_away(record)) {

@@ -7,6 +7,7 @@
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
 #include "failover/placement/feasibility.h"
+#include "failover/placement/preemption.h"
 
 namespace muster::failover {
 namespace {
@@ -31,10 +32,26 @@ void JobPlanner::run_job(const WorkloadRecord& record) {
       attempts[run->number][anywhere ? "" : placement->node] = placement;
     }
   }
+  const JobRun* awaited = nullptr;
   for (const JobRun& run : job.runs) {
     if (run.state != RunState::Running) continue;
     draft_.keep_on_agenda();
-    if (!advance(record, run, attempts[run.number])) attempt(record, run, attempts[run.number]);
+    if (awaited != nullptr && !run.placed) {
+      draft_.wait(record, "run " + std::to_string(run.number) + " starts when run " +
+                              std::to_string(awaited->number) +
+                              " has ended; `job.overlap: replace` would stop that");
+      continue;
+    }
+    // Such a run finishes its attempts, but gets no more: they would have the new revision.
+    const bool yields =
+        draft_.state().version >= kRelease0_12 && job.is_followed(run, *record.spec.job);
+    if (yields) awaited = &run;
+    if (advance(record, run, attempts[run.number])) continue;
+    if (!yields) {
+      attempt(record, run, attempts[run.number]);
+    } else if (attempts[run.number].empty()) {
+      draft_.decide(AdvanceRun{name, run.number});
+    }
   }
   // The job's alert keeps firing between a run that found no node and the next run.
   const bool still = draft_.is_unplaceable(name) && !record.spec.on_every_node && !job.suspended &&
@@ -228,13 +245,13 @@ void JobPlanner::attempt(const WorkloadRecord& record, const JobRun& run,
     if (task->node.empty()) {
       choice = draft_.occupancy().choose_for(
           spec, {.given_up_on = task->failed_on, .with_grounds = true});
-      if (choice.node.empty() && !placer_.preempt(record) &&
+      if (choice.node.empty() && !preempt(draft_, holds_, record) &&
           !gives_way(*task, "no node could take it"))
         placer_.find_no_room(record);
       if (choice.node.empty()) return;
     } else if (const auto why =
                    draft_.occupancy().why_not(draft_.state().nodes.at(task->node), spec)) {
-      if (placer_.preempt(record, task->node)) continue;
+      if (preempt(draft_, holds_, record, task->node)) continue;
       if (gives_way(*task, task->node + ": " + *why)) return;
       draft_.wait(record, task->node + ": " + *why);
       continue;

@@ -170,7 +170,30 @@ bool PlacementHolds::serves(const WorkloadRecord& record) const {
   return any;
 }
 
+// Leases go by name, so the lease of a renamed workload does not keep the two apart.
+std::string PlacementHolds::why_pruned_is_awaited() {
+  constexpr std::chrono::seconds kLookAgain{1};
+  const auto& lease_ends = draft_.context().lease_ends;
+  for (const auto& [id, placement] : draft_.state().placements) {
+    if (placement.lease == Duration{0} || placement.wanted != Wanted::Stop || done(placement) ||
+        placement.status.phase == Phase::Stopped ||
+        draft_.state().workloads.contains(placement.workload))
+      continue;
+    const bool is_away = placement.lost || draft_.nodes().cut_off.contains(placement.node);
+    const WallTime until = !is_away     ? draft_.now() + kLookAgain
+                           : lease_ends ? lease_ends(placement)
+                                        : WallTime{};
+    if (until <= draft_.now()) continue;
+    draft_.replan_at(until);
+    return "it starts when " + instance_text(placement) + " of the deleted workload " +
+           placement.workload + " has ended";
+  }
+  return "";
+}
+
 std::string PlacementHolds::why_not_yet(const WorkloadRecord& record) {
+  if (std::string why = record.follows_pruned ? why_pruned_is_awaited() : ""; !why.empty())
+    return why;
   if (record.spec.after.empty()) return "";
   // An older master has not recorded after_met.
   const auto is_of_it = [&](const Placement* placement) {

@@ -32,8 +32,8 @@ class PlacementHolds {
   [[nodiscard]] std::string why_no_failover(const WorkloadRecord& record, const Placement& active,
                                             const NodeName& standby);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
-  // Applies WorkloadSpec::after. A workload that has run once does not wait again for a job or for
-  // a removed workload.
+  // Applies WorkloadSpec::after and WorkloadRecord::follows_pruned. A workload that has run once
+  // does not wait again for a job or for a removed workload.
   [[nodiscard]] std::string why_not_yet(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_yet(const WorkloadSpec& spec, bool has_run);
   // `holder` may be healthy, and may only have been cut off together with the node `successor`.
@@ -47,6 +47,7 @@ class PlacementHolds {
  private:
   [[nodiscard]] std::string why_not_given_up(const WorkloadRecord& record,
                                              const Placement& placement);
+  [[nodiscard]] std::string why_pruned_is_awaited();
   [[nodiscard]] bool is_lease_honoured(const Placement& placement);
   [[nodiscard]] bool has_only_just_reported(const NodeName& node, Duration wait);
   [[nodiscard]] bool serves(const WorkloadRecord& record) const;

@@ -2,29 +2,12 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <vector>
 
 #include "base/model/fitness.h"
-#include "failover/placement/feasibility.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
-namespace {
-
-// Returns the nodes on which each index has been ready, oldest first. The nodes of instances that
-// are ready now are added, because the record does not list them yet.
-std::vector<IndexHome> homes_of(const WorkloadRecord& record, const Placements& placed) {
-  if (!keeps_data(record.spec)) return {};
-  std::vector<IndexHome> homes = record.homes;
-  for (const Placement* one : placed) {
-    if (one->index && one->status.phase == Phase::Ready) homes.push_back({one->node, *one->index});
-  }
-  std::erase_if(homes, [&](const IndexHome& home) { return home.index >= record.replicas(); });
-  return homes;
-}
-
-}  // namespace
 
 std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Placements& placed,
                                         const PlaceInstance& next) {
@@ -45,11 +28,11 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
     holders[*one->index] = std::max(holders[*one->index], holder);
   }
   if (next.is_second && inherited) return inherited;
-  const std::vector<IndexHome> homes = homes_of(record, placed);
-  for (const Holder taken_by : {Holder::None, Holder::OtherRevision}) {
-    for (auto home = homes.rbegin(); home != homes.rend(); ++home) {
-      if (home->node == next.node && holders[home->index] == taken_by) return home->index;
-    }
+  // An instance that overlaps an old one gets the index whose data is on its node.
+  for (const Placement* one : keeps_data(record.spec) ? placed : Placements()) {
+    if (one->node == next.node && stays(*one) &&
+        holders[one->index.value_or(0)] == Holder::OtherRevision)
+      return one->index;
   }
   if (inherited && (*inherited >= holders.size() || holders[*inherited] != Holder::SameRevision))
     return inherited;
@@ -63,41 +46,6 @@ std::optional<std::uint32_t> next_index(const WorkloadRecord& record, const Plac
     if (index < record.replicas() && holders[index] == Holder::OtherRevision) return index;
   }
   return free;
-}
-
-void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Placement* replaces,
-                  PlacementRequest& request) {
-  const WorkloadSpec& spec = record.spec;
-  const Placements& placed = nodes.instances_of(spec.name);
-  const std::vector<IndexHome> homes = homes_of(record, placed);
-  // The newest home of each index, among the nodes that could take the instance.
-  std::map<std::uint32_t, NodeName> newest;
-  for (const IndexHome& home : homes) {
-    const NodeRecord* node = nodes.node(home.node);
-    if (node != nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
-        home.node != request.gone && std::ranges::count(request.given_up_on, home.node) == 0)
-      newest[home.index] = home.node;
-  }
-  // A spare node would separate an index from its volume, so each instance is replaced on its node.
-  request.only_at_home = record.roll.open() && !spec.host_volumes.empty() && !spec.exclusive &&
-                         !has_active(spec) && update_of(spec).make_room && replaces == nullptr &&
-                         newest.size() == record.replicas();
-  std::set<std::uint32_t> taken;
-  std::set<NodeName> in_use;
-  for (const Placement* one : placed) {
-    const bool yields = request.only_at_home && one->revision != record.revision;
-    if (!one->index || one == replaces || one->wanted == Wanted::Stop || one->lost || yields)
-      continue;
-    taken.insert(*one->index);
-    in_use.insert(one->node);
-  }
-  for (const IndexHome& home : homes) {
-    if (record.replicas() > 1 && taken.contains(home.index) && !in_use.contains(home.node))
-      request.homes[home.node] = false;
-  }
-  for (const auto& [index, node] : newest) {
-    if (!taken.contains(index)) request.homes[node] = true;
-  }
 }
 
 bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement) {

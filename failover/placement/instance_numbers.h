@@ -1,7 +1,8 @@
 // Gives each instance of a workload its index, MUSTER_INDEX.
 //
 // Pure functions. The instances of one revision have different indexes, and an instance that
-// replaces another takes over its index. An index returns to the node that has its data.
+// replaces another takes over its index. data_homes.h chooses the index of an instance that
+// keeps data.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +12,6 @@
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 #include "base/model/instance_index.h"
-#include "failover/placement/occupancy.h"
 
 namespace muster::failover {
 
@@ -20,9 +20,6 @@ namespace muster::failover {
                                                       const Placements& placed,
                                                       const PlaceInstance& next);
 
-// Fills in PlacementRequest::homes for the next instance. Pre: the workload keeps_data().
-void prefer_homes(const WorkloadRecord& record, const Occupancy& nodes, const Placement* replaces,
-                  PlacementRequest& request);
 // Whether the instance's index has been ready on its node and may have data there. No fault moves
 // such an instance to another node.
 [[nodiscard]] bool stays_with_its_data(const WorkloadRecord& record, const Placement& placement);

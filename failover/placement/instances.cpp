@@ -114,7 +114,7 @@ Tally tally_of(const WorkloadRecord& record, const InstanceSets& instances,
       const bool moves = some != &instances.current && nodes.moves(*placement);
       // An instance that cannot start has nothing to hand over, so its successor need not overlap
       // it.
-      if (!moves || cannot_start(placement->status)) ++tally.all;
+      if (!ends && (!moves || cannot_start(placement->status))) ++tally.all;
       if (moves || ends) continue;
       ++tally.staying;
       if (fresh)

@@ -87,7 +87,7 @@ struct Budget {
 
 // Instance counts of an open rollout.
 struct Tally {
-  std::uint32_t all = 0;        // includes stopping instances, but not moving ones
+  std::uint32_t all = 0;        // `staying`, and those that move and cannot start
   std::uint32_t staying = 0;    // neither moving nor stopping
   std::uint32_t fresh = 0;      // with the new revision and its files, even if moving or stopping
   std::uint32_t healthy = 0;    // fresh, staying and healthy

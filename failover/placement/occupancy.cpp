@@ -210,7 +210,8 @@ void Occupancy::follow_spread(const std::string& workload, std::uint64_t revisio
 }
 
 void Occupancy::count_in_spread(const Placement& placement, bool there) const {
-  if (placement.lost || placement.workload != spread_.workload) return;
+  if (placement.lost || placement.wanted == Wanted::Stop || placement.workload != spread_.workload)
+    return;
   const Load* load = loads_.find(placement.node);
   if (load == nullptr || load->node == nullptr) return;
   if (std::exchange(load->spread_stamp, spread_.stamp) != spread_.stamp) load->spread = {};

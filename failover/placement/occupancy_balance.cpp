@@ -69,7 +69,7 @@ class Occupancy::Balancing {
     const WorkloadSpec& spec = record.spec;
     if (spec.on_every_node || spec.restart.when != RestartWhen::Always || record.unmanaged ||
         record.roll.open() || lease_of(spec) != Duration{0} || spec.strategy == Strategy::Binpack ||
-        !spec.host_volumes.empty() || !spec.volumes.empty()) {
+        keeps_data(spec)) {
       return out;
     }
     std::size_t ready = 0;

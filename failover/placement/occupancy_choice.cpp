@@ -205,7 +205,7 @@ class Occupancy::Choosing {
   }
 
   [[nodiscard]] int distance_from_home(const NodeName& node) const {
-    if (request_.homes.empty()) return 0;
+    if (request_.homes.empty() && !request_.only_at_home) return 0;
     const auto home = request_.homes.find(node);
     return home == request_.homes.end() ? 1 : home->second ? 0 : 2;
   }

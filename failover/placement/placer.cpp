@@ -6,22 +6,33 @@
 
 #include "base/model/fitness.h"
 #include "base/model/restart_escalation.h"
-#include "failover/placement/instance_numbers.h"
+#include "failover/placement/data_homes.h"
+#include "failover/placement/preemption.h"
 #include "failover/placement/preparation.h"
 #include "failover/state/revisions.h"
 
 namespace muster::failover {
 namespace {
 
-constexpr std::size_t kNodesAskedMax = 8;    // for the preflight of one start
 constexpr std::size_t kRejectionsMax = 200;  // nodes whose reasons are stored for one workload
-// A higher priority waits this long for the replacement of an instance that it preempts.
-constexpr std::chrono::seconds kEvictionTimeout{30};
 
 Placements stopping_and_old(const InstanceSets& instances) {
   Placements both = instances.stopping;
   both.insert(both.end(), instances.old.begin(), instances.old.end());
   return both;
+}
+
+// For a workload that runs once: returns the instance that must end before the next starts, or
+// null.
+const Placement* earlier_run(const WorkloadRecord& record, const InstanceSets& instances) {
+  if (record.spec.restart.when != RestartWhen::Never) return nullptr;
+  const auto runs = [](const Placement* placement) { return !done(*placement); };
+  if (const auto one = std::ranges::find_if(instances.stopping, runs);
+      one != instances.stopping.end())
+    return *one;
+  const auto old = std::ranges::find_if(instances.old, runs);
+  const auto count = static_cast<std::size_t>(std::ranges::count_if(instances.old, runs));
+  return count != 0 && instances.current.size() + count >= record.replicas() ? *old : nullptr;
 }
 
 std::string needs_room_of(const Placement& placement) {
@@ -47,9 +58,12 @@ void Placer::fill(const WorkloadRecord& record) {
     if (rolls && promised != 0) return draft_.placeable(spec.name);
     if (rolls && instances.proven() < there) return draft_.watch(record);
     const Placement* replaces = unreplaced(record, instances);
-    std::string why = holds_.why_not_yet(record);
-    if (why.empty() && replaces != nullptr) why = holds_.why_no_move(*replaces);
-    if (!why.empty()) return hold(record, std::move(why));
+    if (std::string why = replaces != nullptr ? holds_.why_no_move(*replaces) : ""; !why.empty())
+      return hold(record, std::move(why));
+    if (std::string why = holds_.why_not_yet(record); !why.empty()) {
+      hold(record, std::move(why));
+      return repair_with_former(record, replaces);
+    }
     if (placed && draft_.is_full(replaces != nullptr)) {
       draft_.plan().incomplete = true;
       return draft_.wait(record, "its further instances are being placed");
@@ -59,22 +73,26 @@ void Placer::fill(const WorkloadRecord& record) {
     placed = placed || step == Step::Taken;
     if (step == Step::Taken) continue;
     if (step == Step::Waits) return draft_.is_stuck() ? void() : draft_.placeable(spec.name);
-    if (preempt(record)) {
+    if (preempt(draft_, holds_, record)) {
       if (draft_.is_stuck()) return;
       ++promised;
       continue;
     }
-    return find_no_room(record);
+    find_no_room(record);
+    return repair_with_former(record, replaces);
   }
 }
 
 void Placer::find_no_room(const WorkloadRecord& record) {
+  const DataHomes homes(draft_, record);
+  if (const WallTime at = homes.changes_at(); at != WallTime{}) draft_.replan_at(at);
   std::vector<std::string> reasons;
   for (const Rejection& r : draft_.occupancy().rejections(record.spec, kRejectionsMax)) {
     reasons.push_back(r.node + ": " + r.reason);
   }
   if (reasons.size() == kRejectionsMax && draft_.state().nodes.size() > kRejectionsMax)
     reasons.emplace_back("further nodes are not listed");
+  if (std::string why = homes.why_nowhere_else(); !why.empty()) reasons.push_back(std::move(why));
   if (record.roll.open() && !record.roll.refused_on.empty())
     reasons.push_back(record.roll.refused_on + ": it has refused an instance of this revision");
   if (std::string failures = start_failures_text(record, record.revision); !failures.empty())
@@ -86,13 +104,13 @@ void Placer::find_no_room(const WorkloadRecord& record) {
 void Placer::hold(const WorkloadRecord& record, std::string why) {
   draft_.wait(record, std::move(why));
   const std::string& name = record.spec.name;
-  if (draft_.is_unplaceable(name) && !draft_.occupancy().choose(record.spec).node.empty()) {
+  if (draft_.is_unplaceable(name) && !choose(record, record.spec, {}).node.empty()) {
     draft_.placeable(name);
   }
 }
 
 // Returns the instance that the next placement replaces, or null: one that its node has given up,
-// or else the oldest unreplaced one that is lost or must move.
+// or else the oldest unreplaced one that is lost or must move, unless it is bound to its node.
 const Placement* Placer::unreplaced(const WorkloadRecord& record, const InstanceSets& instances,
                                     bool is_short) {
   for (const Placement* placement : instances.moving) {
@@ -110,8 +128,10 @@ const Placement* Placer::unreplaced(const WorkloadRecord& record, const Instance
     if (placement->wanted == Wanted::Run && !draft_.nodes().has_lost(*placement))
       relieved.insert(placement->replaces);
   }
+  const DataHomes homes(draft_, record);
   for (const Placement* placement : all) {
-    if (placement->wanted == Wanted::Stop || done(*placement)) continue;
+    if (placement->wanted == Wanted::Stop || done(*placement) || homes.is_bound(*placement))
+      continue;
     if (draft_.nodes().has_lost(*placement)
             ? missing && !taken.contains(placement->instance) &&
                   holds_.why_not_replaced(record, *placement).empty()
@@ -135,7 +155,6 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Instanc
     if (given_up(record, *replaces) == GivenUp::There)
       request.given_up_on.push_back(replaces->node);
   }
-  if (keeps_data(record.spec)) prefer_homes(record, draft_.occupancy(), replaces, request);
   const Placements before = record.spec.exclusive ? stopping_and_old(instances) : Placements();
   if (!before.empty()) {
     request.last = before.back()->node;
@@ -146,17 +165,18 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Instanc
 }
 
 // Prefers the node that a drain, a rebalance or a node replacement names, if it can be used.
-Choice Placer::choose(const WorkloadSpec& spec, const PlacementRequest& request,
-                      const Placement* replaces) const {
+Choice Placer::choose(const WorkloadRecord& record, const WorkloadSpec& spec,
+                      PlacementRequest request, const Placement* replaces) const {
   if (const NodeName& former = draft_.nodes().returns_to; !former.empty())
     return {former, former + " is draining, but no other node can start it"};
+  DataHomes(draft_, record).restrict(replaces, request);
   const auto from =
       replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
   if (replaces != nullptr && from != draft_.state().nodes.end()) {
     const bool balances = !replaces->moves_to.empty();
     const auto to =
         draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
-    if (to != draft_.state().nodes.end() && to->first != request.gone &&
+    if (to != draft_.state().nodes.end() && to->first != request.gone && !request.only_at_home &&
         std::ranges::count(request.excluded, to->first) == 0 && !is_unhealthy(to->second) &&
         !draft_.occupancy().why_not(to->second, spec)) {
       return {to->first,
@@ -190,6 +210,7 @@ void Placer::place_second(const WorkloadRecord& record, Choice choice, const Pla
 void Placer::place(const WorkloadRecord& record, PlaceInstance command, const Placement* replaces) {
   Placements changes =
       record.spec.exclusive ? draft_.occupancy().instances_of(record.spec.name) : Placements();
+  if (!command.is_second) DataHomes(draft_, record).complete(replaces, command);
   if (replaces != nullptr) {
     const std::string instance = "instance " + std::to_string(replaces->instance);
     if (given_up(record, *replaces) == GivenUp::There) {
@@ -218,8 +239,12 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
   }
   const PlacementRequest request = request_for(record, instances, replaces);
   const PlacementRequest anywhere{.gone = request.gone};
-  Choice choice = choose(record.spec, request, replaces);
+  Choice choice = choose(record, record.spec, request, replaces);
   if (!choice.node.empty()) {
+    if (const Placement* earlier = earlier_run(record, instances)) {
+      make_room(record, *earlier);
+      return Step::Waits;
+    }
     place(record, std::move(choice), replaces);
     return Step::Taken;
   }
@@ -229,7 +254,7 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
     draft_.wait(record, needs_room_of(*instances.stopping.front()));
     return Step::Waits;
   }
-  // Stop one old instance if its port or memory is what blocks the new instance.
+  // Stop one old instance if its data, port or memory is what blocks the new instance.
   const bool open = record.roll.open();
   std::set<InstanceId> first = instances.replaced;
   for (const Placement* placement : instances.old) {
@@ -256,17 +281,20 @@ std::optional<Revision> Placer::former_revision(const WorkloadRecord& record) co
   return stable;
 }
 
-// The newest revision cannot start, so a lost or moving instance gets the former revision.
-void Placer::repair_with_former(const WorkloadRecord& record, const Placements& before,
-                                const Placement* replaces) {
+// The newest revision cannot start, for whatever reason, so a lost or moving instance gets the
+// former revision.
+void Placer::repair_with_former(const WorkloadRecord& record, const Placement* replaces) {
   const std::optional<Revision> former = former_revision(record);
+  if (!former) return;
+  const Placements before = stopping_and_old(draft_.instances_of(record));
   const bool stays = std::ranges::any_of(before, [&](const Placement* placement) {
     return placement->wanted == Wanted::Run && !done(*placement) &&
            !draft_.nodes().moves(*placement);
   });
-  if (!former || stays) return;
+  if (stays || !holds_.why_not_yet(former->spec, true).empty()) return;
   Choice choice = draft_.occupancy().without(before, [&] {
-    return choose(former->spec, {.with_grounds = true, .revision = former->number}, replaces);
+    return choose(record, former->spec, {.with_grounds = true, .revision = former->number},
+                  replaces);
   });
   if (choice.node.empty() || choice.last_resort ||
       !draft_.occupancy().has_room_on(choice.node, former->spec) ||
@@ -290,8 +318,8 @@ std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
   });
   std::vector<std::string> refusals;
   while (refusals.size() < kNodesAskedMax) {
-    Choice choice =
-        draft_.occupancy().without(before, [&] { return choose(record.spec, request, replaces); });
+    Choice choice = draft_.occupancy().without(
+        before, [&] { return choose(record, record.spec, request, replaces); });
     if (choice.node.empty() && refusals.empty()) return choice;
     if (choice.node.empty()) break;
     Preparation found;
@@ -311,7 +339,7 @@ std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
                               : instance_text(**serving) + " keeps running: " + found.why);
       if (found.state == Preparation::State::Asked)
         draft_.occupancy().promise(record.spec, choice.node);
-      if (found.state == Preparation::State::Waits) repair_with_former(record, before, replaces);
+      if (found.state == Preparation::State::Waits) repair_with_former(record, replaces);
       return std::nullopt;
     }
     refusals.push_back(std::move(found.why));
@@ -321,7 +349,7 @@ std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
   for (const std::string& one : refusals) all += (all.empty() ? "" : "; ") + one;
   draft_.note_refusal({.node = {}, .why = std::move(all)});
   draft_.unplaceable(record, std::move(refusals));
-  repair_with_former(record, before, replaces);
+  repair_with_former(record, replaces);
   return std::nullopt;
 }
 
@@ -369,8 +397,11 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
 
 Choice Placer::choose_without(const WorkloadRecord& record, const Placements& instances,
                               const PlacementRequest& request) {
-  return draft_.occupancy().without(
-      instances, [&] { return draft_.occupancy().choose_for(record.spec, request); });
+  return draft_.occupancy().without(instances, [&] {
+    PlacementRequest with_homes = request;
+    DataHomes(draft_, record).restrict(nullptr, with_homes);
+    return draft_.occupancy().choose_for(record.spec, with_homes);
+  });
 }
 
 // Returns the old member on the group's preferred node, or null. The last instance of a rollout
@@ -397,70 +428,6 @@ void Placer::make_room(const WorkloadRecord& record, const Placement& placement)
     draft_.stop(placement, "makes room for revision " + std::to_string(record.revision));
   }
   draft_.wait(record, needs_room_of(placement));
-}
-
-// Whether the victim keeps running until its replacement is ready elsewhere.
-bool Placer::moves_first(const Placement& victim) {
-  const auto found = draft_.state().workloads.find(victim.workload);
-  if (found == draft_.state().workloads.end() || !works(victim)) return false;
-  const WorkloadRecord& record = found->second;
-  if (record.spec.job || record.spec.on_every_node || lease_of(record.spec) != Duration{0} ||
-      record.roll.open())
-    return false;
-  for (const Placement* next : draft_.occupancy().instances_of(victim.workload)) {
-    if (next->replaces != victim.instance || next->wanted == Wanted::Stop) continue;
-    const WallTime until = draft_.since(next->placed_at) + kEvictionTimeout;
-    draft_.replan_at(until);
-    return draft_.now() < until && !works(*next) && !is_failing(*next);
-  }
-  const Choice choice = draft_.occupancy().choose_for(record.spec, {.gone = victim.node});
-  return !choice.node.empty() && !choice.last_resort && holds_.why_no_move(victim).empty() &&
-         record.spec.after.empty();
-}
-
-// Stops or moves lower-priority instances to make room. Returns false if that cannot help. Every
-// plan reserves the room again until it is free, so that no victim gets a part of it back.
-bool Placer::preempt(const WorkloadRecord& record, std::string_view only) {
-  const WorkloadSpec& spec = record.spec;
-  if (spec.priority == 0) return false;
-  const InstanceSets& instances = draft_.instances_of(record);
-  // A workload that has lost instances cannot wait.
-  const bool can_wait = std::ranges::all_of(instances.lost, [&](const Placement* placement) {
-    return instances.replaced.contains(placement->instance);
-  });
-  std::optional<Eviction> eviction;
-  Preparation found;
-  std::vector<std::string> refusals;
-  for (std::vector<NodeName> excluded; excluded.size() < kNodesAskedMax;) {
-    eviction = draft_.occupancy().eviction_for(spec, only, excluded);
-    if (!eviction) break;
-    const bool breaks =
-        std::ranges::any_of(eviction->victims, [](const auto* one) { return works(*one); });
-    found = can_wait && breaks ? prepare(draft_, record, eviction->node) : Preparation();
-    if (found.state != Preparation::State::Refused || !only.empty()) break;
-    refusals.push_back(found.why);
-    excluded.push_back(std::exchange(eviction, std::nullopt)->node);
-  }
-  if (!eviction && refusals.empty()) return false;
-  if (!eviction) {
-    draft_.unplaceable(record, std::move(refusals));
-    return true;
-  }
-  if (found.state != Preparation::State::Ready) {
-    if (found.state == Preparation::State::Asked) draft_.occupancy().promise(spec, eviction->node);
-    draft_.wait(record, "nothing makes room for it yet: " + found.why);
-    return true;
-  }
-  for (const Placement* victim : eviction->victims) {
-    std::string why = "makes room for " + spec.name + ", which has the higher priority " +
-                      std::to_string(spec.priority);
-    const bool moves = can_wait && moves_first(*victim);
-    moves ? draft_.evict(*victim, std::move(why)) : draft_.stop(*victim, std::move(why));
-  }
-  draft_.occupancy().promise(spec, eviction->node);
-  draft_.wait(record,
-              "the next instance needs the room of instances that end on " + eviction->node);
-  return true;
 }
 
 // Only one old instance at a time is stopped to make room.

@@ -8,7 +8,6 @@
 #include <map>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "failover/placement/holds.h"
 #include "failover/placement/plan_draft.h"
@@ -38,8 +37,9 @@ class Placer {
   [[nodiscard]] PlacementRequest request_for(const WorkloadRecord& record,
                                              const InstanceSets& instances,
                                              const Placement* replaces) const;
-  [[nodiscard]] Choice choose(const WorkloadSpec& spec, const PlacementRequest& request,
-                              const Placement* replaces) const;
+  // `spec` is the revision to place. An instance that keeps data gets only a node that it may use.
+  [[nodiscard]] Choice choose(const WorkloadRecord& record, const WorkloadSpec& spec,
+                              PlacementRequest request, const Placement* replaces = nullptr) const;
   [[nodiscard]] Choice choose_without(const WorkloadRecord& record, const Placements& instances,
                                       const PlacementRequest& request = {});
   // A `revision` of 0 means the newest.
@@ -47,7 +47,6 @@ class Placer {
              std::uint64_t revision = 0);
   void place_second(const WorkloadRecord& record, Choice choice, const Placement& first,
                     std::uint64_t revision, bool proven);  // see PlaceInstance::is_second
-  [[nodiscard]] bool preempt(const WorkloadRecord& record, std::string_view only = {});
   void find_no_room(const WorkloadRecord& record);
 
  private:
@@ -60,9 +59,7 @@ class Placer {
                                                       const Placement* replaces);
   // Returns the last healthy revision of an exclusive workload during a rollout; otherwise nullopt.
   [[nodiscard]] std::optional<Revision> former_revision(const WorkloadRecord& record) const;
-  void repair_with_former(const WorkloadRecord& record, const Placements& before,
-                          const Placement* replaces);
-  [[nodiscard]] bool moves_first(const Placement& victim);
+  void repair_with_former(const WorkloadRecord& record, const Placement* replaces);
   [[nodiscard]] const Placement* on_preferred(const WorkloadRecord& record,
                                               const InstanceSets& instances);
   [[nodiscard]] std::string why_no_room_yet(const WorkloadRecord& record);

@@ -52,8 +52,9 @@ void PlanDraft::complete(PlaceInstance& place) const {
     place.port = place.ports.empty() ? occupancy_.free_port(place.node, scratch_.next_instance)
                                      : place.ports.front().port;
   }
-  if (context_.version >= kRelease0_10)
+  if (!place.index)
     place.index = next_index(record, occupancy_.instances_of(place.workload), place);
+  if (context_.version < kRelease0_10) place.index.reset();
 }
 
 bool PlanDraft::decide(CommandBody body, const Placements& changes) {

@@ -12,6 +12,8 @@
 
 namespace muster::failover {
 
+inline constexpr std::size_t kNodesAskedMax = 8;  // for the preflight of one start
+
 struct Preparation {
   // Waits: something is missing that may still arrive.
   enum class State { Ready, Asked, Waits, Refused };

@@ -244,7 +244,8 @@ void find_displaced(PlanDraft& draft, const WorkloadRecord& record) {
     if (!other.node.empty() && !other.last_resort)
       draft.displace(*twin, "another instance has the same index");
   }
-  if (has_active(record.spec) && !record.roll.open()) relocation.spread_standbys();
+  if (has_active(record.spec) && !record.roll.open() && !has_data_volume(record.spec))
+    relocation.spread_standbys();
 }
 
 }  // namespace muster::failover

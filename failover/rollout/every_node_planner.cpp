@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "failover/placement/feasibility.h"
+#include "failover/placement/preemption.h"
 #include "failover/placement/preparation.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
@@ -182,6 +183,7 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
       }));
   std::vector<std::string> reasons;
   const std::string awaited = holds_.why_not_yet(record);
+  const bool repairs = stable && !awaited.empty() && holds_.why_not_yet(stable->spec, true).empty();
   std::map<NodeName, InstanceSets> on;
   for (const auto kind : {&InstanceSets::current, &InstanceSets::old, &InstanceSets::stopping}) {
     for (const Placement* placement : all.*kind) (on[placement->node].*kind).push_back(placement);
@@ -199,17 +201,18 @@ void EveryNodePlanner::cover_nodes(const WorkloadRecord& record) {
     }
     const bool may_add =
         limits_.may_add(fresh) && (is_proven || unproven < limits_.budget().unavailable);
-    const bool back = stable && (lacks_files || node == record.roll.refused_on || !may_add);
+    const bool back =
+        stable && (lacks_files || repairs || node == record.roll.refused_on || !may_add);
     const std::optional<std::string> why =
         draft_.occupancy().why_not(entry, back ? stable->spec : record.spec);
-    if (!awaited.empty() && ever_fits(entry, record.spec)) {
+    if (!awaited.empty() && !repairs && ever_fits(entry, record.spec)) {
       draft_.wait(record, awaited);
     } else if (!why) {
       draft_.decide(PlaceInstance{name, back ? stable->number : record.revision, node, 0,
                                   "one instance on every node"});
       fresh += !back;
       unproven += !back;
-    } else if (back || !placer_.preempt(record, node)) {
+    } else if (back || !preempt(draft_, holds_, record, node)) {
       reasons.push_back(node + ": " + *why);
       if (ever_fits(entry, record.spec)) draft_.wait(record, reasons.back());
     }

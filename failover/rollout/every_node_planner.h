@@ -7,16 +7,15 @@
 #include <string>
 #include <utility>
 
-#include "failover/placement/placer.h"
+#include "failover/placement/holds.h"
 #include "failover/rollout/limits.h"
 
 namespace muster::failover {
 
 class EveryNodePlanner {
  public:
-  EveryNodePlanner(PlanDraft& draft, PlacementHolds& holds, Placer& placer,
-                   const RolloutLimits& limits)
-      : draft_(draft), holds_(holds), placer_(placer), limits_(limits) {}
+  EveryNodePlanner(PlanDraft& draft, PlacementHolds& holds, const RolloutLimits& limits)
+      : draft_(draft), holds_(holds), limits_(limits) {}
 
   void cover_nodes(const WorkloadRecord& record);
 
@@ -35,7 +34,6 @@ class EveryNodePlanner {
 
   PlanDraft& draft_;
   PlacementHolds& holds_;
-  Placer& placer_;
   const RolloutLimits& limits_;
 };
 

@@ -7,6 +7,7 @@
 #include "base/model/restart_escalation.h"
 #include "base/quantity.h"
 #include "failover/autoscale/reading_table.h"
+#include "failover/placement/data_homes.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/instance_numbers.h"
 #include "failover/state/revisions.h"
@@ -16,6 +17,8 @@ namespace {
 
 constexpr std::uint32_t kRestartsFatal = 3;
 constexpr std::chrono::seconds kElectedWithin{5};
+// A planned wait moves the deadline in steps, because each step is a write to the log.
+constexpr std::chrono::seconds kExtendedAfterMin{1};
 // A rate needs two samples, and one sample may be lost.
 constexpr Duration kGateDataTimeout = 4 * kSampleEvery;
 
@@ -93,9 +96,14 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
     const bool manual = update.promote == Promotion::Manual && canaries != 0;
     return step(record, manual ? RolloutStep::Await : RolloutStep::Promote);
   }
-  const WallTime due =
-      (progress ? draft_.now() : std::max(draft_.since(roll.progress_at), draft_.context().began)) +
-      in_ms(update.deadline);
+  const WallTime from =
+      progress ? draft_.now() : std::max(draft_.since(roll.progress_at), draft_.context().began);
+  if (std::string awaited = what_is_awaited(record, fresh); !awaited.empty()) {
+    const WallTime next = from + in_ms(std::max<Duration>(update.deadline / 20, kExtendedAfterMin));
+    draft_.replan_at(next);
+    return draft_.now() >= next && step(record, RolloutStep::Extend, std::move(awaited));
+  }
+  const WallTime due = from + in_ms(update.deadline);
   draft_.replan_at(due);
   if (draft_.now() < due) return false;
   const auto late = std::find_if(fresh.begin(), fresh.end(), [](const Placement* placement) {
@@ -110,6 +118,24 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
     why += ": no node can take one; " + stuck->second.front();
   }
   return step(record, RolloutStep::Fail, std::move(why));
+}
+
+// Returns the planned wait during which no new instance can prove itself; empty if there is none.
+std::string RolloutJudge::what_is_awaited(const WorkloadRecord& record, const Placements& fresh) {
+  if (draft_.context().version < kRelease0_12 || draft_.is_unplaceable(record.spec.name)) return "";
+  const Placements& all = draft_.occupancy().instances_of(record.spec.name);
+  const auto ending = std::ranges::find_if(all, [&](const Placement* one) {
+    return !is_new(record, *one) && !done(*one) && !one->lost &&
+           !draft_.nodes().cut_off.contains(one->node) &&
+           (one->wanted == Wanted::Stop || one->status.standing == Standing::Demoting);
+  });
+  const auto is_unproven = [&](const Placement* one) {
+    const bool waits_for_lease = one->exclusive && one->status.pid == 0 && ending != all.end();
+    return one->rollout_health != RolloutHealth::Healthy && !waits_for_lease;
+  };
+  if (std::ranges::any_of(fresh, is_unproven)) return "";
+  if (ending != all.end()) return "it waits until " + instance_text(**ending) + " has ended";
+  return holds_.why_not_yet(record);
 }
 
 // Blames a failed instance on its node or on the revision. The node may be at fault, until the
@@ -138,6 +164,7 @@ bool RolloutJudge::blame(const WorkloadRecord& record, const Placement& placemen
 }
 
 bool RolloutJudge::has_another_node(const WorkloadRecord& record, const NodeName& node) const {
+  if (DataHomes(draft_, record).needs(node)) return false;
   return std::ranges::any_of(draft_.state().nodes, [&](const auto& other) {
     return other.first != node && !why_closed(other.second) && ever_fits(other.second, record.spec);
   });
@@ -174,8 +201,9 @@ bool RolloutJudge::judge_instances(const WorkloadRecord& record, const Placement
       // A failure on an unhealthy node is no evidence against the revision.
       const bool sick = !draft_.state().nodes.at(placement->node).conditions.empty();
       if (sick && record.spec.on_every_node) continue;
-      const Choice other =
-          sick ? draft_.occupancy().choose(record.spec, {}, placement->node) : Choice();
+      const Choice other = sick && has_another_node(record, placement->node)
+                               ? draft_.occupancy().choose(record.spec, {}, placement->node)
+                               : Choice();
       if (other.node.empty() || other.last_resort || other.node == passed)
         return refuse(record, placement->node, instance_status_text(*placement));
       draft_.stop(*placement, "its node is unhealthy, and cannot start it");

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "failover/placement/holds.h"
 #include "failover/placement/plan_draft.h"
 #include "failover/rollout/limits.h"
 
@@ -13,7 +14,8 @@ namespace muster::failover {
 
 class RolloutJudge {
  public:
-  RolloutJudge(PlanDraft& draft, const RolloutLimits& limits) : draft_(draft), limits_(limits) {}
+  RolloutJudge(PlanDraft& draft, PlacementHolds& holds, const RolloutLimits& limits)
+      : draft_(draft), holds_(holds), limits_(limits) {}
 
   // Call before instances are placed or stopped. Returns true if the workload's record has changed.
   // Further steps then wait for the next plan.
@@ -30,6 +32,7 @@ class RolloutJudge {
   bool blame(const WorkloadRecord& record, const Placement& placement, std::string why);
   [[nodiscard]] bool has_another_node(const WorkloadRecord& record, const NodeName& node) const;
   [[nodiscard]] bool is_without_instances(const WorkloadRecord& record);
+  [[nodiscard]] std::string what_is_awaited(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_requests(const WorkloadRecord& record);
   [[nodiscard]] bool judge_instances(const WorkloadRecord& record, const Placements& fresh);
   [[nodiscard]] bool judge_members(const WorkloadRecord& record, const Placements& fresh);
@@ -42,6 +45,7 @@ class RolloutJudge {
             NodeName node = {});
 
   PlanDraft& draft_;
+  PlacementHolds& holds_;
   const RolloutLimits& limits_;
 };
 

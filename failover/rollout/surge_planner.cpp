@@ -5,6 +5,9 @@
 #include <utility>
 
 #include "base/model/fitness.h"
+#include "failover/placement/data_homes.h"
+#include "failover/placement/feasibility.h"
+#include "failover/placement/preemption.h"
 #include "failover/placement/preparation.h"
 #include "failover/placement/trimmer.h"
 #include "failover/state/pins.h"
@@ -120,7 +123,7 @@ bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const Sur
   }
   const auto new_fits = [&] {
     const PlacementRequest request = placer_.request_for(record, instances, replaces);
-    return !draft_.occupancy().choose_for(record.spec, request).node.empty();
+    return !placer_.choose(record, record.spec, request, replaces).node.empty();
   };
   if (repairs_first || (may_repair && !new_fits())) {
     // If `replaces` is done, it is a new instance that was given up. A repair does not replace it.
@@ -136,8 +139,8 @@ bool SurgePlanner::place(const WorkloadRecord& record, SurgeStep step, const Sur
 
 bool SurgePlanner::repair(const WorkloadRecord& record, SurgeStep step, const SurgeTally& tally,
                           const Placement* replaces) {
-  Choice choice =
-      placer_.choose(stable().spec, {.with_grounds = true, .revision = stable().number}, replaces);
+  Choice choice = placer_.choose(record, stable().spec,
+                                 {.with_grounds = true, .revision = stable().number}, replaces);
   if (choice.node.empty() || choice.last_resort) return false;
   // A repair must not take the capacity that an old instance frees for the new revision.
   if (step != SurgeStep::RepairWithStable && !draft_.instances_of(record).stopping.empty())
@@ -161,7 +164,7 @@ bool SurgePlanner::place_new(const WorkloadRecord& record, const SurgeTally& tal
       std::ranges::any_of(draft_.instances_of(record).old,
                           [&](const auto* old) { return would_free_room(record, *old); }) &&
       (tally.instances.available + most.unavailable > most.wanted || tally.instances.unproven != 0);
-  if (!frees && !placer_.preempt(record)) placer_.find_no_room(record);
+  if (!frees && !preempt(draft_, holds_, record)) placer_.find_no_room(record);
   return false;
 }
 
@@ -246,6 +249,11 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
     tally.is_blocked =
         !old.on_refusing_node && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
     if (retirement_of(tally, old) == Retirement::Keep) continue;
+    // Its successor could start neither on its node nor anywhere else.
+    if (works(*placement) && is_replaced_at_home(record.spec) &&
+        why_closed(draft_.state().nodes.at(placement->node)) &&
+        DataHomes(draft_, record).needs(placement->node))
+      continue;
     if (victim == nullptr || rank(placement) < rank(victim)) victim = placement;
   }
   return victim;

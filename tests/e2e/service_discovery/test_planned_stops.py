@@ -64,8 +64,6 @@ class Stops(Case):
                 downloads = self.wait(lambda: self.on_both(begin), "the downloads")
                 self.muster("scale", "web", "1")
                 self.assertEqual([one.is_whole() for one in downloads], [True] * len(downloads))
-                # While the stopped instance is on record, the next one may be placed beside the remaining one.
-                self.wait(lambda: self.lan.settled("web"), "the stop")
 
     def test_a_node_and_a_load_balancer_that_leave_finish_their_requests(self):
         for name in (None, "n2"):

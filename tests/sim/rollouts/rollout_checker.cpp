@@ -166,7 +166,7 @@ void RolloutChecker::check_placed(const ClusterState& state, const WorkloadRecor
     if (placement.is_second || ends_beside_it) continue;
     const bool is_bad =
         placement.revision == record.revision && (behaviour == "crashes" || behaviour == "refused");
-    ++all;
+    all += placement.wanted == Wanted::Run;
     bad += is_bad;
     placed = placed || id >= first;
     placed_bad = placed_bad || (is_bad && id >= first);

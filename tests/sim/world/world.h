@@ -143,6 +143,8 @@ class World {
   std::function<std::optional<std::pair<Duration, bool>>(const WorkloadSpec&)> lasts;
   std::function<bool(const WorkloadSpec&)> is_never_ready;
   std::function<Duration(const WorkloadSpec&)> listens_after;
+  std::function<Duration(const WorkloadSpec&)> exits_after;  // its stop signal
+  std::function<void(const Process&)> on_sigkill;
   std::function<bool(const NodeName&, const std::string& workload)> is_unready_on;  // for now
   std::function<bool(const NodeName&, const WorkloadSpec&)> crashes_on;             // at its start
   // Whether a probe from this node gets no connection to that host.

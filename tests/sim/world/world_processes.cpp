@@ -108,6 +108,11 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
   }
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end())
     check_end(id, found->second);
+  if (const auto found = host.processes.find(effect.pid); found != host.processes.end()) {
+    if (on_sigkill && effect.signal == agent::Signal::Kill) on_sigkill(found->second);
+    if (exits_after && effect.signal == agent::Signal::Terminate)
+      return end_process(id, effect.pid, exits_after(effect.spec), "exit 0");
+  }
   if (const auto found = host.processes.find(effect.pid);
       found != host.processes.end() && found->second.leased) {
     const bool kill = effect.signal == agent::Signal::Kill;

@@ -200,8 +200,7 @@ TEST_F(GroupPlanTest, ANewSpecRollsOutWhileAnUnprovenMemberOfThePreviousOneIsAct
   run(db);
   db.command.emplace_back("--newer");
   now(PutWorkload{db});
-  turn();
-  simulate_agents();
+  while (state.next_instance == 3 && !plans_nothing()) simulate_agents();
   now(SwitchOver{"db", node_of(3)});
   simulate_agents();
   ASSERT_EQ(active(), 3U);

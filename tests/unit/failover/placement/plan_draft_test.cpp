@@ -103,7 +103,7 @@ TEST_F(PlanDraftTest, TheJudgeFailsARolloutAtItsDeadline) {
   for (const bool late : {false, true}) {
     const WorkloadRecord& web = draft_for("web");
     const RolloutLimits limits(state, web);
-    EXPECT_EQ(RolloutJudge(*draft, limits).judge(web), late);
+    EXPECT_EQ(RolloutJudge(*draft, *holds, limits).judge(web), late);
     EXPECT_EQ(drafted<StepRollout>(), late ? 1U : 0U);
     wall += 24h;
   }
@@ -116,7 +116,7 @@ TEST_F(PlanDraftTest, TheEveryNodePlannerPlacesOneInstanceOnEachNode) {
   now(PutWorkload{logs});
   const WorkloadRecord& record = draft_for("logs");
   const RolloutLimits limits(state, record);
-  EveryNodePlanner(*draft, *holds, *placer, limits).cover_nodes(record);
+  EveryNodePlanner(*draft, *holds, limits).cover_nodes(record);
   std::multiset<NodeName> chosen;
   for (const auto& placed : only<PlaceInstance>(draft->plan().commands)) chosen.insert(placed.node);
   EXPECT_EQ(chosen, (std::multiset<NodeName>{"n1", "n2", "n3"}));

@@ -371,8 +371,19 @@ TEST_F(RolloutTest, WaitsWhileScaledToZeroAndThenSpreadsTheStableInstances) {
   EXPECT_EQ(stable, (std::map<NodeName, int>{{"n1", 2}, {"n2", 2}, {"n3", 2}}));
 }
 
+TEST_F(RolloutTest, TheNewMemberOfAPairThatCannotBeMadeActiveFailsTheRolloutAtItsDeadline) {
+  web = group("web");
+  begin();
+  finish();
+  placement(3).failed_promotions = 1;
+  after(10s);
+  after(11min);
+  EXPECT_EQ(record().roll.rollback_to, 1U);
+}
+
 TEST_F(RolloutTest, MembersThatCannotBeMadeActiveFailTheRollout) {
   web = group("web");
+  web.update.emplace().make_room = false;
   begin();
   finish();
   placement(3).failed_promotions = 1;

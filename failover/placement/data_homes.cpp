@@ -1,0 +1,200 @@
+#include "failover/placement/data_homes.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/model/fitness.h"
+#include "base/model/restart_escalation.h"
+#include "failover/placement/feasibility.h"
+
+namespace muster::failover {
+namespace {
+
+// Whether the workload is made to continue on another node. A group's new member gets its data from
+// the active one, and a unit with a lease has declared none.
+bool fails_over(const WorkloadSpec& spec) {
+  return spec.group || (lease_of(spec) != Duration{0} && !has_data_volume(spec));
+}
+
+// Whether an operator has said that the workload does not belong on the node.
+bool is_ruled_out(const NodeRecord& node, const WorkloadSpec& spec) {
+  return node.marks.removed || !node.marks.successor.empty() || !node.info.takes_workloads ||
+         why_displaced(node, spec) || missing_volume(node.info, spec) != nullptr;
+}
+
+}  // namespace
+
+DataHomes::DataHomes(const PlanDraft& draft, const WorkloadRecord& record)
+    : draft_(draft), record_(record), placed_(draft.occupancy().instances_of(record.spec.name)) {
+  if (!keeps_data(record.spec) || record.spec.job || record.spec.on_every_node) return;
+  find_homes();
+  find_vacancies();
+}
+
+// The record learns a home only when an instance is no longer ready, so the instances count too.
+// They come from the state, which still has those that this plan has forgotten or leaves out.
+void DataHomes::find_homes() {
+  Placements served = placements_of(draft_.state(), record_.spec.name);
+  std::erase_if(served, [](const Placement* one) { return !one->index || !has_served(*one); });
+  std::ranges::reverse(served);
+  std::ranges::stable_sort(served, {}, [](const Placement* one) {
+    return std::pair(one->lost, one->wanted == Wanted::Stop);
+  });
+  for (const Placement* one : served) history_.push_back({one->node, one->index.value_or(0)});
+  history_.insert(history_.end(), record_.homes.rbegin(), record_.homes.rend());
+  for (const IndexHome& home : history_) homes_.try_emplace(home.index, home.node);
+}
+
+bool DataHomes::stays(const Placement& placement) const {
+  if (placement.wanted == Wanted::Stop || given_up(record_, placement) == GivenUp::There)
+    return false;
+  return done(placement) ||
+         (!draft_.nodes().has_lost(placement) && !draft_.nodes().moves(placement));
+}
+
+// Scaling down may have left gaps, so the indexes that were used last come first.
+void DataHomes::find_vacancies() {
+  std::set<std::uint32_t> known;
+  std::size_t count = 0;
+  // The lease lets the successor of an exclusive instance wait beside it.
+  for (const Placement* one : record_.spec.exclusive ? Placements() : placed_) {
+    if (stays(*one) && (!one->index || known.insert(*one->index).second)) ++count;
+  }
+  const auto add = [&](std::uint32_t index) {
+    if (count + vacancies_.size() < record_.replicas() && known.insert(index).second)
+      vacancies_.push_back(vacancy_of(index));
+  };
+  if (!uses_index(record_.spec) && !record_.spec.exclusive) {
+    for (const IndexHome& home : history_) add(home.index);
+  }
+  for (std::uint32_t index = 0; index < record_.replicas(); ++index) add(index);
+}
+
+DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
+  Vacancy vacancy{index};
+  if (const auto home = homes_.find(index); home != homes_.end()) vacancy.home = home->second;
+  if (!is_replaced_at_home(record_.spec)) return vacancy;
+  const Placement* leaving = nullptr;
+  for (const Placement* one : placed_) {
+    if (one->index != index || (!vacancy.home.empty() && one->node != vacancy.home)) continue;
+    if (one->wanted == Wanted::Run && !stays(*one)) leaving = one;
+    if (!done(*one) && !record_.spec.exclusive) vacancy.predecessor = one;
+  }
+  vacancy.is_bound = is_awaited(vacancy.home, leaving) && !is_taken(vacancy.home);
+  return vacancy;
+}
+
+// `leaving` is the instance there that is lost, was given up or must move; null if there is none.
+bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const {
+  const WorkloadSpec& spec = record_.spec;
+  const NodeRecord* node = home.empty() ? nullptr : draft_.occupancy().node(home);
+  if (node == nullptr || is_ruled_out(*node, spec)) return false;
+  if (fails_over(spec)) {
+    return leaving == nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
+           node->conditions.empty() && !(record_.roll.open() && record_.roll.refused_on == home);
+  }
+  if (leaving != nullptr && spec.restart.moves != 0 &&
+      given_up(record_, *leaving) == GivenUp::There)
+    return false;
+  if (node->maintenance == Maintenance::Draining) return true;
+  if (node->state == NodeState::Left) return draft_.now() < draft_.since(node->since) + kLeftFor;
+  return node->state == NodeState::Alive && !(node->cut_off && lease_of(spec) != Duration{0});
+}
+
+// Whether another index has moved to the node, and the two cannot run side by side.
+bool DataHomes::is_taken(const NodeName& home) const {
+  const auto is_there = [&](const Placement* one) { return one->node == home && stays(*one); };
+  if (record_.spec.exclusive || std::ranges::none_of(placed_, is_there)) return false;
+  WorkloadSpec smallest = record_.spec;
+  smallest.resources = {};
+  return !draft_.occupancy().has_room_on(home, smallest);
+}
+
+std::vector<DataHomes::Vacancy> DataHomes::vacancies_for(const Placement* replaces) const {
+  if (replaces == nullptr || !replaces->index || vacancies_.empty()) return vacancies_;
+  const auto has_it = [&](const Placement* one) {
+    return one->index == replaces->index && stays(*one);
+  };
+  if (std::ranges::any_of(placed_, has_it)) return vacancies_;
+  return {vacancy_of(replaces->index.value_or(0))};
+}
+
+void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) const {
+  const std::vector<Vacancy> wanted = vacancies_for(replaces);
+  request.only_at_home =
+      is_replaced_at_home(record_.spec) && std::ranges::all_of(wanted, &Vacancy::is_bound);
+  if (record_.replicas() > 1) {
+    for (const IndexHome& home : history_) request.homes[home.node] = false;
+    for (const Placement* one : placed_) {
+      if (stays(*one)) request.homes.erase(one->node);
+    }
+  }
+  for (const Vacancy& vacancy : wanted) {
+    if (vacancy.is_bound) {
+      if (vacancy.predecessor == nullptr) request.homes[vacancy.home] = true;
+      continue;
+    }
+    if (vacancy.predecessor != nullptr) request.excluded.push_back(vacancy.predecessor->node);
+    // An earlier home has older data, which is better than none.
+    const auto usable = std::ranges::find_if(history_, [&](const IndexHome& home) {
+      const NodeRecord* node =
+          home.index == vacancy.index ? draft_.occupancy().node(home.node) : nullptr;
+      return node != nullptr && !why_closed(*node) && !why_unsuited(*node, record_.spec) &&
+             home.node != request.gone && std::ranges::count(request.given_up_on, home.node) == 0;
+    });
+    if (usable != history_.end()) request.homes[usable->node] = true;
+  }
+}
+
+void DataHomes::complete(const Placement* replaces, PlaceInstance& command) const {
+  std::vector<Vacancy> wanted = vacancies_for(replaces);
+  std::erase_if(wanted, [&](const Vacancy& one) {
+    return one.is_bound && (one.home != command.node || one.predecessor != nullptr);
+  });
+  if (wanted.empty()) return;
+  const Vacancy& chosen = *std::ranges::min_element(wanted, {}, [&](const Vacancy& one) {
+    return std::pair(one.home != command.node,
+                     std::ranges::count(history_, IndexHome{command.node, one.index}) == 0);
+  });
+  command.index = chosen.index;
+  if (!chosen.home.empty() && chosen.home != command.node && is_replaced_at_home(record_.spec))
+    command.reason += "; it starts without the data that it has on " + chosen.home;
+}
+
+bool DataHomes::is_bound(const Placement& placement) const {
+  return std::ranges::any_of(
+      vacancies_, [&](const Vacancy& one) { return one.is_bound && one.index == placement.index; });
+}
+
+bool DataHomes::needs(const NodeName& node) const {
+  return is_replaced_at_home(record_.spec) && !fails_over(record_.spec) &&
+         std::ranges::any_of(homes_, [&](const auto& home) { return home.second == node; }) &&
+         is_awaited(node, nullptr);
+}
+
+std::string DataHomes::why_nowhere_else() const {
+  std::set<NodeName> nodes;
+  for (const Vacancy& one : vacancies_) {
+    if (one.is_bound) nodes.insert(one.home);
+  }
+  if (vacancies_.empty() && is_replaced_at_home(record_.spec)) {
+    for (const Placement* one : placed_) {
+      if (one->revision != record_.revision && stays(*one)) nodes.insert(one->node);
+    }
+  }
+  if (nodes.empty()) return "";
+  return "it keeps data on " + *nodes.begin() + (nodes.size() > 1 ? " and other nodes" : "") +
+         ", and starts nowhere else; for shared storage, set update.makeRoom: false";
+}
+
+WallTime DataHomes::changes_at() const {
+  Plan next;
+  for (const Vacancy& one : vacancies_) {
+    const NodeRecord* node = one.is_bound ? draft_.occupancy().node(one.home) : nullptr;
+    if (node != nullptr && node->state == NodeState::Left)
+      next.wake_at(draft_.since(node->since) + kLeftFor);
+  }
+  return next.again;
+}
+
+}  // namespace muster::failover

@@ -1,0 +1,58 @@
+// Keeps the instances of a workload with their data.
+//
+// Core; describes one moment of a plan. The "home" of an instance index is the node on which that
+// index has last been ready. An index is "vacant" if the workload needs it and no instance that
+// stays has it. A vacant index that is "bound" waits for its home, and starts nowhere else.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "failover/placement/plan_draft.h"
+
+namespace muster::failover {
+
+class DataHomes {
+ public:
+  // Pre: both arguments outlive this object. A workload without data has no vacant index.
+  DataHomes(const PlanDraft& draft, const WorkloadRecord& record);
+
+  // Adds the homes to the request for the next instance. `replaces` may be null.
+  void restrict(const Placement* replaces, PlacementRequest& request) const;
+  // Sets the index of the instance, and adds to the reason if it starts without its data.
+  void complete(const Placement* replaces, PlaceInstance& command) const;
+
+  [[nodiscard]] bool is_bound(const Placement& placement) const;  // its index is vacant and bound
+  [[nodiscard]] bool needs(const NodeName& node) const;           // some index can run nowhere else
+  // Explains why the next instance does not start on another node; empty if it may.
+  [[nodiscard]] std::string why_nowhere_else() const;
+  [[nodiscard]] WallTime changes_at() const;  // when a node is no longer awaited; 0: never
+
+ private:
+  struct Vacancy {
+    std::uint32_t index = 0;
+    NodeName home{};  // empty if the index has never been ready
+    bool is_bound = false;
+    const Placement* predecessor = nullptr;  // has the index, and may still use the data
+  };
+
+  void find_homes();
+  void find_vacancies();
+  [[nodiscard]] Vacancy vacancy_of(std::uint32_t index) const;
+  [[nodiscard]] bool stays(const Placement& placement) const;
+  [[nodiscard]] bool is_awaited(const NodeName& home, const Placement* leaving) const;
+  [[nodiscard]] bool is_taken(const NodeName& home) const;
+  [[nodiscard]] std::vector<Vacancy> vacancies_for(const Placement* replaces) const;
+
+  const PlanDraft& draft_;
+  const WorkloadRecord& record_;
+  const Placements& placed_;
+  std::vector<IndexHome> history_;  // newest first
+  std::map<std::uint32_t, NodeName> homes_;
+  std::vector<Vacancy> vacancies_;
+};
+
+}  // namespace muster::failover

@@ -4,7 +4,13 @@
 
 namespace muster::agent {
 
+bool is_dry_run(const CommandBody& body) {
+  const auto* manifest = get_if<ApplyManifest>(&body);
+  return manifest != nullptr && manifest->dry_run;
+}
+
 std::optional<Role> required_role(const CommandBody& body) {
+  if (is_dry_run(body)) return Role::Viewer;
   const auto* put = get_if<PutConfig>(&body);
   const auto* erase = get_if<DeleteConfig>(&body);
   const bool own = (put != nullptr && is_builtin_set(put->name)) ||
@@ -21,6 +27,7 @@ void attribute(Command& command, const Actor& actor) {
 }
 
 std::uint32_t version_of(const CommandBody& body) {
+  if (is_dry_run(body)) return kRelease0_12;
   const auto is_regex = [](const Matcher& matcher) {
     return matcher.kind == MatchKind::Regex || matcher.kind == MatchKind::NotRegex;
   };

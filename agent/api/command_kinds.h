@@ -13,6 +13,7 @@
 
 namespace muster::agent {
 
+[[nodiscard]] bool is_dry_run(const CommandBody& body);
 inline constexpr std::size_t kCommandKinds = kCommandTable.size();
 
 // The least role of a client that may have it proposed; nothing: no client may.

@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include <nlohmann/json.hpp>
+
 #include "agent/api/api.h"
+#include "agent/api/dry_run.h"
+#include "agent/api/json.h"
 #include "agent/api/writes.h"
 #include "base/problem.h"
 #include "workloads/spec/consul_definition.h"
@@ -84,14 +88,33 @@ ApiResponse propose_manifest(Request& request, const ApplyManifest& manifest) {
 }
 
 // Consul definitions are registered at the agent that received the request.
-ApiResponse put_definitions(Request& request) {
+Result<ApplyManifest> read_definitions(const Request& request) {
   if (request.query.has("prune"))
-    return problem(Error{Code::InvalidArgument, "prune: Consul's definitions have no labels"});
+    return fail(Code::InvalidArgument, "prune: Consul's definitions have no labels");
   auto file = workloads::read_consul_file(request.body, "body", request.agent.view()->self.name);
-  if (!file) return problem(file.error());
+  if (!file) return tl::unexpected(file.error());
   ApplyManifest manifest{.services = std::move(file->services)};
   for (CheckSpec& one : file->checks) manifest.checks.push_back({std::move(one)});
-  return propose_manifest(request, manifest);
+  return manifest;
+}
+
+Result<ApplyManifest> read_manifest(Request& request) {
+  if (workloads::is_consul_file(request.body)) return read_definitions(request);
+  auto manifest = request.workloads();
+  if (!manifest) return manifest;
+  request.subject = audit_subject_of(*manifest);
+  const std::string comment = request.query.text("comment");
+  if (comment.size() > kCommentBytesMax || !one_line_text(comment))
+    return fail(Code::InvalidArgument, "comment: expected a line of at most " +
+                                           std::to_string(kCommentBytesMax) + " bytes");
+  auto prune = prune_label_in(request.query);
+  if (!prune) return tl::unexpected(prune.error());
+  manifest->prune = std::move(*prune);
+  for (PutWorkload& put : manifest->workloads) {
+    put.comment = comment;
+    put.retry = request.query.has("retry");
+  }
+  return manifest;
 }
 
 }  // namespace
@@ -114,22 +137,26 @@ Result<std::optional<PruneLabel>> prune_label_in(const Query& query) {
 }
 
 ApiResponse put_workloads(Request& request) {
-  if (workloads::is_consul_file(request.body)) return put_definitions(request);
-  auto manifest = request.workloads();
+  const auto manifest = read_manifest(request);
+  return manifest ? propose_manifest(request, *manifest) : problem(manifest.error());
+}
+
+ApiResponse try_workloads(Request& request) {
+  auto manifest = read_manifest(request);
   if (!manifest) return problem(manifest.error());
-  request.subject = audit_subject_of(*manifest);
-  const std::string comment = request.query.text("comment");
-  if (comment.size() > kCommentBytesMax || !one_line_text(comment))
-    return problem(Error{Code::InvalidArgument, "comment: expected a line of at most " +
-                                                    std::to_string(kCommentBytesMax) + " bytes"});
-  auto prune = prune_label_in(request.query);
-  if (!prune) return problem(prune.error());
-  manifest->prune = std::move(*prune);
-  for (PutWorkload& put : manifest->workloads) {
-    put.comment = comment;
-    put.retry = request.query.has("retry");
+  manifest->dry_run = true;
+  const auto outcome = request.propose(std::move(*manifest));
+  if (!outcome) return problem(outcome.error());
+  nlohmann::json objects = nlohmann::json::array();
+  for (const ObjectChange& one : changes_in(outcome->text)) {
+    objects.push_back({{"kind", one.kind},
+                       {"name", one.name},
+                       {"result", one.result},
+                       {"effect", one.effect},
+                       {"changed", one.changes},
+                       {"restarts", one.restarts}});
   }
-  return propose_manifest(request, *manifest);
+  return ok_json({{"objects", std::move(objects)}, {"changed", outcome->changed}});
 }
 
 ApiResponse put_checks(Request& request) {

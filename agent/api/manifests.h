@@ -11,6 +11,7 @@
 namespace muster::agent {
 
 [[nodiscard]] ApiResponse put_workloads(Request& request);
+[[nodiscard]] ApiResponse try_workloads(Request& request);  // the dry run of put_workloads()
 [[nodiscard]] ApiResponse put_checks(Request& request);
 
 // Parses LABEL=VALUE. Fails with InvalidArgument.

@@ -105,6 +105,8 @@ constexpr std::array kRoutes{
           FromView{workload_list, Topic::Workloads}},
     Route{"POST", "/v1/workloads", Source::Change, kOperator, "comment,retry,prune",
           FromAgent{put_workloads}, kSpecs},
+    Route{"POST", "/v1/dry-run", Source::Change, kViewer, "comment,retry,prune",
+          FromAgent{try_workloads}, kSpecs},
     Route{"GET", "/v1/workloads/{name}", Source::Cluster, kViewer, kListing,
           FromView{one_workload, Topic::Workloads}},
     Route{"DELETE", "/v1/workloads/{name}", Source::Change, kOperator, "keep",

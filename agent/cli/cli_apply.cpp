@@ -1,10 +1,10 @@
 // `muster apply`: creates and updates workloads and checks from files.
 #include <algorithm>
+#include <charconv>
 #include <cstdio>
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -47,123 +47,46 @@ struct ApplyArguments {
   bool wait = false;
 };
 
-struct Plan {
-  std::string name;
-  std::string outcome;  // "would be created", "would change", "would stay as it is", ...
-  std::vector<Difference> differences{};
-  bool restarts = false;
-  std::string effect{};  // describes the effect on running instances
-  const char* kind = "workload";
-  bool changes = false;
-};
-
-void find_effect(Plan& plan, const json& current, const WorkloadSpec& spec) {
-  const auto before = workloads::parse_workloads(write_json(current), spec.name);
-  if (!before || before->size() != 1) return;  // a newer master may use keys that are unknown here
-  plan.restarts = !runs_the_same(before->front(), spec);
-  plan.effect = !plan.restarts               ? "nothing would restart"
-                : !spec.job                  ? "its instances would be restarted"
-                : spec.job->schedule.empty() ? "the job would run again"
-                                             : "its next run would use the new spec";
-  plan.restarts = plan.restarts && !(spec.job && !spec.job->schedule.empty());
-}
-
-Result<Plan> plan_for(const AgentClient& client, const WorkloadSpec& spec) {
-  const auto answer = client.get("/v1/workloads/" + spec.name);
-  if (!answer && answer.error().code != Code::NotFound) {
-    return tl::unexpected<Error>(answer.error());
-  }
-  const json body = answer ? read_json(*answer) : json();
-  const json& current = field(body, "spec");  // null if the workload is being stopped
-  Plan plan{spec.name, "", differences(write_json(current), spec_text(spec))};
-  const std::vector<json> instances = objects(body, "instances");
-  const bool retries = std::any_of(instances.begin(), instances.end(),
-                                   [](const json& instance) { return yes(instance, "given_up"); });
-  plan.outcome = !current.is_object()        ? "would be created"
-                 : !plan.differences.empty() ? "would change"
-                 : retries                   ? "would be tried again"
-                                             : "would stay as it is";
-  plan.changes = !current.is_object() || !plan.differences.empty() || retries;
-  if (current.is_object() && !plan.differences.empty()) find_effect(plan, current, spec);
-  return plan;
-}
-
-Result<Plan> plan_for(const AgentClient& client, const CheckSpec& spec) {
-  for (const std::string& secret : secrets_of(spec.probe)) {
-    if (const auto known = client.get("/v1/secrets/" + secret); !known)
-      return tl::unexpected(known.error());
-  }
-  const auto answer = client.get("/v1/checks/" + spec.name);
+// Returns how the spec of a workload or check differs from the one that the cluster has.
+Result<std::vector<Difference>> spec_differences(const AgentClient& client,
+                                                 const workloads::Manifest& manifest,
+                                                 const std::string& kind, const std::string& name) {
+  const auto workload = std::ranges::find(manifest.workloads, name, &WorkloadSpec::name);
+  const auto check = std::ranges::find(manifest.checks, name, &CheckSpec::name);
+  if (kind == "workload" ? workload == manifest.workloads.end() : check == manifest.checks.end())
+    return {};
+  const auto answer = client.get("/v1/" + kind + "s/" + name);
   if (!answer && answer.error().code != Code::NotFound) return tl::unexpected(answer.error());
   const json body = answer ? read_json(*answer) : json();
-  Plan plan{spec.name, "",
-            differences(write_json(field(body, "spec")), write_json(workloads::to_json(spec)))};
-  plan.kind = "check";
-  plan.changes = !answer || !plan.differences.empty();
-  plan.outcome = !answer                     ? "would be created"
-                 : !plan.differences.empty() ? "would change"
-                                             : "would stay as it is";
-  return plan;
+  return differences(write_json(field(body, "spec")), kind == "workload"
+                                                          ? spec_text(*workload)
+                                                          : write_json(workloads::to_json(*check)));
 }
 
-// Returns a deletion plan for each workload or check that has `label` and is not in `specs`.
-template <class Spec>
-Result<std::vector<Plan>> plans_to_prune(const AgentClient& client, const PruneLabel& label,
-                                         const std::vector<Spec>& specs, const char* kind) {
-  const std::string list = std::string(kind) + "s";
-  const auto answer = client.get("/v1/" + list);
-  if (!answer) return tl::unexpected(answer.error());
-  std::set<std::string> kept;
-  for (const Spec& spec : specs) kept.insert(spec.name);
-  std::vector<Plan> plans;
-  for (const json& one : objects(read_json(*answer), list.c_str())) {
-    const std::string name = text(one, "name");
-    // An invalid name marks a check that belongs to an endpoint or to a registered service.
-    const bool has_owner = !valid_name(name);
-    if (text(field(one, "labels"), label.name.c_str()) == label.value && !has_owner &&
-        !kept.contains(name))
-      plans.push_back({.name = name, .outcome = "would be deleted", .kind = kind, .changes = true});
-  }
-  return plans;
-}
-
-void print_plan(const Plan& plan) {
-  std::printf("%s %s %s\n", plan.kind, plan.name.c_str(), plan.outcome.c_str());
-  print_differences(plan.differences);
-  if (!plan.effect.empty()) std::printf("  %s\n", plan.effect.c_str());
-}
-
-json plan_json(const Plan& plan) {
-  return {{"name", plan.name},
-          {"result", plan.outcome},
-          {"changed", plan.changes},
-          {"restarts", plan.restarts},
-          {"differences", differences_json(plan.differences)}};
-}
-
-Exit show_plans(const Target& target, const workloads::Manifest& manifest,
-                const std::optional<PruneLabel>& prune) {
+// `answer` is that of POST /v1/dry-run.
+Exit show_changes(const Target& target, const workloads::Manifest& manifest,
+                  const Result<std::string>& answer) {
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
   const AgentClient client(target);
+  const json body = read_json(*answer);
   json all{{"workloads", json::array()}};
-  bool changes = false;
-  const auto show_each = [&](const auto& specs, const char* kind) -> Status {
-    const auto show = [&](const Plan& plan) {
-      changes = changes || plan.changes;
-      target.json() ? all[std::string(kind) + "s"].push_back(plan_json(plan)) : print_plan(plan);
-    };
-    for (const auto& spec : specs) {
-      if (Status shown = plan_for(client, spec).map(show); !shown) return shown;
-    }
-    if (!prune) return {};
-    return plans_to_prune(client, *prune, specs, kind).map([&](const std::vector<Plan>& plans) {
-      std::ranges::for_each(plans, show);
-    });
-  };
-  const Status shown_all = show_each(manifest.workloads, "workload").and_then([&] {
-    return show_each(manifest.checks, "check");
-  });
-  if (!shown_all) return complain(shown_all.error(), exit_of(shown_all.error().code));
-  return say_change(target, changes, std::move(all), "");
+  for (const json& one : objects(body, "objects")) {
+    const std::string kind = text(one, "kind");
+    const std::string name = text(one, "name");
+    const auto found = yes(one, "changed") ? spec_differences(client, manifest, kind, name)
+                                           : std::vector<Difference>();
+    if (!found) return complain(found.error(), exit_of(found.error().code));
+    all[kind + "s"].push_back({{"name", name},
+                               {"result", text(one, "result")},
+                               {"changed", yes(one, "changed")},
+                               {"restarts", yes(one, "restarts")},
+                               {"differences", differences_json(*found)}});
+    if (target.json()) continue;
+    std::printf("%s %s %s\n", kind.c_str(), name.c_str(), text(one, "result").c_str());
+    print_differences(*found);
+    if (!text(one, "effect").empty()) std::printf("  %s\n", text(one, "effect").c_str());
+  }
+  return say_change(target, yes(body, "changed"), std::move(all), "");
 }
 
 // Warns of workloads that have failed. Applying an unchanged spec does not restart them.
@@ -188,6 +111,24 @@ std::map<std::string, std::int64_t> find_earlier_rollbacks(const AgentClient& cl
        objects(read_json(client.get("/v1/workloads").value_or("")), "workloads")) {
     if (!field(field(one, "rollout"), "like").is_null())
       revisions[text(one, "name")] = number(one, "revision");
+  }
+  return revisions;
+}
+
+// Returns the revision that each workload has got; 0 if `answer` names none, as for an unchanged
+// one. Only the answer is certain, because another change may follow at once.
+std::map<std::string, std::int64_t> applied_revisions(const std::string& answer,
+                                                      const std::vector<std::string>& names) {
+  constexpr std::string_view kLabel = ", revision ";
+  const json body = read_json(answer);
+  const json& results = field(body, "results");
+  std::map<std::string, std::int64_t> revisions;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    const bool has_line = results.is_array() && i < results.size() && results[i].is_string();
+    const std::string line = has_line ? results[i].get<std::string>() : "";
+    std::int64_t& revision = revisions[names[i]];
+    if (const std::size_t at = line.find(kLabel); at != std::string::npos)
+      std::from_chars(line.data() + at + kLabel.size(), line.data() + line.size(), revision);
   }
   return revisions;
 }
@@ -219,7 +160,6 @@ std::string query_of(const ApplyArguments& from) {
   std::string query;
   const auto add = [&](const std::string& part) { query += (query.empty() ? "?" : "&") + part; };
   if (!from.prune.empty()) add("prune=" + percent_encoded(from.prune.front()));
-  if (from.dry) return query;
   if (from.retry) add("retry");
   if (!from.comment.empty()) add("comment=" + percent_encoded(from.comment));
   return query;
@@ -264,21 +204,12 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
   const std::vector<WorkloadSpec>& specs = manifest->workloads;
   warn_of_shell_syntax(specs);
   const AgentClient client(target);
-  // Only the masters can detect conflicts between workloads. If they do not answer, the dry run
-  // shows only the differences.
-  const auto may_conflict = [](const WorkloadSpec& one) {
-    return one.service || !one.after.empty();
-  };
-  if (from.dry && std::any_of(specs.begin(), specs.end(), may_conflict)) {
-    const auto tried = client.post("/v1/plan" + query_of(from), *body);
-    if (!tried && tried.error().code == Code::Conflict)
-      return complain(tried.error(), Exit::Failed);
-  }
-  if (from.dry) return show_plans(target, *manifest, prune);
+  if (from.dry)
+    return show_changes(target, *manifest, client.post("/v1/dry-run" + query_of(from), *body));
   const auto earlier_rollbacks =
       from.wait ? find_earlier_rollbacks(client) : std::map<std::string, std::int64_t>();
-  const Exit done =
-      say_results(target, client.post("/v1/workloads" + query_of(from), std::move(*body)));
+  const auto answer = client.post("/v1/workloads" + query_of(from), std::move(*body));
+  const Exit done = say_results(target, answer);
   if (done != Exit::Done) return done;
   warn_of_single_master(client, specs);
   std::vector<std::string> names;
@@ -288,8 +219,9 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
     if (!names.empty()) warn_after_apply(target, specs, names);
     return Exit::Done;
   }
-  const Exit ready =
-      names.empty() ? Exit::Done : wait_for_workloads(target, names, timeout, earlier_rollbacks);
+  const Exit ready = names.empty() ? Exit::Done
+                                   : wait_for_workloads(target, names, timeout, earlier_rollbacks,
+                                                        applied_revisions(*answer, names));
   return ready != Exit::Done || manifest->checks.empty()
              ? ready
              : wait_for_checks(target, manifest->checks, timeout);
@@ -344,7 +276,8 @@ void add_apply(CLI::App& app, Chosen& chosen) {
                  "rollback or a failing check")
       ->excludes(dry);
   command->add_option("--comment", from->comment, "reason, kept in the history")->type_name("TEXT");
-  command->add_flag("--retry", from->retry, "apply a spec even if it has failed before");
+  command->add_flag("--retry", from->retry,
+                    "apply a spec even if it has failed before, and run a failed job again");
   command->add_option("--timeout", from->timeout, "maximum time to wait")
       ->type_name("DURATION")
       ->capture_default_str();

@@ -23,16 +23,15 @@ std::vector<CheckSpec> all_checks(const workloads::ConsulFile& file) {
   return checks;
 }
 
-Exit show_definitions(const Target& target, const workloads::ConsulFile& file,
-                      const NodeName& node) {
+// `answer` is that of POST /v1/dry-run.
+Exit show_definitions(const Target& target, const Result<std::string>& answer) {
+  if (!answer) return complain(answer.error(), exit_of(answer.error().code));
+  const nlohmann::json body = read_json(*answer);
   nlohmann::json results = nlohmann::json::array();
-  for (const RegisterService& one : file.services)
-    results.push_back("service " + in_quotes(one.service.id) + " would be registered at " + node);
-  for (const CheckSpec& check : all_checks(file))
-    results.push_back("check " + check.name + " would be registered");
-  // The definitions are not compared with what is registered.
+  for (const nlohmann::json& one : objects(body, "objects"))
+    results.push_back(text(one, "kind") + " " + text(one, "name") + " " + text(one, "result"));
   return say_results(target,
-                     write_json({{"results", results}, {"changed", !results.empty()}}) + "\n");
+                     write_json({{"results", results}, {"changed", yes(body, "changed")}}) + "\n");
 }
 
 }  // namespace
@@ -61,7 +60,7 @@ Exit apply_definitions(const Target& target, const std::string& text, const std:
   const auto read = workloads::read_consul_file(text, file, node);
   if (!read) return complain(read.error(), Exit::BadConfiguration);
   if (!status) return complain(status.error(), exit_of(status.error().code));
-  if (dry_run) return show_definitions(target, *read, node);
+  if (dry_run) return show_definitions(target, client.post("/v1/dry-run", text));
   const Exit done = say_results(target, client.post("/v1/workloads", text));
   return done == Exit::Done && wait ? wait_for_checks(target, all_checks(*read), *wait) : done;
 }

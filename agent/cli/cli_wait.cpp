@@ -59,19 +59,38 @@ void print_remarks(const std::map<std::string, json>& workloads) {
   }
 }
 
-// Returns the result of the workload's change, or nullopt while the change is in progress. The
+tl::unexpected<Error> replaced_error(const json& workload, std::int64_t own) {
+  return fail(Code::Conflict, "revision " + std::to_string(own) + " of " + text(workload, "name") +
+                                  " was not rolled out: revision " + digits(workload, "revision") +
+                                  " has replaced it");
+}
+
+// The following functions return the result of a change, or nullopt while it is in progress. The
 // error text is meant for the user.
-std::optional<Status> outcome_of(const AgentClient& client, const json& workload,
-                                 bool is_earlier_rollback) {
-  const std::string name = text(workload, "name");
-  if (yes(workload, "job")) {
-    const json job = read_json(client.get("/v1/jobs/" + name).value_or(""));
-    const json& run = field(job, "last_run");
-    if (!text(job, "schedule").empty() || text(run, "state") == "succeeded") return Status();
-    if (text(run, "state") != "failed") return std::nullopt;
-    return fail(Code::Conflict,
-                "run " + digits(run, "run") + " of " + name + " has failed: " + text(run, "why"));
+//
+// `own` is the number of the change's run. If it is 0, it is set to that of the last run.
+std::optional<Status> outcome_of_job(const AgentClient& client, const std::string& name,
+                                     std::int64_t& own) {
+  const auto answer = client.get_agreed("/v1/jobs/" + name);
+  if (!answer) return std::nullopt;  // asked again until the timeout
+  const json job = read_json(*answer);
+  if (!text(job, "schedule").empty()) return Status();
+  if (own == 0) own = number(field(job, "last_run"), "run");
+  const std::string which = "run " + std::to_string(own) + " of " + name;
+  for (const json& run : objects(job, "runs")) {
+    if (number(run, "run") != own) continue;
+    const std::string state = text(run, "state");
+    if (state == "running") return std::nullopt;
+    if (state == "succeeded") return Status();
+    return fail(
+        Code::Conflict,
+        which + (state == "failed" ? " has failed: " : " has not finished: ") + text(run, "why"));
   }
+  return fail(Code::Conflict, which + " is no longer on record: later runs have followed it");
+}
+
+std::optional<Status> outcome_of(const json& workload, bool is_earlier_rollback) {
+  const std::string name = text(workload, "name");
   const json& rollout = field(workload, "rollout");
   const std::string why = text(rollout, "why").empty() ? "" : ": " + text(rollout, "why");
   if (yes(rollout, "needs_operator"))
@@ -88,6 +107,24 @@ std::optional<Status> outcome_of(const AgentClient& client, const json& workload
     return Status();
   }
   return is_workload_settled(workload) ? std::optional(Status()) : std::nullopt;
+}
+
+// For a workload that has a later revision than `own`.
+std::optional<Status> outcome_of_earlier(const AgentClient& client, const json& workload,
+                                         std::int64_t own) {
+  const auto answer = client.get_agreed("/v1/workloads/" + text(workload, "name") + "/revisions");
+  if (!answer) return std::nullopt;  // asked again until the timeout
+  const std::vector<json> all = objects(read_json(*answer), "revisions");
+  const auto mine =
+      std::ranges::find_if(all, [&](const json& one) { return number(one, "revision") == own; });
+  if (mine == all.end()) return replaced_error(workload, own);
+  if (text(*mine, "outcome") == "done") return Status();
+  const bool is_rolled_back =
+      text(*mine, "outcome") == "reverted" && number(workload, "revision") == own + 1;
+  // A restart or a new config file continues the change.
+  if (is_rolled_back || field(*mine, "spec") == field(workload, "spec"))
+    return outcome_of(workload, false);
+  return replaced_error(workload, own);
 }
 
 }  // namespace
@@ -186,8 +223,25 @@ Exit wait_until(const Target& target, const std::string& path, const ExitConditi
 
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
                         Duration timeout,
-                        const std::map<std::string, std::int64_t>& earlier_rollbacks) {
+                        const std::map<std::string, std::int64_t>& earlier_rollbacks,
+                        std::map<std::string, std::int64_t> own_revisions) {
   const AgentClient client(target);
+  std::map<std::string, std::int64_t> own_runs;
+  const auto outcome_for = [&](const std::string& name,
+                               const json& workload) -> std::optional<Status> {
+    const std::int64_t revision = number(workload, "revision");
+    const auto own = own_revisions.find(name);
+    if (own != own_revisions.end() && own->second == 0) own->second = revision;
+    const bool is_later = own != own_revisions.end() && own->second != revision;
+    if (yes(workload, "job")) {
+      if (own == own_revisions.end()) own_runs.erase(name);
+      if (is_later && own_runs[name] == 0) return replaced_error(workload, own->second);
+      return outcome_of_job(client, name, own_runs[name]);
+    }
+    if (is_later) return outcome_of_earlier(client, workload, own->second);
+    return outcome_of(workload,
+                      earlier_rollbacks.contains(name) && earlier_rollbacks.at(name) == revision);
+  };
   const auto end = Clock::now() + timeout;
   std::map<std::string, std::string> printed;
   while (true) {
@@ -209,9 +263,7 @@ Exit wait_for_workloads(const Target& target, const std::vector<std::string>& na
       const std::string lines = summary + "\n" + (rolls ? reasons_of(workload) : "");
       if (std::exchange(printed[name], lines) != lines && !target.json())
         std::fputs(lines.c_str(), stdout);
-      const bool is_earlier_rollback = earlier_rollbacks.contains(name) &&
-                                       earlier_rollbacks.at(name) == number(workload, "revision");
-      if (const std::optional<Status> outcome = outcome_of(client, workload, is_earlier_rollback)) {
+      if (const std::optional<Status> outcome = outcome_for(name, workload)) {
         if (!*outcome) return complain(outcome->error(), Exit::Failed);
         settled[name] = workload;
         continue;

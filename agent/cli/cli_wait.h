@@ -25,10 +25,12 @@ namespace muster::agent {
 //
 // Returns Failed, after printing the reason, if an instance cannot run or has failed permanently,
 // if a rollout is stuck or rolled back, or if `timeout` expires. A rollback is not a failure if its
-// revision is the workload's entry in `earlier_rollbacks`.
+// revision is the workload's entry in `earlier_rollbacks`. A workload in `own_revisions` also fails
+// if another change replaces that revision before it is rolled out. 0 means the one seen first.
 Exit wait_for_workloads(const Target& target, const std::vector<std::string>& names,
                         Duration timeout,
-                        const std::map<std::string, std::int64_t>& earlier_rollbacks = {});
+                        const std::map<std::string, std::int64_t>& earlier_rollbacks = {},
+                        std::map<std::string, std::int64_t> own_revisions = {});
 
 // For `config put --wait` and `secret put --wait`. Calls `put`, and then waits for the workloads
 // that use the config set or the secrets. `versions` has the API paths that list their versions.

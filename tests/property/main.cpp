@@ -25,6 +25,7 @@
 #include "failover/consensus/found_anew.h"
 #include "failover/consensus/state_validation.h"
 #include "failover/state/commands.h"
+#include "tests/property/dry_run_check.h"
 #include "tests/property/random_commands.h"
 #include "tests/property/state_readers.h"
 
@@ -60,6 +61,7 @@ class Sequence {
     if (rng_.below(500) == 0) now_ -= std::chrono::hours(4);
     if (rng_.below(100) == 0) fail_over();
     const Command command = next_command();
+    if (Status ok = check_dry_run(state_, command); !ok) return ok;
     const Result<Outcome> outcome = failover::apply(state_, state_.index + 1, command);
     ++totals.commands;
     if (outcome) ++totals.accepted[command.body.index()];

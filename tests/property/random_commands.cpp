@@ -139,6 +139,11 @@ CommandBody RandomCommands::apply_manifest() {
     manifest.workloads.push_back({spec_named(name)});
     if (rng_.chance(70)) manifest.workloads.back().spec.labels["stack"] = "a";
   }
+  for (PutWorkload& put : manifest.workloads) {
+    const auto known = state_->workloads.find(put.spec.name);
+    if (known != state_->workloads.end() && rng_.chance(30)) put.spec = known->second.spec;
+    put.retry = rng_.chance(20);
+  }
   if (rng_.chance(50)) manifest.prune = PruneLabel{"stack", "a"};
   return manifest;
 }

@@ -199,7 +199,8 @@ class Master {
   std::size_t propose_all(const Origin& origin, const std::vector<Command>& commands,
                           const char* dropped, Instant now);
   void propose(std::vector<Proposal> proposals, Instant now);
-  void finish(const Origin& origin, const Result<Outcome>& result);
+  void finish(const Origin& origin, const Result<Outcome>& result,
+              std::size_t text_max = kEventTextBytesMax);
   void tell(const Asker& asker, const Result<Outcome>& result);
   void on(const failover::ReadReady& ready, Instant now);
   void on(const failover::ReadFailed& failed);

@@ -4,6 +4,7 @@
 
 #include "agent/api/api.h"
 #include "agent/api/command_kinds.h"
+#include "agent/api/dry_run.h"
 #include "agent/api/routes.h"
 #include "agent/core/master/command_admission.h"
 #include "agent/core/master/command_preparation.h"
@@ -48,6 +49,8 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   if (!coordinating_) return finish(origin, not_coordinator());
   if (disks_.is_lost_for(options_.disk_patience, now))
     return finish(origin, fail(Code::Unavailable, disks_.why()));
+  const bool is_dry = is_dry_run(command.body);
+  if (is_dry) get<ApplyManifest>(command.body).dry_run = false;
   const CommonVersion common = common_version(state(), electorate_.masters());
   const std::string& lacks = upkeep_.lacks_keys();
   const CommandPreparation preparation(
@@ -60,6 +63,8 @@ void Master::submit(const Origin& origin, Command command, Instant now) {
   if (Status ok = admit_command(state(), proposal->command, common.version, proposals_.pending());
       !ok)
     return finish(origin, tl::unexpected(ok.error()));
+  if (is_dry)
+    return finish(origin, dry_run(state(), std::move(proposal->command)), kOutcomeBytesMax);
   // Only clients' writes are split into pieces, because nothing depends on their order among other
   // commands.
   const bool is_write =
@@ -93,7 +98,7 @@ void Master::propose(std::vector<Proposal> proposals, Instant now) {
   if (!proposals.empty()) engine_->propose(proposals_.begin(std::move(proposals)), now);
 }
 
-void Master::finish(const Origin& origin, const Result<Outcome>& result) {
+void Master::finish(const Origin& origin, const Result<Outcome>& result, std::size_t text_max) {
   std::visit(Overloaded{
                  [&](const LocalWrite& local) {
                    emit(WriteDone{local.request, result});
@@ -105,8 +110,8 @@ void Master::finish(const Origin& origin, const Result<Outcome>& result) {
                    if (result) reply.outcome = *result;
                    if (!result) reply.error = result.error();
                    // Truncate the texts to the length that a frame allows.
-                   for (std::string* text : {&reply.outcome.text, &reply.error.text})
-                     text->resize(std::min(text->size(), kEventTextBytesMax));
+                   reply.outcome.text.resize(std::min(reply.outcome.text.size(), text_max));
+                   reply.error.text.resize(std::min(reply.error.text.size(), kEventTextBytesMax));
                    emit(SendFrame{remote.stream, std::move(reply)});
                  },
                  [&](const InBatch& part) {

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "agent/api/command_kinds.h"
 #include "agent/api/transfer_time.h"
 #include "agent/core/common_version.h"
 #include "agent/core/master/master.h"
@@ -38,6 +39,8 @@ void ClientRequests::forward(std::uint64_t id, std::uint64_t request, const rpc:
 void ClientRequests::on(const WriteRequested& event, Master* master, Instant now) {
   Command command{event.body, wall_.wall_at(now), event.request_id, event.by};
   command.asked = event.asked;
+  // An older coordinator would ignore the flag and apply the manifest. It refuses this version.
+  if (is_dry_run(command.body)) command.version = version_of(command.body);
   const std::uint64_t id = questions_.next_id();
   rpc::Frame write = rpc::Write{id, std::move(command), event.authorization};
   const Duration timeout = Questions::kPatience + transfer_time(event.request_bytes);

@@ -316,7 +316,7 @@ class EveryKey(Checking, unittest.TestCase):
     def test_every_key_works_in_a_check_and_in_each_probe_of_a_workload(self):
         probes = self.targets.passing_probes()
         file = self.write("early.yaml", documents({"early": probes[2]}))
-        self.assertIn("bearer", self.muster("apply", "--dry-run", "-f", file, status=3))
+        self.assertIn("bearer", self.muster("apply", "--dry-run", "-f", file, status=1))
         for name, value in self.targets.secrets().items():
             self.secret(name, value)
         timing = {"initialDelaySeconds": 0.1, "periodSeconds": 1, "timeoutSeconds": 10, "successThreshold": 1,

@@ -66,7 +66,9 @@ const JobRun* JobRecord::last_ended() const {
   const JobRun* found = nullptr;
   for (const JobRun& run : runs) {
     const bool ended = run.state == RunState::Succeeded || run.state == RunState::Failed;
-    if (ended && (found == nullptr || run.ended >= found->ended)) found = &run;
+    // Without a schedule, an earlier run is that of an earlier release, whenever it has ended.
+    if (ended && (found == nullptr || next == WallTime{} || run.ended >= found->ended))
+      found = &run;
   }
   return found;
 }

@@ -16,6 +16,21 @@ constexpr Portion kDefaultParallel{10, true};
 constexpr std::uint32_t kUnknownEndsMax = 2;         // unknown outcomes that do not use up a retry
 constexpr std::chrono::minutes kLostNodeTimeout{1};  // before a lost attempt is repeated
 
+// Returns 0 if no timeout runs. A release does not shorten the time of an earlier release's run,
+// and its own time does not count while that run's process ends.
+Duration timeout_of(const ClusterState& state, const WorkloadRecord& record, const JobRun& run) {
+  if (!record.spec.job->schedule.empty()) return record.spec.job->timeout;
+  for (const Placement* one : placements_of(state, record.spec.name)) {
+    if (!run.placed && run.attempts == 0 && one->run < run.number && one->wanted == Wanted::Stop &&
+        !one->lost)
+      return {};
+    if (one->run != run.number || one->wanted == Wanted::Stop) continue;
+    const auto former = std::ranges::find(record.former, one->revision, &FormerSpec::revision);
+    if (former != record.former.end() && former->spec.job) return former->spec.job->timeout;
+  }
+  return record.spec.job->timeout;
+}
+
 }  // namespace
 
 void JobPlanner::run_job(const WorkloadRecord& record) {
@@ -180,7 +195,7 @@ bool JobPlanner::advance(const WorkloadRecord& record, const JobRun& run,
     command.results.push_back(std::move(*result));
     if (placement != nullptr) ended.push_back(placement);
   }
-  if (const Duration timeout = record.spec.job->timeout; timeout != Duration{0}) {
+  if (const Duration timeout = timeout_of(draft_.state(), record, run); timeout != Duration{0}) {
     const WallTime due = draft_.since(run.began) + in_ms(timeout);
     draft_.replan_at(due);
     if (draft_.now() >= due && draft_.context().clock_doubted)

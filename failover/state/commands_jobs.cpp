@@ -82,17 +82,23 @@ Replaces replaced_by_revision(const ClusterState& state, const WorkloadSpec& spe
   return all ? Replaces::All : Replaces::Waiting;
 }
 
+// Ends the runs before run `next`.
+void replace_runs(Applying& applying, const std::string& name, std::uint64_t next, Replaces which) {
+  ClusterState& state = applying.state();
+  for (JobRun& other : state.jobs[name].runs) {
+    if (which == Replaces::None || !is_running(other) || other.number >= next ||
+        (which == Replaces::Waiting && has_attempt(state, name, other)))
+      continue;
+    other.why = "run " + std::to_string(next) + " has taken its place";
+    end_run(applying, name, other, RunState::Replaced);
+  }
+}
+
 std::string begin_run(Applying& applying, const WorkloadSpec& spec, WallTime scheduled,
                       Replaces replaces) {
   ClusterState& state = applying.state();
   JobRecord& job = state.jobs[spec.name];
-  for (JobRun& other : job.runs) {
-    if (replaces == Replaces::None || other.state != RunState::Running ||
-        (replaces == Replaces::Waiting && has_attempt(state, spec.name, other)))
-      continue;
-    other.why = "run " + std::to_string(job.next_run) + " has taken its place";
-    end_run(applying, spec.name, other, RunState::Replaced);
-  }
+  replace_runs(applying, spec.name, job.next_run, replaces);
   JobRun run{.number = job.next_run++,
              .scheduled = scheduled,
              .began = applying.at(),
@@ -174,8 +180,26 @@ void update_job_record(Applying& applying, const WorkloadSpec& before, const Wor
   const bool changed =
       schedule_changed || (cause != RevisionCause::Files && !runs_alike(state, before, spec));
   if (changed) cancel_retry_delays(state.jobs[spec.name], applying.at());
-  if (spec.job->schedule.empty() && changed)
+  if (!spec.job->schedule.empty()) return;
+  if (changed) {
     begin_run(applying, spec, applying.at(), replaced_by_revision(state, spec));
+  } else if (state.version >= kRelease0_12 && spec.job->overlap == Overlap::Replace) {
+    JobRecord& job = state.jobs[spec.name];
+    if (job.running() < 2) return;
+    const auto newest = std::find_if(job.runs.rbegin(), job.runs.rend(), is_running);
+    replace_runs(applying, spec.name, newest->number, Replaces::All);
+    prune_runs(job);
+  }
+}
+
+void note_attempt_gone(ClusterState& state, const std::string& name, WallTime at) {
+  const auto record = std::as_const(state).workloads.find(name);
+  if (state.version < kRelease0_12 || record == state.workloads.end() || !record->second.spec.job ||
+      !record->second.spec.job->schedule.empty())
+    return;
+  for (JobRun& run : state.jobs[name].runs) {
+    if (is_running(run) && !run.placed) run.began = at;
+  }
 }
 
 std::string retry_failed_job(Applying& applying, const WorkloadSpec& spec) {
@@ -236,8 +260,7 @@ Applying::Said Applying::operator()(const AdvanceRun& c) {
   if (continues && (next == nullptr || has_attempt(state_, c.workload, *run))) return "noted";
   if (next != nullptr && !next->placed) next->began = at_;  // its timeout does not count the wait
   if (continues) {
-    run->why = "run " + std::to_string(next->number) + " has taken its place";
-    end_run(*this, c.workload, *run, RunState::Replaced);
+    replace_runs(*this, c.workload, next->number, Replaces::Waiting);
     prune_runs(*job);
     return "the run is over";
   }

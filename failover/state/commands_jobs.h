@@ -12,6 +12,8 @@ namespace muster::failover {
 // Updates the job record after a new revision. New files alone do not start another run.
 void update_job_record(Applying& applying, const WorkloadSpec& before, const WorkloadRecord& record,
                        RevisionCause cause);
+// Restarts the timeout of the runs that have waited for an instance, which is now forgotten.
+void note_attempt_gone(ClusterState& state, const std::string& name, WallTime at);
 // Starts another run if `spec` is a job without a schedule whose last run has failed. Returns what
 // was done; empty if nothing.
 [[nodiscard]] std::string retry_failed_job(Applying& applying, const WorkloadSpec& spec);

@@ -320,6 +320,7 @@ Applying::Said Applying::operator()(const ForgetInstance& c) {
   std::string text = events_.announce("instance-stopped", found->second, {{"reason", c.reason}});
   note_forgotten(state_, c.instance, at_);
   erase_placement(state_, c.instance);
+  note_attempt_gone(state_, workload, at_);
   if (interim::keeps_former_specs(version_)) prune_former(state_, workload);
   return text;
 }

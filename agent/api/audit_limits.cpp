@@ -16,7 +16,8 @@ constexpr std::size_t kAuditCallersMax = 8192;
 // Consul API reports an unknown outcome as 500.
 bool changed_nothing(const AuditRecord& record) {
   const bool is_unknown = record.status == 500 || record.status == 504;
-  return (record.status >= 400 && !is_unknown) || record.by.role == to_text(Role::Viewer);
+  return (record.status >= 400 && !is_unknown) || record.by.role == to_text(Role::Viewer) ||
+         record.path.starts_with("/v1/dry-run");
 }
 
 }  // namespace

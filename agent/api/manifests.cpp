@@ -146,6 +146,8 @@ ApiResponse try_workloads(Request& request) {
   if (!manifest) return problem(manifest.error());
   manifest->dry_run = true;
   const auto outcome = request.propose(std::move(*manifest));
+  if (!outcome && outcome.error().precondition_failed)
+    return problem(404, "not found", "a master is too old for /v1/dry-run", "upgrade the masters");
   if (!outcome) return problem(outcome.error());
   nlohmann::json objects = nlohmann::json::array();
   for (const ObjectChange& one : changes_in(outcome->text)) {

@@ -123,8 +123,11 @@ void FailureRecord::open_gap(Instant at, Instant now) {
     gaps.erase(gaps.begin());
   }
   const WallTime served_from = gaps.empty() ? status_.first_served_at : gaps.back().until;
-  const std::string cause =
-      why_not_serving(status_) + (is_registered ? "" : " (no coordinator could be reached)");
+  // A lease can run out before the agent has given up its coordinator.
+  const char* remark = !is_registered   ? " (no coordinator could be reached)"
+                       : status_.paused ? " (no coordinator has renewed it)"
+                                        : "";
+  const std::string cause = why_not_serving(status_) + remark;
   gaps.push_back({std::max(context_.wall.wall_at(at), served_from), {}, shortened(cause)});
 }
 

@@ -282,7 +282,7 @@ void Evaluation::node_failed() {
         "no member of the cluster reaches " + name + " since " + "it was declared failed; " +
             (lost.empty() ? std::string("no workload ran there")
                           : "workloads that ran there: " + joined(lost)) +
-            lost_data_text(state_, lost))
+            (node.maintenance == Maintenance::Draining ? "" : lost_data_text(state_, lost)))
         .labels = std::move(labels);
   }
 }

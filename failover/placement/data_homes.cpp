@@ -1,6 +1,7 @@
 #include "failover/placement/data_homes.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "base/model/fitness.h"
@@ -16,10 +17,23 @@ bool fails_over(const WorkloadSpec& spec) {
   return spec.group || (lease_of(spec) != Duration{0} && !has_data_volume(spec));
 }
 
+// A volume that the running revision has too may only be mounted late.
+bool lacks_new_volume(const NodeRecord& node, const WorkloadRecord& record) {
+  const std::string* volume = missing_volume(node.info, record.spec);
+  return volume != nullptr && std::ranges::any_of(record.former, [&](const FormerSpec& one) {
+           return std::ranges::count(one.spec.host_volumes, *volume) == 0;
+         });
+}
+
 // Whether an operator has said that the workload does not belong on the node.
-bool is_ruled_out(const NodeRecord& node, const WorkloadSpec& spec) {
+bool is_ruled_out(const NodeRecord& node, const WorkloadRecord& record) {
   return node.marks.removed || !node.marks.successor.empty() || !node.info.takes_workloads ||
-         why_displaced(node, spec) || missing_volume(node.info, spec) != nullptr;
+         why_displaced(node, record.spec) || lacks_new_volume(node, record);
+}
+
+// A cordon keeps further instances off a node, but not the successor of one that has data there.
+bool takes_successor(const NodeRecord& node) {
+  return node.state == NodeState::Alive && !node.vacates() && !node.cut_off;
 }
 
 }  // namespace
@@ -40,9 +54,20 @@ void DataHomes::find_homes() {
   std::ranges::stable_sort(served, {}, [](const Placement* one) {
     return std::pair(one->lost, one->wanted == Wanted::Stop);
   });
-  for (const Placement* one : served) history_.push_back({one->node, one->index.value_or(0)});
-  history_.insert(history_.end(), record_.homes.rbegin(), record_.homes.rend());
-  for (const IndexHome& home : history_) homes_.try_emplace(home.index, home.node);
+  const auto add = [&](std::uint32_t index, const NodeName& node) {
+    std::vector<NodeName>& nodes = homes_[index];
+    if (nodes.empty()) recent_.push_back(index);
+    nodes.push_back(node);
+  };
+  for (const Placement* one : served) add(one->index.value_or(0), one->node);
+  for (auto home = record_.homes.rbegin(); home != record_.homes.rend(); ++home)
+    add(home->index, home->node);
+}
+
+const std::vector<NodeName>& DataHomes::homes_of(std::uint32_t index) const {
+  static const std::vector<NodeName> none;
+  const auto found = homes_.find(index);
+  return found == homes_.end() ? none : found->second;
 }
 
 bool DataHomes::stays(const Placement& placement) const {
@@ -56,27 +81,32 @@ bool DataHomes::stays(const Placement& placement) const {
 void DataHomes::find_vacancies() {
   std::set<std::uint32_t> known;
   std::size_t count = 0;
-  // The lease lets the successor of an exclusive instance wait beside it.
-  for (const Placement* one : record_.spec.exclusive ? Placements() : placed_) {
-    if (stays(*one) && (!one->index || known.insert(*one->index).second)) ++count;
+  for (const Placement* one : placed_) {
+    if (one->index) by_index_.emplace(*one->index, one);
+    // The lease lets the successor of an exclusive instance wait beside it.
+    if (record_.spec.exclusive || !stays(*one)) continue;
+    in_use_.insert(one->node);
+    if (!one->index || known.insert(*one->index).second) ++count;
   }
   const auto add = [&](std::uint32_t index) {
     if (count + vacancies_.size() < record_.replicas() && known.insert(index).second)
       vacancies_.push_back(vacancy_of(index));
   };
   if (!uses_index(record_.spec) && !record_.spec.exclusive) {
-    for (const IndexHome& home : history_) add(home.index);
+    for (const std::uint32_t index : recent_) add(index);
   }
   for (std::uint32_t index = 0; index < record_.replicas(); ++index) add(index);
 }
 
 DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
   Vacancy vacancy{index};
-  if (const auto home = homes_.find(index); home != homes_.end()) vacancy.home = home->second;
+  if (const std::vector<NodeName>& homes = homes_of(index); !homes.empty())
+    vacancy.home = homes.front();
   if (!is_replaced_at_home(record_.spec)) return vacancy;
   const Placement* leaving = nullptr;
-  for (const Placement* one : placed_) {
-    if (one->index != index || (!vacancy.home.empty() && one->node != vacancy.home)) continue;
+  for (auto [next, end] = by_index_.equal_range(index); next != end; ++next) {
+    const Placement* one = next->second;
+    if (!vacancy.home.empty() && one->node != vacancy.home) continue;
     if (one->wanted == Wanted::Run && !stays(*one)) leaving = one;
     if (!done(*one) && !record_.spec.exclusive) vacancy.predecessor = one;
   }
@@ -88,7 +118,7 @@ DataHomes::Vacancy DataHomes::vacancy_of(std::uint32_t index) const {
 bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const {
   const WorkloadSpec& spec = record_.spec;
   const NodeRecord* node = home.empty() ? nullptr : draft_.occupancy().node(home);
-  if (node == nullptr || is_ruled_out(*node, spec)) return false;
+  if (node == nullptr || is_ruled_out(*node, record_)) return false;
   if (fails_over(spec)) {
     return leaving == nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
            node->conditions.empty() && !(record_.roll.open() && record_.roll.refused_on == home);
@@ -97,14 +127,16 @@ bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const
       given_up(record_, *leaving) == GivenUp::There)
     return false;
   if (node->maintenance == Maintenance::Draining) return true;
-  if (node->state == NodeState::Left) return draft_.now() < draft_.since(node->since) + kLeftFor;
+  if (node->state == NodeState::Left) {
+    return node->maintenance == Maintenance::Cordoned ||
+           draft_.now() < draft_.since(node->since) + kLeftFor;
+  }
   return node->state == NodeState::Alive && !(node->cut_off && lease_of(spec) != Duration{0});
 }
 
 // Whether another index has moved to the node, and the two cannot run side by side.
 bool DataHomes::is_taken(const NodeName& home) const {
-  const auto is_there = [&](const Placement* one) { return one->node == home && stays(*one); };
-  if (record_.spec.exclusive || std::ranges::none_of(placed_, is_there)) return false;
+  if (!in_use_.contains(home)) return false;
   WorkloadSpec smallest = record_.spec;
   smallest.resources = {};
   return !draft_.occupancy().has_room_on(home, smallest);
@@ -116,7 +148,12 @@ std::vector<DataHomes::Vacancy> DataHomes::vacancies_for(const Placement* replac
     return one->index == replaces->index && stays(*one);
   };
   if (std::ranges::any_of(placed_, has_it)) return vacancies_;
-  return {vacancy_of(replaces->index.value_or(0))};
+  std::vector<Vacancy> wanted{vacancy_of(replaces->index.value_or(0))};
+  // A node that is back gets its own index, and not that of a node that is still down.
+  if (draft_.nodes().has_lost(*replaces)) {
+    std::ranges::copy_if(vacancies_, std::back_inserter(wanted), &Vacancy::is_bound);
+  }
+  return wanted;
 }
 
 void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) const {
@@ -124,9 +161,10 @@ void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) c
   request.only_at_home =
       is_replaced_at_home(record_.spec) && std::ranges::all_of(wanted, &Vacancy::is_bound);
   if (record_.replicas() > 1) {
-    for (const IndexHome& home : history_) request.homes[home.node] = false;
-    for (const Placement* one : placed_) {
-      if (stays(*one)) request.homes.erase(one->node);
+    for (const auto& [index, nodes] : homes_) {
+      for (const NodeName& node : nodes) {
+        if (!in_use_.contains(node)) request.homes[node] = false;
+      }
     }
   }
   for (const Vacancy& vacancy : wanted) {
@@ -136,14 +174,28 @@ void DataHomes::restrict(const Placement* replaces, PlacementRequest& request) c
     }
     if (vacancy.predecessor != nullptr) request.excluded.push_back(vacancy.predecessor->node);
     // An earlier home has older data, which is better than none.
-    const auto usable = std::ranges::find_if(history_, [&](const IndexHome& home) {
-      const NodeRecord* node =
-          home.index == vacancy.index ? draft_.occupancy().node(home.node) : nullptr;
+    const std::vector<NodeName>& homes = homes_of(vacancy.index);
+    const auto usable = std::ranges::find_if(homes, [&](const NodeName& home) {
+      const NodeRecord* node = draft_.occupancy().node(home);
       return node != nullptr && !why_closed(*node) && !why_unsuited(*node, record_.spec) &&
-             home.node != request.gone && std::ranges::count(request.given_up_on, home.node) == 0;
+             home != request.gone && std::ranges::count(request.given_up_on, home) == 0;
     });
-    if (usable != history_.end()) request.homes[usable->node] = true;
+    if (usable != homes.end()) request.homes[*usable] = true;
   }
+}
+
+Choice DataHomes::choose(const WorkloadSpec& spec, PlacementRequest request,
+                         const Placement* replaces) const {
+  restrict(replaces, request);
+  const Occupancy& nodes = draft_.occupancy();
+  for (const auto& [name, is_wanted] : request.homes) {
+    const NodeRecord* node = is_wanted ? nodes.node(name) : nullptr;
+    if (node != nullptr && node->maintenance == Maintenance::Cordoned && takes_successor(*node) &&
+        std::ranges::count(request.excluded, name) == 0 && !why_unsuited(*node, spec) &&
+        nodes.has_room_on(name, spec))
+      return {name, name + " is cordoned, but it has the data"};
+  }
+  return nodes.choose_for(spec, request);
 }
 
 void DataHomes::complete(const Placement* replaces, PlaceInstance& command) const {
@@ -154,7 +206,7 @@ void DataHomes::complete(const Placement* replaces, PlaceInstance& command) cons
   if (wanted.empty()) return;
   const Vacancy& chosen = *std::ranges::min_element(wanted, {}, [&](const Vacancy& one) {
     return std::pair(one.home != command.node,
-                     std::ranges::count(history_, IndexHome{command.node, one.index}) == 0);
+                     std::ranges::count(homes_of(one.index), command.node) == 0);
   });
   command.index = chosen.index;
   if (!chosen.home.empty() && chosen.home != command.node && is_replaced_at_home(record_.spec))
@@ -168,8 +220,16 @@ bool DataHomes::is_bound(const Placement& placement) const {
 
 bool DataHomes::needs(const NodeName& node) const {
   return is_replaced_at_home(record_.spec) && !fails_over(record_.spec) &&
-         std::ranges::any_of(homes_, [&](const auto& home) { return home.second == node; }) &&
+         std::ranges::any_of(homes_,
+                             [&](const auto& home) { return home.second.front() == node; }) &&
          is_awaited(node, nullptr);
+}
+
+NodeName DataHomes::absent_home() const {
+  for (const Vacancy& one : vacancies_) {
+    if (one.is_bound && !takes_successor(*draft_.occupancy().node(one.home))) return one.home;
+  }
+  return {};
 }
 
 std::string DataHomes::why_nowhere_else() const {
@@ -184,7 +244,10 @@ std::string DataHomes::why_nowhere_else() const {
   }
   if (nodes.empty()) return "";
   return "it keeps data on " + *nodes.begin() + (nodes.size() > 1 ? " and other nodes" : "") +
-         ", and starts nowhere else; for shared storage, set update.makeRoom: false";
+         ", and starts nowhere else" +
+         (record_.spec.restart.when == RestartWhen::Never
+              ? ""
+              : "; for shared storage, set update.makeRoom: false");
 }
 
 WallTime DataHomes::changes_at() const {

@@ -7,8 +7,9 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "failover/placement/plan_draft.h"
@@ -20,13 +21,18 @@ class DataHomes {
   // Pre: both arguments outlive this object. A workload without data has no vacant index.
   DataHomes(const PlanDraft& draft, const WorkloadRecord& record);
 
-  // Adds the homes to the request for the next instance. `replaces` may be null.
+  // Chooses the node for the next instance, of the revision `spec`. `replaces` may be null.
+  [[nodiscard]] Choice choose(const WorkloadSpec& spec, PlacementRequest request,
+                              const Placement* replaces) const;
+  // Adds the homes to the request for the next instance.
   void restrict(const Placement* replaces, PlacementRequest& request) const;
   // Sets the index of the instance, and adds to the reason if it starts without its data.
   void complete(const Placement* replaces, PlaceInstance& command) const;
 
   [[nodiscard]] bool is_bound(const Placement& placement) const;  // its index is vacant and bound
   [[nodiscard]] bool needs(const NodeName& node) const;           // some index can run nowhere else
+  // Returns a node that a bound index waits for, because it is away or draining; empty if none.
+  [[nodiscard]] NodeName absent_home() const;
   // Explains why the next instance does not start on another node; empty if it may.
   [[nodiscard]] std::string why_nowhere_else() const;
   [[nodiscard]] WallTime changes_at() const;  // when a node is no longer awaited; 0: never
@@ -44,14 +50,17 @@ class DataHomes {
   [[nodiscard]] Vacancy vacancy_of(std::uint32_t index) const;
   [[nodiscard]] bool stays(const Placement& placement) const;
   [[nodiscard]] bool is_awaited(const NodeName& home, const Placement* leaving) const;
+  [[nodiscard]] const std::vector<NodeName>& homes_of(std::uint32_t index) const;
   [[nodiscard]] bool is_taken(const NodeName& home) const;
   [[nodiscard]] std::vector<Vacancy> vacancies_for(const Placement* replaces) const;
 
   const PlanDraft& draft_;
   const WorkloadRecord& record_;
   const Placements& placed_;
-  std::vector<IndexHome> history_;  // newest first
-  std::map<std::uint32_t, NodeName> homes_;
+  std::vector<std::uint32_t> recent_;  // the indexes that have a home, the last used one first
+  std::map<std::uint32_t, std::vector<NodeName>> homes_;  // by index; the present home first
+  std::multimap<std::uint32_t, const Placement*> by_index_;
+  std::set<std::string_view> in_use_;  // nodes with an instance that stays
   std::vector<Vacancy> vacancies_;
 };
 

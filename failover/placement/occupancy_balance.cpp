@@ -69,7 +69,7 @@ class Occupancy::Balancing {
     const WorkloadSpec& spec = record.spec;
     if (spec.on_every_node || spec.restart.when != RestartWhen::Always || record.unmanaged ||
         record.roll.open() || lease_of(spec) != Duration{0} || spec.strategy == Strategy::Binpack ||
-        keeps_data(spec)) {
+        is_replaced_at_home(spec)) {
       return out;
     }
     std::size_t ready = 0;

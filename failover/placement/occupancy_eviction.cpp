@@ -59,7 +59,7 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::s
            std::ranges::count(excluded, node.info.name) != 0;
   };
   // Whether the node is unhealthy, the highest preempted priority plus 1, the number of victims,
-  // the number of victims with a lease, and whether the node flaps. Lower is better.
+  // the number of victims with a lease or data, and whether the node flaps. Lower is better.
   using Harm = std::tuple<bool, std::uint64_t, std::size_t, std::size_t, bool>;
   std::optional<Eviction> best;
   Harm least;
@@ -71,12 +71,15 @@ std::optional<Eviction> Occupancy::eviction_for(const WorkloadSpec& spec, std::s
     std::optional<Placements> victims = victims_on(load, spec);
     if (!victims) return;
     std::uint64_t highest = 0;
-    std::size_t leased = 0;
+    std::size_t costly = 0;
     for (const Placement* placement : *victims) {
       highest = std::max(highest, std::uint64_t{priority_of(*placement)} + 1);
-      leased += placement->leased() ? 1U : 0U;
+      const auto record = state_.workloads.find(placement->workload);
+      const bool stays_down =
+          record != state_.workloads.end() && is_replaced_at_home(record->second.spec);
+      costly += placement->leased() || stays_down ? 1U : 0U;
     }
-    const Harm harm{is_unhealthy(*load.node), highest, victims->size(), leased, flaps(load)};
+    const Harm harm{is_unhealthy(*load.node), highest, victims->size(), costly, flaps(load)};
     if (best && least <= harm) return;
     least = harm;
     best = Eviction{node.name, std::move(*victims)};

@@ -169,21 +169,20 @@ Choice Placer::choose(const WorkloadRecord& record, const WorkloadSpec& spec,
                       PlacementRequest request, const Placement* replaces) const {
   if (const NodeName& former = draft_.nodes().returns_to; !former.empty())
     return {former, former + " is draining, but no other node can start it"};
-  DataHomes(draft_, record).restrict(replaces, request);
   const auto from =
       replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
   if (replaces != nullptr && from != draft_.state().nodes.end()) {
     const bool balances = !replaces->moves_to.empty();
     const auto to =
         draft_.state().nodes.find(balances ? replaces->moves_to : from->second.marks.successor);
-    if (to != draft_.state().nodes.end() && to->first != request.gone && !request.only_at_home &&
+    if (to != draft_.state().nodes.end() && to->first != request.gone &&
         std::ranges::count(request.excluded, to->first) == 0 && !is_unhealthy(to->second) &&
         !draft_.occupancy().why_not(to->second, spec)) {
       return {to->first,
               to->first + (balances ? " is emptier than " : " takes the place of ") + from->first};
     }
   }
-  Choice choice = draft_.occupancy().choose_for(spec, request);
+  Choice choice = DataHomes(draft_, record).choose(spec, std::move(request), replaces);
   const bool yields =
       choice.last_resort && spec.priority != 0 && !starved_for(draft_, spec, choice.node).empty();
   return yields ? Choice() : choice;
@@ -261,10 +260,13 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
     if (open && placement->revision != record.roll.stable) first.insert(placement->instance);
   }
   const bool may = rolls && update_of(record.spec).make_room;
+  // One instance is down already, or will be. A second one could cost the others their quorum.
+  const bool is_short = may && !DataHomes(draft_, record).absent_home().empty();
   for (Placements old = may ? instances.old : Placements(); !old.empty();) {
     const Placement* victim = first_to_stop(old, first);
     std::erase(old, victim);
-    if (choose_without(record, {victim}, anywhere).node.empty()) continue;
+    if ((is_short && works(*victim)) || choose_without(record, {victim}, anywhere).node.empty())
+      continue;
     // An instance that this rollout has placed as a repair would be placed again at once.
     const bool useless = is_failing(*victim) && victim->placed_at < record.applied_at;
     std::string why = open && !useless ? why_no_room_yet(record) : "";
@@ -397,11 +399,8 @@ Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement
 
 Choice Placer::choose_without(const WorkloadRecord& record, const Placements& instances,
                               const PlacementRequest& request) {
-  return draft_.occupancy().without(instances, [&] {
-    PlacementRequest with_homes = request;
-    DataHomes(draft_, record).restrict(nullptr, with_homes);
-    return draft_.occupancy().choose_for(record.spec, with_homes);
-  });
+  return draft_.occupancy().without(
+      instances, [&] { return DataHomes(draft_, record).choose(record.spec, request, nullptr); });
 }
 
 // Returns the old member on the group's preferred node, or null. The last instance of a rollout

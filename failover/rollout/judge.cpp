@@ -122,7 +122,7 @@ bool RolloutJudge::judge(const WorkloadRecord& record) {
 
 // Returns the planned wait during which no new instance can prove itself; empty if there is none.
 std::string RolloutJudge::what_is_awaited(const WorkloadRecord& record, const Placements& fresh) {
-  if (draft_.context().version < kRelease0_12 || draft_.is_unplaceable(record.spec.name)) return "";
+  if (draft_.context().version < kRelease0_12) return "";
   const Placements& all = draft_.occupancy().instances_of(record.spec.name);
   const auto ending = std::ranges::find_if(all, [&](const Placement* one) {
     return !is_new(record, *one) && !done(*one) && !one->lost &&
@@ -134,8 +134,12 @@ std::string RolloutJudge::what_is_awaited(const WorkloadRecord& record, const Pl
     return one->rollout_health != RolloutHealth::Healthy && !waits_for_lease;
   };
   if (std::ranges::any_of(fresh, is_unproven)) return "";
+  if (const NodeName node = DataHomes(draft_, record).absent_home(); !node.empty())
+    return "it waits for " + node + ", which has the data of an instance";
+  if (draft_.is_unplaceable(record.spec.name)) return "";
   if (ending != all.end()) return "it waits until " + instance_text(**ending) + " has ended";
-  return holds_.why_not_yet(record);
+  const std::string why = holds_.why_not_yet(record);
+  return draft_.is_stuck() ? "" : why;  // nothing will provide a workload that is not applied
 }
 
 // Blames a failed instance on its node or on the revision. The node may be at fault, until the
@@ -255,11 +259,15 @@ bool RolloutJudge::judge_members(const WorkloadRecord& record, const Placements&
     if (placement->failed_promotions == 0) continue;
     nodes += (failed++ == 0 ? "" : " and ") + placement->node;
   }
-  if (failed == 0 || failed < std::min(limits_.budget().wanted, 2U)) return false;
-  // A rollback continues as long as it can: until only the active instance is left to replace.
+  if (failed == 0) return false;
   const Placements& old = draft_.instances_of(record).old;
   const bool at_its_end =
       failed == fresh.size() && old.size() == 1 && old.front()->status.standing == Standing::Active;
+  // A second new member would need the node of the active one.
+  const bool has_no_second_try =
+      at_its_end && is_replaced_at_home(record.spec) && failed + 1 >= limits_.budget().wanted;
+  if (failed < std::min(limits_.budget().wanted, 2U) && !has_no_second_try) return false;
+  // A rollback continues as long as it can: until only the active instance is left to replace.
   if (record.roll.rollback_to != 0 && !at_its_end) return false;
   return step(record, RolloutStep::Fail, "its new members could not be made active on " + nodes);
 }

@@ -251,7 +251,7 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
     if (retirement_of(tally, old) == Retirement::Keep) continue;
     // Its successor could start neither on its node nor anywhere else.
     if (works(*placement) && is_replaced_at_home(record.spec) &&
-        why_closed(draft_.state().nodes.at(placement->node)) &&
+        !ever_fits(draft_.state().nodes.at(placement->node), record.spec) &&
         DataHomes(draft_, record).needs(placement->node))
       continue;
     if (victim == nullptr || rank(placement) < rank(victim)) victim = placement;

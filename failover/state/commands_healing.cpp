@@ -35,16 +35,20 @@ bool remember_readiness(ClusterState& state, const Placement& placement, WallTim
   const WorkloadSpec& spec = spec_of(record, placement.revision);
   const bool counts = counts_as_ready(spec, placement, at);
   // The successor needs the data of an instance that is stopped, however briefly that was ready.
-  const bool leaves_data = state.version >= kRelease0_12 && placement.wanted == Wanted::Stop &&
-                           !placement.lost && keeps_data(spec) &&
+  const bool is_0_12 = state.version >= kRelease0_12;
+  const bool has_data = keeps_data(spec) || (is_0_12 && keeps_data(record.spec));
+  const bool leaves_data = is_0_12 && placement.wanted == Wanted::Stop && !placement.lost &&
+                           has_data &&
                            (placement.was_ready || placement.status.phase == Phase::Ready);
   if (spec.job || (!counts && !leaves_data)) return false;
   const StartTime time = counts ? next_start_time(record.start_time, placement) : record.start_time;
   const IndexHome home{placement.node, placement.index.value_or(0)};
-  const auto newest =
-      std::ranges::find(record.homes.rbegin(), record.homes.rend(), home.index, &IndexHome::index);
+  // Since 0.12 the order also shows which index was used last.
+  const auto newest = is_0_12 ? record.homes.rbegin()
+                              : std::ranges::find(record.homes.rbegin(), record.homes.rend(),
+                                                  home.index, &IndexHome::index);
   const bool is_new_home =
-      placement.index && keeps_data(spec) && (newest == record.homes.rend() || *newest != home);
+      placement.index && has_data && (newest == record.homes.rend() || *newest != home);
   if (time == record.start_time && !is_new_home) return true;
   WorkloadRecord& edited = state.workloads[placement.workload];
   edited.start_time = time;

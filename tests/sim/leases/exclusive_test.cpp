@@ -282,7 +282,8 @@ TEST_F(Leased, RestartingAGroupRestartsAllMembers) {
   run(group());
   const Instant asked = world->now();
   ASSERT_TRUE(ask(RestartWorkload{"db"}));
-  EXPECT_TRUE(world->run_until([&] { return world->disagreement().empty(); }, 25s))
+  // Each of the three members takes `minReady`, and the active one takes it again.
+  EXPECT_TRUE(world->run_until([&] { return world->disagreement().empty(); }, 45s))
       << world->disagreement();
   for (const Process& process : world->processes("db")) EXPECT_GT(process.started, asked);
   EXPECT_TRUE(world->state()->workloads.at("db").setbacks.empty());

@@ -215,6 +215,48 @@ TEST_F(KeepsData, ARebootedNodeIsAwaitedButOneThatStaysAwayIsNot) {
   EXPECT_TRUE(settles(2, 1min));
 }
 
+TEST_F(KeepsData, AVolumeThatIsMountedLateIsAwaited) {
+  form(spec_for(Driver::Process, Data::HostVolumes, true));
+  const NodeName home = homes.at(0);
+  world->exits_after = nullptr;
+  for (const bool is_mounted : {false, true}) {
+    world->leave(home);
+    ASSERT_TRUE(lasts(20s));
+    world->configure(home).info.volumes = {{is_mounted ? "data" : "other", "/data"}};
+    world->start(home);
+    ASSERT_TRUE(lasts(20s));
+  }
+  EXPECT_TRUE(settles(2, 10s));
+}
+
+TEST_F(KeepsData, TheIndexThatRanLastReturnsAfterScalingToZero) {
+  form(spec_for(Driver::Process, Data::HostVolumes, true));
+  release("good");
+  ASSERT_TRUE(settles(2));
+  std::vector<NodeName> survivors;
+  for (const std::uint32_t count : {1U, 0U, 1U}) {
+    write(ScaleWorkload{"app", count});
+    ASSERT_TRUE(settles(count));
+    for (const Placement* one : placements_of(state(), "app")) survivors.push_back(one->node);
+  }
+  EXPECT_EQ(survivors.front(), survivors.back());
+}
+
+TEST_F(KeepsData, AReleaseWaitsForARebootingNodeButNotForACordonedOne) {
+  form(spec_for(Driver::Process, Data::HostVolumes, true));
+  world->exits_after = nullptr;
+  write(MaintainNode{homes.at(1), Maintenance::Cordoned});
+  world->leave(homes.at(0));
+  ASSERT_TRUE(lasts(20s));
+  const InstanceId survivor = placements_of(state(), "app").at(0)->instance;
+  release("good");
+  ASSERT_TRUE(lasts(1min));
+  EXPECT_TRUE(state().placements.contains(survivor));
+  world->start(homes.at(0));
+  EXPECT_TRUE(settles(2));
+  EXPECT_EQ(record().revision, 2U);
+}
+
 TEST_F(KeepsData, TheEventAndTheAlertSayThatAFailedNodeHadTheData) {
   form(spec_for(Driver::Process, Data::HostVolumes, true));
   may_move = true;

@@ -165,8 +165,9 @@ TEST_F(GroupPlanTest, TheFormerActiveMemberStaysUntilTheNextOneHasProvedItself) 
   is(3, Phase::Ready, Standing::Unfit);
   EXPECT_EQ(stopped(), Ids{});
   EXPECT_EQ(active(), 1U);
-  EXPECT_EQ(finish(), Ids{});
-  EXPECT_TRUE(waits("db", "instance 1 on n1 is the active one until a standby takes over"));
+  finish();
+  EXPECT_EQ(active(), 1U);
+  EXPECT_EQ(state.workloads.at("db").roll.rollback_to, 1U);
 }
 
 TEST_F(GroupPlanTest, ARollbackWhoseMembersCannotBePromotedPausesBeforeItsDeadline) {

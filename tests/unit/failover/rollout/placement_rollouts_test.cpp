@@ -371,13 +371,13 @@ TEST_F(RolloutTest, WaitsWhileScaledToZeroAndThenSpreadsTheStableInstances) {
   EXPECT_EQ(stable, (std::map<NodeName, int>{{"n1", 2}, {"n2", 2}, {"n3", 2}}));
 }
 
-TEST_F(RolloutTest, TheNewMemberOfAPairThatCannotBeMadeActiveFailsTheRolloutAtItsDeadline) {
+TEST_F(RolloutTest, TheNewMemberOfAPairThatCannotBeMadeActiveFailsTheRollout) {
   web = group("web");
   begin();
   finish();
   placement(3).failed_promotions = 1;
   after(10s);
-  after(11min);
+  finish();
   EXPECT_EQ(record().roll.rollback_to, 1U);
 }
 

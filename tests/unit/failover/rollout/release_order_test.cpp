@@ -95,6 +95,56 @@ TEST_F(ReleaseOrder, OverlapReplacesTheRunningAttemptOrAllowsASecond) {
   EXPECT_EQ(stopped().size(), 2U);
 }
 
+TEST_F(ReleaseOrder, OverlapReplaceEndsAHungRunThatANewRevisionWaitsFor) {
+  now(PutWorkload{migration("1")});
+  plan_fully();
+  now(PutWorkload{migration("2")});
+  now(PutWorkload{migration("2", Overlap::Replace)});
+  EXPECT_EQ(stopped(), Ids{1});
+  EXPECT_EQ(state.jobs.at("migrate").running(), 1U);
+}
+
+TEST_F(ReleaseOrder, TheNewestRunDecidesEvenIfAnOlderOneEndsLater) {
+  for (const char* number : {"1", "2"}) {
+    now(PutWorkload{migration(number, Overlap::Allow)});
+    plan_fully();
+  }
+  now(PutWorkload{after_migration(spec("web", 1), "2")});
+  InstanceStatus failed = state.placements.at(2).status;
+  failed.phase = Phase::Done;
+  failed.failed = true;
+  now(ReportInstances{{failed}});
+  plan_fully();
+  wall += 1s;
+  end_attempt(false);
+  EXPECT_EQ(copies("web"), Ids{});
+}
+
+TEST_F(ReleaseOrder, EachRunHasTheTimeoutOfItsOwnRevisionForItself) {
+  WorkloadSpec job = migration("1");
+  job.job->timeout = 60s;
+  now(PutWorkload{job});
+  plan_fully();
+  job.job->timeout = 5s;
+  now(PutWorkload{version(job, "2")});
+  wall += 30s;
+  EXPECT_TRUE(plans_nothing());
+  for (int step = 0; step < 2; ++step) {  // run 1 times out, and its process is slow to end
+    wall += 31s;
+    plan_fully();
+  }
+  is(1, Phase::Stopped);
+  plan_fully();
+  EXPECT_EQ(attempts(), Ids{2});
+}
+
+TEST_F(ReleaseOrder, AnAfterThatNothingProvidesFailsTheRolloutAtItsDeadline) {
+  run(spec("web", 1));
+  now(PutWorkload{after_migration(spec("web", 1), "2")});
+  for (int minute = 0; minute < 12; ++minute, wall += 1min) plan_fully();
+  EXPECT_EQ(state.workloads.at("web").roll.rollback_to, 1U);
+}
+
 TEST_F(ReleaseOrder, OnlyRetryRunsAFailedJobAgainAndTheDeadlineWaitsForIt) {
   fail_second_migration(spec("web", 2));
   for (int minute = 0; minute < 30; ++minute, wall += 1min) plan_fully();

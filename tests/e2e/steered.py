@@ -72,7 +72,7 @@ class InstanceHistory(harness.Background):
                 continue
             self.seen.append([one for one in instances if not one["lost"] and one["phase"] != "stopped"])
 
-    def counts(self, fits=lambda instance: True):
+    def counts(self, fits=lambda instance: instance["wanted"] == "run"):
         return [sum(map(fits, instances)) for instances in self.seen]
 
     def fewest_ready(self):

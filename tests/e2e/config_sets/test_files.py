@@ -114,16 +114,23 @@ class Files(SharedCase):
         self.put("app", conf="{{key conf/limit}}")
         self.start(reader(self.notes, replicas=1, onFileChange="none"))
         (node, directory), = self.directories().items()
-        seen, began, count = set(), time.monotonic(), 0
+        seen, began, count, quiet_periods = set(), time.monotonic(), 0, 0
+        last_sent = began
 
         def change():
-            nonlocal count
+            nonlocal count, quiet_periods, last_sent
             count += 1
+            sent = time.monotonic()
             harness.request(self.cluster.nodes["n1"].address, "PUT", "/v1/kv/conf/limit", str(count))
+            quiet_periods += time.monotonic() - last_sent >= 0.2  # on a slow machine; each one ends a batch
+            last_sent = sent
             seen.add((directory / "conf").read_text())
-            return time.monotonic() - began > 3 and len(seen) >= 2 and count > time.monotonic() - began + 2
+            return len(seen) >= 2 and count > 2 * most() and time.monotonic() - began > 3
+
+        def most():
+            return time.monotonic() - began + 2 + quiet_periods
         self.cluster.wait_for(change, "the file to change while the key keeps changing", 30, 0)
-        self.assertLessEqual(len(seen), time.monotonic() - began + 2, seen)
+        self.assertLessEqual(len(seen), most(), seen)
         self.wait(lambda: self.contents() == [str(count)], "the last one")
         self.assertGreater(services.metric(self.cluster, node, "muster_config_propagation_seconds_count"), 0)
         self.muster("kv", "delete", "conf/limit")

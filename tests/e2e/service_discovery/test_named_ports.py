@@ -60,6 +60,7 @@ class Services(SiteCase):
         keys = {**SITE, "port": "auto", "update": harness.AT_ONCE}
         for replicas, version in ((4, "1"), (4, "2"), (2, "2"), (3, "2")):
             self.place("web", replicas, {"drain": "0s"}, env={"NAME": f"{version}-$(MUSTER_INDEX)"}, **keys)
+            self.assertEqual(self.lan.muster("rollout", "status", "web", "--wait").returncode, 0)
             self.assertEqual(sorted(one["index"] for one in self.lan.instances("web") if one["wanted"] == "run"),
                              list(range(replicas)))
 

@@ -78,6 +78,15 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
         self.wait_release(2)
         self.sql("select placed_at from orders")
 
+    def two_releases_2_s_apart(self):
+        build = "sed -i -e '/^    BUILD:/d' -e 's/^  env:$/&\\n    BUILD: {}/' shop/app.yaml".format
+        said = self.run_slow(f"{build('first')}; (! {APPLY} --wait >first 2>&1) & first=$!; sleep 2; "
+                             f"{build('second')}; {APPLY} --wait && wait $first && cat first")
+        self.assertIn("was not rolled out", said)
+        self.wait_release(2)
+        runs = json.loads(self.admin.run("muster job runs migrate -o json"))["runs"]
+        self.assertEqual({run["state"] for run in runs}, {"succeeded"})
+
     def failed_migration(self):
         before = {one["instance"] for one in self.instances("web")}
         self.edit_release(3)
@@ -117,8 +126,9 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
     def test_planned_work_fails_no_request_and_loses_no_write(self):
         self.install_stack()
         clients, periods = self.start_clients(), []
-        steps = [(step.__name__, step) for step in (self.release_with_a_migration, self.failed_migration,
-                                                    self.secret_rotation, self.rollback, self.certificate_renewal)]
+        steps = [(step.__name__, step) for step in (
+            self.release_with_a_migration, self.two_releases_2_s_apart, self.failed_migration, self.secret_rotation,
+            self.rollback, self.certificate_renewal)]
         for name, step in steps + [(f"drain {node}", lambda node=node: self.drain(node)) for node in self.nodes]:
             began, primary = time.time(), self.workload("db")["active_node"]
             step()

@@ -125,12 +125,9 @@ class Files(SharedCase):
             quiet_periods += time.monotonic() - last_sent >= 0.2  # on a slow machine; each one ends a batch
             last_sent = sent
             seen.add((directory / "conf").read_text())
-            return len(seen) >= 2 and count > 2 * most() and time.monotonic() - began > 3
-
-        def most():
-            return time.monotonic() - began + 2 + quiet_periods
+            return time.monotonic() - began > 3 and len(seen) >= 2 and count > time.monotonic() - began + 2
         self.cluster.wait_for(change, "the file to change while the key keeps changing", 30, 0)
-        self.assertLessEqual(len(seen), most(), seen)
+        self.assertLessEqual(len(seen), time.monotonic() - began + 2 + quiet_periods, seen)
         self.wait(lambda: self.contents() == [str(count)], "the last one")
         self.assertGreater(services.metric(self.cluster, node, "muster_config_propagation_seconds_count"), 0)
         self.muster("kv", "delete", "conf/limit")

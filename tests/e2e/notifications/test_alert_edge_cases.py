@@ -384,6 +384,7 @@ class Pagers(ReportCase):
         self.post({"alertname": "A", "tag": "a"})
         self.came("/pd", 2)
         self.post({"alertname": "A", "tag": "b"})
+        self.came("/pd", 3)
         ids = {one["labels"]["tag"]: one["fingerprint"] for one in self.listed("A")}
         self.muster("alerts", "ack", ids["b"])
         self.post({"alertname": "A", "tag": "a"}, ends=-1)

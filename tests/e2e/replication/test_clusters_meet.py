@@ -83,11 +83,13 @@ class TwoClusters(unittest.TestCase):
         staging.wait_for(lambda: self.no_strangers(production, late) and staging.whole(),
                          "staging to be whole", 20, 0.02)
         # n5 keeps contacting the addresses in `join`. Production logs that for its operator, and does nothing else.
-        log = production.nodes["n1"].log
+        # The node that hears its cluster ID first logs it, and the other then sees that n5 has left.
+
+        def warnings():
+            return max(([line for line in node.log.read_text().splitlines() if "belongs to another cluster" in line]
+                        for node in production.nodes.values()), key=len)
         for _ in range(2):
-            said = production.wait_for(
-                lambda: [line for line in log.read_text().splitlines()
-                         if "belongs to another cluster" in line], "production to say so", 15)
+            said = production.wait_for(warnings, "production to say so", 15)
             late.agent.send_signal(signal.SIGTERM)  # on every later start, n5 already knows its cluster ID
             late.agent.wait(10 * harness.SCALE)
             staging.start("n5")

@@ -7,6 +7,8 @@ set -eu
 cd "$(dirname "$0")"
 prefix=/usr/local
 list=$prefix/lib/muster/installed-files
+manual=$prefix/share/doc/muster
+manual_link=/usr/share/doc/muster # the path that the recipes use
 
 die() {
   echo "install.sh: $*" >&2
@@ -22,6 +24,13 @@ remove_files() {
   done
 }
 
+has_manual_link() { [ "$(readlink "$manual_link")" = "$manual" ]; }
+
+link_manual() {
+  has_manual_link || { mkdir -p "${manual_link%/*}" && ln -sT "$manual" "$manual_link"; } ||
+    echo "install.sh: warning: where the manual says $manual_link, use $manual" >&2
+}
+
 uninstall() {
   [ -f "$list" ] || die "muster is not installed in $prefix"
   if has_systemd; then
@@ -31,6 +40,7 @@ uninstall() {
   files=$(cat "$list")
   rm "$list"
   echo "$files" | remove_files
+  ! has_manual_link || rm "$manual_link"
   ! has_systemd || systemctl daemon-reload
   echo "muster is uninstalled. /etc/muster and /var/lib/muster are kept."
 }
@@ -51,6 +61,7 @@ install() {
   echo "$files" | while IFS= read -r file; do mv -fT "$prefix/$file.new" "$prefix/$file"; done
   echo "$files" >"$list"
   echo "$before" | grep . | grep -vxFf "$list" | remove_files
+  link_manual
   if command -v systemd-sysusers >/dev/null; then
     systemd-sysusers "$prefix/lib/sysusers.d/muster.conf"
     systemd-tmpfiles --create "$prefix/lib/tmpfiles.d/muster.conf"
@@ -59,7 +70,7 @@ install() {
     systemctl daemon-reload
     systemctl try-restart muster.service
   fi
-  echo "installed $version. Next: muster init or muster join, $prefix/share/doc/muster/INSTALLING.md"
+  echo "installed $version. Next: muster init or muster join, $manual/INSTALLING.md"
 }
 
 [ "$(id -u)" = 0 ] || die "run it as root"

@@ -96,7 +96,7 @@ class Distributions(package_test.WithPackage):
         self.wait_for("three voters", lambda: self.voters() == len(MASTERS), 60)
 
         self.shell("n3", "/root/muster-*/install.sh; systemctl is-active muster; /root/muster-*/install.sh --uninstall")
-        self.assertEqual(self.shell("n3", "find /usr/local -name '*muster*'; systemctl list-units --no-legend "
+        self.assertEqual(self.shell("n3", "find /usr -name '*muster*'; systemctl list-units --no-legend "
                                           "--state running 'muster*'"), "")
 
     def voters(self):

@@ -25,6 +25,8 @@ allow_workloads: false
 gossip: {keyring: /etc/muster/keyring}
 masters: [{name: a, rpc: "127.0.0.1:7947"}, {name: b, rpc: "127.0.0.2:7947"}, {name: c, rpc: "127.0.0.3:7947"}]
 """
+TARBALL = 'tar xf "$source" -C "$root/root"; chroot "$root" sh -c "/root/muster-*/install.sh"'
+EXAMPLES = ROOT / "systemd/examples"
 IMAGES = ("web-ui.png", "concepts.svg")
 RENAMED = ("REFERENCE.md", "METRICS.md", "NODE_EXPORTER.md", "PAGE.md", "POSTGRESQL.md", "LEASES.md",
            "ARCHITECTURE.md", "DESIGN.md", "MEMBERSHIP.md", "TESTING.md", "FLEET.md")  # pages of earlier releases
@@ -104,6 +106,49 @@ class Files(unittest.TestCase):
             self.assertEqual([option for option in options if option not in page], [])
             self.assertIn("\nExample:\n.B muster join ", page)
             self.assertIn("\n.B rollback\nrollout revert\n", page)
+
+
+class RecipeFiles(bed.Nodes):
+    """Tests that each kind of installation has the recipes' files at the paths that the pages print."""
+
+    def after(self, installation, source, script):
+        """Installs muster on an empty disk, runs the script there, and returns its output.
+
+        `installation` is a shell command. It finds the disk's root in $root, and `source` in $source.
+        """
+        with tempfile.TemporaryDirectory() as disk:
+            return run("unshare", "--mount", "--pid", "--fork", "sh", "-ec", f"""
+                root=$1/root source=$3; mkdir "$1/upper" "$1/work" "$root"
+                mount -t overlay overlay -o "lowerdir=$2,upperdir=$1/upper,workdir=$1/work" "$root"
+                mount -t proc proc "$root/proc"
+                {{ {installation}; }} >&2
+                chroot "$root" sh -ec "$4" """, "sh", disk, self.directory / "rootfs", source, script)
+
+    def assert_installed(self, installation, source):
+        pages = "".join(page.read_text() for page in (ROOT / "docs/recipes").glob("*.md"))
+        names = set(re.findall(r"/usr/share/doc/muster/([\w/-]+\.\w+)", pages))
+        self.assertLessEqual({"postgresql-member.sh", "shop/redis.yaml"}, names)
+        names = " ".join(sorted(names | {f"shop/{file.name}" for file in (EXAMPLES / "shop").glob("*.*")}))
+        self.assertEqual(self.after(installation, source, f"cd /usr/share/doc/muster; sha256sum {names}"),
+                         run("sha256sum", *names.split(), cwd=EXAMPLES))
+
+    def test_the_deb(self):
+        self.assert_installed('dpkg-deb --extract "$source" "$root"', built("muster_*_{deb}.deb"))
+
+    def test_the_rpm(self):
+        self.assert_installed('rpm --root "$root" --install --nodeps "$source"', built("muster-*.{rpm}.rpm"))
+
+    def test_the_tarball_also_when_installed_twice(self):
+        self.assert_installed(f"{TARBALL}; {TARBALL}", built("muster-*-linux-{deb}.tar.gz"))
+
+    def test_run_install(self):
+        self.assert_installed('"$source" install "$root"', ROOT / "run")
+
+    def test_the_tarball_removes_its_link_and_keeps_a_directory_of_that_name(self):
+        self.after(TARBALL, built("muster-*-linux-{deb}.tar.gz"), """
+            /root/muster-*/install.sh --uninstall; test ! -L /usr/share/doc/muster
+            mkdir /usr/share/doc/muster; /root/muster-*/install.sh 2>/root/errors; grep warning /root/errors
+            /root/muster-*/install.sh --uninstall; rmdir /usr/share/doc/muster""")
 
 
 class WithPackage(bed.Nodes):

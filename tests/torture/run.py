@@ -6,6 +6,10 @@ registers   kill -9, SIGSTOP, cuts (one-way too) and full disks, while clients r
 writer      kill -9 of a random master every 2 s: every acknowledged write is there at the end
 postgresql  kills, cuts, switches and drains of the PostgreSQL example while clients write: every
             acknowledged commit is kept, and the group becomes whole again. Needs root
+redis       the same for the Redis example, also with wiped members and power cuts: no key is lost beyond
+            what the recipe states. Needs root
+shared-disk the same for the pair on a shared disk, also with a busy mount: no write is lost, and the disk is
+            never mounted on both nodes. Needs root
 sick        one node's volume, data_dir, program, artifact server, port, link, DNS, pids or memory fails,
             hangs, is slow or flaps: clients are served again within 60 s, or an alert says why not. Needs root
 harm        healthy programs meet everyday disturbances, under muster and left alone: muster must lose no more
@@ -24,15 +28,20 @@ import cells
 import cluster as harness
 import database
 import database_faults
+import example_group
 import harm
+import redis_group
 import registers
+import shared_disk
 import sick
 import writer
 from nemesis import Nemesis
 from store import Store
 
 WITH_CELLS = {"sick": sick, "harm": harm}
-PARTS = ("registers", "writer", "postgresql", *WITH_CELLS)
+EXAMPLES = {"redis": redis_group, "shared-disk": shared_disk}
+FAULTS = {"postgresql": database_faults.NAMES, **{part: module.Faults.NAMES for part, module in EXAMPLES.items()}}
+PARTS = ("registers", "writer", *FAULTS, *WITH_CELLS)
 SKIPPED = 77
 KEPT = harness.ROOT / "build/torture"
 
@@ -42,20 +51,26 @@ def parse_options():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--binaries", help="where muster lies")
     parser.add_argument("--minutes", type=float, default=10,
-                        help="for each part but sick and harm (10)")
+                        help="for each of registers, writer and postgresql (10)")
     parser.add_argument("--masters", type=int, default=3, choices=(3, 5))
     parser.add_argument("--only", choices=PARTS)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10 ** 6))
     parser.add_argument("--json", metavar="FILE", help="also write the figures there")
     parser.add_argument("--quiet", action="store_true", help="print the figures only")
-    group = parser.add_argument_group("postgresql")
-    group.add_argument("--failovers", type=int, metavar="N", help="end after N failovers instead of --minutes")
-    group.add_argument("--faults", nargs="+", choices=database_faults.NAMES, default=database_faults.NAMES,
-                       metavar="NAME", help=f"only these of: {', '.join(database_faults.NAMES)}")
-    group.add_argument("--member-script", type=pathlib.Path, default=database.SCRIPT, metavar="FILE",
-                       help="instead of the example's postgresql-member.sh")
+    group = parser.add_argument_group(", ".join(FAULTS))
+    group.add_argument("--failovers", type=int, metavar="N",
+                       help=f"end after N failovers ({example_group.FAILOVERS}; postgresql: after --minutes)")
+    group.add_argument("--faults", nargs="+", metavar="NAME", help="with --only: only these faults. " + "; ".join(
+        f"{part} has {', '.join(names)}" for part, names in FAULTS.items()))
+    group.add_argument("--member-script", type=pathlib.Path, metavar="FILE",
+                       help="with --only: instead of the example's script")
     cells.add_options(parser, [*sick.CELLS, *harm.CELLS])
     options = parser.parse_args()
+    if (options.faults or options.member_script) and options.only not in FAULTS:
+        parser.error(f"--faults and --member-script need --only with one of {', '.join(FAULTS)}")
+    for name in options.faults or ():
+        if name not in FAULTS[options.only]:
+            parser.error(f"the part {options.only} has no fault {name}; it has {', '.join(FAULTS[options.only])}")
     if options.only in WITH_CELLS:
         for pattern in options.cells:
             if not cells.selected(WITH_CELLS[options.only].CELLS, [pattern]):
@@ -95,7 +110,8 @@ def torture_writer(cluster, store, options, say):
 
 def torture_postgresql(options, say):
     bed.run(["mount", "-t", "tmpfs", "tmpfs", "/dev/shm"])  # killed servers leave shared memory behind
-    with database.Group.started(options.masters, options.member_script) as group:
+    options = argparse.Namespace(**{**vars(options), "faults": options.faults or database_faults.NAMES})
+    with database.Group.started(options.masters, options.member_script or database.SCRIPT) as group:
         figures, problems = database_faults.run(group, options, say)
         if problems:
             keep_logs(group.cluster)
@@ -103,7 +119,19 @@ def torture_postgresql(options, say):
     return figures, problems + group.cluster.findings
 
 
+def torture_example(module, options, say):
+    with module.Group.started(options.masters, options.member_script or module.SCRIPT) as group:
+        faults = module.Faults(group, random.Random(f"details {options.seed}"))
+        figures, problems = example_group.run(faults, options, say)
+        if problems:
+            keep_logs(group.cluster)
+            group.keep_logs(KEPT)
+    return figures, problems + group.cluster.findings
+
+
 def torture(part, options, say):
+    if part in EXAMPLES:
+        return torture_example(EXAMPLES[part], options, say)
     if part == "postgresql":
         return torture_postgresql(options, say)
     if part in WITH_CELLS:
@@ -131,11 +159,12 @@ def keep_logs(cluster):
 def repeat_command(part, options):
     if part in WITH_CELLS:
         return f"./run torture --only {part} --cells CELL"
-    words = f"./run torture --only {part} --minutes {options.minutes:g} --masters {options.masters}"
-    if part == "postgresql":
+    minutes = "" if part in EXAMPLES else f" --minutes {options.minutes:g}"
+    words = f"./run torture --only {part}{minutes} --masters {options.masters}"
+    if part in FAULTS:
         words += f" --failovers {options.failovers}" if options.failovers else ""
-        words += f" --faults {' '.join(options.faults)}" if options.faults != database_faults.NAMES else ""
-        words += f" --member-script {options.member_script}" if options.member_script != database.SCRIPT else ""
+        words += f" --faults {' '.join(options.faults)}" if options.faults else ""
+        words += f" --member-script {options.member_script}" if options.member_script else ""
     return f"{words} --seed {options.seed}"
 
 
@@ -146,7 +175,7 @@ def main():
     if not bed.enter():
         return SKIPPED
     parts = [options.only] if options.only else list(PARTS)
-    for part, module in (("postgresql", database), ("sick", cells), ("harm", cells)):
+    for part, module in (("postgresql", database), *EXAMPLES.items(), ("sick", cells), ("harm", cells)):
         if part in parts and (obstacle := module.obstacle()):
             print(f"{part}: skipped: {obstacle}", file=sys.stderr)
             parts.remove(part)

@@ -71,6 +71,9 @@ is_behind() (
 # The primary accepts writes only while a standby follows it, so two of the three members have recent data. This member
 # must not be behind any member that answers, and one of those must have data. A member without data proves nothing: it
 # may be new, or may have lost the recent data. So if no other member has data, as in a new group, all must answer.
+#
+# While the group moves to other nodes, it has more members, and two silent ones may have the recent data. A member
+# that has had no primary since its start therefore tolerates only one silent member.
 may_be_promoted() (
   # shellcheck disable=SC2046,SC2086 # lists of addresses
   expected=$(printf '%s\n' $MEMBERS $(cat "$DATA/members" 2>/dev/null) | sort -u | grep -vxF "$HERE" | xargs)
@@ -92,8 +95,8 @@ END
   [ ! -e "$DATA/force" ] || exit 0
   [ -z "$ahead" ] || [ "$own_data" = data ] || fail "has no data, and waits for a primary at $ACTIVE; $ahead has data"
   [ -z "$ahead" ] || fail "this member is behind $ahead, and follows no primary at $ACTIVE"
-  [ -z "$witness" ] || exit 0
   silent=$(echo "$silent" | xargs)
+  if [ -n "$witness" ] && { [ ! -e "$DATA/members" ] || [ "$(echo "$silent" | wc -w)" -lt 2 ]; }; then exit 0; fi
   [ -n "$silent" ] || [ "$answers" -lt 2 ] || exit 0
   if [ "$own_data" = data ]; then cause="may be behind"; else cause="has no data"; fi
   if [ -n "$silent" ]; then

@@ -105,9 +105,18 @@ class Script(unittest.TestCase):
         self.start(*OLD)
         self.promote("n1")
         self.write("first", "n2", "n3")
-        self.wait(lambda: all(self.info(name, "persistence")["aof_rewrite_in_progress"] == "0" and
-                              self.info(name, "persistence")["aof_rewrite_scheduled"] == "0" for name in OLD),
-                  "the standbys to store the data")
+        self.wait_stored("n2", "n3")
+
+    def wait_stored(self, *names):
+        """Waits until the data of a full synchronization is on disk."""
+        def is_stored(name):
+            state = self.info(name, "persistence")
+            return state["aof_rewrite_in_progress"] == state["aof_rewrite_scheduled"] == "0"
+        self.wait(lambda: all(map(is_stored, names)), f"{names} to store the data")
+
+    def block_new_members(self):
+        for name in OLD:
+            self.cluster.hosts[name].filter(f"ip saddr {{ {', '.join(map(self.address, NEW))} }} tcp dport {PORT} drop")
 
     def leave_behind(self, name):
         self.cluster.hosts["n1"].filter(f"ip saddr {self.address(name)} {REFUSE}")
@@ -126,8 +135,7 @@ class Script(unittest.TestCase):
 
     def test_new_members_that_cannot_reach_the_data_are_not_ready_even_after_the_old_ones_are_gone(self):
         self.start_group()
-        for name in OLD:
-            self.cluster.hosts[name].filter(f"ip saddr {{ {', '.join(map(self.address, NEW))} }} tcp dport {PORT} drop")
+        self.block_new_members()
         self.members = OLD + NEW
         self.start(*NEW)
         cause = f"has no data, and gets no answer on port {PORT} from {' '.join(map(self.address, OLD))}."
@@ -136,6 +144,28 @@ class Script(unittest.TestCase):
         self.members = NEW
         self.start("n4")
         self.wait_refusal("n4", cause)
+
+    def test_two_returning_members_with_old_data_do_not_vouch_for_each_other(self):
+        self.start_group()
+        self.members = OLD + NEW
+        self.start("n4", "n5")
+        self.write("second", "n4", "n5")
+        self.wait_stored("n4", "n5")
+        self.kill("n4", "n5")
+        self.block_new_members()
+        self.start("n4", "n5")
+        self.wait(lambda: "may be behind" in "".join(self.wait_refusal(name, "behind") for name in ("n4", "n5")),
+                  "the newer one to doubt its data")
+
+    def test_a_member_that_was_replaced_long_ago_does_not_prevent_a_failover(self):
+        self.start_group()
+        self.wait(lambda: not any((self.data(name) / "members").exists() for name in OLD), "the members to settle")
+        self.members = (*OLD, "n4")
+        self.kill("n1")
+        for name in ("n2", "n3"):
+            self.wait_link(name, "down")
+        self.promote(self.wait(lambda: next((name for name in ("n2", "n3") if not self.refusal(name)), None),
+                               "a standby to be ready"))
 
     def test_a_wiped_member_is_not_promoted_and_does_not_vouch_for_a_standby_that_is_behind(self):
         self.start_group()

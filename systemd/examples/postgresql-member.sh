@@ -14,7 +14,7 @@
 #   $PGDATA.rewinding  pg_rewind has made the data unusable; holds the state of the rewind's source
 #   $PGDATA.complete   a finished base backup that replaces the data
 #   $PGDATA.starts     one line for each start since the server last accepted connections
-#   $PGDATA.probe      overwritten by every check, to test the disk
+#   $PGDATA.probe      overwritten by every check, to test the disk. $PGDATA.room is created and removed
 set -eu
 PATH=${PGBIN:-/usr/lib/postgresql/15/bin}:$PATH
 export PGDATA="${PGDATA:-/var/lib/postgresql/group}" PGCONNECT_TIMEOUT=2 PGDATABASE=postgres
@@ -24,7 +24,7 @@ MEMBERS=${MUSTER_MEMBERS:-}
 KEEPALIVE='keepalives_idle=2 keepalives_interval=1 keepalives_count=3 tcp_user_timeout=5000'
 # Not the empty string: earlier versions of this script ignore a standby that has not tried to connect.
 DETACHED='host=/no-verified-primary'
-DISK_TIMEOUT=4 # seconds for one synced write. A primary is demoted after three failed checks in a row.
+TIMEOUT=8 # seconds for a connection or a synced write. A primary is demoted after three failed checks in a row.
 
 fail() { echo "$*" >&2 && exit 1; }
 now() { cut -d . -f 1 /proc/uptime; }
@@ -40,7 +40,17 @@ ask() {
     psql -XAtq -F ' ' -v ON_ERROR_STOP=1 -d "host=$ask_host replication=database" "$@"
 }
 holds() { [ "$(ask "$1" -c "select $2" 2>/dev/null)" = t ]; }
-checkpoint() { psql -Xq -d "host=$1 $KEEPALIVE" -c checkpoint; }
+run_on() { ask "$1" -c "copy (select where false) to program \$command\$$2\$command\$"; } # HOST COMMAND
+checkpoint() { psql -Xq -d "host=$1 $KEEPALIVE" -c 'set statement_timeout = 0' -c checkpoint; }
+
+# Two tests of a disk, as commands that also run on other members. WRITE syncs a block in place, as a commit does, and
+# allocates new blocks. A writer that hangs in the kernel survives SIGKILL and keeps the lock, so no second one starts.
+# The lock is on the directory because opening a file for writing can hang too.
+WRITE="exec 9<\"\$PGDATA\" && flock --wait $TIMEOUT 9 &&
+  dd if=/dev/zero of=\"\$PGDATA.probe\" bs=4096 count=1 conv=notrunc,fdatasync status=none &&
+  exec 8>\"\$PGDATA.room\" && rm \"\$PGDATA.room\" && head -c 256K /dev/zero >&8"
+ROOM="[ \$(df --output=avail -m \"\$PGDATA\" | tail -n 1) -ge 64 ]" # a promotion needs new segments of 16 MB
+need_room() { sh -c "$ROOM" || fail "the disk of $PGDATA has less than 64 MB free"; }
 
 # --- The state of a member -----------------------------------------------------------------------------------------
 # One line: HOST ROLE SYSTEM TERM TIMELINE END REPLAYED FINGERPRINT HISTORY
@@ -94,13 +104,22 @@ END
   echo "$1 $role $system ${reached##*:} $timeline $(lsn "$end") $(lsn "$replayed") $fingerprint $history"
 )
 
-# Asks again while the server answers but is replaying.
+# Asks again while the server answers but is replaying. Runs the SQL in $2, if any, in between.
 settled_state() {
   for _ in 1 2 3 4 5; do
     state "$1" && return 0 || [ $? = 2 ] || return 1
+    [ -z "${2:-}" ] || ask "$1" -c "$2" >/dev/null 2>&1 || return 1
     sleep 0.05
   done
   return 1
+}
+
+# For a standby that has lost its primary: resumes a paused replay, and ends all transactions if one holds it up.
+forced_state() {
+  settled_state "$1" "select pg_wal_replay_resume();
+    select pg_terminate_backend(client.pid) from pg_stat_activity client, pg_stat_activity replay
+    where client.backend_type = 'client backend' and client.state <> 'idle' and replay.backend_type = 'startup'
+      and (replay.wait_event like 'RecoveryConflict%' or replay.wait_event_type in ('Lock', 'BufferPin'))"
 }
 
 newest_history() { find "$PGDATA/pg_wal/" -maxdepth 1 -name '*.history' | LC_ALL=C sort | tail -n 1; }
@@ -194,6 +213,41 @@ confirm() {
   forget "$PGDATA.first" && rm -f "$PGDATA/muster.unconfirmed"
 }
 
+# --- Settings that standbys depend on ------------------------------------------------------------------------------
+# A standby needs max_connections and four other settings at least as high as on the last primary whose log it replayed.
+# Prints those values as NAME=VALUE.
+required() { LC_ALL=C pg_controldata | sed -n 's/_xact/_transaction/; s/^\(max_.*\) setting: */\1=/p'; }
+
+# Prints options that hold the settings at the required values, where the configuration is lower.
+held_settings() {
+  for setting in $(required); do
+    [ "$(postgres -C "${setting%=*}")" -ge "${setting#*=}" ] || echo "--$setting"
+  done
+}
+
+# Runs the server. While it holds settings it is a child process, so that it can restart without ending the instance.
+serve() {
+  required >"$PGDATA/muster.required"
+  held=$(held_settings)
+  if [ -z "$held" ] || [ ! -e "$PGDATA/standby.signal" ]; then exec postgres "$@"; fi
+  echo "until the primary lowers them, these settings stay above the configuration: $held" | tee "$PGDATA/muster.held"
+  # shellcheck disable=SC2086 # a list of options
+  postgres "$@" $held
+  [ -e "$PGDATA/muster.restart" ] || exit 0
+  rm "$PGDATA/muster.restart" "$PGDATA/muster.held"
+  serve "$@"
+}
+restart_server() { : >"$PGDATA/muster.restart" && pg_ctl stop --mode=fast --no-wait; }
+
+# Whether a standby must restart because the primary has changed these settings. After a raise its replay is paused.
+# To release held settings, it waits until the other standby can acknowledge commits.
+has_outdated_settings() {
+  [ "$(required)" != "$(cat "$PGDATA/muster.required" 2>/dev/null)" ] || return 1
+  holds "$HERE" "$(required | sed "s/\(.*\)=\(.*\)/current_setting('\1')::int < \2 or/") false" && return 0
+  [ -e "$PGDATA/muster.held" ] && primary=$(find_primary '') && holds "$(host_of "$primary")" \
+    "count(*) > 1 from pg_stat_replication where application_name = 'member' and state = 'streaming'"
+}
+
 # --- Start and repair ----------------------------------------------------------------------------------------------
 init() {
   initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
@@ -238,7 +292,7 @@ clone() {
     [ "$(control "Min recovery ending loc's timeline" "$PGDATA.new")" -ge "$a_timeline" ] ||
     fail "the base backup ends before timeline $a_timeline"
   # From here on the source is not the only member with data.
-  ask "$from" -c "copy (select where false) to program 'rm -f \"\$PGDATA.first\" && sync \"\${PGDATA%/*}\"'"
+  run_on "$from" "rm -f \"\$PGDATA.first\" && sync \"\${PGDATA%/*}\""
   mv -T "$PGDATA.new" "$PGDATA.complete"
   sync "${PGDATA%/*}"
   install_clone
@@ -258,6 +312,7 @@ can_rewind() {
 # Removes the changes that the primary in state $1 does not have. After a failure, the next start clones.
 rewind() {
   source=$1 from=$(host_of "$1")
+  need_room
   checkpoint "$from" # until then pg_rewind does not see the new timeline
   echo "$1" | save "$PGDATA.rewinding"
   pg_rewind --target-pgdata="$PGDATA" --source-server="host=$from $KEEPALIVE"
@@ -265,7 +320,9 @@ rewind() {
   # The data is usable only after a replay up to the source's present position, which this commit flushes.
   ask "$from" -c 'set synchronous_commit = local' -c 'select pg_current_xact_id()' >/dev/null
   configure_standby "$(source_at "$from") application_name=rewind"
-  postgres -c listen_addresses='' -c unix_socket_directories="$PGDATA" -c wal_retrieve_retry_interval=100ms &
+  # shellcheck disable=SC2046 # a list of options
+  postgres -c listen_addresses='' -c unix_socket_directories="$PGDATA" -c wal_retrieve_retry_interval=100ms \
+    $(held_settings) &
   until grep -qs '^ready' "$PGDATA/postmaster.pid"; do
     kill -0 $! || fail "the rewound server does not start"
     { source=$(state "$from") && is_a primary "$source" && is_ancestor "$source" "$1"; } || fail "$from was demoted"
@@ -336,7 +393,7 @@ run() {
   [ -z "$source" ] || is_a standby "$source" || conninfo=$(source_at "$(host_of "$source")")
   echo >>"$PGDATA.starts"
   configure_standby "$conninfo"
-  exec postgres -c listen_addresses='*' -c unix_socket_directories='' -c synchronous_standby_names='ANY 1 (member)' \
+  serve -c listen_addresses='*' -c unix_socket_directories='' -c synchronous_standby_names='ANY 1 (member)' \
     -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
 }
 
@@ -346,8 +403,8 @@ catch_up() {
   echo "$1 is ahead"
   set_source "$HERE" "$(source_at "$1" any)"
   progress=
-  while theirs=$(settled_state "$1"); do
-    mine=$(settled_state "$HERE") || continue
+  while theirs=$(forced_state "$1"); do
+    mine=$(forced_state "$HERE") || continue
     if covers "$mine" "$theirs" || ! can_follow "$mine" "$theirs"; then break; fi
     [ "$mine" = "$progress" ] || progress=$mine deadline=$(($(now) + 5))
     [ "$(now)" -le "$deadline" ] || fail "cannot get the missing log from $1"
@@ -364,7 +421,7 @@ elect() {
     for member in $MEMBERS; do
       set_source "$member" "$DETACHED" 2>/dev/null || continue
       answered=yes
-      { theirs=$(settled_state "$member") && mine=$(settled_state "$HERE"); } || continue
+      { theirs=$(forced_state "$member") && mine=$(forced_state "$HERE"); } || continue
       is_a standby "$theirs" || fail "$member is still a primary"
       if covers "$mine" "$theirs"; then return 0; fi
       can_follow "$mine" "$theirs" || { obstacle="cannot follow the newer or unrelated log of $member" && continue; }
@@ -400,7 +457,7 @@ record_term() {
 
 # Points member $1 at this primary as soon as it can follow. The floating IP is assigned only after the promotion.
 attach() {
-  until theirs=$(settled_state "$1") && mine=$(state "$HERE") && can_follow "$theirs" "$mine" &&
+  until theirs=$(forced_state "$1") && mine=$(state "$HERE") && can_follow "$theirs" "$mine" &&
     set_source "$1" "$(source_at "$HERE")"; do
     sleep 0.5
   done
@@ -413,6 +470,12 @@ promote() {
   record_term
   : >"$PGDATA/muster.unconfirmed"
   pg_ctl promote --wait
+  # Only a primary can start with lower settings, and only if they leave room for its prepared transactions.
+  if [ -e "$PGDATA/muster.held" ] &&
+    holds "$HERE" "count(*) <= $(postgres -C max_prepared_transactions) from pg_prepared_xacts"; then
+    restart_server
+    until [ ! -e "$PGDATA/muster.held" ] && pg_isready -qh "$HERE"; do sleep 0.05; done
+  fi
   ask "$HERE" -c 'select pg_current_wal_flush_lsn()' >"$PGDATA/muster.unconfirmed"
   [ -n "$theirs" ] || return 0 # the first promotion: no other member has data
   mine=$(state "$HERE")
@@ -428,36 +491,32 @@ promote() {
 }
 
 # --- Probes --------------------------------------------------------------------------------------------------------
-# Overwrites one block in place and syncs it, as a commit does. Prints the error, or "written".
-# A writer that hangs in the kernel survives SIGKILL and keeps the lock, so no second one starts. The lock is on the
-# directory because opening a file for writing can hang too.
-write_probe() {
-  exec 2>&1 9<"$PGDATA"
-  flock --wait "$DISK_TIMEOUT" 9 &&
-    LC_ALL=C dd if=/dev/zero of="$PGDATA.probe" bs=4096 count=1 conv=notrunc,fdatasync status=none && echo written
+# Waits for the writer's output, never for the writer, which has none of this script's output streams.
+can_write() {
+  outcome=$( (sh -c "$WRITE && echo written" 2>&1 &) | timeout --foreground "$TIMEOUT" head -n 1) || outcome=
+  [ "$outcome" = written ]
 }
 
-# Waits for the writer's output, never for the writer, which has none of this script's output streams.
-# A full disk passes: the server still answers queries, and the other members need the same space.
-check_disk() {
-  outcome=$( (write_probe &) | timeout --foreground "$DISK_TIMEOUT" head -n 1) || outcome=
-  case $outcome in
-    written) ;;
-    *'No space left on device' | *'Disk quota exceeded') echo "$outcome" ;;
-    *) fail "cannot write to the disk of $PGDATA: ${outcome:-no answer within $DISK_TIMEOUT s}" ;;
-  esac
+# A commit needs two members, so a failover from a bad disk helps only if both other members can write.
+others_can_write() {
+  [ "$(for member in $MEMBERS; do run_on "$member" "$ROOM && $WRITE" 2>/dev/null && echo & done | wc -l)" -ge 2 ]
 }
 
 # A standby is ready while it streams. Without a primary it is ready if it could be promoted.
+# This only looks, and notes what it saw. Changes to the server belong in `follows`.
 check() {
-  pg_isready -h "$HERE"
-  check_disk
+  pg_isready -h "$HERE" --timeout="$TIMEOUT"
+  if ! can_write; then
+    [ "${MUSTER_ROLE:-}" != active ] || others_can_write || return 0 # it still answers queries
+    fail "cannot write to the disk of $PGDATA: ${outcome:-no answer within $TIMEOUT s}"
+  fi
   pg_controldata >/dev/null # pg_isready also passes when the data is gone
   [ ! -e "$PGDATA.starts" ] || rm -f "$PGDATA.starts"
-  if [ ! -e "$PGDATA/standby.signal" ]; then confirm || echo "no standby streams yet" && return 0; fi
+  [ -e "$PGDATA/standby.signal" ] || return 0
   if is_streaming; then
     [ -e "$PGDATA/muster.verified" ] || : >>"$PGDATA/muster.verified"
-    return 0
+    need_room
+    return
   fi
   mine=$(settled_state "$HERE") || fail "is replaying its log"
   is_a standby "$mine" || return 0
@@ -483,7 +542,7 @@ END
 }
 
 restart_to() {
-  ask "$(host_of "$primary")" -c "copy (select where false) to program 'touch muster.repairing'"  # read by promote
+  run_on "$(host_of "$primary")" 'touch muster.repairing' # read by promote
   echo "$1" >"$PGDATA.rebuild" && pg_ctl stop --mode=fast --no-wait && fail "$2"
 }
 
@@ -495,11 +554,13 @@ replay_title() {
 
 # Attaches a standby to the primary, or stops it so that its next start repairs it.
 follows() {
-  if [ ! -e "$PGDATA/standby.signal" ] || is_streaming; then
+  [ -e "$PGDATA/standby.signal" ] || { confirm || echo "no standby streams yet" && return 0; }
+  if is_streaming; then
     [ ! -e "$PGDATA/muster.stalled" ] || rm -f "$PGDATA/muster.stalled" # on a hung disk, rm hangs even without a file
+    if has_outdated_settings && [ -e "$PGDATA/standby.signal" ]; then restart_server; fi
     return 0
   fi
-  mine=$(settled_state "$HERE") || mine=
+  mine=$(forced_state "$HERE") || mine=
   primary=$(find_primary "$mine") && [ -e "$PGDATA/standby.signal" ] || return 0
   if [ -n "$mine" ]; then
     refuse_other_system "$mine" "$primary"

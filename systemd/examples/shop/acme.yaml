@@ -3,6 +3,7 @@ name: acme
 labels: {stack: shop}
 command: [/bin/sh, $(MUSTER_FILES)/acme.sh]
 user: acme
+constraints: ["acme == yes"]
 job: {schedule: "17 4 * * *", startingDeadline: 12h, timeout: 15m, retries: 2}
 env:
   ACME_SERVER: https://acme-v02.api.letsencrypt.org/directory

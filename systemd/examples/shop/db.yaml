@@ -1,4 +1,5 @@
 # The group of ../postgresql-group.yaml, with the label of this stack. docs/recipes/postgresql.md explains the setup.
+# Both databases of this stack run on the three nodes with the label role=database.
 name: db
 labels: {stack: shop}
 user: postgres

@@ -52,8 +52,8 @@ class SingleNode(unittest.TestCase):
         (directory / "build").mkdir()
         (directory / "build/quick").symlink_to(harness.binary("muster", "MUSTER_BINARY").parent)
         (directory / "steps").write_text("\n".join(script))
-        output = machine.shell(f"cd {directory} && TMPDIR={directory} bash steps && ! pgrep -f 'slee[p] 1h|http[.]server'",
-                               timeout=60)
+        output = machine.shell(f"cd {directory} && TMPDIR={directory} bash steps && "
+                               "! pgrep -f 'slee[p] 1h|http[.]server'", timeout=60)
         for _, shown in own:
             for line in shown:
                 self.assertIn(line, output.splitlines())

@@ -1,10 +1,8 @@
 """Runs the commands in docs/recipes/ exactly as written, on machines with their own network and file system.
 
-A page has two kinds of code blocks. A `sh` block begins with `# on MACHINES`. A `yaml` block begins with the line
-`# FILE`, and is saved on the machine of the next command. The machines have no systemd, so `systemctl` and `sudo`
-are stand-ins, and `apt install` only verifies that the package is installed and runs its POSTINST entry.
+The machines have no systemd and no firewall, so `systemctl` and `sudo` are stand-ins, and `apt install` only verifies
+that the package is installed and runs its POSTINST entry. tests/systemd/recipes_test.py plays all pages on one cluster.
 """
-import collections
 import json
 import os
 import pathlib
@@ -18,12 +16,10 @@ import unittest
 import cluster as harness
 from machine import Machine
 from pebble import Pebble
+from recipe_pages import RECIPES, steps_of
 
-RECIPES = harness.ROOT / "docs/recipes"
-BLOCK = re.compile(r"^```(\w*)\n(.*?)^```\n", re.DOTALL | re.MULTILINE)
-COMMAND = re.compile(r"^.*<<'END'\n(?:.*\n)*?END$|^.+$", re.MULTILINE)
-COMMAND_IN_PROSE = re.compile(r"^ {4}.*|`(?:sudo|muster|systemctl|apt|curl|psql) [^`]*`", re.MULTILINE)
 TOKEN, FLOATING_IP = "MUSTER-1-...", "10.0.0.50"
+ADDRESSES = {"n1": "10.0.0.1", "n2": "10.0.0.2", "n3": "10.0.0.3", "web1": "10.0.0.11", "web2": "10.0.0.12"}
 
 SUDO = """#!/bin/sh
 [ "$1" != -u ] || { user=$2; shift 2; exec setpriv --reuid "$user" --regid "$user" --init-groups "$@"; }
@@ -54,12 +50,7 @@ match " ".join(sys.argv[1:]):
     case "restart muster":
         stop("/run/muster.pid", signal.SIGUSR1)
         start_agent()
-    case "enable --now nginx" | "start nginx":
-        if not os.path.exists("/run/nginx.pid"):
-            subprocess.run(["nginx"], check=True)
-    case "stop nginx":
-        stop("/run/nginx.pid", signal.SIGTERM)
-    case "mask --now haproxy" | "mask --now redis-server":
+    case "mask --now haproxy" | "mask --now nginx" | "mask --now redis-server" | "reload nftables":
         pass
     case other:
         sys.exit(f"no stand-in for systemctl {other}")
@@ -72,29 +63,6 @@ POSTINST = {
                      "install -d -o postgres -g postgres /etc/postgresql /var/lib/postgresql /run/postgresql && "
                      "pg_createcluster 15 main -- --no-sync",
 }
-
-Step = collections.namedtuple("Step", "heading where command files")
-
-
-def steps_of(page):
-    """Returns the commands of a page, in order. Fails if the page has a command outside of a `sh` block."""
-    text, steps, files = page.read_text(), [], {}
-    if stray := COMMAND_IN_PROSE.findall(BLOCK.sub("", text)):
-        raise harness.Failure(f"{page.name}: no test runs {stray}")
-    for block in BLOCK.finditer(text):
-        heading = re.findall(r"^## (.*)", text[:block.start()], re.MULTILINE)[-1]
-        first, body = block[2].split("\n", 1)
-        if block[1] == "yaml" and re.fullmatch(r"# \S+", first):
-            files[first[2:]] = block[2]
-        elif block[1] == "sh" and first.startswith("# on "):
-            for command in COMMAND.findall(body):
-                steps.append(Step(heading, first[5:], command, files))
-                files = {}
-        else:
-            raise harness.Failure(f"{page.name}: a block under {heading!r} names neither a machine nor a file")
-    if files:
-        raise harness.Failure(f"{page.name}: no command uses {list(files)}")
-    return steps
 
 
 def memory_directory():
@@ -120,8 +88,12 @@ class Host(Machine):
     def prepare(self, shared):
         self.shell("set -e; for own in /run /srv /usr/local/bin /usr/share/doc /var/log /var/www; do "
                    "[ ! -d $own ] || mount -t tmpfs -o mode=755 tmpfs $own; done; "
-                   f"mkdir /srv/home /srv/shared; mount --bind {shared} /srv/shared; "
+                   f"mkdir -p /srv/home /srv/shared /etc/firewall.d; mount --bind {shared} /srv/shared; "
                    f"cp -r {harness.ROOT}/systemd/examples /usr/share/doc/muster")
+
+    def share_muster(self):
+        """Lets users other than root run muster."""
+        self.run('install "$(command -v muster)" /usr/local/bin')
 
     def run(self, command, text="", seconds=60):
         """Runs a command that must succeed, and returns its output."""
@@ -154,13 +126,13 @@ class Recipe:
         self.workstation = self.add_host("workstation", "10.0.0.254")
         self.workstation.run("ip link add lan type bridge && ip address add 10.0.0.254/24 dev lan && "
                              "ip link set lan up")
-        self.nodes = {name: self.add_host(name, f"10.0.0.{name[1:]}") for name in self.names}
+        self.nodes = {name: self.add_host(name, ADDRESSES[name]) for name in self.names}
         for name, node in self.nodes.items():
             subprocess.run(["ip", "link", "add", name, "netns", self.workstation.inside, "type", "veth",
                             "peer", "name", "eth0", "netns", node.inside], check=True)
             self.workstation.run(f"ip link set {name} master lan up")
             node.run(f"ip address add {node.address}/24 dev eth0 && ip link set eth0 up")
-        self.admin = self.nodes["n1"]
+        self.admin = self.nodes[self.names[0]]
 
     def tearDown(self):
         for node in self.nodes.values():
@@ -174,14 +146,14 @@ class Recipe:
 
     def create_cluster(self):
         """Creates a secured cluster of three masters and a token for the workstation, as in INSTALLING.md."""
-        first, *others = self.nodes.values()
-        first.run(f"muster init --name n1 --advertise {first.address} && systemctl enable --now muster")
-        token = self.wait_for(lambda: first.run("muster token create --role master --uses 2"), "a join token").strip()
+        first, *others = (self.nodes[name] for name in ("n1", "n2", "n3"))
+        first.run(f"sudo muster init --name n1 --advertise {first.address} && sudo systemctl enable --now muster")
+        token = self.wait_for(lambda: first.run("sudo muster token create --role master --uses 2"), "a join token")
         for node in others:
-            node.run(f"muster join --token {token} --name {node.name} --advertise {node.address} {first.address}:7948 "
-                     "&& systemctl enable --now muster")
-        self.workstation.run("umask 077; cat >admin.token", first.run("muster token create --role admin"))
-        self.workstation.run("cat >ca.pem", first.run("cat /var/lib/muster/identity/ca.pem"))
+            node.run(f"sudo muster join --token {token.strip()} --name {node.name} --advertise {node.address} "
+                     f"{first.address}:7948 && sudo systemctl enable --now muster")
+        self.workstation.run("umask 077; cat >admin.token", first.run("sudo muster token create --role admin"))
+        self.workstation.run("cat >ca.pem", first.run("sudo cat /var/lib/muster/identity/ca.pem"))
         self.workstation.environment.update(MUSTER_TOKEN_FILE="admin.token", MUSTER_CA="ca.pem",
                                             MUSTER_HTTP_ADDRESS=f"{first.address}:7948")
         self.admin = self.workstation
@@ -196,8 +168,6 @@ class Recipe:
     def hosts(self, where):
         if where in ("your workstation", "a client"):
             return [self.workstation]
-        if where == "the active node":
-            return [self.nodes[self.holder()]]
         return [self.nodes[name] for name in re.split(", | and ", where)]
 
     def follow(self, heading, until=None):
@@ -288,12 +258,12 @@ class WebService(Recipe, unittest.TestCase):
         self.assertNotEqual(self.holder(), first)
         self.wait_for(lambda: sum(one["node"] != first for one in self.instances("shop")) == 3, "the replacement")
         for _ in range(6):
-            self.workstation.run(f"curl -fsS -H 'Host: shop.example' http://{FLOATING_IP}/")
+            self.workstation.run(f"curl -fsS -H 'Host: www.shop.example' http://{FLOATING_IP}/")
         self.assert_all_was_run()
 
 
 class FloatingIp(Recipe, unittest.TestCase):
-    page, names = "floating-ip.md", ("n1", "n2")
+    page, names = "floating-ip.md", ("web1", "web2")
 
     def wait_served_by(self, name):
         self.repeat(self.workstation, f"curl -fsS -m 1 http://{FLOATING_IP}/", f"^{name}$")
@@ -301,32 +271,35 @@ class FloatingIp(Recipe, unittest.TestCase):
     def wait_both_ready(self):
         self.wait_for(lambda: len(self.instances("vip")) == 2, "both instances to be ready")
 
-    def test_the_floating_ip_moves_away_from_a_stopped_nginx_and_a_dead_master(self):
+    def test_the_floating_ip_moves_away_from_a_failing_nginx_and_a_dead_master(self):
+        self.follow("Install nginx")
         self.follow("Create the cluster")
         self.follow("Add the floating IP", {"sudo muster workloads": " active "})
         self.wait_both_ready()
         first = self.holder()
         second, = set(self.nodes) - {first}
         self.wait_served_by(first)
-
-        self.follow("Test a failover", {"curl": f"^{second}$"})
-        self.wait_both_ready()
-        self.assertEqual(self.holder(), second)
-        self.assert_all_was_run()
+        self.fail_nginx(first, second)
 
         # The hard case: the node that dies has the address and is the only master.
-        if second != "n1":
-            self.nodes[second].run("systemctl stop nginx")
-            self.wait_served_by("n1")
-            self.nodes[second].run("systemctl start nginx")
-            self.wait_both_ready()
-        self.power_off("n1")
-        self.wait_served_by("n2")
+        if second != "web1":
+            self.fail_nginx("web2", "web1")
+        self.power_off("web1")
+        self.follow("Test a failover", {"curl": "^web2$"})
+        self.assertEqual({step.heading for step in self.steps}, {"Use an existing cluster"})  # needs three masters
+
+    def fail_nginx(self, name, successor):
+        """Makes nginx answer with errors until the address has moved. The address must not move back."""
+        self.nodes[name].run("mv /var/www/html /var/www/away")
+        self.wait_served_by(successor)
+        self.nodes[name].run("mv /var/www/away /var/www/html")
+        self.wait_both_ready()
+        self.assertEqual(self.holder(), successor)
 
 
 @unittest.skipUnless(os.path.exists("/usr/lib/postgresql/15/bin/postgres"), "the recipe is for PostgreSQL 15")
 class PostgreSQL(Recipe, unittest.TestCase):
-    page = "postgresql.md"
+    page, floating_ip = "postgresql.md", "10.0.0.52"
 
     def wait_primary(self, name):
         question = "select count(*) from pg_stat_replication where state = 'streaming'"
@@ -335,6 +308,7 @@ class PostgreSQL(Recipe, unittest.TestCase):
 
     def test_rows_survive_a_switch_and_a_failover(self):
         self.create_cluster()
+        self.follow("Open the firewall")
         self.follow("Install PostgreSQL")
         self.follow("Start the group")
         self.wait_primary("n1")
@@ -343,7 +317,7 @@ class PostgreSQL(Recipe, unittest.TestCase):
 
         self.power_off("n2")
         self.assertNotEqual(self.holder(), "n2")
-        outputs = self.follow("Test a failover", {'psql -h 10.0.0.50 -U postgres -c "insert': "^INSERT 0 1$"})
+        outputs = self.follow("Test a failover", {'psql -h 10.0.0.52 -U postgres -c "insert': "^INSERT 0 1$"})
         rows = next(output for command, output in outputs.items() if "select" in command)
         self.assertRegex(rows, r" book\n pen\n\(2 rows\)")
         self.assert_all_was_run()
@@ -371,6 +345,7 @@ class Redis(Recipe, unittest.TestCase):
 
     def test_a_key_survives_a_switch_and_a_failover_and_a_standby_that_is_behind_is_not_promoted(self):
         self.create_cluster()
+        self.follow("Open the firewall")
         self.follow("Install Redis")
         self.follow("Start the group", {"REDISCLI_AUTH": "^OK$"})
         self.wait_standbys()  # the write needs only one standby, but the switch is refused unless n2 is ready
@@ -397,6 +372,8 @@ class Https(Recipe, unittest.TestCase):
 
     def test_both_load_balancers_serve_the_certificate_and_its_renewal(self):
         self.create_cluster()
+        for node in self.nodes.values():
+            node.share_muster()
         ca = Pebble(self, ("10.0.0.1", "10.0.0.2"))
         self.follow("Install the programs")
         self.follow("Prepare the job")
@@ -440,6 +417,31 @@ class Pages(unittest.TestCase):
     def test_each_recipe_has_a_test(self):
         self.assertEqual({page.name for page in RECIPES.glob("*.md")},
                          {test.page for test in Recipe.__subclasses__() if test.page})
+
+    def owners(self, pattern, without=()):
+        """Returns the pages on which each match of the pattern occurs, in a command or a file."""
+        found = {}
+        for page in RECIPES.glob("*.md"):
+            for step in steps_of(page):
+                if step.heading not in without:
+                    for match in re.findall(pattern, "\n".join([step.command, *step.files.values()]), re.MULTILINE):
+                        found.setdefault(match, set()).add(page.name)
+        return found
+
+    def test_each_recipe_has_its_own_label_key(self):
+        self.assertCountEqual(self.owners(r"muster node label \S+ (\w+)=").values(),
+                              [{page.name} for page in RECIPES.glob("*.md")])
+
+    def test_no_two_recipes_share_a_workload_a_host_name_or_a_floating_ip(self):
+        own_cluster = ("Add the floating IP", "Test a failover")
+        for pattern in (r"^name: (\S+)", r"host: ([\w.]+)", r"(?:ip: |-h )(10\.0\.0\.5\d)"):
+            owners = self.owners(pattern, own_cluster)
+            self.assertGreater(len(owners), 1, pattern)
+            self.assertEqual({match: pages for match, pages in owners.items() if len(pages) > 1}, {})
+
+    def test_the_agent_restarts_only_with_a_valid_configuration(self):
+        self.assertEqual(set(self.owners(r"^.*systemctl restart muster")),
+                         {"sudo muster validate -f /etc/muster/muster.yaml && sudo systemctl restart muster"})
 
 
 if __name__ == "__main__":

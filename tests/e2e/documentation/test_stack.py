@@ -11,6 +11,7 @@ import unittest
 import cluster as harness
 from documentation import test_recipes
 from pebble import Pebble
+from recipe_pages import RECIPES, steps_of
 
 LOAD_BALANCERS = ("10.0.0.1", "10.0.0.2")
 APPLY = "muster apply -f shop --prune stack=shop"
@@ -28,7 +29,7 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
         return json.loads(self.admin.run(f"muster workloads {name} -o json"))
 
     def follow_page(self, page, *headings):
-        for step in test_recipes.steps_of(test_recipes.RECIPES / page):
+        for step in steps_of(RECIPES / page):
             if step.heading in headings and not step.command.startswith(("cp ", "muster apply")):
                 self.steps = [step]
                 self.next_command()
@@ -43,6 +44,9 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
 
     def install_stack(self):
         self.create_cluster()
+        for name, node in self.nodes.items():
+            node.share_muster()
+            self.admin.run(f"muster node label {name} role=database")
         self.ca = Pebble(self, LOAD_BALANCERS)
         self.follow_page("postgresql.md", "Install PostgreSQL")
         self.nodes["n1"].run("sed -i '1i host shop all all scram-sha-256' /var/lib/postgresql/group/pg_hba.conf && "

@@ -5,7 +5,9 @@
 release_suites() {
   local name
   echo "test test all"
-  for name in systemd upgrade packages slow-links incidents client-view stack arm64; do echo "$name test-$name"; done
+  for name in systemd upgrade packages recipes slow-links incidents client-view stack arm64; do
+    echo "$name test-$name"
+  done
   echo "limits bench limits"
   echo "torture torture"
   echo "fleet fleet --nodes 200 --minutes 11"

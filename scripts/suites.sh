@@ -21,7 +21,8 @@ systemd_file() {
   local bed=$PWD/build/bed-$1 status=0
   mkdir -p "$bed"
   ln -sf ../bed/rootfs ../bed/rootfs.key "$bed"
-  as_root env MUSTER_BED="$bed" /usr/bin/python3 "tests/systemd/$1_test.py" "${@:2}" >"$bed/output" 2>&1 || status=1
+  as_root env MUSTER_BED="$bed" ${MUSTER_RECIPES:+"MUSTER_RECIPES=$MUSTER_RECIPES"} \
+    /usr/bin/python3 "tests/systemd/$1_test.py" "${@:2}" >"$bed/output" 2>&1 || status=1
   cat "$bed/output"
   return "$status"
 }
@@ -54,8 +55,8 @@ test_systemd() {
   package_for_systemd
   for file in tests/systemd/*_test.py; do
     name=$(basename "$file" _test.py)
-    # These need a second build, or a second Debian release.
-    [[ $name == upgrade || $name == distributions ]] || files+=("$name${1:+ ${*@Q}}")
+    # These have their own commands.
+    [[ $name == upgrade || $name == distributions || $name == recipes ]] || files+=("$name${1:+ ${*@Q}}")
   done
   systemd_files "${files[@]}"
 }

@@ -2,16 +2,17 @@
 # bed.sh WORKDIR COMMAND ...  -- a cluster of real systemd nodes on one machine.
 #   up N              create the switch, boot n1..nN and wait until they run
 #   start|stop NODE   boot / orderly shutdown
-#   start NODE NETNS [OPTION...]   boot in that network namespace (a path), with more options for nspawn
+#   start NODE NETNS [OPTION...]   boot in that network namespace (a path, or empty), with more options for nspawn
 #   kill NODE         power cut: take the link down first (so no FIN or RST is sent), then kill every process
 #   sh NODE CMD...    run CMD in the node
 #   wipe              kill and remove everything except WORKDIR/rootfs (rootfs.sh)
 # The nodes are 10.77.0.1..N on a bridge in a separate network namespace, so no packet leaves the test bed.
+# A node with a file WORKDIR/NODE/address has that address instead. The bridge is its router, at .254 of its /24.
 # A node's disk is WORKDIR/NODE/upper, an overlay on WORKDIR/rootfs. It survives stop and kill.
 # The machine needs root, systemd-container, iproute2 and procps, but no running systemd.
 # shellcheck disable=SC2016 # what is in single quotes is for other shells
 set -euo pipefail
-[ $# -ge 2 ] || { sed -n '2,12s/^# \{0,1\}//p' "$0"; exit 2; }
+[ $# -ge 2 ] || { sed -n '2,13s/^# \{0,1\}//p' "$0"; exit 2; }
 W=$(readlink -f "$1"); cmd=$2; shift 2
 ID=b$(cksum <<<"$W" | cut -c1-5)  # unique for each WORKDIR, so that the names of two beds never clash
 SW=$ID-sw
@@ -38,14 +39,18 @@ inn()  { local p; p=$(pid "$1") || { echo "$1 is not running" >&2; return 1; }
 v2()   { cat "$W/$1/cg2" 2>/dev/null || echo /nonexistent; }
 
 cable() {  # creates a new network namespace and veth pair for NODE
-  local n=$1 i=${1#n} ns=$ID-$1
+  local n=$1 i=${1#n} ns=$ID-$1 address
   unplug "$n"
   ip netns add "$ns"
   ip -n "$ns" link add eth0 address "02:77:00:00:00:$(printf %02x "$i")" type veth peer name "$n" netns "$SW"
   ip -n "$SW" link set "$n" master br0 up
   ip -n "$ns" link set lo up
   ip -n "$ns" link set eth0 up
-  ip -n "$ns" addr add "10.77.0.$i/24" dev eth0
+  address=$(cat "$W/$n/address" 2>/dev/null) || { ip -n "$ns" addr add "10.77.0.$i/24" dev eth0; return; }
+  ip -n "$ns" addr add "$address/24" dev eth0
+  ip -n "$ns" route add default via "${address%.*}.254"
+  ip -n "$SW" addr replace "${address%.*}.254/24" dev br0
+  ip netns exec "$SW" sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward'
 }
 start() {
   local n=$1 d=$W/$1 network=${2:-/run/netns/$ID-$1} lower=$W/rootfs c
@@ -53,8 +58,8 @@ start() {
   alive "$n" && return
   mkdir -p "$d/upper/etc" "$d/work" "$d/root"
   [ -s "$d/upper/etc/machine-id" ] || tr -d - </proc/sys/kernel/random/uuid > "$d/upper/etc/machine-id"
-  echo "$n" > "$d/upper/etc/hostname"
-  [ $# -gt 1 ] || cable "$n"
+  [ -s "$d/upper/etc/hostname" ] || echo "$n" > "$d/upper/etc/hostname"
+  [ -n "${2:-}" ] || cable "$n"
   # The node gets its own cgroup in every hierarchy. That cgroup is the root of the namespace that nspawn creates.
   for c in $(cgroups); do
     mkdir -p "$c/$n"
@@ -98,7 +103,7 @@ up)
   [ -e "$W/rootfs.key" ] || { echo "run rootfs.sh $W first" >&2; exit 1; }
   if ! ip netns list | grep -q "^$SW\b"; then
     ip netns add "$SW"; ip -n "$SW" link set lo up
-    ip -n "$SW" link add br0 type bridge stp_state 0 forward_delay 0
+    ip -n "$SW" link add br0 address 02:77:00:00:00:fe type bridge stp_state 0 forward_delay 0
     ip -n "$SW" link set br0 up
   fi
   for i in $(seq 1 "$1"); do start "n$i"; done

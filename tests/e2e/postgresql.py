@@ -38,21 +38,31 @@ class Database:
         self.members = [name for name, node in cluster.nodes.items() if not node.master]
         text = (EXAMPLES / "postgresql-group.yaml").read_text()
         text = text.replace("/usr/local/bin/postgresql-member.sh", str(self.prepare())).replace("10.0.0.50", ADDRESS)
-        cluster.apply(json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys}))
+        self.spec = json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys})
+        cluster.apply(self.spec)
 
     def prepare(self):
         """Initializes the database on the first worker. Returns the command that runs a member."""
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="muster-postgresql-"))
         shutil.chown(self.directory, "postgres")
         for name in self.members:
+            self.make_disk(self.directory / name)
+            shutil.chown(self.directory / name, "postgres")
             self.install(name, self.script)
         member = self.directory / "member"
-        member.write_text(f'#!/bin/sh\nPGBIN={PROGRAMS} PGDATA={self.directory}/$MUSTER_NODE '
+        member.write_text(f'#!/bin/sh\nPGBIN={PROGRAMS} PGDATA={self.directory}/$MUSTER_NODE/data '
                           f'exec {self.directory}/member-$MUSTER_NODE.sh "$@"\n')
         member.chmod(0o755)
         subprocess.run([member, "init", f"{lan.NETWORK}0/24"], user="postgres", cwd=self.directory, check=True,
                        env={"PATH": os.environ["PATH"], "MUSTER_NODE": self.members[0]})
         return member
+
+    def make_disk(self, path):
+        path.mkdir()
+
+    def data(self, name, suffix=""):
+        """Returns the data directory of a member, or with a suffix one of the files next to it."""
+        return self.directory / name / f"data{suffix}"
 
     def install(self, name, script):
         """Replaces the script of one node. A server that runs there keeps running."""

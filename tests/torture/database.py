@@ -5,10 +5,11 @@ import itertools
 import pathlib
 import socket
 import struct
+import subprocess
 import threading
 import time
 
-import bed  # noqa: F401  (finds tests/e2e)
+import bed
 import cluster as harness
 import lan
 import postgresql
@@ -20,6 +21,7 @@ RECOVER = 120.0  # seconds within which the group must accept writes, or have al
 NO_BRAKES = "failover: {flaps: 0, brake_percent: 100}\n"
 # Keeps the WAL small, because pg_rewind has to copy all of it, and every promotion adds a segment.
 SMALL_SERVER = "wal_keep_size = 64MB\nmin_wal_size = 32MB\nmax_wal_size = 64MB\nshared_buffers = 16MB\njit = off\n"
+QUERIES_HOLD_REPLAY = "max_standby_streaming_delay = -1\n"  # so a failover that waits for a query never ends
 INSERT = "insert into written values ({}) returning left(pg_walfile_name(pg_current_wal_lsn()), 8)"
 
 Commit = collections.namedtuple("Commit", "number began host timeline")
@@ -106,20 +108,31 @@ class Group(postgresql.Database):
         with contextlib.ExitStack() as stack:
             cluster = stack.enter_context(lan.Lan(masters=masters, workers=3, settings=NO_BRAKES, label="torture"))
             group = cls(cluster.start().wait_whole(), script, lease=f"{2 + harness.SCALE:g}s",
-                        restart={"initialDelay": "300ms", "maxDelay": "1s"})
+                        restart={"initialDelay": "300ms", "maxDelay": "1s"}, update={"minReady": "1s"})
             stack.callback(group.close)
             stack.callback(cluster.close)
             group.wait_whole()
             query(ADDRESS, "create table written (number bigint)")
             stack.callback(group.stop_clients)
+            group.commits, group.numbers = [], itertools.count()
             group.start_clients()
             yield group
 
     def prepare(self):
         member = super().prepare()
-        with open(self.directory / self.members[0] / "postgresql.conf", "a") as settings:
-            settings.write(SMALL_SERVER)
+        with open(self.data(self.members[0]) / "postgresql.conf", "a") as settings:
+            settings.write(SMALL_SERVER + QUERIES_HOLD_REPLAY)
         return member
+
+    def make_disk(self, path):
+        """Each member has its own file system, so that a fault can fill it."""
+        super().make_disk(path)
+        bed.run(["mount", "-t", "tmpfs", "-o", "size=1g", "tmpfs", path])
+
+    def close(self):
+        for name in self.members:
+            subprocess.run(["umount", "--lazy", self.directory / name], check=False, capture_output=True)
+        super().close()
 
     def address(self, name):
         return self.cluster.nodes[name].address
@@ -145,7 +158,7 @@ class Group(postgresql.Database):
 
     # --- clients ---------------------------------------------------------------------------------------------
     def start_clients(self):
-        self.commits, self.numbers, self.ended = [], itertools.count(), threading.Event()
+        self.ended = threading.Event()
         hosts = [ADDRESS, ADDRESS, *map(self.address, self.members)]
         self.clients = [threading.Thread(target=self.write, args=(host,), daemon=True) for host in hosts]
         for client in self.clients:

@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import itertools
+import os
 import random
 import shutil
 import signal
@@ -10,17 +11,33 @@ import time
 
 import bed
 import cluster as harness
-from database import ADDRESS, Violation, query
+from database import ADDRESS, Connection, Violation, query
 
 NAMES = ["kill_primary", "cut_primary", "freeze_primary", "kill_server", "switch", "drain", "switch_twice",
          "fail_twice", "kill_in_promote", "cut_in_promote", "switch_in_promote", "drain_in_promote",
          "lagging_standby", "reuse_timeline", "two_diverged", "kill_all", "empty_directory", "interrupt_rewind",
-         "interrupt_clone", "missing_log", "stale_standby", "corrupt_standby"]
-SLOW = {"missing_log", "stale_standby", "corrupt_standby"}  # these come up only in every third round
+         "interrupt_clone", "missing_log", "stale_standby", "corrupt_standby", "full_disk", "filter_port",
+         "long_query", "lower_settings", "raise_on_one"]
+SLOW = {"missing_log", "stale_standby", "corrupt_standby", "lower_settings"}  # these come up only in every third round
+# Only packets with data are refused, so muster's probes of the port still connect.
 REFUSE = """table inet refuse {{
-  chain input {{ type filter hook input priority 0; ip saddr {{ {} }} tcp dport 5432 reject with tcp reset; }}
+  chain input {{
+    type filter hook input priority 0; ip saddr {{ {} }} tcp dport 5432 tcp flags psh reject with tcp reset;
+  }}
 }}
 """
+FILTER = """table inet refuse {
+  chain input { type filter hook input priority 0; iifname eth0 tcp dport 5432 drop; }
+}
+"""
+# The isolation level of a reader on a standby, statements whose replay waits for that reader, and the wait event.
+CONFLICTS = {"snapshot": ("repeatable read", ["delete from {}", "vacuum (truncate off) {}"],
+                          "RecoveryConflictSnapshot"),
+             "lock": ("read committed", ["truncate {}"], "relation")}
+HIGH = {"max_connections": 120, "max_worker_processes": 10, "max_wal_senders": 12, "max_prepared_transactions": 5,
+        "max_locks_per_transaction": 96}
+LOW = {"max_connections": 40, "max_worker_processes": 4, "max_wal_senders": 8, "max_prepared_transactions": 0,
+       "max_locks_per_transaction": 32}
 UNREPLICATED = "set synchronous_commit = local; create table {} as select repeat('x', 1000) from generate_series(1, {})"
 
 
@@ -29,7 +46,7 @@ class Faults:
 
     def __init__(self, group, rng):
         self.group, self.cluster, self.rng = group, group.cluster, rng
-        self.cuts, self.drained, self.refusing = set(), set(), set()
+        self.cuts, self.drained, self.refusing, self.filled = set(), set(), set(), set()
         self.tables = 0
 
     # --- steps -----------------------------------------------------------------------------------------------
@@ -63,8 +80,18 @@ class Faults:
         self.nft(name, REFUSE.format(", ".join(map(self.group.address, clients))))
         self.refusing.add(name)
 
+    def fill(self, name, leave=0):
+        """Fills the disk of a member until at most `leave` bytes are free."""
+        self.filled.add(name)
+        with open(self.data(name, ".filler"), "ab") as filler:
+            while (room := shutil.disk_usage(filler.name).free - leave) > 0:
+                with contextlib.suppress(OSError):  # the server has taken some of the room
+                    os.posix_fallocate(filler.fileno(), os.fstat(filler.fileno()).st_size, room)
+
     def heal(self, *names):
         for name in names or self.group.members:
+            if name in self.filled:
+                self.data(name, ".filler").unlink()
             if name in self.refusing:
                 self.nft(name, "delete table inet refuse")
             if name in self.cuts:
@@ -72,7 +99,7 @@ class Faults:
             self.cluster.start(name)
             if name in self.drained:
                 self.command("node", "uncordon", name)
-            for faulty in (self.refusing, self.cuts, self.drained):
+            for faulty in (self.refusing, self.cuts, self.drained, self.filled):
                 faulty.discard(name)
 
     def standby(self, primary):
@@ -119,13 +146,13 @@ class Faults:
         """Promotes a member that no standby can reach, lets it write a table, and kills it. Returns the table name."""
         self.refuse(name, *self.group.others(name))
         self.switch_to(name)
-        self.group.wait(lambda: self.group.is_primary(name), f"{name} to leave recovery")
-        table = self.write_unreplicated(name, 20000)
+        table = self.group.wait(lambda: self.group.is_primary(name) and self.write_unreplicated(name, 20000),
+                                f"{name} to take a write")  # the promotion may restart the server to lower settings
         self.kill(name)
         return table
 
     def data(self, name, suffix=""):
-        return self.group.directory / f"{name}{suffix}"
+        return self.group.data(name, suffix)
 
     def wipe(self, name):
         self.kill(name)
@@ -143,6 +170,56 @@ class Faults:
         harness.pause(delay)
         self.kill(*victims)
         return victims
+
+    def wait_replay(self, name, event):
+        self.group.wait(lambda: query(self.group.address(name), "select wait_event from pg_stat_activity "
+                                      "where backend_type = 'startup'") == [event], f"{name} to wait for {event}")
+
+    @contextlib.contextmanager
+    def replay_held_up(self, names, conflict):
+        """Keeps a transaction open on each of these standbys. They receive further commits, but do not replay them."""
+        isolation, statements, event = CONFLICTS[conflict]
+        self.tables += 1
+        table = f"alone{self.tables}"
+        query(ADDRESS, f"create table {table} as select generate_series(1, 1000)")
+        with contextlib.ExitStack() as stack:
+            for name in names:
+                self.group.wait(lambda: query(self.group.address(name), f"table {table}"), f"{table} on {name}")
+                report = stack.enter_context(Connection(self.group.address(name), 5 * harness.SCALE))
+                report.query(f"begin isolation level {isolation}; select count(*) from {table}")
+            for statement in statements:
+                query(ADDRESS, statement.format(table))
+                self.group.wait_writes()  # vacuum removes only the rows that no running insert can see
+            for name in names:
+                self.wait_replay(name, event)
+            yield
+
+    def configure(self, name, settings):
+        for key, value in settings.items():
+            query(self.group.address(name), f"alter system set {key} = {value}")
+
+    def settings(self, name):
+        return {key: int(query(self.group.address(name), f"show {key}")[0]) for key in HIGH}
+
+    def roll(self):
+        """Restarts the members one after another."""
+        old = {one["instance"] for one in self.cluster.instances("db")}
+        self.command("restart", "db")
+        self.group.wait(lambda: not old & {one["instance"] for one in self.cluster.workload("db")["instances"]},
+                        "all members to be replaced")
+
+    def stop_and_apply(self):
+        self.cluster.remove("db")
+        self.cluster.apply(self.group.spec)
+
+    def release(self, settings, restart):
+        """Configures all members, restarts them with `restart`, and waits until all run with the settings."""
+        for name in self.group.members:
+            self.configure(name, settings)
+        restart()
+        for name in self.group.members:
+            self.group.wait(lambda: self.settings(name) == settings, f"{name} to run with {settings}", 0.3)
+        return self.group.check_whole()
 
     # --- faults ----------------------------------------------------------------------------------------------
     def kill_primary(self, primary):
@@ -296,6 +373,45 @@ class Faults:
         self.kill(name)
         for segment in self.data(name).glob("pg_wal/" + "?" * 24):
             segment.unlink()
+
+    def full_disk(self, primary):
+        """Another program takes all room on the primary's disk, including what the server frees."""
+        def has_moved():
+            self.fill(primary)
+            return self.group.primary() not in (primary, None)
+        self.group.wait(has_moved, f"a successor of {primary}, whose disk is full")
+        self.group.wait_writes()
+
+    def filter_port(self, primary):
+        """A firewall drops the packets of clients and standbys. The primary's own check still passes."""
+        self.nft(primary, FILTER)
+        self.refusing.add(primary)
+        self.successor(primary)
+
+    def long_query(self, primary):
+        """The primary dies while queries hold up the replay on one or both standbys."""
+        names = self.rng.sample(self.group.others(primary), self.rng.choice((1, 2)))
+        with self.replay_held_up(names, self.rng.choice(sorted(CONFLICTS))):
+            self.kill_primary(primary)
+
+    def lower_settings(self, _):
+        """Raises the settings that standbys depend on, and then lowers them."""
+        for settings in (HIGH, LOW):
+            self.release(settings, self.rng.choice((self.roll, self.stop_and_apply)))
+
+    def raise_on_one(self, primary):
+        """A standby with a higher max_connections is promoted. PostgreSQL pauses the replay on the other standby."""
+        name = self.standby(primary)
+        higher = max(self.settings(member)["max_connections"] for member in self.group.members) + 1
+        self.configure(name, {"max_connections": higher})
+        self.kill_server(name)
+        self.group.wait(lambda: self.settings(name)["max_connections"] == higher, f"{name} to restart")
+        self.group.wait_whole()
+        self.switch_to(name)
+        self.successor(primary)
+        self.group.check_whole()
+        for member in self.group.others(name):  # otherwise the next promotion lowers it, and the standbys restart
+            self.configure(member, {"max_connections": higher})
 
     def next_segment(self):
         self.group.wait_writes(1)

@@ -1,4 +1,4 @@
-"""Runs each file of tests in its own process, with its own clusters and, for root, its own network namespace."""
+"""Runs each file of tests in its own process, with its own clusters and, for root, its own network and mounts."""
 import collections
 import multiprocessing
 import multiprocessing.connection
@@ -13,6 +13,7 @@ import time
 import cluster as harness
 import lan
 
+CLONE_NEWNS = 0x20000
 FORK = multiprocessing.get_context("fork")
 FILE_SECONDS_MAX = 1800 * harness.SCALE
 Running = collections.namedtuple("Running", "process item report deadline")
@@ -29,6 +30,12 @@ def enter_own_network():
         subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
 
 
+def enter_own_mounts():
+    """Hides the file systems that this file mounts, such as a full disk, from the agents of other files."""
+    if lan.LIBC.unshare(CLONE_NEWNS) == 0:
+        subprocess.run(["mount", "--make-rslave", "/"], check=True)
+
+
 def add_interface():
     """Gives this file's network namespace an interface besides loopback, as every real machine has."""
     if has_own_network:
@@ -38,6 +45,7 @@ def add_interface():
 def work(function, item, report):
     signal.signal(signal.SIGINT, lambda *_: None)  # the parent sends SIGTERM, which must not interrupt the cleanup
     enter_own_network()
+    enter_own_mounts()
     report.write_bytes(pickle.dumps(function(item)))
 
 

@@ -119,6 +119,7 @@ bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const
   const WorkloadSpec& spec = record_.spec;
   const NodeRecord* node = home.empty() ? nullptr : draft_.occupancy().node(home);
   if (node == nullptr || is_ruled_out(*node, record_)) return false;
+  if (node->maintenance == Maintenance::Draining && (spec.group || !fails_over(spec))) return true;
   if (fails_over(spec)) {
     return leaving == nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
            node->conditions.empty() && !(record_.roll.open() && record_.roll.refused_on == home);
@@ -126,7 +127,6 @@ bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const
   if (leaving != nullptr && spec.restart.moves != 0 &&
       given_up(record_, *leaving) == GivenUp::There)
     return false;
-  if (node->maintenance == Maintenance::Draining) return true;
   if (node->state == NodeState::Left) {
     return node->maintenance == Maintenance::Cordoned ||
            draft_.now() < draft_.since(node->since) + kLeftFor;

@@ -70,6 +70,17 @@ std::size_t AvailabilityChecker::required(const ClusterState& state,
   const bool one_per_node = spec->port != 0 || spec->on_every_node || spec->group;
   std::size_t wanted = spec->on_every_node ? nodes : record.replicas();
   wanted = one_per_node ? std::min(wanted, nodes) : nodes == 0 ? 0 : wanted;
+  // A member does not leave its data on a node that is drained.
+  if (spec->group && is_replaced_at_home(*spec)) {
+    std::map<std::uint32_t, NodeName> homes;
+    for (const IndexHome& home : record.homes) homes[home.index] = home.node;
+    const auto away = std::ranges::count_if(homes, [&](const auto& home) {
+      const auto node = state.nodes.find(home.second);
+      return node != state.nodes.end() && node->second.maintenance == Maintenance::Draining;
+    });
+    const std::size_t all = record.replicas();
+    wanted = std::min(wanted, all - std::min(all, static_cast<std::size_t>(away)));
+  }
   // A rollout that has no room beside the old instances stops one of them first.
   if (one_per_node && record.roll.open() && wanted != 0) --wanted;
   return spec->floating_address ? std::min<std::size_t>(wanted, 1) : wanted;

@@ -137,8 +137,7 @@ struct KeepsData : testing::Test {
   }
 
   void drain() {
-    // A group and a unit with a lease are made to continue on another node.
-    may_move = spec.group || (spec.exclusive && !has_data_volume(spec));
+    may_move = spec.exclusive && !has_data_volume(spec);  // such a unit has declared no data
     write(MaintainNode{homes.at(0), Maintenance::Draining, 30s});
     ASSERT_TRUE(run_until([&] { return placements_on(state(), homes.at(0)).empty(); }, 2min));
     ASSERT_TRUE(lasts(10s));

@@ -246,7 +246,7 @@ TEST_F(GroupPlanTest, InADrainTheActiveMemberHandsOverAtOnce) {
   EXPECT_EQ(activated[0].instance, 2U);
   EXPECT_FALSE(activated[0].forced);
   EXPECT_EQ(finish(), Ids{1});
-  EXPECT_EQ(where("db"), (Names{"n2", "n3"}));
+  EXPECT_EQ(where("db"), Names{"n2"}) << "its data is on n1";
 }
 
 TEST_F(GroupPlanTest, ScalingDownKeepsTheActiveMemberUnlessItScalesToZero) {

@@ -96,4 +96,32 @@ struct StoredAlertingConfig {
 // limits above.
 [[nodiscard]] Status check_alert(const AlertRecord& alert);
 
+// Which alerts nobody wants to hear of for a while.
+enum class MatchKind {
+  Equal,
+  NotEqual,
+  Like,  // * stands for any text
+  NotLike,
+  Regex,  // RE2, of the whole value; since version 4
+  NotRegex,
+};
+// "==", "!=", "~", "!~", "=~", "!=~".
+[[nodiscard]] std::string_view to_text(MatchKind kind);
+struct Matcher {
+  std::string label;
+  MatchKind kind = MatchKind::Equal;
+  std::string value;
+  bool operator==(const Matcher&) const = default;
+};
+struct SilenceRecord {
+  std::vector<Matcher> matchers;  // all must match; a label that is missing is empty
+  WallTime starts{};
+  WallTime ends{};
+  std::string created_by;
+  std::string comment;
+  bool is_downtime = false;  // planned, of what its only matcher names; since 0.11
+  std::string during{};      // the time interval in which it recurs (alerting/recurring_silences.h)
+  bool operator==(const SilenceRecord&) const = default;
+};
+
 }  // namespace muster

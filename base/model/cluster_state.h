@@ -169,6 +169,7 @@ struct WorkloadRecord {
   // It has a lease, and the change that created it has pruned a workload with a lease, whose
   // instances end first. Cleared by its first instance. Since 0.12.
   bool follows_pruned = false;
+  BoxedOptional<FailedRelease> failed_release{};  // until it is acknowledged; since 0.12
   // How many copies it wants, unless it is a job or on every node.
   [[nodiscard]] std::uint32_t replicas() const { return count ? count->replicas : spec.replicas; }
   bool operator==(const WorkloadRecord&) const = default;
@@ -233,6 +234,9 @@ struct InstanceStatus {
   // With Phase::Running: it has been ready, and is unready only because its probe timed out. Since
   // 0.12.
   bool timed_out = false;
+  // These two: since 0.12.
+  bool owes_release = false;      // onRelease has yet to undo what promote or onAcquire has done
+  std::string release_failure{};  // of the last onRelease, until onAcquire runs again
   bool operator==(const InstanceStatus&) const = default;
 };
 
@@ -305,6 +309,7 @@ struct Placement {
   WallTime unready_since{};    // by the coordinator's clock; 0: since it was placed
   std::uint32_t start_ms = 0;  // of its recent starts, the longest InstanceStatus::start_ms
   NodeName drained_from{};     // of an exclusive one: the draining node that it may go back to
+  bool hands_over = false;     // it gives up its lease in a planned move; since 0.12
   // Restarts here, and moves: each was after one restart or more.
   [[nodiscard]] std::uint32_t setbacks() const {
     return status.restarts + static_cast<std::uint32_t>(given_up_on.size());
@@ -344,34 +349,6 @@ struct Rebalancing {
   InstanceId moving = 0;    // the last of them; 0: none yet
   WallTime moved_at{};
   bool operator==(const Rebalancing&) const = default;
-};
-
-// Which alerts nobody wants to hear of for a while.
-enum class MatchKind {
-  Equal,
-  NotEqual,
-  Like,  // * stands for any text
-  NotLike,
-  Regex,  // RE2, of the whole value; since version 4
-  NotRegex,
-};
-// "==", "!=", "~", "!~", "=~", "!=~".
-[[nodiscard]] std::string_view to_text(MatchKind kind);
-struct Matcher {
-  std::string label;
-  MatchKind kind = MatchKind::Equal;
-  std::string value;
-  bool operator==(const Matcher&) const = default;
-};
-struct SilenceRecord {
-  std::vector<Matcher> matchers;  // all must match; a label that is missing is empty
-  WallTime starts{};
-  WallTime ends{};
-  std::string created_by;
-  std::string comment;
-  bool is_downtime = false;  // planned, of what its only matcher names; since 0.11
-  std::string during{};      // the time interval in which it recurs (alerting/recurring_silences.h)
-  bool operator==(const SilenceRecord&) const = default;
 };
 
 // Which placements are of a workload, and which on a node; base/model/instance_index.h keeps it. It
@@ -475,6 +452,10 @@ struct ClusterState {
   HeldKeys held_keys;
   CowMap<InstanceId, SecondTry> second_tries;  // by the second instance; since 0.11
   CowMap<std::string, OutageLog> outages;      // by workload; since 0.11
+  // The instance numbers that may have been in use before the last restore, without a record in its
+  // snapshot. Only the coordinator reads them. Since 0.12.
+  InstanceId unrecorded_from = 0;
+  InstanceId unrecorded_below = 0;
   InstanceIndex instance_index;
   WorkloadIndex workload_index;
   DecisionBytes decision_bytes;

@@ -68,6 +68,9 @@ struct PlaceInstance {  // of an exclusive workload, it has every other copy sto
   std::optional<std::uint32_t> index{};
   bool is_second = false;  // it opens a SecondTry
   bool proven = false;     // with that: its revision has been ready somewhere
+  // Not 0: this instance runs there already, with a lease of this length. Since 0.12.
+  InstanceId adopted = 0;
+  Duration lease{0};
   bool operator==(const PlaceInstance&) const = default;
 };
 struct KeepSecond {  // ends a SecondTry; one whose second instance is stopped has failed

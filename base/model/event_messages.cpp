@@ -65,6 +65,9 @@ constexpr EventMessage kMessages[] = {
     {"committed", "instance {instance}: a quorum of the masters has committed that"},
     {"activated",
      "instance {instance} of {workload} on {node} is to be the active one: {reason}{actor}"},
+    {"on-release-failed",
+     "instance {instance} of {workload} on {node}: {reason}[{?called_off}; the move is called "
+     "off]"},
     {"instance-stopping", "instance {instance} of {workload} on {node} is being stopped: {reason}"},
     {"instance-stopped", "instance {instance} of {workload} on {node} ended: {reason}"},
     {"instance-kept",

@@ -97,6 +97,48 @@ bool stays_by_default(const WorkloadRecord& record, const Placement& placement) 
          record.spec.restart.elsewhere != true;
 }
 
+bool holds_successor_back(const ClusterState& state, const Placement& placement) {
+  if (!placement.status.owes_release || placement.lost) return false;
+  const auto node = state.nodes.find(placement.node);
+  const auto record = state.workloads.find(placement.workload);
+  return node != state.nodes.end() && node->second.state == NodeState::Alive &&
+         !node->second.cut_off && record != state.workloads.end() &&
+         (placement.hands_over || record->second.spec.await_release);
+}
+
+// Two nodes that both owe a release must not wait for each other.
+const Placement* release_awaited(const ClusterState& state, const std::string& workload,
+                                 const NodeName& node) {
+  const Placement* awaited = nullptr;
+  for (const Placement* one : placements_of(state, workload)) {
+    if (!holds_successor_back(state, *one)) continue;
+    if (one->node == node) return nullptr;
+    awaited = one;
+  }
+  return awaited;
+}
+
+Callback callback_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
+  if (record.spec.await_release) {
+    for (const Placement* one : placements_of(state, record.spec.name)) {
+      if (!one->status.release_failure.empty() && holds_successor_back(state, *one))
+        return {one->node, true};
+    }
+  }
+  if (!record.failed_release || !record.failed_release->called_off) return {};
+  const auto found = state.nodes.find(record.failed_release->node);
+  if (found == state.nodes.end()) return {};
+  const NodeRecord& node = found->second;
+  const bool is_drained = node.maintenance == Maintenance::Draining && now >= node.drain_by;
+  const bool stays = node.state == NodeState::Alive && !node.cut_off && !node.leaves();
+  return {stays && !is_drained ? found->first : NodeName()};
+}
+
+std::string called_off_text(const WorkloadRecord& record, const NodeName& node) {
+  return "it stays on " + node + ", where onRelease has failed: correct that, then run `muster " +
+         "acknowledge workload " + record.spec.name + "`";
+}
+
 bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status) {
   return status.phase == Phase::Ready && !status.paused &&
          (!has_active(spec) || status.standing == Standing::Active);

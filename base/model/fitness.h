@@ -49,6 +49,21 @@ inline constexpr const char* kUnreadyRemedy =
     "a `liveness` probe restarts a program that hangs, and `restart.elsewhere: true` lets one move "
     "that keeps nothing on its node";
 
+// Whether no instance on another node may get the lease before this one's onRelease has succeeded.
+[[nodiscard]] bool holds_successor_back(const ClusterState& state, const Placement& placement);
+// The instance whose onRelease an instance on `node` must wait for; null if there is none.
+[[nodiscard]] const Placement* release_awaited(const ClusterState& state,
+                                               const std::string& workload, const NodeName& node);
+// The node that keeps or gets back the lease, because onRelease has failed there.
+struct Callback {
+  NodeName node{};           // empty if there is none
+  bool is_required = false;  // no other node can get the lease
+};
+[[nodiscard]] Callback callback_of(const ClusterState& state, const WorkloadRecord& record,
+                                   WallTime now);
+// The reason for `muster workloads` why an instance stays on that node.
+[[nodiscard]] std::string called_off_text(const WorkloadRecord& record, const NodeName& node);
+
 // Whether the instance serves clients, according to its own status.
 [[nodiscard]] bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status);
 // Whether clients can reach the instance, as far as the masters know.

@@ -1,5 +1,8 @@
 #include "base/model/instance_index.h"
 
+#include <algorithm>
+#include <utility>
+
 namespace muster {
 namespace {
 
@@ -45,6 +48,16 @@ void index_placements(ClusterState& state) {
     index.on_node[it->second.node].push_back(it->first);
   }
   index.next = state.next_instance;
+}
+
+void insert_placement(ClusterState& state, Placement placement) {
+  const InstanceId instance = placement.instance;
+  InstanceIndex& index = state.instance_index;
+  if (instance < index.next) {
+    for (auto* list : {&index.of_workload[placement.workload], &index.on_node[placement.node]})
+      list->insert(std::ranges::lower_bound(*list, instance), instance);
+  }
+  state.placements.put(instance, std::move(placement));
 }
 
 void erase_placement(ClusterState& state, InstanceId instance) {

@@ -37,6 +37,12 @@ void edit_placements(ClusterState& state, const Placements& placements, const Ch
 }
 
 void index_placements(ClusterState& state);  // adds the new placements to the index
+void insert_placement(ClusterState& state, Placement placement);  // Pre: its number is not in use
+// Whether an instance with this number may have been placed after the restored snapshot was taken.
+[[nodiscard]] inline bool is_unrecorded(const ClusterState& state, InstanceId instance) {
+  return instance >= state.unrecorded_from && instance < state.unrecorded_below &&
+         !state.placements.contains(instance);
+}
 void erase_placement(ClusterState& state, InstanceId instance);  // Pre: the placement exists
 
 }  // namespace muster

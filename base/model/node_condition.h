@@ -110,6 +110,15 @@ inline constexpr std::size_t kStartFailuresMax = 64;  // per workload; the newes
 // After this time the node is tried again, because a missing dependency may have been installed.
 inline constexpr std::chrono::minutes kStartFailureLifetime{5};
 
+// The last onRelease of a workload on this node has failed.
+struct FailedRelease {
+  NodeName node;
+  WallTime at{};
+  std::string why;          // quotes the hook
+  bool called_off = false;  // the move was called off, and is not repeated automatically
+  bool operator==(const FailedRelease&) const = default;
+};
+
 // Records that a second instance was placed because the first was not ready in time.
 struct SecondTry {
   // Won: the second instance replaced the first. Won becomes Failed if the second soon fails too.

@@ -82,6 +82,18 @@ struct LastSeen {
   bool operator==(const LastSeen&) const = default;
 };
 inline constexpr std::size_t kLastSeenMax = 256;
+// What a restored cluster needs to adopt an instance of which it has no record.
+struct RunningInstance {
+  InstanceId instance = 0;
+  std::string workload;
+  std::uint64_t spec_digest = 0;  // digest_of() its spec, as it was assigned
+  std::uint16_t port = 0;         // this and the following: as in Placement
+  NamedPorts ports{};
+  std::optional<std::uint32_t> index{};
+  Duration lease{0};
+  bool exclusive = false;
+  bool operator==(const RunningInstance&) const = default;
+};
 struct Register {
   NodeInfo info;
   std::vector<InstanceStatus> instances;  // everything that runs there
@@ -93,7 +105,8 @@ struct Register {
   std::uint64_t nodes = 0;
   // The nodes that fell silent most recently, and its own node before this agent started.
   std::vector<LastSeen> last_seen{};
-  bool serves_https = false;  // it needs the certificates of routes; since 0.11
+  bool serves_https = false;               // it needs the certificates of routes; since 0.11
+  std::vector<RunningInstance> running{};  // since 0.12
   bool operator==(const Register&) const = default;
 };
 // A copy wants its workload's lease, or to keep it. One that an agent's next heartbeat does not
@@ -208,11 +221,20 @@ struct Assignment {
   std::uint64_t peer_list = 0;           // Promisers::version, if `peers` is that list; since 0.11
   std::string address{};  // only as an agent stores it: that of its node when it was started
   WallTime stopped_serving_at{};  // likewise: if that was without a coordinator, and still holds
+  std::uint64_t spec_digest = 0;  // likewise: RunningInstance::spec_digest
+  bool owes_release = false;      // likewise: InstanceStatus::owes_release, with awaitRelease
   bool operator==(const Assignment&) const = default;
 };
 struct RemovedAssignment {
   InstanceId instance = 0;
   bool operator==(const RemovedAssignment&) const = default;
+};
+struct ExclusiveUnit {  // a unit that may run on the node only under its workload's lease
+  std::string unit;
+  std::string workload;
+  WallTime applied_at{};  // a unit that was started earlier is reported, but not stopped
+  bool unmanaged = false;
+  bool operator==(const ExclusiveUnit&) const = default;
 };
 struct Assignments {  // the whole list of the node, unless `partial`
   std::uint64_t epoch = 0;
@@ -228,6 +250,7 @@ struct Assignments {  // the whole list of the node, unless `partial`
   // The secrets that routes name, if the node serves HTTPS. Always complete; version 0: there is no
   // such secret. Since 0.11.
   Pins certificates{};
+  std::vector<ExclusiveUnit> exclusive_units{};  // always complete; since 0.12
   bool operator==(const Assignments&) const = default;
 };
 struct Write {  // forwarded to the coordinator, which checks who may do it

@@ -148,30 +148,33 @@ const UpdateSpec& update_of(const WorkloadSpec& spec) {
   return spec.update ? *spec.update : defaults;
 }
 
-bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
-  WorkloadSpec counted = one;
-  counted.replicas = other.replicas;
-  counted.labels = other.labels;
-  counted.public_name = other.public_name;
-  counted.on_return = other.on_return;
-  counted.priority = other.priority;
-  counted.strategy = other.strategy;
-  counted.affinity = other.affinity;
-  counted.after = other.after;
-  counted.service = other.service;
-  counted.external = other.external;
-  counted.update = other.update;
-  counted.scale = other.scale;
-  counted.tolerations = other.tolerations;
-  counted.restart.immediate = other.restart.immediate;
-  counted.restart.elsewhere = other.restart.elsewhere;
-  if (counted.job && other.job) counted.job = other.job;
-  if (counted.group && other.group) {
-    counted.group->standbys = other.group->standbys;
-    counted.group->prefer = other.group->prefer;
-    counted.group->failback = other.group->failback;
+WorkloadSpec as_it_runs(WorkloadSpec spec) {
+  spec.replicas = 1;
+  spec.labels.clear();
+  spec.public_name.clear();
+  spec.on_return.reset();
+  spec.priority = 0;
+  spec.strategy = Strategy::Spread;
+  spec.affinity.clear();
+  spec.after.clear();
+  spec.service.reset();
+  spec.external.clear();
+  spec.update.reset();
+  spec.scale.reset();
+  spec.tolerations.clear();
+  spec.restart.immediate = Switch::Default;
+  spec.restart.elsewhere.reset();
+  if (spec.job) spec.job = JobSpec();
+  if (spec.group) {
+    spec.group->standbys = 1;
+    spec.group->prefer.clear();
+    spec.group->failback = false;
   }
-  return counted == other;
+  return spec;
+}
+
+bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other) {
+  return as_it_runs(one) == as_it_runs(other);
 }
 
 std::set<std::string> download_secrets_of(const Artifacts& artifacts,
@@ -286,8 +289,9 @@ std::uint32_t read_since(const WorkloadSpec& spec) {
                files, secret_env, on_file_change, update, scale, job, tolerations, max_pause,
                never_pauses, more_addresses, without_quorum, on_acquire, on_release, artifacts,
                image_pull_secret, named_ports, validate_files, stop_signal, kill_mode, template_env,
-               public_name] = spec;
+               public_name, await_release] = spec;
   const auto& [when, initial, cap, attempts, interval, moves, immediate, elsewhere] = restart;
+  if (await_release) return kRelease0_12;
   const std::uint32_t probes = probes_since(spec);
   // Only `immediate: true` needs 0.11. An older agent never restarts an instance immediately, so it
   // already behaves as `false` demands.

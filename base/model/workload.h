@@ -217,7 +217,8 @@ struct WorkloadSpec {
   std::string stop_signal{};  // such as "SIGQUIT"; empty: SIGTERM, or that of its image
   KillMode kill_mode = KillMode::ControlGroup;
   std::map<std::string, std::string> template_env{};  // variables, and a base/env_template.h each
-  std::string public_name{};  // on the status page; empty: it is not shown. Since 0.11
+  std::string public_name{};   // on the status page; empty: it is not shown. Since 0.11
+  bool await_release = false;  // a successor waits for `on_release` after a failure too; since 0.12
   bool operator==(const WorkloadSpec&) const = default;
 };
 
@@ -232,6 +233,8 @@ struct WorkloadSpec {
 // No copy could tell the two apart: they differ only in how many there are, or in wishes for the
 // next.
 [[nodiscard]] bool runs_the_same(const WorkloadSpec& one, const WorkloadSpec& other);
+// The spec with default values for everything that runs_the_same() ignores.
+[[nodiscard]] WorkloadSpec as_it_runs(WorkloadSpec spec);
 
 inline constexpr std::uint32_t kWorkloadInstancesMax = 1000;  // of one workload, but on every node
 // Why nobody can say how many copies it has but its file; empty: `scale` can.

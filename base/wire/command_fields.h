@@ -82,7 +82,9 @@ MESSAGE(PlaceInstance,
         list(9, "ports", &T::ports, kTextsMax),
         field(10, "index", &T::index),
         field(11, "is_second", &T::is_second),
-        field(12, "proven", &T::proven));
+        field(12, "proven", &T::proven),
+        field(13, "adopted", &T::adopted),
+        field(14, "lease_ns", &T::lease));
 MESSAGE(KeepSecond,
         "keep_second",
         field(1, "instance", &T::instance),

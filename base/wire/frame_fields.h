@@ -60,6 +60,16 @@ MESSAGE(rpc::LastSeen,
         field(1, "node", &T::node, Name{}),
         field(2, "ago_ms", &T::ago_ms),
         field(3, "instance", &T::instance));
+MESSAGE(rpc::RunningInstance,
+        "running_instance",
+        field(1, "instance", &T::instance),
+        field(2, "workload", &T::workload, Name{}),
+        field(3, "spec_digest", &T::spec_digest, Fixed{}),
+        field(4, "port", &T::port),
+        list(5, "ports", &T::ports, kTextsMax),
+        field(6, "index", &T::index),
+        field(7, "lease_ns", &T::lease),
+        field(8, "exclusive", &T::exclusive));
 MESSAGE(rpc::Register,
         "register",
         field(1, "info", &T::info, Required{}),
@@ -70,7 +80,8 @@ MESSAGE(rpc::Register,
         field(6, "config", &T::config, Optional{}),
         field(7, "nodes", &T::nodes, Fixed{}),
         list(8, "last_seen", &T::last_seen, rpc::kLastSeenMax),
-        field(9, "serves_https", &T::serves_https));
+        field(9, "serves_https", &T::serves_https),
+        list(10, "running", &T::running, kInstancesMax));
 
 MESSAGE(rpc::LeaseRequest,
         "lease_ask",
@@ -159,7 +170,9 @@ MESSAGE(rpc::Assignment,
         field(17, "index", &T::index),
         field(18, "peer_list", &T::peer_list),
         field(19, "address", &T::address, Text{kHostBytesMax}),
-        field(20, "stopped_serving_at_ms", &T::stopped_serving_at));
+        field(20, "stopped_serving_at_ms", &T::stopped_serving_at),
+        field(21, "spec_digest", &T::spec_digest, Fixed{}),
+        field(22, "owes_release", &T::owes_release));
 
 // An assignment as an agent stores it. The format version is passed in place of a key (kKey).
 struct StoredAssignment {};
@@ -176,6 +189,13 @@ MESSAGE(Prefetch,
 
 MESSAGE(rpc::RemovedAssignment, "removed_assignment", field(1, "instance", &T::instance));
 
+MESSAGE(rpc::ExclusiveUnit,
+        "exclusive_unit",
+        field(1, "unit", &T::unit, Text{kLabelBytesMax}),
+        field(2, "workload", &T::workload, Name{}),
+        field(3, "applied_at_ms", &T::applied_at),
+        field(4, "unmanaged", &T::unmanaged));
+
 MESSAGE(rpc::Assignments,
         "assignments",
         field(1, "epoch", &T::epoch),
@@ -185,7 +205,8 @@ MESSAGE(rpc::Assignments,
         list(5, "download_secrets", &T::download_secrets, kTextsMax),
         field(6, "partial", &T::partial),
         list(7, "removed", &T::removed, kInstancesMax),
-        list(8, "certificates", &T::certificates, kTextsMax));
+        list(8, "certificates", &T::certificates, kTextsMax),
+        list(9, "exclusive_units", &T::exclusive_units, kInstancesMax));
 
 MESSAGE(rpc::WitnessTarget,
         "witness_target",

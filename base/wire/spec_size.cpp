@@ -28,7 +28,42 @@ void add_size(const V& value, EncodedSize& size) {
   }
 }
 
+template <class V>
+void add_text(const V& value, std::string& text) {
+  if constexpr (std::is_same_v<V, std::string>) {
+    text.append(std::to_string(value.size())).append(":").append(value);
+  } else if constexpr (std::is_integral_v<V> || std::is_enum_v<V>) {
+    text.append(std::to_string(static_cast<std::uint64_t>(value))).append(";");
+  } else if constexpr (requires { value.has_value(); }) {
+    if (value) add_text(*value, text);
+  } else if constexpr (requires { value.second; }) {
+    add_text(value.first, text);
+    add_text(value.second, text);
+  } else if constexpr (requires { value.begin(); }) {
+    add_text(value.size(), text);
+    for (const auto& element : value) add_text(element, text);
+  } else if constexpr (requires { value.count(); }) {
+    add_text(value.count(), text);
+  } else {
+    static const V defaults{};
+    protobuf::Message<V>::kFields.parts.each([&](const auto& part) {
+      if constexpr (requires { value.*part.member; }) {
+        if (value.*part.member == defaults.*part.member) return;
+        add_text(part.number, text);
+        add_text(value.*part.member, text);
+      }
+    });
+    text += '.';
+  }
+}
+
 }  // namespace
+
+std::uint64_t digest_of(const WorkloadSpec& spec) {
+  std::string text;
+  add_text(as_it_runs(spec), text);
+  return fnv1a64(text);
+}
 
 EncodedSize encoded_size(const WorkloadSpec& spec) {
   EncodedSize size{.elements = 1};

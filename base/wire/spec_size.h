@@ -1,4 +1,4 @@
-// Estimates the encoded size of a spec or of its pins, without encoding them.
+// Estimates the encoded size of a spec or of its pins, and digests a spec, without encoding them.
 //
 // Pure. The limits in base/model/limits.h apply to these estimates, and apply() must reach the same
 // decision in every release. Therefore only strings and list elements count, and a new field
@@ -32,5 +32,9 @@ struct EncodedSize {
 [[nodiscard]] EncodedSize encoded_size(const WorkloadSpec& spec);
 [[nodiscard]] EncodedSize encoded_size(const CheckSpec& spec);
 [[nodiscard]] EncodedSize encoded_size(const Pins& pins);
+
+// Equal for specs of which runs_the_same() is true. Agents store it, so a new field changes nothing
+// while it has its default value.
+[[nodiscard]] std::uint64_t digest_of(const WorkloadSpec& spec);
 
 }  // namespace muster

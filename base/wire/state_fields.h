@@ -96,6 +96,13 @@ MESSAGE(ComponentFault,
         field(2, "trouble", &T::trouble, Text{kTextBytesMax}),
         field(3, "since_ms", &T::since));
 
+MESSAGE(FailedRelease,
+        "failed_release",
+        field(1, "node", &T::node, Name{}),
+        field(2, "at_ms", &T::at),
+        field(3, "why", &T::why, Text{kTextBytesMax}),
+        field(4, "called_off", &T::called_off));
+
 MESSAGE(StartFailure,
         "start_failure",
         field(1, "node", &T::node, Name{}),
@@ -166,7 +173,8 @@ MESSAGE(WorkloadRecord,
         field(15, "holder_unknown", &T::holder_unknown),
         field(16, "start_time", &T::start_time, Optional{}),
         list(17, "homes", &T::homes, 16 * kIndexHomesMax),
-        field(18, "follows_pruned", &T::follows_pruned));
+        field(18, "follows_pruned", &T::follows_pruned),
+        field(19, "failed_release", &T::failed_release));
 
 MESSAGE(InstanceStatus,
         "instance_status",
@@ -194,7 +202,9 @@ MESSAGE(InstanceStatus,
         field(22, "first_served_at_ms", &T::first_served_at),
         field(23, "failures", &T::failures),
         field(24, "excluded", &T::excluded, ZeroBased{}),
-        field(25, "timed_out", &T::timed_out));
+        field(25, "timed_out", &T::timed_out),
+        field(26, "owes_release", &T::owes_release),
+        field(27, "release_failure", &T::release_failure, Text{kTextBytesMax}));
 
 ENUMERATORS(Promiser::State, Added, Asked, Leaving, Withheld);
 MESSAGE(Promiser,
@@ -248,7 +258,8 @@ MESSAGE(Placement,
         field(35, "was_ready", &T::was_ready),
         field(36, "unready_since_ms", &T::unready_since),
         field(37, "start_ms", &T::start_ms),
-        field(38, "drained_from", &T::drained_from, NameOrNone{}));
+        field(38, "drained_from", &T::drained_from, NameOrNone{}),
+        field(39, "hands_over", &T::hands_over));
 
 struct Unplaceable {};
 MESSAGE(Unplaceable,
@@ -454,6 +465,8 @@ MESSAGE(ClusterState,
         field(61, "registered_bytes", &T::registered_bytes),
         entries(62, "second_tries", &T::second_tries, kDecodedRecordsMax),
         entries(63, "outages", &T::outages, kAnyCount),
+        field(64, "unrecorded_from", &T::unrecorded_from),
+        field(65, "unrecorded_below", &T::unrecorded_below),
         keys_and_values(27, "kv", &T::kv, kDecodedKeysMax, &T::kv_bytes),
         no_field(&T::kv_bytes),
         no_field(&T::held_keys),

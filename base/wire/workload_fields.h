@@ -309,6 +309,7 @@ MESSAGE(WorkloadSpec,
         field(60, "stop_signal", &T::stop_signal, Text{kLabelBytesMax}),
         field(61, "kill_mode", &T::kill_mode, ZeroBased{}),
         pairs(62, "template_env", &T::template_env),
-        field(63, "public_name", &T::public_name, Text{kLabelBytesMax}));
+        field(63, "public_name", &T::public_name, Text{kLabelBytesMax}),
+        field(64, "await_release", &T::await_release));
 
 }  // namespace muster::protobuf

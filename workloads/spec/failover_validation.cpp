@@ -120,6 +120,10 @@ void check_floating_addresses(const WorkloadSpec& spec, std::vector<Problem>& ou
     if (all.empty() && !command->empty())
       out.push_back({key, "has no meaning without floatingAddress"});
   }
+  if (spec.await_release && spec.on_release.empty())
+    out.push_back({"awaitRelease", "has no meaning without onRelease"});
+  if (spec.await_release && spec.without_quorum == WithoutQuorum::Takeover)
+    out.push_back({"awaitRelease", "cannot hold with withoutQuorum: takeover, which asks nobody"});
   if (spec.without_quorum == WithoutQuorum::Stay) return;
   if (!has_active(spec)) {
     out.push_back({"withoutQuorum", "is only for a group, or for replicas with a floatingAddress"});

@@ -110,7 +110,7 @@ void workload_keys(Spec& spec, Keys& keys) {
          host_volumes, after, service, auto_port, external, uses, files, secret_env, on_file_change,
          update, scale, job, tolerations, max_pause, never_pauses, more_addresses, without_quorum,
          on_acquire, on_release, artifacts, image_pull_secret, named_ports, validate_files,
-         stop_signal, kill_mode, template_env, public_name] = spec;
+         stop_signal, kill_mode, template_env, public_name, await_release] = spec;
   keys.name("name", name);
   keys.replica_count(replicas, on_every_node);
   keys.text("driver", driver);
@@ -152,6 +152,7 @@ void workload_keys(Spec& spec, Keys& keys) {
   keys.choice("withoutQuorum", without_quorum, WithoutQuorum::Takeover);
   keys.optional_command("onAcquire", on_acquire);
   keys.optional_command("onRelease", on_release);
+  keys.flag("awaitRelease", await_release);
   keys.part("group", group, [](auto& part, auto& in) { group_keys(part, in); });
   keys.choice("onReturn", on_return, OnReturn::LongestRunning);
   keys.optional_number("priority", priority);

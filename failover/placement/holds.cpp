@@ -48,8 +48,6 @@ bool PlacementHolds::is_lease_honoured(const Placement& placement) {
 // Pre: `placement` has failed or is lost.
 std::string PlacementHolds::why_not_given_up(const WorkloadRecord& record,
                                              const Placement& placement) {
-  if (draft_.nodes().has_lost(placement) && !done(placement) && brake_.holds(placement.node))
-    return brake_.why;
   if (is_lease_honoured(placement))
     return instance_text(placement) + " is out of reach, but its lease has not run out";
   if (placement.unconfirmed && !record.spec.job)
@@ -63,12 +61,19 @@ std::string PlacementHolds::why_no_failover(const WorkloadRecord& record, const 
   const bool to_blame = std::ranges::any_of(record.setbacks, [&](const Setback& one) {
     return draft_.now() < one.at + within && (one.moved_off == standby || one.moved_off.empty());
   });
-  return to_blame ? why_not_replaced(record, active) : why_not_given_up(record, active);
+  std::string why = why_not_given_up(record, active);
+  return why.empty() && to_blame ? why_flapping(record) : why;
 }
 
 std::string PlacementHolds::why_not_replaced(const WorkloadRecord& record,
                                              const Placement& placement) {
-  if (std::string why = why_not_given_up(record, placement); !why.empty()) return why;
+  if (draft_.nodes().has_lost(placement) && !done(placement) && brake_.holds(placement.node))
+    return brake_.why;
+  std::string why = why_not_given_up(record, placement);
+  return why.empty() ? why_flapping(record) : why;
+}
+
+std::string PlacementHolds::why_flapping(const WorkloadRecord& record) {
   const Brakes& brakes = draft_.context().brakes;
   const WallTime until = flapping_until(record.setbacks, brakes, draft_.now());
   if (until <= draft_.now()) return "";

@@ -27,8 +27,9 @@ class PlacementHolds {
   [[nodiscard]] Held held_back(const WorkloadRecord& record, const InstanceSets& instances);
   [[nodiscard]] std::string why_not_replaced(const WorkloadRecord& record,
                                              const Placement& placement);
-  // Like why_not_replaced(), for the active instance. An exhausted flap budget does not prevent a
-  // failover to a standby whose node has caused none of the earlier failovers.
+  // Like why_not_replaced(), for the active instance. A failover adds no load, so the brake does
+  // not prevent it. Nor does an exhausted flap budget, if the standby's node has caused none of the
+  // earlier failovers.
   [[nodiscard]] std::string why_no_failover(const WorkloadRecord& record, const Placement& active,
                                             const NodeName& standby);
   [[nodiscard]] std::string why_no_move(const Placement& replaced);
@@ -47,6 +48,7 @@ class PlacementHolds {
  private:
   [[nodiscard]] std::string why_not_given_up(const WorkloadRecord& record,
                                              const Placement& placement);
+  [[nodiscard]] std::string why_flapping(const WorkloadRecord& record);
   [[nodiscard]] std::string why_pruned_is_awaited();
   [[nodiscard]] bool is_lease_honoured(const Placement& placement);
   [[nodiscard]] bool has_only_just_reported(const NodeName& node, Duration wait);

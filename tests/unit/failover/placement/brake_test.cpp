@@ -93,7 +93,7 @@ TEST_F(BrakeTest, OneFailureInFiveHundredNodesDoesNotWaitForSilentNodes) {
   EXPECT_TRUE(waits("web", "more nodes are suspected"));
 }
 
-TEST_F(BrakeTest, NoStandbyTakesOverAndNewWorkIsPlaced) {
+TEST_F(BrakeTest, AStandbyTakesOverAndNewWorkIsPlacedButNothingIsReplaced) {
   WorkloadSpec db = group("db");
   db.affinity = {{"node", false, "n2"}, {"node", false, "n3"}};
   run(db);
@@ -101,15 +101,13 @@ TEST_F(BrakeTest, NoStandbyTakesOverAndNewWorkIsPlaced) {
   ASSERT_EQ(where("db"), (Names{"n1", "n4"}));
   ASSERT_EQ(where("one"), Names{"n2"});
   engage();
-  EXPECT_EQ(last.commands.size(), 1U);
-  EXPECT_TRUE(waits("db", "no standby takes over; too many nodes have failed"));
+  EXPECT_EQ(node_of(active()), "n4");
+  EXPECT_TRUE(only<PlaceInstance>(last.commands).empty());
+  EXPECT_TRUE(waits("one", "too many nodes have failed"));
   run(spec("new", 2));
   run(spec("web", 8));
   EXPECT_EQ(ready("new"), 2U);
   EXPECT_EQ(ready("web"), 5U) << "the one that was never there";
-  now(ReleaseBrake{});
-  turn();
-  EXPECT_EQ(node_of(active()), "n4");
 }
 
 TEST_F(BrakeTest, IsReleasedAtOnceWhenAllNodesReturnAndMovesNothingMeanwhile) {
@@ -222,7 +220,7 @@ TEST_F(FlapTest, AFlappingGroupDoesNotFailOverButCanBeDrained) {
   simulate_agents();
   drain("n1");
   finish();
-  EXPECT_EQ(where("db"), (Names{"n2", "n3"}));
+  EXPECT_EQ(where("db"), Names{"n2"});
 }
 
 TEST_F(FlapTest, ASilentNodeIsTheLastChoiceForALostInstance) {

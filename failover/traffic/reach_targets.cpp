@@ -68,12 +68,12 @@ std::optional<ReachTarget> reach_target(const ClusterState& state, ReachId id) {
   const WorkloadSpec& spec = spec_of(record->second, instance.revision);
   const BoxedOptional<ServiceSpec>& service = record->second.spec.service;
   const Threshold threshold = service ? service->loss_threshold : Threshold{};
-  if (!spec.readiness || !is_network_probe(*spec.readiness) || threshold.is_off)
-    return std::nullopt;
+  const bool is_repeated = spec.readiness && is_network_probe(*spec.readiness);
+  if ((!is_repeated && !spec.group) || threshold.is_off) return std::nullopt;
   if (id.is_floating &&
       !(spec.floating_address && (spec.exclusive || status.standing == Standing::Active)))
     return std::nullopt;
-  ProbeSpec probe = for_observers(*spec.readiness);
+  ProbeSpec probe = is_repeated ? for_observers(*spec.readiness) : ProbeSpec();
   // A server may count connections that never log in against their source, as MariaDB does.
   if (probe.kind == ProbeKind::Tcp && threshold == Threshold{}) return std::nullopt;
   if (probe.port == 0) probe.port = instance.port;
@@ -81,7 +81,8 @@ std::optional<ReachTarget> reach_target(const ClusterState& state, ReachId id) {
   probe.host = workloads::served_at(spec, probe.port, own);
   if (is_loopback(probe.host) && !is_loopback(own)) return std::nullopt;
   probe.timeout = kRules.timeout;
-  probe.period = std::clamp(spec.readiness->period, kRules.period_min, kRules.period_max);
+  probe.period = std::clamp(is_repeated ? spec.readiness->period : Duration{0}, kRules.period_min,
+                            kRules.period_max);
   if (id.is_floating) {
     const std::string& prefix = spec.floating_address->ip;
     probe.host = prefix.substr(0, prefix.find('/'));
@@ -132,7 +133,7 @@ void ReachTargets::note_changes(const ClusterState& state, Changes& changes) {
       note((is != nullptr ? is : was)->second);
     });
     state.workloads.changes_since(state_.workloads, [&](const auto* /*was*/, const auto* is) {
-      if (is == nullptr || !is->second.spec.readiness) return;
+      if (is == nullptr || (!is->second.spec.readiness && !is->second.spec.group)) return;
       for (const Placement* instance : placements_of(state, is->first)) note(*instance);
     });
   }

@@ -47,11 +47,15 @@ std::string actor_text(const Actor& by) {
          (by.address.empty() ? "" : " from " + by.address);
 }
 
-std::string changes_text(const MarkNode& c) {
+std::string changes_text(const MarkNode& c, const std::map<std::string, std::string>& replaced) {
   std::string text;
   const auto add = [&](const std::string& one) { text += (text.empty() ? "" : ", ") + one; };
-  for (const auto& [key, value] : c.labels)
+  for (const auto& [key, value] : c.labels) {
     add(value.empty() ? "no label " + key : ("label " + key).append("=").append(value));
+    const auto before = replaced.find(key);
+    if (before != replaced.end() && before->second != value)
+      text.append(" (was ").append(key).append("=").append(before->second).append(")");
+  }
   for (const Taint& taint : c.taints) add("taint " + to_text(taint));
   for (const Toleration& gone : c.untaints) add("no taint " + to_text(gone));
   return text;
@@ -93,8 +97,10 @@ Applying::Said Applying::operator()(const MarkNode& c) {
   Result<NodeRecord> next = marked(known->second, c);
   if (!next) return tl::unexpected(next.error());
   if (*next == known->second) return unchanged("node " + c.node + " is unchanged");
-  state_.nodes[c.node] = std::move(*next);
-  return events_.announce("node-changed", {"node", c.node}, {{"changes", changes_text(c)}});
+  NodeRecord before = std::exchange(state_.nodes[c.node], std::move(*next));
+  if (state_.version < kRelease0_12) before.info.labels.clear();
+  return events_.announce("node-changed", {"node", c.node},
+                          {{"changes", changes_text(c, before.info.labels)}});
 }
 
 Applying::Said Applying::operator()(const RetireNode& c) {

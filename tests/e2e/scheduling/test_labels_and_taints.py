@@ -54,7 +54,7 @@ class LabelsAndTaints(NodeHelpers, ClassCase):
         self.assertRegex(self.muster("node", "label", "n2", "disk-", "--dry-run"), "web.*n3")
         self.assertEqual((self.node("n2")["labels"], self.nodes_of()), ({"disk": "ssd"}, ["n2"]))
         with InstanceHistory(self.cluster) as course:
-            self.muster("node", "label", "n2", "disk=hdd")
+            self.assertIn("label disk=hdd (was disk=ssd)", self.muster("node", "label", "n2", "disk=hdd"))
             self.run_on("n3")
         self.assertEqual(course.fewest_ready(), 1)
         self.muster("node", "label", "n3", "disk-")

@@ -20,7 +20,8 @@ LeaseGrantor::LeaseGrantor(const ClusterState& state, NodeName self, std::uint64
 
 void LeaseGrantor::on_heard(const NodeName& node, Instant now) {
   table_.on_registered(node, now);
-  if (std::exchange(heard_[node], now) == kNever) lapse_check_ = now;
+  heard_[node] = now;
+  if (in_contact_.insert(node).second && needed_.contains(node)) lapse_check_ = began_;
 }
 
 bool LeaseGrantor::on_heartbeat(StreamId stream, const Requester& requester,
@@ -48,6 +49,7 @@ void LeaseGrantor::on_closed(StreamId stream) {
 }
 
 void LeaseGrantor::on_state(const ClusterState& state) {
+  if (!refused_.empty()) retry_at_ = began_;
   if (state.placements.shares_all_with(seen_)) return;
   const auto needs_lease = [&](const Placement& placement) {
     return placement.leased() && placement.wanted == Wanted::Run && !placement.lost &&
@@ -71,7 +73,6 @@ void LeaseGrantor::on_state(const ClusterState& state) {
   });
   seen_ = state.placements;
   lapse_check_ = needed_.empty() ? kNever : began_;
-  if (!refused_.empty()) retry_at_ = began_;
 }
 
 bool LeaseGrantor::take_confirmation_request() {
@@ -134,12 +135,15 @@ std::vector<NodeName> LeaseGrantor::take_lapsed(Instant now, Instant not_before)
     const Duration lease = *leases.begin();
     Instant& heard = heard_.try_emplace(node, began_).first->second;
     if (heard == kNever) continue;
-    const Instant lapses =
-        std::max(std::max(heard, table_.extended_until(node)) + lease, not_before);
+    const Instant from = std::max(heard, table_.extended_until(node));
+    const Instant lapses = std::max(from + lease, not_before);
+    const Instant overdue = std::max(from + lease / 2, not_before);
     if (now < lapses) {
-      lapse_check_ = std::min(lapse_check_, lapses);
+      if (now >= overdue && in_contact_.erase(node) != 0) overdue_.push_back(node);
+      lapse_check_ = std::min(lapse_check_, now < overdue ? overdue : lapses);
       continue;
     }
+    in_contact_.erase(node);
     heard = kNever;
     lapsed.push_back(node);
   }

@@ -46,6 +46,9 @@ class LeaseGrantor {
   // Returns the nodes that have sent nothing for the length of their shortest lease. Each lapse is
   // returned once.
   [[nodiscard]] std::vector<NodeName> take_lapsed(Instant now, Instant not_before = {});
+  // Returns the nodes that take_lapsed() has found silent for half that time, each silence once.
+  // They have reached this coordinator before.
+  [[nodiscard]] std::vector<NodeName> take_overdue() { return std::exchange(overdue_, {}); }
   [[nodiscard]] Instant deadline() const { return std::min(retry_at_, lapse_check_); }
 
   // Also true for a node with only a standby, because a standby acts after one lease without a
@@ -82,6 +85,8 @@ class LeaseGrantor {
   std::map<NodeName, std::multiset<Duration>> needed_;
   std::map<NodeName, Instant> heard_;  // the last contact with each node; kNever once it has lapsed
   std::map<NodeName, std::size_t> with_lease_;  // the number of instances with a lease on each node
+  std::set<NodeName> in_contact_;               // heard, and not overdue since
+  std::vector<NodeName> overdue_;
   Instant others_by_ = Instant::min();
   Instant lapse_check_ = kNever;
 };

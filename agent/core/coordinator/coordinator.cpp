@@ -173,6 +173,8 @@ void Coordinator::grant_leases(const ClusterState& state, Instant now) {
     verdicts_.on_lease_lapsed(node, now);
     dirty_ = true;
   }
+  for (const NodeName& node : granting.take_overdue())
+    term_->witnesses.ask_masters(state, node, now);
 }
 
 WallTime Coordinator::time(const ClusterState& state, WallTime own, Instant now) {

@@ -130,6 +130,9 @@ class Coordinator {
   [[nodiscard]] Instant deadline() const;
   [[nodiscard]] std::vector<CoordinatorEffect> take_effects();
 
+  [[nodiscard]] std::optional<Witnesses::Detour> take_detour() {
+    return term_ ? term_->witnesses.take_detour() : std::nullopt;
+  }
   [[nodiscard]] const AgentSessions& sessions() const { return sessions_; }
   [[nodiscard]] const FailureVerdicts& verdicts() const { return verdicts_; }
   // failover::Plan::waits of the last plan; null while this is not the coordinator.

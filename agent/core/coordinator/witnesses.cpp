@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include "agent/core/coordinator/agent_pacing.h"
+
 namespace muster::agent {
 namespace {
 
@@ -37,6 +39,7 @@ std::string evidence_of(const std::set<NodeName>& witnesses, Duration took) {
 void Witnesses::on_heartbeat(StreamId stream, const NodeName& node, const rpc::Heartbeat& beat,
                              Instant now) {
   heartbeats_.on_heartbeat(stream, beat, now);
+  holder_requests_.erase(node);
   on_alive(node);
 }
 
@@ -73,6 +76,11 @@ void Witnesses::reopen(const NodeName& node) {
 void Witnesses::on_report(const NodeName& witness, const rpc::WitnessReport& report, Instant now) {
   on_alive(witness);
   for (const NodeName& node : report.reached) {
+    if (const auto asked = holder_requests_.find(node);
+        asked != holder_requests_.end() && asked->second == report.id) {
+      holder_requests_.erase(asked);
+      detour_ = Detour{node, witness};
+    }
     const auto found = cases_.find(node);
     if (found != cases_.end() && report.id >= found->second.first_request) close(node);
   }
@@ -83,6 +91,26 @@ void Witnesses::on_report(const NodeName& witness, const rpc::WitnessReport& rep
     if (report.id < open.round_request || !open.asked.contains(witness)) continue;
     open.missed_by.insert(witness);
     if (open.missed_by.size() == kNeeded) on_missed(node, open, now);
+  }
+}
+
+// In a large cluster a new coordinator costs more than one failover. UDP alone is used, because the
+// kernel of a stalled agent still accepts connections.
+void Witnesses::ask_masters(const ClusterState& state, const NodeName& holder, Instant now) {
+  constexpr Duration kProgressWithin = std::chrono::seconds(1);
+  const auto record = state.nodes.find(holder);
+  const AgentSession* agent = sessions_.of_node(holder);
+  if (record == state.nodes.end() || record->second.state != NodeState::Alive ||
+      record->second.shutdown_notice || reconnect_wait(state.nodes.size()) != Duration{0} ||
+      (agent != nullptr && now < agent->progress_at + kProgressWithin))
+    return;
+  const rpc::WitnessRequest request{++last_request_, {{holder, record->second.info.gossip}}};
+  holder_requests_[holder] = request.id;
+  for (const auto& [name, master] : state.masters) {
+    const AgentSession* witness =
+        name == self_ || name == holder ? nullptr : sessions_.of_node(name);
+    if (witness != nullptr && can_be_asked(*witness))
+      effects_.emplace_back(SendFrame{sessions_.stream_of(name), request});
   }
 }
 

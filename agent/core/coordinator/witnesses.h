@@ -9,8 +9,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "agent/core/coordinator/agent_sessions.h"
@@ -41,6 +43,14 @@ class Witnesses {
 
   void on_alive(const NodeName& node);  // the node has registered or refuted a suspicion
   void on_suspected(const NodeName& node);
+
+  // Asks the other masters to ping a node that holds a lease and is silent.
+  void ask_masters(const ClusterState& state, const NodeName& holder, Instant now);
+  struct Detour {
+    NodeName holder;
+    NodeName master;  // has reached the holder, which is still silent here
+  };
+  [[nodiscard]] std::optional<Detour> take_detour() { return std::exchange(detour_, std::nullopt); }
 
   // Silence before `not_before` does not count. Returns true if failed() or missed() has changed.
   [[nodiscard]] bool step(const ClusterState& state, Instant not_before, Instant now);
@@ -88,6 +98,8 @@ class Witnesses {
   CowMap<NodeName, NodeRecord> nodes_;
   std::map<NodeName, int> to_open_;  // with the number of rounds that already count as missed
   Cases cases_;
+  std::map<NodeName, std::uint64_t> holder_requests_;  // of ask_masters(), until a heartbeat
+  std::optional<Detour> detour_;
   std::map<NodeName, std::string> failed_;
   std::set<NodeName> missed_;
   std::uint64_t last_request_ = 0;

@@ -107,7 +107,8 @@ class Master {
                 Instant now);
   [[nodiscard]] bool active() const { return coordinating_.has_value(); }  // it is the coordinator
   // Who should lead in place of this coordinator when it goes; 0: there is nobody, or it is none.
-  [[nodiscard]] MasterId successor(Instant now, bool in_turn = false) const;
+  [[nodiscard]] MasterId successor(Instant now, bool in_turn = false,
+                                   const NodeName& only = {}) const;
   [[nodiscard]] raft::Term term() const { return engine_->term(); }
   [[nodiscard]] raft::Index commit() const { return engine_->commit_index(); }
   [[nodiscard]] const ClusterState& state() const {
@@ -220,6 +221,7 @@ class Master {
   void publish_facts();
   void yield_lead(Instant now);
   void watch_workers(Instant now);
+  void follow_holder(Instant now);
 
   [[nodiscard]] WallTime cluster_time(Instant now) {
     return coordinator_.time(state(), wall_.wall_at(now), now);

@@ -168,8 +168,9 @@ void Master::publish_facts() {
 
 // --- giving the lead up in time ---
 
-// `in_turn`: the next by name, so that repeated hand-overs reach every master.
-MasterId Master::successor(Instant now, bool in_turn) const {
+// `in_turn`: the next by name, so that repeated hand-overs reach every master. `only`: no other
+// master than this one.
+MasterId Master::successor(Instant now, bool in_turn, const NodeName& only) const {
   if (!coordinating_) return 0;
   const ClusterState& state = replica_.state();
   MasterId best = 0;
@@ -183,7 +184,9 @@ MasterId Master::successor(Instant now, bool in_turn) const {
   }
   for (const ServerView& server : servers) {
     const auto node = state.nodes.find(server.name);
-    if (!server.voter || server.name == self_.name || node == state.nodes.end()) continue;
+    if (!server.voter || server.name == self_.name || node == state.nodes.end() ||
+        (!only.empty() && server.name != only))
+      continue;
     const bool heard =
         server.last_contact != kNever && now - server.last_contact < options_.raft.election_timeout;
     const bool stays = node->second.state == NodeState::Alive && !node->second.vacates() &&
@@ -211,6 +214,17 @@ void Master::watch_workers(Instant now) {
   emit(Notice{Level::Warning,
               "handing leadership over to " + electorate_.name_of(next) +
                   ": no worker reaches this node, although membership sees them alive"});
+}
+
+// Only the link to this master is broken, so the next coordinator renews the holder's lease.
+void Master::follow_holder(Instant now) {
+  const std::optional<Witnesses::Detour> detour = coordinator_.take_detour();
+  const MasterId next = detour ? successor(now, false, detour->master) : 0;
+  if (next == 0 || !leader_.try_hand_over(now) || !engine_->transfer(next, now)) return;
+  emit(Notice{Level::Warning,
+              "handing leadership over to " + detour->master + ": it reaches " + detour->holder +
+                  ", which holds a lease and does not reach this node",
+              {.node = detour->holder}});
 }
 
 void Master::yield_lead(Instant now) {

@@ -53,6 +53,7 @@ void Master::settle(Instant now) {
     submit_own_commands(now);
     coordinator_.write_for(common_version(state(), electorate_.masters()).version);
     coordinator_.step(state(), cluster_time(now), now);
+    follow_holder(now);
   } while (drain_coordinator(now) || drain_engine(now) || replica_.is_changed() || proposed);
   drain_links(now);
 }

@@ -97,6 +97,9 @@ struct InspectDrains {
 struct SetCertificates {  // of routes, these alone from now on; not answered
   RouteCertificates certificates;
 };
+struct WatchUnits {                       // these alone from now on; answered by ComponentChanged
+  std::vector<rpc::ExclusiveUnit> units;  // those whose lease this node does not have
+};
 struct BeginLeaving {};  // as if it had been told to stop; answered by LeaveRequested
 
 enum class Level { Info, Warning, Error };
@@ -136,7 +139,7 @@ using Effect =
             StoreConfigItems, configuration::SaveProbation, configuration::UseAgentsConfig,
             TakeSamples, BeginLeaving, WatchLinks, RunPreflight, health::RunCheck,
             health::RunAction, health::SaveChecks, SetDownloads, EndConnections, ReadOutput,
-            InspectDrains, SetCertificates>;
+            InspectDrains, SetCertificates, WatchUnits>;
 
 }  // namespace muster::agent
 

@@ -2,6 +2,12 @@
 
 namespace muster::agent {
 
+bool is_check(const WorkloadSpec& spec, health::ProbeRole role) {
+  return role == health::ProbeRole::Readiness && spec.group &&
+         (!spec.group->check.empty() ||
+          (spec.readiness && spec.readiness->kind == ProbeKind::Exec));
+}
+
 std::string_view to_text(Hook hook) {
   switch (hook) {
     case Hook::PostStart: return "postStart";

@@ -81,6 +81,9 @@ struct RunProbe {  // answered by ProbeEnded; an answer after the timeout does n
   // For a check or a hook: if it runs as root, it has full root privileges.
   bool unconfined = false;
 };
+// Whether this probe is a group's `check`, or a command in its place. It never runs beside a hook
+// of the same instance: RunHook kills it, and it is then not answered.
+[[nodiscard]] bool is_check(const WorkloadSpec& spec, health::ProbeRole role);
 // LateRelease is onRelease after the lease was lost. It cannot open IP sockets.
 enum class Hook { PostStart, PreStop, Promote, Demote, Acquire, Release, LateRelease };
 [[nodiscard]] std::string_view to_text(Hook hook);  // the YAML key, such as "postStart"

@@ -434,6 +434,24 @@ class Units(bed.Bed):
         self.assertIn("on n2: postgresql@15-main.service is enabled", warnings())
         self.assertIn("is enabled", self.muster("workloads", "db"))
 
+    def test_an_exclusive_unit_is_stopped_where_it_has_no_lease_unless_it_ran_before(self):
+        def state(node):
+            return self.show(node, "plain.service", "ActiveState")["ActiveState"]
+
+        def problem():
+            return "plain.service of the exclusive workload billing" in self.bed(
+                "sh", "n1", "sh", "-c", "muster --address 10.77.0.1:7948 alerts")
+        self.bed("sh", "n3", "systemctl", "start", "plain")
+        self.addCleanup(self.bed, "sh", "n3", "systemctl", "stop", "plain")
+        self.unit("billing", "plain.service", exclusive=True, affinity=ON_N2)
+        holder, = self.ready("billing")
+        self.wait_for("the alert", problem, 40)
+        self.assertEqual(state("n3"), "active")
+        self.bed("sh", "n3", "sh", "-c", "systemctl restart plain || true")  # muster may cancel the job
+        self.wait_for("the unit to be stopped", lambda: state("n3") == "inactive")
+        self.wait_for("the all-clear", lambda: not problem())
+        self.assertEqual([one["pid"] for one in self.ready("billing")], [holder["pid"]])
+
 
 if __name__ == "__main__":
     bed.main()

@@ -51,6 +51,8 @@ void AgentUpdates::push_assignments(const ClusterState& state) {
   prefetcher_.follow(state);
   for (const NodeName& node : prefetcher_.advance(kPrefetchChoicesAtOnce))
     due.try_emplace(sessions_.stream_of(node));
+  for (const NodeName& node : exclusive_units_.follow(state))
+    due.try_emplace(sessions_.stream_of(node));
   std::erase_if(admitting_, [&](StreamId stream) {
     if (!sessions_.all().at(stream).admitted) return false;
     due.try_emplace(stream);
@@ -116,12 +118,14 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
   for (const Prefetch& one : ahead.others)
     names.merge(download_secrets_of(one.artifacts, one.image_pull_secret));
   const Pins secrets = failover::newest_secrets(state, names);
+  const std::vector<rpc::ExclusiveUnit> units = exclusive_units_.of(agent.node);
   if (sent.assigned && changes.empty() && sent.prefetches == ahead &&
-      sent.download_secrets == secrets &&
+      sent.exclusive_units == units && sent.download_secrets == secrets &&
       (!sent.serves_https || sent.certificates == certificates_.pins()))
     return;
   sent.certificates = sent.serves_https ? certificates_.pins() : Pins();
   sent.prefetches = ahead;
+  sent.exclusive_units = units;
   sent.download_secrets = secrets;
   if (!sent.assigned || !changes.removed.empty()) sessions_.prune_reports(stream, state);
   const bool partial = sent.assigned && !sent.truncated && agent.info.state_version >= kRelease0_10;
@@ -133,7 +137,8 @@ void AgentUpdates::push_assignments(const ClusterState& state, StreamId stream,
                          secrets,
                          partial,
                          std::move(changes.removed),
-                         sent.certificates};
+                         sent.certificates,
+                         units};
   // Assignments that did not fit into the frame are sent again with the next change.
   sent.truncated = frame.items.size() != changes.items.size();
   sent.assigned = true;

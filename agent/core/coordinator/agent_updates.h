@@ -20,6 +20,7 @@
 #include "configuration/config_distributor.h"
 #include "failover/assignment_tracker.h"
 #include "failover/autoscale/sampling.h"
+#include "failover/placement/exclusive_units.h"
 #include "failover/placement/prefetch.h"
 #include "failover/placement/route_certificates.h"
 
@@ -71,7 +72,8 @@ class AgentUpdates {
     failover::Prefetches prefetches;    // as sent with the assignments
     Pins download_secrets;              // as sent with the assignments
     bool serves_https = false;
-    Pins certificates;  // as sent with the assignments
+    Pins certificates;                                // as sent with the assignments
+    std::vector<rpc::ExclusiveUnit> exclusive_units;  // as sent with the assignments
     SamplesWanted samples;
     std::optional<std::pair<std::uint64_t, std::uint64_t>>
         config;  // attempt and version of the AgentsConfig
@@ -99,6 +101,7 @@ class AgentUpdates {
   std::set<StreamId> admitting_;           // these agents get everything once they are admitted
   failover::Prefetcher prefetcher_;
   Pacer prefetch_pacer_;
+  failover::ExclusiveUnits exclusive_units_;
   Rollout rollout_;                                 // from the state that agents were last sent
   CowMap<std::string, SecretRecord> secrets_;       // from the state that agents were last sent
   std::map<StreamId, rpc::Preflights> preflights_;  // as sent

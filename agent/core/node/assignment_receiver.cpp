@@ -20,6 +20,27 @@ void AssignmentReceiver::on_assignments(const rpc::Assignments& assignments, boo
   // stop all instances that they do not mention.
   if (!assignments.partial) knows_assignments_ = unpacked.has_value();
   if (unpacked && knows_assignments_ && !leaving) supervisor_.on_assignments(*unpacked, now);
+  if (exclusive_units_ != assignments.exclusive_units) units_changed_ = true;
+  exclusive_units_ = assignments.exclusive_units;
+  unit_instances_.clear();
+  if (exclusive_units_.empty()) return;
+  for (const auto& [id, instance] : supervisor_.instances()) {
+    if (instance.spec().exclusive && !instance.spec().unit.empty()) unit_instances_.push_back(id);
+  }
+}
+
+void AssignmentReceiver::follow_leases(Instant now) {
+  std::set<std::string> leased;
+  for (const InstanceId id : unit_instances_) {
+    const auto found = supervisor_.instances().find(id);
+    if (found != supervisor_.instances().end() && found->second.has_lease(now))
+      leased.insert(found->second.spec().unit);
+  }
+  if (!std::exchange(units_changed_, false) && leased == leased_units_) return;
+  WatchUnits order{exclusive_units_};
+  std::erase_if(order.units, [&](const auto& one) { return leased.contains(one.unit); });
+  leased_units_ = std::move(leased);
+  effects_.push(std::move(order));
 }
 
 void AssignmentReceiver::on_config_update(const ConfigUpdate& update, Instant now) {

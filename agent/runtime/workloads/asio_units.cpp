@@ -143,6 +143,7 @@ class AsioUnits::Impl {
       for (const std::string& unit : instances_.take_ended_commands()) {
         disk_.run([file = variables_file(context_, unit)] { warn_unless(remove_variables(file)); });
       }
+      for (const std::string& warning : instances_.take_warnings()) say(Level::Warning, warning);
       for (Event& event : instances_.take_events()) {
         busy = true;
         happened_(complete(std::move(event)));
@@ -237,6 +238,9 @@ void AsioUnits::start(const Permitted<StartProcess>& permitted) {
 }
 void AsioUnits::watch(const WatchProcess& order) { impl_->take(&UnitInstances::watch, order); }
 void AsioUnits::signal(const SignalProcess& order) { impl_->take(&UnitInstances::signal, order); }
+void AsioUnits::watch_others(const WatchUnits& order) {
+  impl_->take(&UnitInstances::watch_others, order);
+}
 void AsioUnits::kill(const SignalProcess& order) { impl_->take(&UnitInstances::kill, order); }
 
 }  // namespace muster::agent

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 
+#include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/instance_driver.h"
@@ -32,6 +33,7 @@ class AsioUnits : public InstanceDriver {
   void watch(const WatchProcess& order) override;
   void signal(const SignalProcess& order) override;
   void kill(const SignalProcess& order);  // see UnitInstances::kill()
+  void watch_others(const WatchUnits& order);
 
  private:
   class Impl;

@@ -72,6 +72,13 @@ void AsioWorkloads::act(SetDownloads& effect) {
   prefetch_artifacts();
 }
 
+void AsioWorkloads::act(WatchUnits& effect) {
+  for (rpc::ExclusiveUnit& one : effect.units) {
+    if (!gate_->allows({NodeAction::Kind::Run, "", one.unit})) one.unmanaged = true;
+  }
+  units_.watch_others(effect);
+}
+
 void AsioWorkloads::refuse(InstanceId instance, std::uint64_t attempt, Error why) {
   asio::post(io_, [this, event = ProcessNotStarted{instance, attempt, std::move(why)}] {
     happened_(event);
@@ -180,41 +187,61 @@ bool AsioWorkloads::still_hangs(const RunProbe& order) {
   constexpr Duration kRunsAgainAfter = std::chrono::minutes(1);
   const Instant now = control_now();
   Instant& due =
-      probes_due_.try_emplace({order.instance, order.role}, now + order.timeout).first->second;
+      running_probes_.try_emplace({order.instance, order.role}, RunningProbe{now + order.timeout})
+          .first->second.due;
   if (now >= due + kRunsAgainAfter) due = now + order.timeout;
   return now >= due + kOverdueAfter;
 }
 
-void AsioWorkloads::act(RunProbe& effect) {
+void AsioWorkloads::run_exec_probe(RunProbe effect) {
   const ProbeEnded asked{effect.instance, effect.role, effect.id, {}, {}};
-  if (effect.probe.kind == ProbeKind::Exec) {
-    if (still_hangs(effect)) {
-      return asio::post(io_, [this, asked, program = effect.probe.command.front()] {
-        ProbeEnded event = asked;
-        event.result = health::CheckResult::Failed;
-        event.text = program + ": an earlier run hangs, and cannot be killed";
-        event.is_too_slow = true;
-        happened_(event);
-      });
-    }
-    add_volumes(volumes_, effect.spec, effect.env);
-    artifacts_.add_directory(effect.spec, effect.env);
-    if (!effect.spec.artifacts.empty())
-      configuration::set_artifacts_directory(effect.env.at(kArtifactsVariable),
-                                             effect.probe.command);
-    run_for_instance(gate_->program(std::move(effect)), exec_prober_, container_probes_,
-                     [this, asked](health::CheckResult result, const std::string& text) {
-                       ProbeEnded event = asked;
-                       event.result = result;
-                       event.text =
-                           (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
-                       asio::post(io_, [this, event = std::move(event)] {
-                         probes_due_.erase({event.instance, event.role});
-                         happened_(event);
-                       });
-                     });
-    return;
+  if (still_hangs(effect)) {
+    return asio::post(io_, [this, asked, program = effect.probe.command.front()] {
+      ProbeEnded event = asked;
+      event.result = health::CheckResult::Failed;
+      event.text = program + ": an earlier run hangs, and cannot be killed";
+      event.is_too_slow = true;
+      happened_(event);
+    });
   }
+  add_volumes(volumes_, effect.spec, effect.env);
+  artifacts_.add_directory(effect.spec, effect.env);
+  if (!effect.spec.artifacts.empty())
+    configuration::set_artifacts_directory(effect.env.at(kArtifactsVariable), effect.probe.command);
+  // A prober keeps the callback until the program has exited, also when it was killed.
+  std::shared_ptr<void> runs;
+  const std::pair key{asked.instance, asked.role};
+  std::shared_ptr<asio::steady_timer> gone;
+  if (is_check(effect.spec, effect.role)) {
+    gone = std::make_shared<asio::steady_timer>(io_);
+    runs = std::shared_ptr<void>(nullptr, [this, gone, key](void* /*nothing*/) {
+      asio::post(io_, [this, gone, key] {
+        gone->cancel();
+        const auto check = running_probes_.find(key);
+        if (check != running_probes_.end() && check->second.gone == gone)
+          running_probes_.erase(check);
+      });
+    });
+  }
+  const auto report = [this, asked, runs](health::CheckResult result, const std::string& text) {
+    ProbeEnded event = asked;
+    event.result = result;
+    event.text = (result == health::CheckResult::NotMade ? "not asked: " : "") + text;
+    asio::post(io_, [this, event = std::move(event)] {
+      running_probes_.erase({event.instance, event.role});
+      happened_(event);
+    });
+  };
+  EndProgram end =
+      run_for_instance(gate_->program(std::move(effect)), exec_prober_, container_probes_, report);
+  if (!gone) return;
+  running_probes_.at(key).end = std::move(end);
+  running_probes_.at(key).gone = std::move(gone);
+}
+
+void AsioWorkloads::act(RunProbe& effect) {
+  if (effect.probe.kind == ProbeKind::Exec) return run_exec_probe(std::move(effect));
+  const ProbeEnded asked{effect.instance, effect.role, effect.id, {}, {}};
   health::ProbeOrder order{effect.probe};
   order.probe.timeout = effect.timeout;
   for (const auto& [variable, secret] : effect.spec.secret_env) {
@@ -237,8 +264,25 @@ void AsioWorkloads::act(RunProbe& effect) {
 
 void AsioWorkloads::act(RunHook& effect) {
   if (effect.hook != Hook::Promote && effect.hook != Hook::Acquire)
-    return run_hook(std::move(effect));
-  fencers_.after_keeper_start([this, hook = std::move(effect)] { run_hook(hook); });
+    return end_check_and_run_hook(std::move(effect));
+  fencers_.after_keeper_start([this, hook = std::move(effect)] { end_check_and_run_hook(hook); });
+}
+
+void AsioWorkloads::end_check_and_run_hook(RunHook effect) {
+  // A killed check that has not exited by then hangs in the kernel, and runs no further code.
+  constexpr Duration kCheckEndsWithin = std::chrono::milliseconds(200);
+  const auto found = running_probes_.find({effect.instance, health::ProbeRole::Readiness});
+  if (found == running_probes_.end() || !found->second.gone) return run_hook(std::move(effect));
+  RunningProbe& check = found->second;
+  if (const EndProgram end = std::exchange(check.end, nullptr)) {
+    end();
+    check.gone->expires_after(kCheckEndsWithin);
+  }
+  const std::pair key{effect.instance, effect.id};
+  running_hooks_[key] = [] {};  // EndHook removes this
+  check.gone->async_wait([this, key, hook = std::move(effect)](const asio::error_code& /*why*/) {
+    if (running_hooks_.contains(key)) run_hook(hook);
+  });
 }
 
 void AsioWorkloads::run_hook(RunHook effect) {

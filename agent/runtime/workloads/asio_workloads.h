@@ -6,10 +6,12 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include <asio/io_context.hpp>
+#include <asio/steady_timer.hpp>
 
 #include "agent/api/view.h"
 #include "agent/core/effects.h"
@@ -49,6 +51,7 @@ class AsioWorkloads {
   void act(WatchLinks& effect) { links_.watch(effect); }
   void act(RunPreflight& effect) { preflights_.run(effect); }
   void act(SetDownloads& effect);
+  void act(WatchUnits& effect);
   void act(DropAddress& effect) { addresses_.drop(effect); }
   void act(EndConnections& effect) { addresses_.end_connections(effect); }
 
@@ -81,6 +84,8 @@ class AsioWorkloads {
   void refuse(InstanceId instance, std::uint64_t attempt, Error why);
   // Whether an earlier run of this exec probe hangs.
   [[nodiscard]] bool still_hangs(const RunProbe& order);
+  void run_exec_probe(RunProbe effect);
+  void end_check_and_run_hook(RunHook effect);
   void run_hook(RunHook effect);
   using EndProgram = std::function<void()>;
   // Runs a program for an instance, inside its container if it has one. Returns a function that
@@ -99,8 +104,13 @@ class AsioWorkloads {
   // A separate prober, so that no check and no alert receiver delays the probes of workloads.
   health::AsioProber prober_;
   PosixExecProber exec_prober_;
-  // deadlines of unanswered exec probes
-  std::map<std::pair<InstanceId, health::ProbeRole>, Instant> probes_due_;
+  struct RunningProbe {  // an exec probe that is not answered yet
+    Instant due;
+    // These two only for a group's check (see is_check()).
+    EndProgram end{};
+    std::shared_ptr<asio::steady_timer> gone{};  // cancelled when the program has exited
+  };
+  std::map<std::pair<InstanceId, health::ProbeRole>, RunningProbe> running_probes_;
   PosixExecProber hooks_;  // separate: a hook may take minutes, and many instances may stop at once
   std::map<std::pair<InstanceId, std::uint64_t>, EndProgram> running_hooks_;
   SetDownloads downloads_;

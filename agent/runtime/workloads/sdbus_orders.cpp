@@ -66,6 +66,8 @@ bool read_value(sd_bus_message* message, std::string_view name, UnitState& state
   if (name == "ConditionTimestampMonotonic") {
     return sd_bus_message_read(message, "v", "t", &state.tried_at) > 0;
   }
+  if (name == "InactiveExitTimestamp")
+    return sd_bus_message_read(message, "v", "t", &state.started_at) > 0;
   if (name != "LoadError") return sd_bus_message_skip(message, "v") > 0;
   const char* error = nullptr;
   if (sd_bus_message_read(message, "v", "(ss)", &error, &text) <= 0) return false;

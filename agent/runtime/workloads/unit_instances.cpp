@@ -61,8 +61,20 @@ std::string UnitInstances::unit_of(const WorkloadSpec& spec, InstanceId instance
 
 void UnitInstances::read(const std::string& unit) {
   const auto at = entries_.find(unit);
-  if (!connected_ || at == entries_.end() || std::exchange(at->second.reading, true)) return;
-  orders_.emplace_back(ReadUnit{unit});
+  if (!connected_) return;
+  if (at == entries_.end() ? strays_.state_of(unit) != nullptr
+                           : !std::exchange(at->second.reading, true))
+    orders_.emplace_back(ReadUnit{unit});
+}
+
+void UnitInstances::judge_stray(const std::string& unit, const UnitState& state) {
+  UnitState* const known = strays_.state_of(unit);
+  if (known == nullptr || (state.main_pid != 0 && state.main_pid == rules_.own_pid)) return;
+  *known = state;
+  std::string warning = strays_.judge(unit);
+  if (warning.empty()) return;
+  warnings_.push_back(std::move(warning));
+  orders_.emplace_back(StopUnit{unit});
 }
 
 void UnitInstances::review() {
@@ -83,6 +95,7 @@ void UnitInstances::start(const StartProcess& order) {
     waiting_.push_back(order);
     return;
   }
+  strays_.on_instance(unit);
   at->second.instance = order.instance;
   at->second.command = order.spec.unit.empty();
   at->second.everywhere = order.spec.on_every_node;
@@ -93,6 +106,7 @@ void UnitInstances::start(const StartProcess& order) {
 
 void UnitInstances::watch(const WatchProcess& order) {
   const std::string unit = unit_of(order.spec, order.instance);
+  strays_.on_instance(unit);
   Entry& entry = entries_[unit];
   entry.instance = order.instance;
   entry.command = order.spec.unit.empty();
@@ -100,6 +114,12 @@ void UnitInstances::watch(const WatchProcess& order) {
   entry.leased = lease_of(order.spec) != Duration{0};
   entry.pid = order.pid;
   read(unit);
+}
+
+void UnitInstances::watch_others(const WatchUnits& order) {
+  for (const std::string& unit : strays_.watch(order.units)) {
+    if (!entries_.contains(unit)) read(unit);
+  }
 }
 
 void UnitInstances::signal(const SignalProcess& order) {
@@ -161,11 +181,15 @@ void UnitInstances::on_reloaded() {
       read(unit);
     }
   }
+  for (const std::string& unit : strays_.names()) {
+    if (!entries_.contains(unit)) read(unit);
+  }
   review();
 }
 
 void UnitInstances::on_lost() {
   connected_ = false;
+  strays_.on_lost();
   orders_.clear();
   to_review_.clear();
   in_review_.clear();
@@ -177,12 +201,17 @@ void UnitInstances::on_lost() {
 
 UnitState* UnitInstances::signalled(const std::string& unit) {
   const auto at = entries_.find(unit);
-  return at == entries_.end() ? nullptr : &at->second.state;
+  return at == entries_.end() ? strays_.state_of(unit) : &at->second.state;
 }
 
 void UnitInstances::on_signalled(const std::string& unit) {
   const auto at = entries_.find(unit);
-  if (at == entries_.end()) return;
+  if (at == entries_.end()) {
+    // Reading an inactive unit would load it, and cause further signals.
+    const UnitState* const state = strays_.state_of(unit);
+    if (state == nullptr) return;
+    return StrayUnits::runs(*state) ? read(unit) : judge_stray(unit, UnitState(*state));
+  }
   Entry& entry = at->second;
   if (entry.state.active != "inactive") {
     entry.last_end.reset();
@@ -196,7 +225,7 @@ void UnitInstances::on_signalled(const std::string& unit) {
 void UnitInstances::on_read(const std::string& unit, const UnitState& state) {
   if (in_review_.erase(unit) != 0) review();
   const auto at = entries_.find(unit);
-  if (at == entries_.end()) return;
+  if (at == entries_.end()) return judge_stray(unit, state);
   Entry& entry = at->second;
   entry.reading = false;
   entry.state = state;
@@ -209,6 +238,10 @@ void UnitInstances::on_read(const std::string& unit, const UnitState& state) {
 
 bool UnitInstances::on_unreadable(const std::string& unit, const std::string& why) {
   const auto at = entries_.find(unit);
+  if (at == entries_.end() && strays_.state_of(unit) != nullptr) {
+    warnings_.push_back(why);
+    return true;
+  }
   if (at == entries_.end() || !at->second.order || at->second.asked) return false;
   if (in_review_.erase(unit) != 0) review();
   refuse(at, {Code::InvalidArgument, why});
@@ -376,14 +409,18 @@ void UnitInstances::forget(Entries::iterator at) {
   const auto next = std::find_if(waiting_.begin(), waiting_.end(), [&](const StartProcess& order) {
     return unit_of(order.spec, order.instance) == unit;
   });
-  if (next == waiting_.end()) return;
+  if (next == waiting_.end()) return read(unit);  // it may be watched
   const StartProcess order = std::move(*next);
   waiting_.erase(next);
   start(order);
 }
 
 std::vector<UnitOrder> UnitInstances::take_orders() { return std::exchange(orders_, {}); }
-std::vector<Event> UnitInstances::take_events() { return std::exchange(events_, {}); }
+std::vector<Event> UnitInstances::take_events() {
+  if (std::optional<ComponentChanged> change = strays_.take_change())
+    events_.emplace_back(std::move(*change));
+  return std::exchange(events_, {});
+}
 std::vector<std::string> UnitInstances::take_ended_commands() {
   return std::exchange(ended_commands_, {});
 }

@@ -16,11 +16,14 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <variant>
 #include <vector>
 
+#include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/core/instance/instance.h"
+#include "agent/runtime/workloads/stray_units.h"
 #include "agent/runtime/workloads/unit_state.h"
 #include "base/error.h"
 
@@ -62,6 +65,7 @@ class UnitInstances {
 
   void start(const StartProcess& order);
   void watch(const WatchProcess& order);
+  void watch_others(const WatchUnits& order);  // see StrayUnits
   void signal(const SignalProcess& order);
   // Called after signal() when the lease has expired. Ignores the stop timeout of the unit file.
   void kill(const SignalProcess& order);
@@ -70,7 +74,7 @@ class UnitInstances {
   void on_lost();
   void on_reloaded();  // systemd has reloaded all units, and may not have signalled a change
   // The state into which a signal about the unit is written, before on_signalled(). Null if the
-  // unit is not an instance.
+  // unit is neither an instance nor watched.
   [[nodiscard]] UnitState* signalled(const std::string& unit);
   void on_signalled(const std::string& unit);
   void on_read(const std::string& unit, const UnitState& state);
@@ -83,8 +87,10 @@ class UnitInstances {
 
   // Oldest first. Each take function empties its queue.
   [[nodiscard]] std::vector<UnitOrder> take_orders();
-  // ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited; without start times.
+  // ProcessStarted, ProcessNotStarted, ProcessChanged, ProcessExited, without start times; and
+  // ComponentChanged.
   [[nodiscard]] std::vector<Event> take_events();
+  [[nodiscard]] std::vector<std::string> take_warnings() { return std::exchange(warnings_, {}); }
   // Transient services that are no longer instances.
   [[nodiscard]] std::vector<std::string> take_ended_commands();
 
@@ -112,6 +118,7 @@ class UnitInstances {
 
   void read(const std::string& unit);
   void review();
+  void judge_stray(const std::string& unit, const UnitState& state);
   void begin(Entries::iterator at);
   void refuse(Entries::iterator at, Error error);
   void report_started(Entries::iterator at);
@@ -128,6 +135,8 @@ class UnitInstances {
   std::vector<StartProcess> waiting_;  // for a unit that another instance still has
   std::deque<std::string> to_review_;  // to be read, though no change was signalled
   std::set<std::string> in_review_;    // taken from to_review_, and being read
+  StrayUnits strays_;
+  std::vector<std::string> warnings_;
   std::vector<UnitOrder> orders_;
   std::vector<Event> events_;
   std::vector<std::string> ended_commands_;

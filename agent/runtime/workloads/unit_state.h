@@ -32,6 +32,7 @@ struct UnitState {
   std::uint64_t restarts = 0;     // by systemd, since the last explicit start
   std::uint64_t exit_code = 0;    // of the main process, as in waitid(2): CLD_EXITED, ...
   std::uint64_t exit_status = 0;  // exit status or signal
+  std::uint64_t started_at = 0;   // when it was last started, in microseconds since 1970
   bool operator==(const UnitState&) const = default;
 };
 

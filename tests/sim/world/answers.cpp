@@ -52,6 +52,7 @@ ANSWERS(SetDownloads, Downloaded)
 ANSWERS(health::RunCheck, health::CheckEnded)
 ANSWERS(health::RunAction, health::ActionEnded)
 ANSWERS(InspectDrains, DrainsInspected)
+ANSWERS(WatchUnits, ComponentChanged)
 
 NO_ANSWER(health::AnswerSync)
 NO_ANSWER(health::AnswerStreamPing)

@@ -53,7 +53,8 @@ void RuleCandidates::follow_workloads(const ClusterState& state) {
     }
     if (is == nullptr) return;
     const WorkloadRecord& record = is->second;
-    if (!record.setbacks.empty() || has_active(record.spec) || record.roll.pause != Pause::No)
+    if (!record.setbacks.empty() || has_active(record.spec) || record.roll.pause != Pause::No ||
+        record.failed_release)
       candidate_workloads_[is->first] = &record;
     for (const Setback& one : record.setbacks) {
       if (one.failover || is_legacy_failover(one.what)) failovers_[is->first].push_back(one);

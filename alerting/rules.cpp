@@ -87,6 +87,7 @@ class Evaluation {
   void coordinator_changed();
   void group_failed_over();
   void jobs();
+  void on_release_failed();
   void rollout_failed();
   void no_active_copy();
   void node_failed();
@@ -229,6 +230,18 @@ void Evaluation::jobs() {
   add_each("JobFailed", "warning", failed, ", a job, has failed",
            "; this ends with a run that succeeds");
   add_each("JobLate", "warning", late, ", a job, is late", "; `muster job runs` shows details");
+}
+
+void Evaluation::on_release_failed() {
+  for (const auto& [name, record] : candidates_.workloads()) {
+    const BoxedOptional<FailedRelease>& failed = record->failed_release;
+    if (!failed) continue;
+    add("OnReleaseFailed", "critical", failed->at,
+        "workload " + name + ": onRelease has failed on " + failed->node,
+        failed->why + (failed->called_off ? "; the move is called off" : "") +
+            "; correct that, then run `muster acknowledge workload " + name + "`")
+        .labels.set("workload", name);
+  }
 }
 
 void Evaluation::rollout_failed() {
@@ -445,6 +458,7 @@ std::vector<Alert> evaluate(const ClusterState& state, WallTime now, const RuleO
   evaluation.no_active_copy();
   evaluation.node_failed();
   evaluation.node_flapping();
+  evaluation.on_release_failed();
   evaluation.rollout_failed();
   evaluation.workload_failing();
   evaluation.workload_flapping();

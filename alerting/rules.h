@@ -18,7 +18,7 @@
 namespace muster::alerting {
 
 // Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 17> kAlertNames{"AddressConflict",
+inline constexpr std::array<std::string_view, 18> kAlertNames{"AddressConflict",
                                                               "BrakeEngaged",
                                                               "ConfigurationReverted",
                                                               "CoordinatorChanged",
@@ -28,6 +28,7 @@ inline constexpr std::array<std::string_view, 17> kAlertNames{"AddressConflict",
                                                               "NoActiveCopy",
                                                               "NodeFailed",
                                                               "NodeFlapping",
+                                                              "OnReleaseFailed",
                                                               "PlannerSuspended",
                                                               "QuorumLost",
                                                               "RolloutFailed",
@@ -68,6 +69,7 @@ struct RuleOptions {
 //   NoActiveCopy        for a while no copy is active of a workload that has_active()
 //   NodeFailed          a node's state is Failed, and BrakeEngaged does not stand for it
 //   NodeFlapping        its flap budget is spent
+//   OnReleaseFailed     the hook has failed, and nobody has acknowledged it
 //   RolloutFailed       it is paused, and not by an operator
 //   WorkloadFailing     a copy crash-loops, was refused by its node, does not get ready, was moved
 //                       for that and is not settled yet, or is a job that failed for good

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "failover/healing/healer.h"
 #include "failover/jobs/job_planner.h"
 #include "failover/leases/promisers.h"
@@ -206,7 +207,8 @@ void PlanningRound::forget_ended() {
     if (left && !(done(placement) && placement.wanted == Wanted::Run)) {
       draft_.decide(ForgetInstance{id, "its node left"}, {&placement});
       changed.insert(placement.workload);
-    } else if (placement.wanted == Wanted::Stop && over) {
+    } else if (placement.wanted == Wanted::Stop && over &&
+               !holds_successor_back(draft_.state(), placement)) {
       draft_.decide(ForgetInstance{id, placement.status.failed ? "it had failed" : "stopped"},
                     {&placement});
       changed.insert(placement.workload);

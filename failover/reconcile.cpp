@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
@@ -152,7 +153,10 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
   std::vector<InstanceStatus> fresh;
   for (InstanceStatus status : statuses) {
     // An older master would drop these members.
-    if (state.version < kRelease0_12) status.timed_out = false;
+    if (state.version < kRelease0_12) {
+      status.timed_out = status.owes_release = false;
+      status.release_failure.clear();
+    }
     if (state.version < kRelease0_11) {
       status.peer_list = 0;
       status.paused = false;
@@ -191,9 +195,10 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
   for (const Placement* copy : placements_on(state, name)) {
     const Placement& placement = *copy;
     const InstanceId id = placement.instance;
-    const bool runs =
-        std::any_of(registration.instances.begin(), registration.instances.end(),
-                    [&](const auto& s) { return s.instance == id && s.phase != Phase::Stopped; });
+    const bool runs = std::any_of(
+        registration.instances.begin(), registration.instances.end(), [&](const auto& s) {
+          return s.instance == id && (s.phase != Phase::Stopped || s.owes_release);
+        });
     // What has done its work is not to be done again because its node was away.
     const bool ended = placement.status.phase == Phase::Done;
     const bool may_have_run = placement.unconfirmed && !runs && !ended;
@@ -202,7 +207,7 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
     if (placement.lease != Duration{0} && has_stayed_active(state, placement, registration))
       commands.emplace_back(Activate{id, "it has stayed active without the masters"});
     const bool over = placement.lost || placement.wanted == Wanted::Stop;
-    if (!runs && !done && over) {
+    if (!runs && !done && over && !holds_successor_back(state, placement)) {
       commands.emplace_back(ForgetInstance{id, "its node is back and does not run it"});
     }
     if (may_have_run && done) unknown.push_back(outcome_lost(placement));

@@ -18,14 +18,15 @@ void Failsafe::on_assignment(const rpc::Assignment& assignment) {
   assigned_ = true;
   peer_list_ = assignment.peer_list;
   follows_ = std::max(follows_, assignment.active_token);
+  if (assignment.active_token != 0 || promised_to_.empty()) promised_to_ = assignment.peers;
   if (std::exchange(peers_, assignment.peers) != assignment.peers) promises_.clear();
   enabled_ = std::ranges::any_of(
       peers_, [&](const rpc::LeasePeer& peer) { return peer.instance <= assignment.newest_peer; });
 }
 
 std::optional<SendLeaseMessage> Failsafe::promise(const LeaseMessage& request, Instant now) {
-  const auto peer = std::ranges::find(peers_, request.from, &rpc::LeasePeer::instance);
-  if (peer == peers_.end() || now < quiet_until_) return std::nullopt;
+  const auto peer = std::ranges::find(promised_to_, request.from, &rpc::LeasePeer::instance);
+  if (peer == promised_to_.end() || now < quiet_until_) return std::nullopt;
   if (request.token != follows_ || request.lease > times_.lease) return std::nullopt;
   promised_until_ = now + times_.wait();
   return SendLeaseMessage{peer->gossip,

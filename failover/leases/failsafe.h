@@ -62,6 +62,9 @@ class Failsafe {
   Instant promised_until_;
   std::uint64_t follows_ = 0;
   std::vector<rpc::LeasePeer> peers_;
+  // The peers that get promises: those of the last assignment that named an active instance. A
+  // restored cluster may not know that instance yet.
+  std::vector<rpc::LeasePeer> promised_to_;
   std::uint64_t peer_list_ = 0;  // 0 if the masters do not expect promises to end a pause
   bool assigned_ = false;
   bool enabled_ = false;  // the masters know that this instance may use promises

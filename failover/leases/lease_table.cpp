@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/floating_ip.h"
+#include "base/model/instance_index.h"
 #include "failover/leases/lease.h"
 #include "failover/state/revisions.h"
 
@@ -110,7 +112,9 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Requester& 
   const auto found = state.placements.find(ask.instance);
   if (found == state.placements.end() || found->second.node != requester.node ||
       found->second.lease == Duration{0}) {
-    return {ask.instance, "the coordinator does not know this instance", true};
+    // One that may be adopted keeps what it has until then.
+    return {ask.instance, "the coordinator does not know this instance",
+            !is_unrecorded(state, ask.instance)};
   }
   const Placement& placement = found->second;
   Grant& grant = grants_[placement.workload];
@@ -143,6 +147,9 @@ rpc::LeaseAnswer LeaseTable::answer(const ClusterState& state, const Requester& 
       return {ask.instance, std::move(why)};
   }
   const bool is_new = !ask.held && ask.paused_token != placement.token;
+  if (const Placement* former =
+          is_new ? release_awaited(state, placement.workload, placement.node) : nullptr)
+    return {ask.instance, "onRelease has not succeeded on " + former->node};
   FailsafeGate::Verdict gate;
   if (is_new || grant.unproven || grant.instance == 0) {
     gate = failsafe_.check(state, placement, ask, now);

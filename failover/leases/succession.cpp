@@ -133,10 +133,13 @@ struct Contenders {  // each pointer may be null
 };
 
 Contenders contenders_of(const ClusterState& state, const WorkloadRecord& record,
-                         const Placements& instances) {
+                         const Placements& instances, const Callback& back) {
+  const auto rank = [&](const Placement* one) {
+    const bool is_called_back = one->node == back.node && one->failed_promotions == 0;
+    return std::pair(!is_called_back, rank_of(state, record, *one));
+  };
   const auto keep_better = [&](const Placement*& best, const Placement* placement) {
-    if (best == nullptr || rank_of(state, record, *placement) < rank_of(state, record, *best))
-      best = placement;
+    if (best == nullptr || rank(placement) < rank(best)) best = placement;
   };
   Placements holders;
   std::ranges::copy_if(instances, std::back_inserter(holders), [&](const Placement* placement) {
@@ -146,6 +149,7 @@ Contenders contenders_of(const ClusterState& state, const WorkloadRecord& record
   const Placement* best_unproven = nullptr;  // the best standby that needs an ARP probe to be safe
   for (const Placement* placement : instances) {
     if (placement->active) contenders.active = placement;
+    if (back.is_required && placement->node != back.node) continue;
     if (is_in_first_start(state, *placement)) keep_better(contenders.awaited, placement);
     if (placement->active || !why_no_candidate(state, *placement).empty()) continue;
     const Placement* unfenced = unfenced_holder(state, holders, *placement, instances);
@@ -157,17 +161,38 @@ Contenders contenders_of(const ClusterState& state, const WorkloadRecord& record
   return contenders;
 }
 
+// After a move was called off, the former holder may still be restarting as a standby.
+std::optional<Succession> await_former_holder(const WorkloadRecord& record,
+                                              const Placements& instances, const Callback& back,
+                                              WallTime at) {
+  const auto former = std::ranges::find_if(instances, [&](const Placement* one) {
+    return one->node == back.node && one->wanted == Wanted::Run;
+  });
+  if (back.is_required)
+    return Succession{{}, "it waits until onRelease has succeeded on " + back.node};
+  if (former == instances.end()) return std::nullopt;
+  const std::string why = instance_text(**former) + " is made active again when it is ready";
+  if ((*former)->status.standing == Standing::Demoting) return Succession{{}, why};
+  const WallTime from = record.failed_release->at;
+  if (at < from || at >= from + kFirstInLineFor) return std::nullopt;
+  return Succession{{}, why, from + kFirstInLineFor};
+}
+
 }  // namespace
 
 Succession succession(const ClusterState& state, const WorkloadRecord& record,
                       const Placements& instances, WallTime at, const Brakes& brakes) {
   const WallTime flapping_ends = flapping_until(record.setbacks, brakes, at);
   const std::string preferred = record.spec.group ? record.spec.group->prefer : "";
-  const auto [active, best, awaited, unfenced] = contenders_of(state, record, instances);
+  const Callback back = callback_of(state, record, at);
+  const auto [active, best, awaited, unfenced] = contenders_of(state, record, instances, back);
   if (const Placement* holder = taken_over_by(state, record, instances, active))
     return {Activate{holder->instance, "it took the floating IP over without a quorum"}, ""};
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
-  if (active == nullptr && awaited != nullptr) {
+  if (active == nullptr && !back.node.empty() && (best == nullptr || best->node != back.node)) {
+    if (auto wait = await_former_holder(record, instances, back, at)) return std::move(*wait);
+  }
+  if (active == nullptr && awaited != nullptr && back.node.empty()) {
     if (awaited->node == preferred) {
       return {{}, "the instance on " + preferred + ", which is preferred, starts"};
     }
@@ -203,6 +228,8 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
             instance_text(*active) + " is being made active" +
                 (status.why.empty() ? "" : ": " + status.why)};
   }
+  if (active != nullptr && trouble.empty() && active->node == back.node && best->node != back.node)
+    return {{}, called_off_text(record, back.node)};
   Activate activate{
       best->instance, reason,
       active != nullptr && !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};

@@ -35,7 +35,8 @@ inline constexpr std::chrono::milliseconds kOthersChangeWithin{500};
 // - when it has an earlier revision than a candidate,
 // - before it restarts for new files,
 // - for group.failback, unless the flap budget is spent.
-// It does not hand over to a standby whose promotion has failed, unless its node is leaving. No
+// It does not hand over to a standby whose promotion has failed, nor after its onRelease has
+// failed (see callback_of()), unless its node is leaving. No
 // group member is chosen while there is an earlier holder that nothing would fence.
 //
 // Candidates are ranked by the fewest failed promotions, then a node that is not being vacated,

@@ -10,6 +10,7 @@
 
 #include "base/model/cluster_state.h"
 #include "base/model/instance_index.h"
+#include "failover/placement/occupancy.h"
 
 namespace muster::failover {
 
@@ -41,7 +42,7 @@ struct SpecialCases {
   //
   // Instances that must leave a node that is not vacated, with the reason.
   std::map<InstanceId, std::string> displaced;
-  NodeName returns_to;  // a draining node to go back to, if no other can start the instance
+  Choice returns_to;  // the node to which an exclusive instance goes back, even if it is draining
   std::map<InstanceId, InstanceId> seconds;  // each second instance -> its first (see Healer)
   std::set<InstanceId> hidden;               // one instance of each such pair
   // Whether the instance must move. An exclusive instance that has returned to a draining node

@@ -65,7 +65,9 @@ std::string holder_text(const Placement& placement) {
 
 // An instance that has finished no longer occupies its port or its resources.
 bool holds_room(const Placement& placement) {
-  return !placement.lost && placement.status.phase != Phase::Done;
+  const InstanceStatus& status = placement.status;
+  const bool only_owes_release = status.phase == Phase::Stopped && status.owes_release;
+  return !placement.lost && status.phase != Phase::Done && !only_owes_release;
 }
 
 }  // namespace

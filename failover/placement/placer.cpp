@@ -7,6 +7,7 @@
 #include "base/model/fitness.h"
 #include "base/model/restart_escalation.h"
 #include "failover/placement/data_homes.h"
+#include "failover/placement/feasibility.h"
 #include "failover/placement/preemption.h"
 #include "failover/placement/preparation.h"
 #include "failover/state/revisions.h"
@@ -167,8 +168,7 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Instanc
 // Prefers the node that a drain, a rebalance or a node replacement names, if it can be used.
 Choice Placer::choose(const WorkloadRecord& record, const WorkloadSpec& spec,
                       PlacementRequest request, const Placement* replaces) const {
-  if (const NodeName& former = draft_.nodes().returns_to; !former.empty())
-    return {former, former + " is draining, but no other node can start it"};
+  if (const Choice& former = draft_.nodes().returns_to; !former.node.empty()) return former;
   const auto from =
       replaces == nullptr ? draft_.state().nodes.end() : draft_.state().nodes.find(replaces->node);
   if (replaces != nullptr && from != draft_.state().nodes.end()) {
@@ -355,10 +355,31 @@ std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
   return std::nullopt;
 }
 
+// After onRelease has failed, the instance on that node does not move, and the next one starts
+// there.
+bool Placer::stays_called_back(const WorkloadRecord& record, const Placements& before) {
+  const Callback back = callback_of(draft_.state(), record, draft_.now());
+  if (back.node.empty()) return false;
+  const auto moving = std::ranges::find_if(before, [&](const Placement* one) {
+    return one->node == back.node && one->wanted == Wanted::Run && !done(*one) &&
+           draft_.nodes().moves(*one);
+  });
+  if (moving != before.end()) {
+    if (is_failing(**moving)) return false;
+    draft_.wait(record, called_off_text(record, back.node));
+    return true;
+  }
+  const NodeRecord& node = draft_.state().nodes.at(back.node);
+  if (ever_fits(node, record.spec) && start_failure(record, record.revision, node) == nullptr)
+    draft_.return_to({back.node, "onRelease has failed there"});
+  return false;
+}
+
 // The lease keeps the successor from overlapping an exclusive instance, but not an instance of a
 // revision that had no lease.
 Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
   const Placements before = stopping_and_old(draft_.instances_of(record));
+  if (stays_called_back(record, before)) return Step::Waits;
   std::optional<Choice> prepared = choose_prepared(record, before, replaces);
   if (!prepared) return Step::Waits;
   Choice choice = std::move(*prepared);

@@ -52,6 +52,7 @@ class Placer {
  private:
   void place(const WorkloadRecord& record, PlaceInstance command, const Placement* replaces);
   void hold(const WorkloadRecord& record, std::string why);
+  [[nodiscard]] bool stays_called_back(const WorkloadRecord& record, const Placements& before);
   [[nodiscard]] Step add_exclusive(const WorkloadRecord& record, const Placement* replaces);
   // Returns nullopt if the instances `before` keep running. Plan::waits then has the reason.
   [[nodiscard]] std::optional<Choice> choose_prepared(const WorkloadRecord& record,

@@ -28,7 +28,7 @@ void PlanDraft::begin_workload(const WorkloadRecord& record) {
   current_ = &record;
   considered_before_ = occupancy_.considered();
   nodes_.displaced.clear();
-  nodes_.returns_to.clear();
+  nodes_.returns_to = {};
   nodes_.seconds.clear();
   nodes_.hidden.clear();
   refusal_.reset();

@@ -58,7 +58,7 @@ class PlanDraft {
   void displace(const Placement& placement, std::string why);
   // Hides an instance from instances_of(). `hidden` is `second`, or the instance that it replaces.
   void set_aside(const Placement& hidden, const Placement& second);
-  void return_to(const NodeName& node) { nodes_.returns_to = node; }
+  void return_to(Choice former) { nodes_.returns_to = std::move(former); }
   // Records, for the RolloutJudge, that a node cannot prepare the start of the newest revision.
   void note_refusal(StartFailure refusal) { refusal_ = std::move(refusal); }
   [[nodiscard]] const std::optional<StartFailure>& refusal() const { return refusal_; }

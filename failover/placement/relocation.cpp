@@ -134,7 +134,7 @@ void Relocation::move_unstartable(const Placement& placement) {
         draft_.replan_at(one.at + kStartFailureLifetime);
       return;
     }
-    draft_.return_to(former);
+    draft_.return_to({former, former + " is draining, but no other node can start it"});
   }
   draft_.displace(placement, "its node cannot start it: " + placement.status.why);
 }
@@ -244,7 +244,8 @@ void find_displaced(PlanDraft& draft, const WorkloadRecord& record) {
     if (!other.node.empty() && !other.last_resort)
       draft.displace(*twin, "another instance has the same index");
   }
-  if (has_active(record.spec) && !record.roll.open() && !has_data_volume(record.spec))
+  if (has_active(record.spec) && !record.roll.open() &&
+      !(has_data_volume(record.spec) && is_replaced_at_home(record.spec)))
     relocation.spread_standbys();
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/fitness.h"
 #include "base/model/instance_index.h"
 #include "base/model/legacy_texts.h"
 #include "base/quantity.h"
@@ -30,7 +31,11 @@ Result<std::string> activate_member(Applying& applying, InstanceId instance,
   edit_placements(
       state, placements_of(state, chosen.workload),
       [](const Placement& other) { return other.active; },
-      [](Placement& other) { other.active = false; });
+      [&](Placement& other) {
+        other.active = false;
+        other.hands_over = is_planned_move(state, other);
+      });
+  chosen.hands_over = false;
   chosen.active = true;
   chosen.token = state.next_token++;
   if (chosen.promisers) {  // Promises were withheld only from its previous token.
@@ -44,6 +49,53 @@ Result<std::string> activate_member(Applying& applying, InstanceId instance,
 }
 
 }  // namespace
+
+bool is_planned_move(const ClusterState& state, const Placement& holder) {
+  const auto node = state.nodes.find(holder.node);
+  const auto record = state.workloads.find(holder.workload);
+  return holder.status.owes_release && holder.status.phase == Phase::Ready && !holder.lost &&
+         (holder.exclusive || holder.status.standing == Standing::Active) &&
+         node != state.nodes.end() && record != state.workloads.end() &&
+         link_condition(node->second, spec_of(record->second, holder.revision)) == nullptr;
+}
+
+void note_release(Applying& applying, InstanceId instance, const InstanceStatus& before) {
+  ClusterState& state = applying.state();
+  const ClusterState& known = state;
+  if (!before.owes_release &&
+      before.release_failure == known.placements.at(instance).status.release_failure)
+    return;
+  const Placement holder = known.placements.at(instance);
+  const std::string& failure = holder.status.release_failure;
+  const bool has_failed = !failure.empty() && before.release_failure.empty();
+  const auto record = known.workloads.find(holder.workload);
+  if (record == known.workloads.end() || (!has_failed && holder.status.owes_release)) return;
+  state.placements[instance].hands_over = false;
+  if (!has_failed) {
+    const BoxedOptional<FailedRelease>& last = record->second.failed_release;
+    if (failure.empty() && last && last->node == holder.node)
+      state.workloads[holder.workload].failed_release.reset();
+    return;
+  }
+  // A successor that has begun, because this node was out of reach, goes on.
+  std::vector<InstanceId> waiting;
+  bool called_off = holder.hands_over || record->second.spec.await_release;
+  for (const Placement* one : placements_of(known, holder.workload)) {
+    if (!one->leased() || one->wanted == Wanted::Stop || one->node == holder.node) continue;
+    waiting.push_back(one->instance);
+    if (one->exclusive ? one->status.pid != 0 : one->status.standing != Standing::Standby)
+      called_off = false;
+  }
+  state.workloads[holder.workload].failed_release =
+      FailedRelease{holder.node, applying.at(), failure, called_off};
+  applying.events().announce("on-release-failed", holder,
+                             {{"reason", failure}, {"called_off", called_off ? "true" : ""}});
+  for (const InstanceId id : called_off ? waiting : std::vector<InstanceId>()) {
+    state.placements[id].active = false;
+    if (state.placements[id].exclusive)
+      CHECK(applying(StopInstance{id, "onRelease has failed on " + holder.node}).has_value());
+  }
+}
 
 void add_setback(const Applying& applying, Setbacks& setbacks, Setback setback) {
   setback.at = applying.at();
@@ -138,7 +190,10 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
     if (placement.status.phase != Phase::Ready || placement.status.standing != Standing::Standby) {
       return refuse(about(placement) + " is no ready standby");
     }
-    return activate_member(*this, InstanceId{id}, "asked for", {});
+    const InstanceId chosen = id;
+    if (record->second.failed_release)
+      state_.workloads[c.workload].failed_release->called_off = false;
+    return activate_member(*this, chosen, "asked for", {});
   }
   return refuse(c.workload + " has no copy on " + c.node);
 }
@@ -190,9 +245,13 @@ Applying::Said Applying::operator()(const MaintainNode& c) {
                                                        : "node-uncordoned";
   if (record.maintenance == c.mode && !drains)
     return unchanged(EventWriter::answer(kind, {"node", c.node}));
-  // The operator has requested the drain again, so every standby gets another try.
+  // The operator has requested the drain again, so every standby and onRelease get another try.
   if (drains && keeps_conditions()) {
     for (const Placement* placement : placements_on(state_, c.node)) {
+      const auto workload = std::as_const(state_).workloads.find(placement->workload);
+      if (workload != state_.workloads.end() && workload->second.failed_release &&
+          workload->second.failed_release->node == c.node)
+        state_.workloads[placement->workload].failed_release->called_off = false;
       if (!placement->active) continue;
       edit_placements(
           state_, placements_of(state_, placement->workload),
@@ -248,7 +307,8 @@ Applying::Said Applying::operator()(const Acknowledge& c) {
       std::exchange(node ? state_.nodes[c.node].setbacks : state_.workloads[c.workload].setbacks,
                     {})
           .size() +
-      (node ? std::exchange(state_.nodes[c.node].lost_work, {}).size() : 0);
+      (node ? std::exchange(state_.nodes[c.node].lost_work, {}).size()
+            : std::exchange(state_.workloads[c.workload].failed_release, {}).has_value());
   const std::string& name = node ? c.node : c.workload;
   if (count == 0) return unchanged(name + " has nothing to acknowledge");
   return events_.announce(node ? "acknowledged.node" : "acknowledged.workload",

@@ -22,4 +22,10 @@ void stop_other_instances(Applying& applying, const Placement& placement);
 // is promoted under this fencing token.
 void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_t token);
 
+// Whether the holder of a lease is well, so that a move can be called off if its onRelease fails.
+[[nodiscard]] bool is_planned_move(const ClusterState& state, const Placement& holder);
+// Call after a report has replaced the status `before`. Keeps WorkloadRecord::failed_release, and
+// calls the move off.
+void note_release(Applying& applying, InstanceId instance, const InstanceStatus& before);
+
 }  // namespace muster::failover

@@ -255,14 +255,16 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
     const Status ok = check_placement_limit(state_.placements.size(), kRelease0_10);
     if (!ok) return tl::unexpected(ok.error());
   }
+  if (c.adopted >= state_.next_instance || state_.placements.contains(c.adopted))
+    return fail(Code::Conflict, "instance " + std::to_string(c.adopted) + " cannot be adopted");
   Placement placement;
-  placement.instance = state_.next_instance++;
+  placement.instance = c.adopted != 0 ? c.adopted : state_.next_instance++;
   placement.workload = c.workload;
   placement.revision = c.revision;
   placement.node = c.node;
   placement.token = state_.next_token++;
   placement.replaces = c.replaces;
-  placement.port = spec.auto_port ? c.port : spec.port;
+  placement.port = spec.auto_port || c.adopted != 0 ? c.port : spec.port;
   placement.ports = c.ports;
   placement.index = c.index;
   placement.resources = spec.resources;
@@ -270,7 +272,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   placement.reason = c.reason;
   placement.status.instance = placement.instance;
   placement.status.at = at_;
-  placement.lease = lease_of(spec);
+  placement.lease = c.adopted != 0 ? std::max(c.lease, lease_of(spec)) : lease_of(spec);
   placement.exclusive = spec.exclusive;
   placement.pins = stable ? pins_on_return(state_, record, *stable) : record.pins;
   placement.run = c.run;
@@ -293,9 +295,8 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
                        c.grounds);
   if (placement.exclusive) stop_other_instances(*this, placement);
   if (interim::counts_setbacks(version_)) count_move(*this, placement);
-  const InstanceId instance = placement.instance;
   const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
-  state_.placements.put(instance, std::move(placement));
+  insert_placement(state_, std::move(placement));
   if (record.follows_pruned) state_.workloads[c.workload].follows_pruned = false;
   if (meets_after && keeps_conditions()) state_.workloads[c.workload].after_met = true;
   if (run != nullptr && !run->placed && keeps_conditions())
@@ -309,6 +310,7 @@ Applying::Said Applying::operator()(const StopInstance& c) {
   if (found->second.wanted == Wanted::Stop) return "instance is being stopped already";
   Placement& placement = state_.placements[c.instance];
   placement.wanted = Wanted::Stop;
+  if (placement.exclusive) placement.hands_over = is_planned_move(state_, placement);
   fail_second_try(state_, placement);
   return events_.announce("instance-stopping", placement, {{"reason", c.reason}});
 }
@@ -351,6 +353,7 @@ Applying::Said Applying::operator()(const ReportInstances& c) {
     const InstanceStatus before = std::exchange(placement.status, status);
     if (keeps_conditions()) note_start(state_, placement, at_);
     note_holder(state_, placement);
+    note_release(*this, status.instance, before);
     const bool turned = before.standing != status.standing;
     // An agent that has just started knows less than the one before it.
     if (status.newest_peer != 0)

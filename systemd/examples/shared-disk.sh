@@ -24,7 +24,12 @@ case $action in
   release)  # The program may still write while muster stops it.
     while [ -e "$state/user" ] && kill -0 "$(cat "$state/user")" 2>/dev/null; do sleep 0.1; done
     rm -f "$state/user"
-    while mountpoint -q "$DIRECTORY" && ! umount "$DIRECTORY"; do sleep 0.1; done
+    # A process that stays in the directory fails the hook, and muster then calls the move off.
+    for _ in $(seq 20); do
+      if ! mountpoint -q "$DIRECTORY" || umount "$DIRECTORY" 2>/dev/null; then exit 0; fi
+      sleep 0.1
+    done
+    umount "$DIRECTORY"
     ;;
   *)
     echo "usage: $0 run PROGRAM [ARGUMENT...] | check | promote | release" >&2

@@ -4,7 +4,7 @@ namespace muster::agent {
 namespace {
 
 constexpr Duration kAddressHookTimeout = std::chrono::seconds(30);
-constexpr Duration kAcquireRetry = std::chrono::seconds(5);
+constexpr Duration kRetryAfter = std::chrono::seconds(5);
 // The IDs of these hooks start here, above the IDs of the instance's other hooks.
 constexpr std::uint64_t kAddressHookIds = std::uint64_t{1} << 32;
 
@@ -19,7 +19,14 @@ AddressHooks::AddressHooks(InstanceContext& context, const rpc::Assignment& assi
 void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLease& lease,
                           Instant now) {
   if (now >= hooks_.deadline()) on_ended(hooks_.kill_overdue(), "it did not end in time", now);
-  if (!std::exchange(was_promoted_, promoted) && promoted) owes_release_ = true;
+  if (!std::exchange(was_promoted_, promoted) && promoted) {
+    cancel_late_release();
+    owes_release_ = true;
+  }
+  if (state_ == State::Unreleased && now >= retry_at_) {
+    owes_release_ = true;
+    state_ = State::Idle;
+  }
   if (!lease.held(now)) {
     // No release is needed: a paused instance resumes only if no other instance has had the
     // address.
@@ -40,19 +47,21 @@ void AddressHooks::follow(bool wanted, bool promoted, const failover::WorkloadLe
   // ReleaseNotice makes the new holder run onAcquire again.
   const WorkloadSpec& spec = assignment_.spec;
   const bool may_have_rival = spec.without_quorum == WithoutQuorum::Stay && !lease.is_proven(spec);
-  run(may_have_rival ? Hook::LateRelease : Hook::Release, now);
+  // The hook may have to wait until the member has stepped down, or has been stopped.
+  run(may_have_rival ? Hook::LateRelease : Hook::Release, now,
+      promoted ? spec.stop_grace : Duration{0});
 }
 
 void AddressHooks::cancel_late_release() {
-  if (!is_late()) return;
+  if (!is_late() && state_ != State::Unreleased) return;
   hooks_.drop();
   state_ = State::Idle;
 }
 
-void AddressHooks::run(Hook hook, Instant now) {
+void AddressHooks::run(Hook hook, Instant now, Duration more) {
   hooks_.drop();
   is_stale_ = owes_release_ = false;
-  if (hook != Hook::Acquire) acquire_failure_.clear();
+  (hook == Hook::Acquire ? release_failure_ : acquire_failure_).clear();
   if (command_of(assignment_.spec, hook).empty()) {
     state_ = hook == Hook::Acquire ? State::Acquired : State::Idle;
     return;
@@ -60,7 +69,7 @@ void AddressHooks::run(Hook hook, Instant now) {
   state_ = hook == Hook::Acquire   ? State::Acquiring
            : hook == Hook::Release ? State::Releasing
                                    : State::ReleasingLate;
-  hooks_.begin(hook, environment_(), now + kAddressHookTimeout, now);
+  hooks_.begin(hook, environment_(), now + kAddressHookTimeout + more, now);
 }
 
 bool AddressHooks::on(const HookEnded& event, Instant now) {
@@ -75,19 +84,23 @@ void AddressHooks::on_ended(Hook hook, const std::string& failure, Instant now) 
                                  ? " failed without the network, after the lease was lost: "
                                  : " failed: ";
   const std::string text = failure.empty() ? "" : std::string(to_text(hook)) + failed + failure;
+  retry_at_ = now + kRetryAfter;
   if (hook != Hook::Acquire) {
-    state_ = State::Idle;
-    release_failure_ = text;
+    const bool is_awaited = assignment_.spec.await_release;
+    state_ = is_awaited && !failure.empty() ? State::Unreleased : State::Idle;
+    // A call to a cloud's API is expected to fail without the network.
+    const bool counts = hook == Hook::Release || is_awaited;
+    if (release_failure_.empty()) new_failure_ = text;
+    if (failure.empty() || (counts && release_failure_.empty())) release_failure_ = text;
     released_late_ = hook == Hook::LateRelease && failure.empty();
     return;
   }
   state_ = failure.empty() ? State::Acquired : State::Failed;
   acquire_failure_ = text;
-  retry_at_ = now + kAcquireRetry;
 }
 
 Instant AddressHooks::deadline() const {
-  return state_ == State::Failed ? retry_at_ : hooks_.deadline();
+  return state_ == State::Failed || state_ == State::Unreleased ? retry_at_ : hooks_.deadline();
 }
 
 }  // namespace muster::agent

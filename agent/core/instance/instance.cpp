@@ -5,6 +5,7 @@
 
 #include "base/model/legacy_texts.h"
 #include "base/model/restart_escalation.h"
+#include "base/wire/spec_size.h"
 
 namespace muster::agent {
 namespace {
@@ -27,6 +28,8 @@ Instance::Instance(InstanceContext& context, rpc::Assignment assignment, std::ui
   status_.restarts = restarts;
   assignment_.address = context_.address;
   assignment_.stopped_serving_at = {};
+  assignment_.owes_release = false;
+  if (assignment_.spec_digest == 0) assignment_.spec_digest = digest_of(spec());
   assignment_.spec = configuration::with_variables(spec(), variables_of(context_, assignment_));
   make_lease();
   if (lease_) lease_->on_assignment(assignment_);
@@ -61,6 +64,8 @@ Instance::Instance(InstanceContext& context, const workloads::StoredInstance& ru
     drain_.assume_listed();  // the masters keep to that until its probe says otherwise
   }
   adopt_lease(guard, running.may_be_active, now);
+  if (assignment_.owes_release) owe_release();
+  if (assignment_.spec_digest == 0) assignment_.spec_digest = digest_of(spec());
 }
 
 Instance::Instance(InstanceContext& context, const workloads::StoredInstance& stored,
@@ -135,6 +140,7 @@ void Instance::blame_node() {
 
 void Instance::save() {
   save_retry_at_ = kNever;
+  assignment_.owes_release = spec().await_release && status_.owes_release;
   workloads::StoredInstance stored{assignment_, status_.pid, start_time_, status_.restarts,
                                    post_start_due_};
   stored.started = probes_.has_started();
@@ -398,6 +404,7 @@ void Instance::tick(Instant now) {
     carry_out(probes_.tick(ProbeRole::Startup, now), now);
     carry_out(probes_.tick(ProbeRole::Liveness, now), now);
   }
+  follow_hooks(now);
   carry_out(probes_.tick(ProbeRole::Readiness, now), now);
   tick_hook(now);
   role_.tick(now);

@@ -95,6 +95,10 @@ class Instance {
   [[nodiscard]] const WorkloadSpec& spec() const { return assignment_.spec; }
   [[nodiscard]] std::uint64_t start_time() const { return start_time_; }  // of status().pid
   [[nodiscard]] const Pins& pins() const { return assignment_.pins; }
+  [[nodiscard]] rpc::RunningInstance description() const {
+    return {status_.instance,   spec().name,       assignment_.spec_digest, spec().port,
+            spec().named_ports, assignment_.index, lease_of(spec()),        spec().exclusive};
+  }
   [[nodiscard]] std::shared_ptr<const ShownFiles> shown_files() const {
     return files_ ? files_->shown() : nullptr;
   }
@@ -170,6 +174,7 @@ class Instance {
   }
   void on_hook_ended(Hook hook, const std::string& failure, Instant now);  // empty: it succeeded
   void tick_hook(Instant now);
+  void follow_hooks(Instant now);  // holds a group's check back while a hook runs
   [[nodiscard]] bool follows_files() const {
     return files_ && !over() && status_.phase != Phase::Stopping && !is_paused();
   }

@@ -182,6 +182,8 @@ void Instance::handle_lease(Instant now) {
   if (!spec().exclusive && is_up() && !is_paused()) follow_role(now);
   if (spec().group) drain_.follow_status(now);
   align(now);
+  if (assignment_.owes_release && !status_.owes_release && !over()) save();
+  follow_hooks(now);
 }
 
 // Returns how long the instance may be paused; 0 if it must be stopped instead. It cannot be paused

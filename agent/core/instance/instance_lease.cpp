@@ -139,7 +139,8 @@ void InstanceLease::announce_release(Instant now) {
 void InstanceLease::report(bool promoted, Instant now) {
   const auto reported = [this] {
     return std::tuple(status_.newest_peer, status_.peer_list, status_.follows, status_.took_over,
-                      status_.paused, status_.address_conflict);
+                      status_.paused, status_.address_conflict, status_.owes_release,
+                      status_.release_failure);
   };
   const auto before = reported();
   const bool failsafe = promoted && may_use_failsafe(assignment_.spec);
@@ -149,7 +150,9 @@ void InstanceLease::report(bool promoted, Instant now) {
   status_.address_conflict = lease_.address_conflict();
   status_.follows = failsafe_.follows();
   status_.took_over = shall_be_active() && !assignment_.active && lease_.has_address();
-  const std::string failure = hooks_.take_release_failure();
+  status_.owes_release = hooks_.owes_release();
+  status_.release_failure = hooks_.release_failure();
+  const std::string failure = hooks_.take_new_failure();
   if (!failure.empty()) status_.why = failure;
   const bool alone = lease_.held(now) && !lease_.rests_on_coordinator() && lease_.token() != 0 &&
                      context_.alone_since != kNever && context_.alone_since != context_.started;

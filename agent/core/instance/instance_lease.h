@@ -54,6 +54,7 @@ class InstanceLease {
   }
   [[nodiscard]] std::optional<AddressChanged> address() const;  // see WorkloadLease::address()
   [[nodiscard]] bool runs_hook() const { return hooks_.running(); }
+  [[nodiscard]] bool runs_any_hook() const { return hooks_.any(); }  // also without the lease
   [[nodiscard]] bool is_releasing() const { return hooks_.releasing() || hooks_.is_late(); }
 
  private:

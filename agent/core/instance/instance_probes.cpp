@@ -90,6 +90,15 @@ void InstanceProbes::assume_ready() {
   if (readiness_) readiness_->probe.adopt(true);
 }
 
+bool InstanceProbes::hold_readiness(bool held, Instant now) {
+  if (std::exchange(is_readiness_held_, held) == held) return false;
+  if (held && readiness_) {
+    readiness_->probe.on_result(readiness_->running, CheckResult::NotMade, now);
+    readiness_->asked = 0;
+  }
+  return !held;
+}
+
 bool InstanceProbes::on(const ProbeEnded& event, bool late, Instant now) {
   std::optional<Probe>& entry = probe_of(event.role);
   if (!entry || entry->asked != event.id) return false;
@@ -217,7 +226,9 @@ std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role,
 
 std::vector<InstanceProbes::Action> InstanceProbes::tick(ProbeRole role, Instant now) {
   std::optional<Probe>& entry = probe_of(role);
-  if (!entry || now < entry->probe.deadline()) return {};
+  if (!entry || now < entry->probe.deadline() ||
+      (role == ProbeRole::Readiness && is_readiness_held_))
+    return {};
   entry->probe.tick(now);
   return take_actions(role, now);
 }
@@ -226,7 +237,7 @@ Instant InstanceProbes::deadline(bool ending) const {
   Instant next = report_at_;
   if (startup_ && !ending) next = std::min(next, startup_->probe.deadline());
   if (liveness_ && !ending) next = std::min(next, liveness_->probe.deadline());
-  if (readiness_) next = std::min(next, readiness_->probe.deadline());
+  if (readiness_ && !is_readiness_held_) next = std::min(next, readiness_->probe.deadline());
   return next;
 }
 

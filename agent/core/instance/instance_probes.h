@@ -40,7 +40,10 @@ class InstanceProbes {
   [[nodiscard]] bool has_started() const { return started_; }
   void begin_after_startup(Instant since, bool adopted);
   void assume_ready();  // until the readiness probe fails
-  void drop_fatal();    // drops the startup and liveness probes
+  // While it is held, the readiness probe keeps its verdict and does not run. Returns true if the
+  // hold has just ended.
+  bool hold_readiness(bool held, Instant now);
+  void drop_fatal();  // drops the startup and liveness probes
   void drop();
   // The coordinator's verdict that the instance fails its clients. It persists across restarts of
   // the process.
@@ -102,6 +105,7 @@ class InstanceProbes {
   std::optional<Probe> liveness_;
   std::optional<Probe> readiness_;
   bool started_ = false;
+  bool is_readiness_held_ = false;
   Exclusion exclusion_;
   // Counts across restarts of the process, so that a result for an earlier process is recognized.
   std::uint64_t last_run_ = 0;

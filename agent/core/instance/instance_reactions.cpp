@@ -125,6 +125,12 @@ void Instance::tick_hook(Instant now) {
   on_hook_ended(hook, std::string(to_text(hook)) + " failed: it did not end in time", now);
 }
 
+void Instance::follow_hooks(Instant now) {
+  if (!is_check(spec(), health::ProbeRole::Readiness)) return;
+  if (probes_.hold_readiness(hooks_.any() || (lease_ && lease_->runs_any_hook()), now))
+    carry_out(probes_.tick(health::ProbeRole::Readiness, now), now);
+}
+
 void Instance::on_hook_ended(Hook hook, const std::string& failure, Instant now) {
   if (hook == Hook::Promote || hook == Hook::Demote) return on_group_hook(hook, failure, now);
   if (hook == Hook::PreStop) {

@@ -26,7 +26,8 @@ bool may_run_again(const rpc::Assignment& assignment) {
 bool owes_release(const workloads::StoredInstance& stored) {
   const WorkloadSpec& spec = stored.assignment.spec;
   const bool ran = stored.pid != 0 || stored.ran_before_reboot;
-  return !spec.on_release.empty() && (spec.exclusive ? ran : stored.assignment.active);
+  return !spec.on_release.empty() &&
+         (stored.assignment.owes_release || (spec.exclusive ? ran : stored.assignment.active));
 }
 
 }  // namespace
@@ -378,6 +379,14 @@ std::vector<InstanceEffect> Supervisor::take_effects() { return std::exchange(ef
 std::vector<InstanceStatus> Supervisor::statuses() const {
   std::vector<InstanceStatus> all;
   for (const auto& [id, instance] : instances_) all.push_back(instance.status());
+  return all;
+}
+
+std::vector<rpc::RunningInstance> Supervisor::running() const {
+  std::vector<rpc::RunningInstance> all;
+  for (const auto& [id, instance] : instances_) {
+    if (!instance.over()) all.push_back(instance.description());
+  }
   return all;
 }
 

@@ -87,7 +87,8 @@ class Supervisor {
   }
   // Everything that runs here, for a registration.
   [[nodiscard]] std::vector<InstanceStatus> statuses() const;
-  [[nodiscard]] bool idle() const;     // nothing runs
+  [[nodiscard]] std::vector<rpc::RunningInstance> running() const;  // likewise
+  [[nodiscard]] bool idle() const;                                  // nothing runs
   [[nodiscard]] bool unsaved() const;  // some state could not be written
 
  private:

@@ -181,6 +181,59 @@ class Holders(unittest.TestCase):
         self.cluster.remove("db")
         self.assertEqual(self.hooks(), [f"offline 1 {holder}", f"online None {standby}"])
 
+    def alerts(self, name):
+        return [one for one in self.cluster.get("/v1/alerts")["alerts"] if one["labels"]["alertname"] == name]
+
+    def test_a_switchover_is_called_off_when_on_release_fails(self):
+        (self.here / "busy").touch()
+        holder, standby = self.place(onAcquire=["sh", "-c", "echo acquire $MUSTER_NODE >>hooks"],
+                                     onRelease=["sh", "-c", "! test -e busy || { echo target is busy; exit 32; }"])
+        self.cluster.muster("group", "switch", "db", standby, check=True)
+        alert, = self.wait(lambda: self.alerts("OnReleaseFailed"), "the page")
+        self.assertRegex(alert["annotations"]["description"], "exit 32: target is busy; the move is called off")
+        self.wait(lambda: self.holders() == [holder], "the address to go back")
+        self.assertEqual(self.hooks(), [f"acquire {holder}"] * 2)
+        (self.here / "busy").unlink()
+        self.cluster.muster("acknowledge", "workload", "db", check=True)
+        self.wait(lambda: not self.alerts("OnReleaseFailed"), "the all-clear")
+
+    def test_with_await_release_the_successor_of_a_crashed_member_waits_for_the_hook(self):
+        release = "if test -e busy; then echo busy >>hooks; exit 1; fi; echo release $MUSTER_NODE >>hooks"
+        holder, standby = self.place(
+            replicas=None, onRelease=["sh", "-c", release], awaitRelease=True,
+            group={"standbys": 1, "promote": ["sh", "-c", "echo promote $MUSTER_NODE >>hooks"],
+                   "check": ["sh", "-c", "! test -e broken-$MUSTER_NODE"]})
+        for name in ("busy", f"broken-{holder}"):
+            (self.here / name).touch()
+        self.wait(lambda: self.hooks().count("busy") >= 2, "onRelease to be repeated")
+        self.assertIn(f"waits until onRelease has succeeded on {holder}", self.cluster.muster("workloads", "db").stdout)
+        (self.here / "busy").unlink()
+        self.wait(lambda: self.holders() == [standby], "the failover")
+        self.assertEqual([line for line in self.hooks() if line != "busy"],
+                         [f"promote {holder}", f"release {holder}", f"promote {standby}"])
+
+    def test_a_hook_ends_the_running_check_and_no_check_begins_beside_it(self):
+        check = "if test -e slow; then exec flock lock-$MUSTER_NODE sh -c 'touch runs-$MUSTER_NODE; sleep 20'; fi"
+        alone = "flock -n lock-$MUSTER_NODE true"
+        hook = ["sh", "-c", f"{alone} && sleep 1.5 && {alone} && echo alone >>hooks || echo beside >>hooks"]
+        holder, standby = self.place(replicas=None, group={"standbys": 1, "promote": hook, "demote": hook,
+                                                           "check": ["sh", "-c", check]})
+        (self.here / "slow").touch()
+        self.wait(lambda: len(list(self.here.glob("runs-*"))) == 2, "both checks to run")
+        self.cluster.muster("group", "switch", "db", standby, check=True)
+        self.wait(lambda: self.holders() == [standby], "the switchover")
+        self.assertEqual(self.hooks(), ["alone"] * 3)
+
+    def test_a_group_hands_over_when_only_the_port_of_the_active_member_is_filtered(self):
+        holder, standby = self.place(replicas=None, command=SILENT, port=8080, service={"lossThreshold": "10%"},
+                                     group={"standbys": 1, "check": ["true"]})
+        self.let_pass(6)  # one period, in which the other nodes reach both members
+        nft = [*self.cluster.hosts[holder].inside, "nft"]
+        subprocess.run([*nft, "table inet closed { chain input { type filter hook input priority 0; "
+                              "iifname eth0 tcp dport 8080 drop; }; }"], check=True)
+        self.addCleanup(subprocess.run, [*nft, "delete table inet closed"], check=True)
+        self.wait(lambda: self.holders() == [standby], "the failover")
+
     def idle_client_on(self, name):
         waits = f"import socket; s = socket.create_connection(('{ADDRESS}', 8080)); print(flush=True); s.recv(1)"
         client = self.enterContext(subprocess.Popen([*self.cluster.hosts[name].inside, sys.executable, "-ISc", waits],

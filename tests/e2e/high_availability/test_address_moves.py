@@ -101,6 +101,7 @@ class TwoNodes(unittest.TestCase):
         for keys, why in (({"floatingAddress": [FLOATING, FLOATING]}, "has the same IP twice"),
                           ({"floatingAddress": []}, "is an empty list"),
                           ({"floatingAddress": None, "onAcquire": ["true"]}, "has no meaning without floatingAddress"),
+                          ({"awaitRelease": True}, "awaitRelease: has no meaning without onRelease"),
                           ({"floatingAddress": None, "maxPause": 0}, "maxPause: has no meaning without"),
                           ({"withoutQuorum": "takeover", "group": {"standbys": 1}}, "two members of a group active"),
                           ({"withoutQuorum": "takeover", "exclusive": True, "replicas": 1}, "is only for a group")):

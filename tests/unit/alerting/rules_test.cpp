@@ -306,6 +306,7 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
   state.rollout.stage = Stage::Reverted;
   state.workloads["pg"].spec.group.emplace();
   state.workloads["pg"].setbacks = {{kNow, "failed over to n2: it ended"}};
+  state.workloads["pg"].failed_release = FailedRelease{"n1", kNow, "onRelease failed: exit 1"};
   state.workloads["mail"].roll = {.stage = Stage::Canary, .pause = Pause::Failed};
   state.workloads["nightly"].spec.job.emplace();
   state.jobs["nightly"].next = kNow - std::chrono::hours(1);

@@ -102,7 +102,7 @@ void doubt_leases(ClusterState& state) {
   state.placements.edit_if([](const Placement& copy) { return copy.lease != Duration{0}; },
                            [&](Placement& copy) {
                              copy.token = state.next_token++;
-                             copy.active = false;
+                             copy.active = copy.hands_over = copy.status.owes_release = false;
                              copy.status.standing = Standing::Standby;
                              copy.status.follows = 0;
                              copy.status.address_conflict.clear();
@@ -124,7 +124,9 @@ std::uint64_t Ahead::of(std::uint64_t last, WallTime now) const {
 ClusterState found_anew(ClusterState state, const Founder& founder) {
   state.index = kIndexesAhead.of(state.index, founder.now);
   state.next_token = kTokensAhead.of(state.next_token, founder.now);
+  state.unrecorded_from = state.next_instance;
   state.next_instance = kInstancesAhead.of(state.next_instance, founder.now);
+  state.unrecorded_below = state.next_instance;
   state.next_event = kEventsAhead.of(state.next_event, founder.now);
   state.coordinator.clear();
   state.masters.clear();

@@ -90,6 +90,8 @@ class Client {
     if (kind != 0) spec.floating_address = {"10.9.0." + std::to_string(kind) + "/24", "eth0"};
     if (kind == 2)
       spec.group = GroupSpec{1, {"flaky"}, {"flaky"}, {}, std::chrono::seconds(5), {}, false};
+    if (kind != 0 && rng_.chance(50)) spec.on_release = {"flaky"};
+    spec.await_release = !spec.on_release.empty() && rng_.chance(50);
     const std::uint64_t what = rng_.below(std::uint64_t{20});
     world_.write(node, what == 0   ? CommandBody(StopWorkload{spec.name})
                        : what == 1 ? CommandBody(SwitchOver{"w2", other})

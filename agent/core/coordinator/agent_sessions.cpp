@@ -212,6 +212,7 @@ void AgentSessions::accept(StreamId stream, AgentSession& agent, const rpc::Regi
   masters_.erase(stream);
   if (agent.info.master) masters_.insert(stream);
   agent.reported.clear();
+  agent.running = registration.running;
   agent.beat.health.checked.clear();
   agent.shutdown_notice.reset();
   shutting_down_.erase(stream);

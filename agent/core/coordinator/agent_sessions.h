@@ -42,6 +42,7 @@ struct AgentSession {
   Instant contends_since{};
   // The instance statuses from the registration, kept up to date by later reports.
   std::map<InstanceId, InstanceStatus> reported;
+  std::vector<rpc::RunningInstance> running;  // from the registration, until it is admitted
   std::optional<rpc::FactsInstalled> installed;
   std::uint64_t facts_sent = 0;      // revision of the rpc::Facts sent at registration
   rpc::Heartbeat beat;               // the latest heartbeat

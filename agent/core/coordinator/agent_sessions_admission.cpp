@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "agent/core/coordinator/agent_sessions.h"
+#include "failover/adoption.h"
 #include "failover/reconcile.h"
 
 namespace muster::agent {
@@ -66,6 +67,13 @@ std::vector<StreamId> AgentSessions::add_registrations(CommandBatch& batch, std:
     registration.info.service_ips = service_ips;
     for (const auto& [instance, status] : agent.reported) registration.instances.push_back(status);
     batch.add_all(failover::admit(batch.scratch(), registration));
+    if (batch.scratch().unrecorded_below == 0) continue;
+    registration.running = agent.running;
+    failover::Adoptions adopted = failover::adoptions(batch.scratch(), registration);
+    if (adopted.commands.empty()) continue;
+    batch.add_all(std::move(adopted.commands));
+    batch.add_all(failover::admit(batch.scratch(), registration));
+    batch.add_all(std::move(adopted.pauses));
   }
   return admitting_;
 }
@@ -79,7 +87,9 @@ void AgentSessions::on_batch_done(std::uint64_t id, bool failed) {
   }
   for (const StreamId stream : std::exchange(admitting_, {})) {
     AgentSession* agent = registered(stream);
-    if (agent != nullptr && agent->admitting == id) agent->admitted = true;
+    if (agent == nullptr || agent->admitting != id) continue;
+    agent->admitted = true;
+    agent->running = {};
   }
 }
 

@@ -44,6 +44,7 @@ void Node::settle(Instant now) {
       reports_.registered_id() != master_->id()) {
     send_register(now);  // it has a log now, or another one
   }
+  assignments_.follow_leases(now);
   reports_.send_statuses(now);
   for (rpc::WitnessReport& report : membership_.witness().take_reports())
     session_.send(std::move(report));
@@ -214,7 +215,7 @@ void Node::send_register(Instant now) {
                               list.known() ? discovery::digest_of(list.services) : 0,
                               std::move(held), probation_.report(),
                               options_.wants_nodes ? discovery::digest_of(list.nodes) : 0,
-                              std::move(last_seen), options_.serves_https});
+                              std::move(last_seen), options_.serves_https, supervisor_.running()});
   drains_.on_registering();
 }
 

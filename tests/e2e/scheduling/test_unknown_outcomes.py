@@ -56,6 +56,31 @@ class UnknownOutcomes(OwnCase):
         self.assertIn("it is not run again", self.muster("job", "runs", "bill"))
         self.assertEqual(self.notes.read_text(), "ran\n")
 
+    def test_a_restore_adopts_instances_that_were_started_after_the_snapshot(self):
+        cluster = self.begin(1, 1)
+
+        def release(name, version):
+            cluster.apply(json.dumps({"name": name, "command": ["/bin/sleep", "1h"], "constraints": ["node == n2"],
+                                      "port": "auto", "env": {"V": version}, "update": {"minReady": "100ms"}}))
+
+        def running():
+            return {name: [(one["instance"], one["pid"]) for one in cluster.instances(name) if one["phase"] == "ready"]
+                    for name in ("same", "newer") if len(cluster.instances(name)) == 1}
+        for name in ("same", "newer"):
+            release(name, "1")
+        first = self.wait(lambda: cluster.settled("same") and cluster.settled("newer") and running(), "both to run")
+        self.muster("snapshot", "save", self.here / "old.snap")
+        self.muster("restart", "same")
+        release("newer", "2")
+        second = self.wait(lambda: all(running().get(name, []) not in ([], first[name]) for name in first) and
+                           running(), "both to be replaced")
+        self.restore(self.here / "old.snap")
+        cluster.start("n1")
+        self.wait(lambda: running() == second, "both to be adopted")
+        self.assertNotIn("paused", self.muster("workloads", "same"))
+        self.assertIn("paused", self.muster("workloads", "newer"))
+        self.assertIn("apply that spec again", self.muster("events", "newer"))
+
     def test_a_restore_does_not_catch_up_on_a_missed_scheduled_run(self):
         cluster = self.begin(1, 0)
         cluster.apply(json.dumps({"name": "bill", "job": {"schedule": "0 0 * * *"},

@@ -6,74 +6,11 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/sim/world/world.h"
+#include "base/model/instance_index.h"
+#include "leased_fixture.h"
 
 namespace muster::sim {
 namespace {
-
-using namespace std::chrono_literals;
-
-constexpr const char* kFloatingIp = "10.9.0.1/24";
-
-struct Leased : testing::Test {
-  void TearDown() override { EXPECT_EQ(world->violation(), ""); }
-  void form(std::uint64_t seed = 1) {
-    WorldOptions options;
-    options.nodes = 6;
-    world = std::make_unique<World>(options, seed);
-    for (const NodeName& name : world->names()) {
-      agent::NodeOptions& node = world->configure(name);
-      node.info.takes_workloads = !node.info.master;
-    }
-    world->start_all();
-    ASSERT_TRUE(
-        world->run_until([&] { return world->state() && world->state()->nodes.size() == 6; }, 15s));
-  }
-  Result<Outcome> ask(CommandBody body) {
-    const std::uint64_t request = world->write(world->coordinator(), std::move(body));
-    EXPECT_TRUE(world->run_until([&] { return world->write_result(request).has_value(); }, 5s));
-    return world->write_result(request).value_or(fail(Code::Timeout, "no answer"));
-  }
-  static WorkloadSpec exclusive() {
-    WorkloadSpec spec;
-    spec.name = "db";
-    spec.command = {"stubborn"};
-    spec.exclusive = true;
-    spec.stop_grace = 300ms;
-    spec.restart.initial = 500ms;
-    spec.floating_address = {kFloatingIp, "eth0"};
-    return spec;
-  }
-  static WorkloadSpec group(const std::string& promote = "up") {
-    WorkloadSpec spec = exclusive();
-    spec.exclusive = false;
-    spec.replicas = 3;
-    spec.group = GroupSpec{2, {promote}, {"down"}, {}, 5s, "n4", false};
-    return spec;
-  }
-  // Returns the node that has the floating IP and the active process, or empty if there is none.
-  [[nodiscard]] NodeName serving() const {
-    for (const NodeName& node : world->holders_of(kFloatingIp)) {
-      for (const auto& [pid, process] : world->processes_on(node)) {
-        if (process.exclusive || process.promoted) return node;
-      }
-    }
-    return "";
-  }
-  void run(const WorkloadSpec& spec) {
-    ASSERT_TRUE(ask(PutWorkload{spec}));
-    ASSERT_TRUE(world->run_until([&] { return !serving().empty(); }, 10s));
-    world->run_for(3s);
-  }
-  bool moves_from(const NodeName& node, Duration within) {
-    return world->run_until([&] { return !serving().empty() && serving() != node; }, within);
-  }
-  [[nodiscard]] std::int64_t pid_on(const NodeName& node) const {
-    return world->processes_on(node).empty() ? 0 : world->processes_on(node).begin()->first;
-  }
-
-  std::unique_ptr<World> world;
-};
 
 TEST_F(Leased, AnExclusiveInstanceMovesWithinItsLeaseWhateverHappensToItsNode) {
   for (int fault = 0; fault < 5; ++fault) {
@@ -84,10 +21,71 @@ TEST_F(Leased, AnExclusiveInstanceMovesWithinItsLeaseWhateverHappensToItsNode) {
     if (fault == 1) world->kill_agent(node);
     if (fault == 2) world->freeze(node);
     if (fault == 3) world->partition({node});
-    if (fault == 4) world->cut(node, world->coordinator());  // gossip detects no failure
+    for (const char* master : {"n1", "n2", "n3"}) {
+      if (fault == 4) world->cut(node, master);  // gossip detects no failure
+    }
     EXPECT_TRUE(moves_from(node, 2600ms)) << fault;
     EXPECT_EQ(world->violation(), "") << fault;
   }
+}
+
+TEST_F(Leased, AHolderThatLosesOnlyItsLinkToTheCoordinatorStays) {
+  for (const WorkloadSpec& spec : {exclusive(), group()}) {
+    form();
+    run(spec);
+    const NodeName node = serving();
+    const NodeName coordinator = world->coordinator();
+    const std::int64_t pid = pid_on(node);
+    world->cut(node, coordinator);
+    world->cut(coordinator, node);
+    EXPECT_FALSE(moves_from(node, 20s));
+    EXPECT_EQ(serving(), node);
+    EXPECT_EQ(pid_on(node), pid);
+    EXPECT_NE(world->coordinator(), coordinator);
+  }
+}
+
+TEST_F(Leased, TwoNodesAndATiebreakerDoNotFailOverWhenTheirLinkBreaks) {
+  WorldOptions options;
+  options.nodes = 3;
+  world = std::make_unique<World>(options, 1);
+  world->configure("n3").info.takes_workloads = false;
+  world->start_all();
+  ASSERT_TRUE(
+      world->run_until([&] { return world->state() && world->state()->nodes.size() == 3; }, 15s));
+  WorkloadSpec pair = group();
+  pair.replicas = 2;
+  pair.group->standbys = 1;
+  pair.group->prefer = "n1";
+  world->change_masters("n3", rpc::MasterChange::Transfer, "n2");
+  ASSERT_TRUE(world->run_until([&] { return world->coordinator() == "n2"; }, 5s));
+  run(pair);
+  world->cut("n1", "n2");
+  world->cut("n2", "n1");
+  EXPECT_FALSE(world->run_until([&] { return serving() != "n1"; }, 20s));
+  EXPECT_EQ(world->coordinator(), "n3");
+}
+
+TEST_F(Leased, TheBrakeHoldsBackReplacementsButNoPromotion) {
+  form(1, 7);
+  WorkloadSpec pair = group();
+  pair.replicas = 2;
+  pair.group->standbys = 1;
+  run(pair);
+  WorkloadSpec web;
+  web.name = "web";
+  web.command = {"service"};
+  web.replicas = 4;
+  ASSERT_TRUE(ask(PutWorkload{web}));
+  world->run_for(3s);
+  const NodeName standby = placements_of(*world->state(), "db").back()->node;
+  for (const char* node : {"n4", "n5", "n6", "n7"}) {
+    if (node != standby) world->power_off(node);
+  }
+  EXPECT_TRUE(moves_from("n4", 3s));
+  world->run_for(10s);
+  EXPECT_TRUE(world->state()->brake);
+  EXPECT_EQ(world->processes("web").size(), 1U);
 }
 
 TEST_F(Leased, ANewCoordinatorWaitsForTheLeasesOfItsPredecessor) {

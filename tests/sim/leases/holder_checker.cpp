@@ -62,4 +62,32 @@ void HolderChecker::observe() {
   if (process.paused_since != kNever || process.killed) allow_demotion();  // its lease has expired
 }
 
+void ReleaseChecker::on_hook(const NodeName& node, const agent::RunHook& hook, bool succeeds) {
+  if (!hook.spec.await_release) return;
+  if (hook.hook == agent::Hook::Release || hook.hook == agent::Hook::LateRelease) {
+    if (succeeds) attached_.erase(node);
+  } else if (hook.hook == agent::Hook::Acquire && attached_.insert(node).second) {
+    observe();
+    if (attached_.size() > 1) {
+      world_.report({world_.now(),
+                     "a successor waits for onRelease",
+                     node + " runs onAcquire",
+                     {attached_.begin(), attached_.end()}});
+    }
+  }
+}
+
+void ReleaseChecker::observe() {
+  const NodeName leader = attached_.empty() ? "" : world_.coordinator();
+  if (leader.empty()) return;
+  const ClusterState& state = world_.node(leader).master()->state();
+  const auto record = state.workloads.find(workload_);
+  if (record == state.workloads.end() || record->second.holder_unknown) return attached_.clear();
+  std::erase_if(attached_, [&](const NodeName& name) {
+    const auto node = state.nodes.find(name);
+    return node == state.nodes.end() || node->second.state != NodeState::Alive ||
+           node->second.cut_off;
+  });
+}
+
 }  // namespace muster::sim

@@ -5,7 +5,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "tests/sim/world/world.h"
 
@@ -36,6 +38,21 @@ class HolderChecker {
   World& world_;
   WorkloadSpec spec_;
   std::optional<Holder> holder_;
+};
+
+// Checks that, with `awaitRelease`, no node runs onAcquire before another node's onRelease has
+// succeeded, unless the masters have lost that node or the workload meanwhile.
+class ReleaseChecker {
+ public:
+  ReleaseChecker(World& world, std::string workload)
+      : world_(world), workload_(std::move(workload)) {}
+  void on_hook(const NodeName& node, const agent::RunHook& hook, bool succeeds);
+  void observe();  // call often
+
+ private:
+  World& world_;
+  std::string workload_;
+  std::set<NodeName> attached_;
 };
 
 }  // namespace muster::sim

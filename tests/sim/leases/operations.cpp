@@ -46,7 +46,11 @@ Operations::Operations(World& world, std::uint64_t seed)
       pair_(all_pairs()[seed % all_pairs().size()]),
       spec_(random_spec()),
       operator_(world, spec_, rng_.next()),
-      checker_(world) {
+      checker_(world),
+      releases_(world, spec_.name) {
+  world_.runs_hook = [this](const NodeName& node, const agent::RunHook& hook) {
+    return run_hook(node, hook);
+  };
   const bool forgets_soon = rng_.chance(30);
   for (const NodeName& name : world_.names()) {
     agent::NodeOptions& options = world_.configure(name);
@@ -74,7 +78,19 @@ WorkloadSpec Operations::random_spec() {
     spec.group = GroupSpec{spec.replicas - 1, {"up"}, {"down"}, {}, 5s, {}, false};
   if ((!spec.exclusive && !spec.group) || rng_.chance(50))
     spec.floating_address = {"10.9.0.1/24", "eth0"};
+  if (spec.floating_address && rng_.chance(60)) {
+    spec.on_acquire = {"attach"};
+    spec.on_release = {"detach"};
+    spec.await_release = rng_.chance(50);
+  }
   return spec;
+}
+
+// onAcquire does not fail, because it also runs again for a healthy holder.
+std::optional<bool> Operations::run_hook(const NodeName& node, const agent::RunHook& hook) {
+  const bool fails = hooks_fail_ && hook.hook != agent::Hook::Acquire && rng_.chance(40);
+  releases_.on_hook(node, hook, !fails);
+  return fails && rng_.chance(25) ? std::nullopt : std::optional(!fails);
 }
 
 void Operations::run() {
@@ -89,6 +105,7 @@ void Operations::run() {
 
 void Operations::tick() {
   checker_.observe();
+  releases_.observe();
   world_.at(world_.now() + 5ms, [this] { tick(); });
 }
 
@@ -129,6 +146,7 @@ bool Operations::play_episode() {
   // The snapshot does not contain the exclusive instance that runs now.
   if (has_history && spec_.exclusive && pair_.operation == Operation::Restore)
     checker_.allow_demotion();
+  hooks_fail_ = rng_.chance(50);
   if (create_situation()) {
     reached_.push_back(description());
     give_command();
@@ -136,6 +154,7 @@ bool Operations::play_episode() {
   if (rng_.chance(20)) add_fault();
   world_.run_for(rng_.below(8s));
   heal();
+  hooks_fail_ = false;
   world_.network().set_quality(calm);
   const bool converged = has_no_violation() && settle();
   checker_.allow_demotion();

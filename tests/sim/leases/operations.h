@@ -30,6 +30,7 @@ class Operations {
  private:
   [[nodiscard]] WorkloadSpec random_spec();
   void tick();
+  [[nodiscard]] std::optional<bool> run_hook(const NodeName& node, const agent::RunHook& hook);
   [[nodiscard]] bool has_no_violation() const;
   [[nodiscard]] bool settle();
   [[nodiscard]] bool play_episode();  // false after a violation
@@ -48,7 +49,9 @@ class Operations {
   WorkloadSpec spec_;
   OperatorCommands operator_;
   HolderChecker checker_;
+  ReleaseChecker releases_;
   bool lossy_ = false;
+  bool hooks_fail_ = false;       // during an episode, in half of the runs
   std::optional<Holder> holder_;  // This and the next two are set at the start of an episode.
   std::set<NodeName> members_;
   NodeName standby_;

@@ -103,6 +103,7 @@ void OperatorCommands::clean_up() {
   if (state->brake) write(ReleaseBrake{});
   const auto record = state->workloads.find(spec_.name);
   if (record == state->workloads.end()) return write(PutWorkload{spec_});
+  if (record->second.failed_release) write(Acknowledge{.workload = spec_.name, .node = {}});
   if (record->second.unmanaged) write(ManageWorkload{spec_.name, true});
   if (record->second.roll.pause != Pause::No) write(SteerRollout{spec_.name, RolloutOrder::Resume});
 }

@@ -145,6 +145,8 @@ class World {
   std::function<Duration(const WorkloadSpec&)> listens_after;
   std::function<Duration(const WorkloadSpec&)> exits_after;  // its stop signal
   std::function<void(const Process&)> on_sigkill;
+  // Whether a hook succeeds; nothing: it hangs. It takes the place of the rules in act(RunHook).
+  std::function<std::optional<bool>(const NodeName&, const agent::RunHook&)> runs_hook;
   std::function<bool(const NodeName&, const std::string& workload)> is_unready_on;  // for now
   std::function<bool(const NodeName&, const WorkloadSpec&)> crashes_on;             // at its start
   // Whether a probe from this node gets no connection to that host.
@@ -323,6 +325,7 @@ class World {
   void act(HostId id, Host& host, agent::WriteFiles& effect);
   void act(HostId id, Host& host, agent::InspectDrains& effect);
   void act(HostId /*id*/, Host& /*host*/, agent::SetCertificates& /*effect*/) {}
+  void act(HostId /*id*/, Host& /*host*/, agent::WatchUnits& /*effect*/) {}
   void act(HostId id, Host& host, agent::SignalMainProcess& effect);
   void act(HostId id, Host& host, agent::StoreConfigItems& effect);
   void act(HostId id, Host& host, configuration::SaveProbation& effect);

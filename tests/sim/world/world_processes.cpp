@@ -147,12 +147,17 @@ void World::act(HostId id, Host& host, agent::RunProbe& effect) {
        agent::ProbeEnded{effect.instance, effect.role, effect.id, result, ""});
 }
 
-// Each ends well, if its agent lives; one that is called "flaky" three times in four,
-// "fails-on-n2" never there.
+// A hook succeeds, if its agent lives. One that is called "flaky" fails one time in four, and
+// sometimes by hanging. "fails-on-n2" always fails there.
 void World::act(HostId id, Host& host, agent::RunHook& effect) {
   const std::string& program = agent::command_of(effect.spec, effect.hook).front();
-  const bool fails_here = program == "fails-on-" + names_[id];
-  const bool passes = !fails_here && (program != "flaky" || rng_.chance(75));
+  std::optional<bool> result = program != "fails-on-" + names_[id];
+  if (runs_hook) {
+    result = runs_hook(names_[id], effect);
+  } else if (program == "flaky" && !rng_.chance(75)) {
+    result = rng_.chance(20) ? std::nullopt : std::optional(false);
+  }
+  const bool passes = result.value_or(false);
   for (auto& [pid, process] : host.processes) {
     if (process.instance != effect.instance) continue;
     process.hook_failed = process.hook_failed || !passes;
@@ -162,6 +167,7 @@ void World::act(HostId id, Host& host, agent::RunHook& effect) {
     check_sole_holder(id, process, std::stoull(effect.env.at("MUSTER_FENCING_TOKEN")));
     process.promoted = true;  // also when it fails: nobody knows how far it came
   }
+  if (!result) return;
   post(id, host.life, options_.exec,
        agent::HookEnded{effect.instance, effect.id, passes, passes ? "" : "exit 1"});
 }

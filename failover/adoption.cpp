@@ -1,0 +1,99 @@
+#include "failover/adoption.h"
+
+#include <algorithm>
+#include <set>
+
+#include "base/model/instance_index.h"
+#include "base/wire/spec_size.h"
+#include "failover/placement/feasibility.h"
+#include "failover/state/revisions.h"
+#include "workloads/spec/failover_validation.h"
+
+namespace muster::failover {
+namespace {
+
+const InstanceStatus* status_of(const rpc::Register& registration, InstanceId instance) {
+  const auto found = std::ranges::find(registration.instances, instance, &InstanceStatus::instance);
+  return found == registration.instances.end() ? nullptr : &*found;
+}
+
+bool runs_spec(const rpc::RunningInstance& running, WorkloadSpec spec) {
+  if (spec.auto_port) spec.port = running.port;
+  for (NamedPort& one : spec.named_ports) {
+    const NamedPort* given = find_port(running.ports, one.name);
+    if (one.port == 0 && given != nullptr) one.port = given->port;
+  }
+  return digest_of(spec) == running.spec_digest;
+}
+
+// A holder is adopted only while no other instance has had the lease since the restore.
+bool is_adoptable(const ClusterState& state, const WorkloadRecord& record, const NodeRecord& node,
+                  const rpc::RunningInstance& running, const InstanceStatus& status) {
+  const WorkloadSpec& spec = record.spec;
+  if (status.phase == Phase::Done || status.phase == Phase::Stopping ||
+      status.phase == Phase::Stopped || spec.restart.when == RestartWhen::Never || spec.job ||
+      !node.info.takes_workloads || why_displaced(node, spec) ||
+      running.exclusive != spec.exclusive || running.lease < Duration{0} ||
+      running.lease > workloads::kLeaseMax ||
+      (running.lease == Duration{0}) != (lease_of(spec) == Duration{0}))
+    return false;
+  if (!spec.exclusive) return record.holder_unknown || status.standing == Standing::Standby;
+  return record.holder_unknown &&
+         std::ranges::none_of(placements_of(state, spec.name), [&](const Placement* one) {
+           return one->instance > running.instance && one->instance < state.unrecorded_below;
+         });
+}
+
+// Whether `old` is in the snapshot, and has been replaced since.
+bool is_outdated(const ClusterState& state, const Placement& old, const rpc::Register& registration,
+                 const rpc::RunningInstance& running, const InstanceStatus& status) {
+  if (old.instance >= state.unrecorded_from || old.wanted == Wanted::Stop) return false;
+  if (old.node == registration.info.name) return status_of(registration, old.instance) == nullptr;
+  return old.lease == Duration{0} && old.index && old.index == running.index &&
+         status.phase == Phase::Ready;
+}
+
+}  // namespace
+
+Adoptions adoptions(const ClusterState& state, const rpc::Register& registration) {
+  Adoptions out;
+  const auto node = state.nodes.find(registration.info.name);
+  if (state.version < kRelease0_12 || node == state.nodes.end()) return out;
+  std::set<std::string> paused;
+  for (const rpc::RunningInstance& running : registration.running) {
+    if (!is_unrecorded(state, running.instance)) continue;
+    const auto found = state.workloads.find(running.workload);
+    const InstanceStatus* status = status_of(registration, running.instance);
+    if (found == state.workloads.end() || status == nullptr ||
+        !is_adoptable(state, found->second, node->second, running, *status))
+      continue;
+    const WorkloadRecord& record = found->second;
+    const std::optional<Revision> stable = stable_of(state, record);
+    const bool is_current = runs_spec(running, record.spec);
+    const bool is_known = is_current || (stable && runs_spec(running, stable->spec));
+    out.commands.emplace_back(PlaceInstance{
+        .workload = running.workload,
+        .revision = stable && !is_current ? stable->number : record.revision,
+        .node = node->first,
+        .reason = std::string("adopted: it was started after the restored snapshot was taken") +
+                  (is_known ? "" : ", with a spec that the snapshot does not have"),
+        .port = running.port,
+        .ports = running.ports,
+        .index = running.index,
+        .adopted = running.instance,
+        .lease = running.lease});
+    for (const Placement* old : placements_of(state, running.workload)) {
+      if (is_outdated(state, *old, registration, running, *status))
+        out.commands.emplace_back(
+            StopInstance{old->instance, "it was replaced before the restore"});
+    }
+    if (is_known || !paused.insert(running.workload).second) continue;
+    if (!stable) out.pauses.emplace_back(RestartWorkload{running.workload});
+    out.pauses.emplace_back(SteerRollout{
+        running.workload, RolloutOrder::Pause, 0,
+        "its instances run a newer spec than the restored one: apply that spec again"});
+  }
+  return out;
+}
+
+}  // namespace muster::failover

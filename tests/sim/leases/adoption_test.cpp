@@ -1,0 +1,94 @@
+// Tests that a restored cluster adopts the instances that were started after its snapshot.
+#include <set>
+
+#include "leased_fixture.h"
+
+namespace muster::sim {
+namespace {
+
+struct Adoption : Leased {
+  using Running = std::set<std::pair<NodeName, std::int64_t>>;
+
+  static WorkloadSpec web() {
+    WorkloadSpec spec;
+    spec.name = "web";
+    spec.command = {"service", "$(MUSTER_PORT)"};
+    spec.replicas = 2;
+    spec.auto_port = true;
+    return spec;
+  }
+  [[nodiscard]] Running running() const {
+    Running all;
+    for (const NodeName& node : world->names()) {
+      for (const auto& [pid, process] : world->processes_on(node)) all.emplace(node, pid);
+    }
+    return all;
+  }
+  void begin() {
+    form();
+    ASSERT_TRUE(ask(PutWorkload{web()}));
+    run(group());
+    world->run_for(10s);
+    snapshot = *world->state();
+  }
+  void restore() {
+    world->run_for(60s);
+    before = running();
+    holder = serving();
+    for (const char* master : {"n1", "n2", "n3"}) world->power_off(master);
+    world->run_for(5s);
+    world->refound_cluster("n1", snapshot);
+  }
+  [[nodiscard]] bool stays_active() {
+    return !world->run_until([&] { return serving() != holder; }, 60s);
+  }
+
+  ClusterState snapshot;
+  Running before;
+  NodeName holder;
+};
+
+TEST_F(Adoption, InstancesThatWereRestartedKeepRunning) {
+  begin();
+  for (const char* name : {"db", "web"}) ASSERT_TRUE(ask(RestartWorkload{name}));
+  restore();
+  EXPECT_TRUE(stays_active());
+  EXPECT_EQ(running(), before);
+  EXPECT_EQ(world->state()->placements.size(), 5U);
+  for (const auto state = world->state(); const auto& [name, record] : state->workloads)
+    EXPECT_FALSE(record.roll.open()) << name;
+  world->power_off(holder);
+  EXPECT_TRUE(moves_from(holder, 3s));
+}
+
+TEST_F(Adoption, ANewerSpecIsReplacedOnlyWhenAnOperatorSaysSo) {
+  begin();
+  for (WorkloadSpec spec : {group(), web()}) {
+    spec.env["VERSION"] = "2";
+    ASSERT_TRUE(ask(PutWorkload{spec}));
+  }
+  restore();
+  EXPECT_TRUE(stays_active());
+  EXPECT_EQ(running(), before);
+  for (const char* name : {"db", "web"}) {
+    EXPECT_EQ(state_of(world->state()->workloads.at(name).roll), RolloutState::Paused);
+    ASSERT_TRUE(ask(SteerRollout{name, RolloutOrder::Resume}));
+  }
+  world->run_for(60s);
+  EXPECT_EQ(running().size(), before.size());
+  for (const auto& process : running()) EXPECT_FALSE(before.contains(process));
+}
+
+TEST_F(Adoption, AWorkloadThatTheSnapshotLacksIsStopped) {
+  begin();
+  WorkloadSpec other = web();
+  other.name = "other";
+  ASSERT_TRUE(ask(PutWorkload{other}));
+  restore();
+  world->run_for(20s);
+  EXPECT_TRUE(world->processes("other").empty());
+  EXPECT_EQ(world->processes("web").size(), 2U);
+}
+
+}  // namespace
+}  // namespace muster::sim

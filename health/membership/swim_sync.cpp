@@ -78,7 +78,8 @@ void Swim::reconnect(Instant now) {
   const Duration usual = push_pull_scaled(options_.reconnect_interval, table_.live());
   next_reconnect_ = now + usual + rng_.below(usual / 4);
   const auto failed = [](const Member& member) { return member.state == MemberState::Failed; };
-  for (const Member* peer : table_.pick(1, failed, rng_)) {
+  // A member that is alone has nobody to share the search with, and most of the others may be dead.
+  for (const Member* peer : table_.pick(table_.live() <= 1 ? 3 : 1, failed, rng_)) {
     start_sync(peer->gossip(), peer->name(), Asking::Whole);
   }
 }

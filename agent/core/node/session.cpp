@@ -200,7 +200,11 @@ void Session::on_refusal(const std::string& why, bool foreign, Instant now) {
   }
   effects_.emplace_back(CloseStream{stream_, "refused"});
   const bool all = masters_.all_refuse();
-  drop(why, now + (foreign && all ? options_.foreign_pause : options_.retry_cap), now);
+  // The next master may be the coordinator, and a lease may depend on reaching it soon.
+  const Duration pause = foreign && all                   ? options_.foreign_pause
+                         : news && !all && wants_leases() ? options_.retry_initial
+                                                          : options_.retry_cap;
+  drop(why, now + pause, now);
 }
 
 void Session::on_coordinator(const NodeName& name, Instant now) {

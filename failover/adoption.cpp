@@ -8,6 +8,7 @@
 #include "failover/placement/feasibility.h"
 #include "failover/state/revisions.h"
 #include "workloads/spec/failover_validation.h"
+#include "workloads/spec/service_validation.h"
 
 namespace muster::failover {
 namespace {
@@ -17,13 +18,14 @@ const InstanceStatus* status_of(const rpc::Register& registration, InstanceId in
   return found == registration.instances.end() ? nullptr : &*found;
 }
 
-bool runs_spec(const rpc::RunningInstance& running, WorkloadSpec spec) {
+// The agent combines the digests of the spec and of the versions of its files.
+bool runs_spec(const rpc::RunningInstance& running, WorkloadSpec spec, const Pins& pins) {
   if (spec.auto_port) spec.port = running.port;
   for (NamedPort& one : spec.named_ports) {
     const NamedPort* given = find_port(running.ports, one.name);
     if (one.port == 0 && given != nullptr) one.port = given->port;
   }
-  return digest_of(spec) == running.spec_digest;
+  return (digest_of(spec) ^ digest_of(pins)) == running.spec_digest;
 }
 
 // A holder is adopted only while no other instance has had the lease since the restore.
@@ -33,8 +35,8 @@ bool is_adoptable(const ClusterState& state, const WorkloadRecord& record, const
   if (status.phase == Phase::Done || status.phase == Phase::Stopping ||
       status.phase == Phase::Stopped || spec.restart.when == RestartWhen::Never || spec.job ||
       !node.info.takes_workloads || why_displaced(node, spec) ||
-      running.exclusive != spec.exclusive || running.lease < Duration{0} ||
-      running.lease > workloads::kLeaseMax ||
+      running.ports.size() > workloads::kNamedPortsMax || running.exclusive != spec.exclusive ||
+      running.lease < Duration{0} || running.lease > workloads::kLeaseMax ||
       (running.lease == Duration{0}) != (lease_of(spec) == Duration{0}))
     return false;
   if (!spec.exclusive) return record.holder_unknown || status.standing == Standing::Standby;
@@ -69,14 +71,17 @@ Adoptions adoptions(const ClusterState& state, const rpc::Register& registration
       continue;
     const WorkloadRecord& record = found->second;
     const std::optional<Revision> stable = stable_of(state, record);
-    const bool is_current = runs_spec(running, record.spec);
-    const bool is_known = is_current || (stable && runs_spec(running, stable->spec));
+    const bool is_current = runs_spec(running, record.spec, record.pins);
+    const bool is_known = is_current || (stable && runs_spec(running, stable->spec, stable->pins));
+    // Once an operator has changed the workload, an unknown spec is an older one.
+    const bool is_paused = stable && record.roll.pause == Pause::Asked;
+    if (!is_known && (is_paused ? stable->at : record.applied_at) > state.restored_at) continue;
     out.commands.emplace_back(PlaceInstance{
         .workload = running.workload,
         .revision = stable && !is_current ? stable->number : record.revision,
         .node = node->first,
         .reason = std::string("adopted: it was started after the restored snapshot was taken") +
-                  (is_known ? "" : ", with a spec that the snapshot does not have"),
+                  (is_known ? "" : ", with a spec or files that the snapshot does not have"),
         .port = running.port,
         .ports = running.ports,
         .index = running.index,
@@ -89,9 +94,9 @@ Adoptions adoptions(const ClusterState& state, const rpc::Register& registration
     }
     if (is_known || !paused.insert(running.workload).second) continue;
     if (!stable) out.pauses.emplace_back(RestartWorkload{running.workload});
-    out.pauses.emplace_back(SteerRollout{
-        running.workload, RolloutOrder::Pause, 0,
-        "its instances run a newer spec than the restored one: apply that spec again"});
+    out.pauses.emplace_back(SteerRollout{running.workload, RolloutOrder::Pause, 0,
+                                         "its instances have a newer spec or newer files than the "
+                                         "restored ones: apply those again"});
   }
   return out;
 }

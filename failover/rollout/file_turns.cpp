@@ -37,8 +37,10 @@ void grant_turns(PlanDraft& draft, const RolloutLimits& limits, const WorkloadRe
                                  ? can_give_way
                                  : standing == Standing::Active || standing == Standing::Demoting;
       // A turn to restart would also give the instance the new files, which it may not have yet.
-      const bool held =
-          !behind && placement->revision == record.revision && placement->pins != record.pins;
+      // A pause also keeps the instances of earlier revisions running.
+      const bool held = placement->revision == record.revision
+                            ? !behind && placement->pins != record.pins
+                            : record.roll.pause == Pause::Asked;
       const bool restarts = placement->status.files.stale && !gives_way && !held;
       const bool due = (behind && !is_failing(*placement)) || restarts;
       if (due && !in_turn && (next == nullptr || order(placement) < order(next))) next = placement;

@@ -385,7 +385,9 @@ std::vector<InstanceStatus> Supervisor::statuses() const {
 std::vector<rpc::RunningInstance> Supervisor::running() const {
   std::vector<rpc::RunningInstance> all;
   for (const auto& [id, instance] : instances_) {
-    if (!instance.over()) all.push_back(instance.description());
+    if (instance.over()) continue;
+    all.push_back(instance.description());
+    all.back().spec_digest ^= digest_of(instance.pins());
   }
   return all;
 }

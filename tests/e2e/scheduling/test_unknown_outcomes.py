@@ -79,7 +79,7 @@ class UnknownOutcomes(OwnCase):
         self.wait(lambda: running() == second, "both to be adopted")
         self.assertNotIn("paused", self.muster("workloads", "same"))
         self.assertIn("paused", self.muster("workloads", "newer"))
-        self.assertIn("apply that spec again", self.muster("events", "newer"))
+        self.assertIn("apply those again", self.muster("events", "newer"))
 
     def test_a_restore_does_not_catch_up_on_a_missed_scheduled_run(self):
         cluster = self.begin(1, 0)

@@ -79,6 +79,46 @@ TEST_F(Adoption, ANewerSpecIsReplacedOnlyWhenAnOperatorSaysSo) {
   for (const auto& process : running()) EXPECT_FALSE(before.contains(process));
 }
 
+TEST_F(Adoption, AnExclusiveInstanceKeepsItsNewerSpec) {
+  form();
+  WorkloadSpec spec = exclusive();
+  run(spec);
+  snapshot = *world->state();
+  spec.env["VERSION"] = "2";
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(30s);
+  const InstanceId newer = world->processes("db").at(0).instance;
+  restore();
+  world->run_for(60s);
+  EXPECT_EQ(serving(), holder);
+  EXPECT_EQ(world->processes("db").at(0).instance, newer);
+}
+
+TEST_F(Adoption, ANodeThatReturnsAfterTheNextReleaseBringsNoOldSpecBack) {
+  form();
+  WorkloadSpec spec = web();
+  spec.replicas = 3;
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(10s);
+  snapshot = *world->state();
+  spec.env["VERSION"] = "2";
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(90s);
+  const NodeName late = running().begin()->first;
+  world->partition({late});
+  restore();
+  world->run_for(30s);
+  spec.env["VERSION"] = "3";
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(120s);
+  const auto placed = world->state()->placements;
+  world->heal();
+  world->run_for(60s);
+  EXPECT_TRUE(world->processes_on(late).empty());
+  EXPECT_FALSE(world->state()->workloads.at("web").roll.open());
+  for (const Process& one : world->processes("web")) EXPECT_TRUE(placed.contains(one.instance));
+}
+
 TEST_F(Adoption, AWorkloadThatTheSnapshotLacksIsStopped) {
   begin();
   WorkloadSpec other = web();

@@ -119,7 +119,10 @@ bool DataHomes::is_awaited(const NodeName& home, const Placement* leaving) const
   const WorkloadSpec& spec = record_.spec;
   const NodeRecord* node = home.empty() ? nullptr : draft_.occupancy().node(home);
   if (node == nullptr || is_ruled_out(*node, record_)) return false;
-  if (node->maintenance == Maintenance::Draining && (spec.group || !fails_over(spec))) return true;
+  // A group must not stay without its standby because a node has failed during its maintenance.
+  if (node->maintenance == Maintenance::Draining &&
+      (spec.group ? node->state != NodeState::Failed : !fails_over(spec)))
+    return true;
   if (fails_over(spec)) {
     return leaving == nullptr && !why_closed(*node) && !why_unsuited(*node, spec) &&
            node->conditions.empty() && !(record_.roll.open() && record_.roll.refused_on == home);

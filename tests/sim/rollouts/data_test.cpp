@@ -214,6 +214,15 @@ TEST_F(KeepsData, ARebootedNodeIsAwaitedButOneThatStaysAwayIsNot) {
   EXPECT_TRUE(settles(2, 1min));
 }
 
+TEST_F(KeepsData, AMemberIsReplacedWhenItsDrainedNodeFails) {
+  form(spec_for(Driver::Process, Data::Group, false));
+  write(MaintainNode{homes.at(0), Maintenance::Draining, 30s});
+  ASSERT_TRUE(lasts(2min));
+  may_move = true;
+  world->power_off(homes.at(0));
+  EXPECT_TRUE(settles(3, 1min));
+}
+
 TEST_F(KeepsData, AVolumeThatIsMountedLateIsAwaited) {
   form(spec_for(Driver::Process, Data::HostVolumes, true));
   const NodeName home = homes.at(0);

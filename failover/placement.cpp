@@ -45,6 +45,7 @@ class PlanningRound {
   [[nodiscard]] std::string activate(const WorkloadRecord& record);
   [[nodiscard]] std::string why_not_activated(const WorkloadRecord& record, const Activate& wanted);
   [[nodiscard]] bool is_holder_away(const WorkloadRecord& record);
+  [[nodiscard]] bool awaits_reports(const WorkloadRecord& record);
   [[nodiscard]] bool may_be_active_elsewhere(const WorkloadRecord& record,
                                              const Placement& placement);
   void update_promisers(const WorkloadRecord& record);
@@ -155,7 +156,7 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
     trimmer.vacate(record);
     if (!is_holder_away(record)) {
       surges ? surge.retire(record) : trimmer.stop_replaced(record);
-      trimmer.trim(record);
+      if (!awaits_reports(record)) trimmer.trim(record);
     }
   }
   grant_turns(draft_, limits, record);
@@ -166,6 +167,20 @@ void PlanningRound::plan_service(const WorkloadRecord& record) {
   draft_.keep_on_agenda();
   std::string& why = draft_.plan().waits[record.spec.name];
   why = why.empty() || why == inactive ? inactive : inactive + "; " + why;
+}
+
+// After a restore, an adopted instance must not displace one whose agent has yet to report.
+bool PlanningRound::awaits_reports(const WorkloadRecord& record) {
+  if (draft_.state().unrecorded_below == 0 ||
+      draft_.instances_of(record).current.size() <= record.replicas())
+    return false;
+  if (draft_.now() < draft_.context().reports_by) {
+    draft_.replan_at(draft_.context().reports_by);
+  } else if (!record.holder_unknown || !has_active(record.spec) || record.replicas() == 0) {
+    return false;
+  }
+  draft_.keep_on_agenda();
+  return true;
 }
 
 // Whether an unreachable instance may still be active. It may stay active through the promise of a
@@ -204,11 +219,11 @@ void PlanningRound::forget_ended() {
     const auto node = draft_.state().nodes.find(placement.node);
     const bool left = node == draft_.state().nodes.end() || node->second.state == NodeState::Left;
     const bool over = placement.status.phase == Phase::Stopped || done(placement);
+    if (holds_successor_back(draft_.state(), placement)) continue;
     if (left && !(done(placement) && placement.wanted == Wanted::Run)) {
       draft_.decide(ForgetInstance{id, "its node left"}, {&placement});
       changed.insert(placement.workload);
-    } else if (placement.wanted == Wanted::Stop && over &&
-               !holds_successor_back(draft_.state(), placement)) {
+    } else if (placement.wanted == Wanted::Stop && over) {
       draft_.decide(ForgetInstance{id, placement.status.failed ? "it had failed" : "stopped"},
                     {&placement});
       changed.insert(placement.workload);

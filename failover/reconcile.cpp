@@ -203,11 +203,12 @@ std::vector<CommandBody> admit(const ClusterState& state, const rpc::Register& r
     const bool ended = placement.status.phase == Phase::Done;
     const bool may_have_run = placement.unconfirmed && !runs && !ended;
     const bool done = (ended || may_have_run) && placement.wanted == Wanted::Run;
-    if ((runs || done) && placement.lost) commands.emplace_back(KeepInstance{id});
+    const bool stays = runs || done || holds_successor_back(state, placement);
+    if (stays && placement.lost) commands.emplace_back(KeepInstance{id});
     if (placement.lease != Duration{0} && has_stayed_active(state, placement, registration))
       commands.emplace_back(Activate{id, "it has stayed active without the masters"});
     const bool over = placement.lost || placement.wanted == Wanted::Stop;
-    if (!runs && !done && over && !holds_successor_back(state, placement)) {
+    if (!stays && over) {
       commands.emplace_back(ForgetInstance{id, "its node is back and does not run it"});
     }
     if (may_have_run && done) unknown.push_back(outcome_lost(placement));

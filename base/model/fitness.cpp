@@ -98,12 +98,17 @@ bool stays_by_default(const WorkloadRecord& record, const Placement& placement) 
 }
 
 bool holds_successor_back(const ClusterState& state, const Placement& placement) {
-  if (!placement.status.owes_release || placement.lost) return false;
+  if (!placement.status.owes_release) return false;
   const auto node = state.nodes.find(placement.node);
-  const auto record = state.workloads.find(placement.workload);
-  return node != state.nodes.end() && node->second.state == NodeState::Alive &&
-         !node->second.cut_off && record != state.workloads.end() &&
-         (placement.hands_over || record->second.spec.await_release);
+  if (node == state.nodes.end()) return false;
+  const auto found = state.workloads.find(placement.workload);
+  const WorkloadRecord* record = found == state.workloads.end() ? nullptr : &found->second;
+  const bool awaits = record != nullptr && record->spec.await_release;
+  // Only its agent may have stopped, so an operator must decide.
+  if (node->second.state == NodeState::Left)
+    return awaits && record->failed_release && record->failed_release->node == placement.node;
+  return node->second.state == NodeState::Alive && !node->second.cut_off && !placement.lost &&
+         (placement.hands_over || awaits);
 }
 
 // Two nodes that both owe a release must not wait for each other.
@@ -130,7 +135,8 @@ Callback callback_of(const ClusterState& state, const WorkloadRecord& record, Wa
   if (found == state.nodes.end()) return {};
   const NodeRecord& node = found->second;
   const bool is_drained = node.maintenance == Maintenance::Draining && now >= node.drain_by;
-  const bool stays = node.state == NodeState::Alive && !node.cut_off && !node.leaves();
+  const bool stays = node.state == NodeState::Alive && !node.cut_off &&
+                     (!node.leaves() || record.spec.await_release);
   return {stays && !is_drained ? found->first : NodeName()};
 }
 

@@ -189,6 +189,9 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
   if (const Placement* holder = taken_over_by(state, record, instances, active))
     return {Activate{holder->instance, "it took the floating IP over without a quorum"}, ""};
   const std::string trouble = active == nullptr ? "" : trouble_of(state, *active);
+  if (back.is_required && active != nullptr && active->node != back.node &&
+      active->status.standing == Standing::Standby && best != nullptr)
+    return {Activate{best->instance, "onRelease has failed there"}, ""};
   if (active == nullptr && !back.node.empty() && (best == nullptr || best->node != back.node)) {
     if (auto wait = await_former_holder(record, instances, back, at)) return std::move(*wait);
   }

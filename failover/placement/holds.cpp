@@ -233,6 +233,12 @@ std::string why_spared(const WorkloadRecord& record, const InstanceSets& instanc
   if (!has_active(spec) || (record.replicas() == 0 && !spec.on_every_node)) return "";
   if (placement.active)
     return instance_text(placement) + " is the active one until a standby takes over";
+  const auto is_chosen = [](const Placement* one) { return one->active; };
+  if (record.failed_release && record.failed_release->called_off &&
+      record.failed_release->node == placement.node &&
+      std::ranges::none_of(instances.current, is_chosen) &&
+      std::ranges::none_of(instances.old, is_chosen))
+    return instance_text(placement) + " is made active again";
   const bool turns = std::any_of(
       instances.current.begin(), instances.current.end(),
       [](const auto* one) { return one->active && one->status.standing != Standing::Active; });

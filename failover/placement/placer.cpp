@@ -370,7 +370,9 @@ bool Placer::stays_called_back(const WorkloadRecord& record, const Placements& b
     return true;
   }
   const NodeRecord& node = draft_.state().nodes.at(back.node);
-  if (ever_fits(node, record.spec) && start_failure(record, record.revision, node) == nullptr)
+  const bool is_emptied = node.vacates() && (node.leaves() || draft_.now() >= node.drain_by);
+  if (!is_emptied && ever_fits(node, record.spec) &&
+      start_failure(record, record.revision, node) == nullptr)
     draft_.return_to({back.node, "onRelease has failed there"});
   return false;
 }
@@ -380,6 +382,10 @@ bool Placer::stays_called_back(const WorkloadRecord& record, const Placements& b
 Placer::Step Placer::add_exclusive(const WorkloadRecord& record, const Placement* replaces) {
   const Placements before = stopping_and_old(draft_.instances_of(record));
   if (stays_called_back(record, before)) return Step::Waits;
+  if (record.roll.pause == Pause::Asked && std::ranges::any_of(before, [&](const Placement* one) {
+        return one->wanted == Wanted::Run && !done(*one) && !draft_.nodes().moves(*one);
+      }))
+    return Step::Waits;
   std::optional<Choice> prepared = choose_prepared(record, before, replaces);
   if (!prepared) return Step::Waits;
   Choice choice = std::move(*prepared);

@@ -53,10 +53,14 @@ Result<std::string> activate_member(Applying& applying, InstanceId instance,
 bool is_planned_move(const ClusterState& state, const Placement& holder) {
   const auto node = state.nodes.find(holder.node);
   const auto record = state.workloads.find(holder.workload);
-  return holder.status.owes_release && holder.status.phase == Phase::Ready && !holder.lost &&
-         (holder.exclusive || holder.status.standing == Standing::Active) &&
-         node != state.nodes.end() && record != state.workloads.end() &&
-         link_condition(node->second, spec_of(record->second, holder.revision)) == nullptr;
+  if (!holder.status.owes_release || holder.status.phase != Phase::Ready || holder.lost ||
+      node == state.nodes.end() || record == state.workloads.end())
+    return false;
+  const WorkloadSpec& spec = spec_of(record->second, holder.revision);
+  // A wrong hook must not call off the rollout that corrects it.
+  return (holder.exclusive || holder.status.standing == Standing::Active) &&
+         link_condition(node->second, spec) == nullptr &&
+         spec.on_release == record->second.spec.on_release;
 }
 
 void note_release(Applying& applying, InstanceId instance, const InstanceStatus& before) {
@@ -69,7 +73,11 @@ void note_release(Applying& applying, InstanceId instance, const InstanceStatus&
   const std::string& failure = holder.status.release_failure;
   const bool has_failed = !failure.empty() && before.release_failure.empty();
   const auto record = known.workloads.find(holder.workload);
-  if (record == known.workloads.end() || (!has_failed && holder.status.owes_release)) return;
+  if (record == known.workloads.end()) {
+    if (has_failed) applying.events().announce("on-release-failed", holder, {{"reason", failure}});
+    return;
+  }
+  if (!has_failed && holder.status.owes_release) return;
   state.placements[instance].hands_over = false;
   if (!has_failed) {
     const BoxedOptional<FailedRelease>& last = record->second.failed_release;
@@ -190,6 +198,13 @@ Applying::Said Applying::operator()(const SwitchOver& c) {
     if (placement.status.phase != Phase::Ready || placement.status.standing != Standing::Standby) {
       return refuse(about(placement) + " is no ready standby");
     }
+    const Callback back = callback_of(state, record->second, at_);
+    const bool is_back =
+        std::ranges::any_of(placements_of(state, c.workload), [](const Placement* one) {
+          return one->active && one->status.standing == Standing::Active;
+        });
+    if (!back.node.empty() && back.node != c.node && (back.is_required || !is_back))
+      return refuse("onRelease has failed on " + back.node + ", which is not active again yet");
     const InstanceId chosen = id;
     if (record->second.failed_release)
       state_.workloads[c.workload].failed_release->called_off = false;
@@ -218,6 +233,10 @@ void end_earlier_failsafe(ClusterState& state, InstanceId instance, std::uint64_
   const bool may_lack_proof =
       is_new && (record == state.workloads.end() || successor.wanted == Wanted::Stop ||
                  only_shares_address(spec_of(record->second, successor.revision)));
+  // Its lease may be unproven, and the evidence newer than a lease.
+  if (may_lack_proof && state.version >= kRelease0_12 &&
+      successor.status.standing != Standing::Active)
+    return;
   const auto is_fenced = [&](const Placement& holder) {
     return holder.promisers && std::ranges::any_of(holder.promisers->members, [&](const auto& one) {
              return one.state == Promiser::State::Withheld ||

@@ -47,15 +47,18 @@ void note_active(const ClusterState& state, Placement& member, WallTime at) {
     member.rollout_health = RolloutHealth::Lapsed;
 }
 
-// Keeps WorkloadRecord::holder_unknown.
+// Keeps WorkloadRecord::holder_unknown and FailedRelease::called_off.
 void note_holder(ClusterState& state, const Placement& copy) {
   const InstanceStatus& status = copy.status;
   const bool holds = copy.exclusive ? copy.wanted == Wanted::Run && status.pid != 0
                                     : copy.active && status.standing == Standing::Active;
   if (!holds || status.paused) return;
   const auto record = std::as_const(state).workloads.find(copy.workload);
-  if (record != state.workloads.end() && record->second.holder_unknown)
-    state.workloads[copy.workload].holder_unknown = false;
+  if (record == state.workloads.end()) return;
+  const BoxedOptional<FailedRelease>& failed = record->second.failed_release;
+  const bool has_moved = failed && failed->called_off && failed->node != copy.node;
+  if (record->second.holder_unknown) state.workloads[copy.workload].holder_unknown = false;
+  if (has_moved) state.workloads[copy.workload].failed_release->called_off = false;
 }
 
 std::string unless_unmanaged(const WorkloadRecord& record) {
@@ -218,6 +221,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   if (record == state_.workloads.end()) return no_workload(c.name);
   if (Status ok = c.keep ? check_releasable(state_, record->second) : Status(); !ok)
     return tl::unexpected(ok.error());
+  const bool awaits_release = record->second.spec.await_release;
   release_service_ip(state_, record->second);
   state_.workloads.erase(c.name);
   state_.unplaceable.erase(c.name);
@@ -227,6 +231,7 @@ Applying::Said Applying::operator()(const StopWorkload& c) {
   edit_placements(state_, placements_of(state_, c.name), [&](Placement& placement) {
     if (c.keep && placement.wanted == Wanted::Run) placement.released = true;
     placement.wanted = Wanted::Stop;
+    placement.hands_over = awaits_release;  // the workload may be applied again
   });
   events_.add(c.keep ? "workload-stopped.kept" : "workload-stopped", {"workload", c.name});
   if (c.keep) return "workload " + c.name + " is deleted; its unit keeps running";

@@ -26,10 +26,14 @@ case $action in
     rm -f "$state/user"
     # A process that stays in the directory fails the hook, and muster then calls the move off.
     for _ in $(seq 20); do
-      if ! mountpoint -q "$DIRECTORY" || umount "$DIRECTORY" 2>/dev/null; then exit 0; fi
+      if ! findmnt -M "$DIRECTORY" >/dev/null || umount "$DIRECTORY" 2>/dev/null; then break; fi
       sleep 0.1
     done
-    umount "$DIRECTORY"
+    ! findmnt -M "$DIRECTORY" >/dev/null || umount "$DIRECTORY"
+    if other=$(findmnt -fn -o TARGET -S "$DEVICE"); then  # such as a bind mount
+      echo "$DEVICE is still mounted at $other" >&2
+      exit 1
+    fi
     ;;
   *)
     echo "usage: $0 run PROGRAM [ARGUMENT...] | check | promote | release" >&2

@@ -101,8 +101,10 @@ Shutdown::Step Shutdown::step(const Master* master, Instant now) {
   if (!pending_->notice.for_good()) return given_up ? Step::Restart : Step::None;
   // Instances of a workload that runs on every node are not replaced elsewhere.
   const bool moved = std::all_of(
-      supervisor_.instances().begin(), supervisor_.instances().end(),
-      [](const auto& one) { return one.second.finished() || one.second.spec().on_every_node; });
+      supervisor_.instances().begin(), supervisor_.instances().end(), [](const auto& one) {
+        return (one.second.finished() && !one.second.status().owes_release) ||
+               one.second.spec().on_every_node;
+      });
   if (now >= pending_->lead_by || (master != nullptr && !master->active()))
     pending_->lead_by = kNever;
   if ((!moved || pending_->lead_by != kNever) && !given_up) return Step::None;

@@ -4,6 +4,7 @@ name: db
 labels: {stack: shop}
 user: postgres
 port: 5432
+service: {lossThreshold: 10%}
 x-script: &script /usr/local/bin/postgresql-member.sh
 command: [*script, run]
 preStop: [*script, stop]

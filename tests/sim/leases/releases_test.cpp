@@ -77,6 +77,72 @@ TEST_F(Releases, ASwitchoverIsCalledOffAndCanBeRepeated) {
   EXPECT_TRUE(world->run_until([&] { return !pages(); }, 3s));
 }
 
+TEST_F(Releases, ASwitchoverIsRefusedUntilTheRoleIsBack) {
+  begin(without_demote(), true);
+  world->is_unready_on = [this](const NodeName& node, const std::string& /*workload*/) {
+    return node == first;
+  };
+  ASSERT_TRUE(ask(SwitchOver{"db", "n5"}));
+  ASSERT_TRUE(world->run_until(
+      [&] { return world->state()->workloads.at("db").failed_release.has_value(); }, 5s));
+  EXPECT_FALSE(ask(SwitchOver{"db", "n5"}));
+  world->is_unready_on = nullptr;
+  EXPECT_TRUE(world->run_until([&] { return serving() == first; }, 20s));
+}
+
+TEST_F(Releases, TheWaitOutlastsTheDeletionOfTheWorkload) {
+  begin(group(), true);
+  WorkloadSpec again = world->state()->workloads.at("db").spec;
+  again.constraints = {{"node", false, first}};
+  again.replicas = 2;
+  again.group = GroupSpec{1, {"up"}, {"down"}, {}, 5s, "", false};
+  ASSERT_TRUE(ask(StopWorkload{"db"}));
+  world->run_for(10s);
+  ASSERT_TRUE(ask(PutWorkload{again}));
+  EXPECT_FALSE(moves_from(first, 20s));
+  busy.clear();
+  EXPECT_TRUE(moves_from(first, 8s));
+}
+
+TEST_F(Releases, ARolloutIsCalledOffUnlessItChangesTheHook) {
+  begin(group(), false);
+  ASSERT_TRUE(ask(RestartWorkload{"db"}));
+  world->run_for(90s);
+  EXPECT_EQ(acquired, (std::vector{first, first}));
+  WorkloadSpec corrected = world->state()->workloads.at("db").spec;
+  corrected.on_release = {"corrected"};
+  ASSERT_TRUE(ask(PutWorkload{corrected}));
+  acknowledge();
+  EXPECT_TRUE(
+      world->run_until([&] { return !world->state()->workloads.at("db").roll.open(); }, 2min));
+}
+
+TEST_F(Releases, ANodeThatLeavesIsAwaitedUntilItIsBackOrAcknowledged) {
+  for (const WorkloadSpec& spec : {group(), exclusive()}) {
+    for (const bool returns : {false, true}) {
+      begin(spec, true);
+      world->leave(first);
+      EXPECT_FALSE(moves_from(first, 90s));
+      EXPECT_TRUE(pages());
+      busy.clear();
+      returns ? world->start(first) : acknowledge();
+      EXPECT_TRUE(world->run_until([&] { return acquired.size() > 1 && !serving().empty(); }, 15s));
+    }
+  }
+}
+
+TEST_F(Releases, AnExclusiveInstanceIsNotCalledBackOnceItHasMoved) {
+  begin(exclusive(), false);
+  ASSERT_TRUE(ask(MaintainNode{first, Maintenance::Draining, 1h}));
+  world->run_for(10s);
+  world->power_off(first);
+  ASSERT_TRUE(moves_from(first, 5s));
+  world->start(first);
+  world->run_for(10s);
+  ASSERT_TRUE(ask(RestartWorkload{"db"}));
+  EXPECT_FALSE(world->run_until([&] { return serving() == first; }, 20s));
+}
+
 TEST_F(Releases, AfterACrashTheSuccessorStartsUnlessItMustWait) {
   for (const bool awaits : {false, true}) {
     begin(group(), awaits);

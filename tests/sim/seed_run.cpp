@@ -147,6 +147,11 @@ class SeedRun {
     Client client(*world_, rng_.next(), options_.mode);
     const Instant begun = world_->now();
     const Instant calm = begun + options_.time * 2 / 3;
+    if (options_.mode == Mode::Leases) {
+      world_->runs_hook = [this, calm](const NodeName& /*node*/, const agent::RunHook& order) {
+        return flaky_result(order, calm);
+      };
+    }
     std::optional<Alarms> alarms;
     if (options_.mode == Mode::Alerts) alarms.emplace(*world_, rng_.next());
     std::optional<Releaser> releaser;
@@ -174,6 +179,16 @@ class SeedRun {
   }
 
  private:
+  // A hook fails one time in four. It hangs only if its time ends before `calm`. From then on
+  // onRelease works, because each of its failures waits for an operator.
+  std::optional<bool> flaky_result(const agent::RunHook& order, Instant calm) {
+    const bool releases =
+        order.hook == agent::Hook::Release || order.hook == agent::Hook::LateRelease;
+    if ((releases && world_->now() >= calm) || rng_.chance(75)) return true;
+    const bool hangs = world_->now() + order.timeout < calm && rng_.chance(25);
+    return hangs ? std::nullopt : std::optional(false);
+  }
+
   SeedReport run_operations() {
     const Instant begun = world_->now();
     Operations operations(*world_, options_.seed);
@@ -259,6 +274,7 @@ class SeedRun {
     for (const auto& [name, record] : state.workloads) {
       if (record.roll.pause == Pause::Failed)
         world_->write(leader, SteerRollout{name, RolloutOrder::Resume});
+      if (record.failed_release) world_->write(leader, Acknowledge{.workload = name, .node = {}});
     }
   }
 

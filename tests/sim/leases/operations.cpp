@@ -48,6 +48,7 @@ Operations::Operations(World& world, std::uint64_t seed)
       operator_(world, spec_, rng_.next()),
       checker_(world),
       releases_(world, spec_.name) {
+  world_.on_signalled = [this] { checker_.observe(); };  // it may end before the next tick
   world_.runs_hook = [this](const NodeName& node, const agent::RunHook& hook) {
     return run_hook(node, hook);
   };
@@ -79,7 +80,8 @@ WorkloadSpec Operations::random_spec() {
   if ((!spec.exclusive && !spec.group) || rng_.chance(50))
     spec.floating_address = {"10.9.0.1/24", "eth0"};
   if (spec.floating_address && rng_.chance(60)) {
-    spec.on_acquire = {"attach"};
+    // Replicas that are all cut off run onAcquire after a probe that World does not follow.
+    if (spec.exclusive || spec.group) spec.on_acquire = {"attach"};
     spec.on_release = {"detach"};
     spec.await_release = rng_.chance(50);
   }
@@ -131,6 +133,7 @@ bool Operations::settle() {
 
 bool Operations::play_episode() {
   operator_.save_snapshot();
+  is_rolled_back_ = world_.state()->workloads.at(spec_.name).roll.rollback_to != 0;
   const bool has_history = refounds_cluster(pair_.operation) && rng_.chance(70);
   if (has_history && !change_after_snapshot()) return false;
   if (!find_roles()) return true;
@@ -189,7 +192,8 @@ bool Operations::is_holder_wanted() const {
   const auto state = world_.state();
   const auto record = state->placements.find(holder_->process.instance);
   return record != state->placements.end() && record->second.leased() &&
-         record->second.wanted == Wanted::Run;
+         record->second.wanted == Wanted::Run &&
+         (spec_.exclusive || record->second.status.standing == Standing::Active);
 }
 
 bool Operations::is_holder_acting() const {
@@ -249,7 +253,9 @@ void Operations::give_command() {
   // A bystander may have received a replacement instance, which a switchover can choose.
   const bool has_standby =
       pair_.operation == Operation::Switch && !world_.processes_on(node).empty();
-  if (moves_holder(pair_) || has_standby) checker_.allow_demotion();
+  // Scaling applies the spec again, which failing hooks may have rolled back.
+  const bool releases = pair_.operation == Operation::Scale && is_rolled_back_;
+  if (moves_holder(pair_) || has_standby || releases) checker_.allow_demotion();
   operator_.carry_out(pair_.operation, node);
 }
 

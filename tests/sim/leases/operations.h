@@ -51,6 +51,7 @@ class Operations {
   HolderChecker checker_;
   ReleaseChecker releases_;
   bool lossy_ = false;
+  bool is_rolled_back_ = false;   // at the start of the episode
   bool hooks_fail_ = false;       // during an episode, in half of the runs
   std::optional<Holder> holder_;  // This and the next two are set at the start of an episode.
   std::set<NodeName> members_;

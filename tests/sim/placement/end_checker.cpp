@@ -69,7 +69,10 @@ bool EndChecker::may_stop(const ClusterState& state, const Placement& placement)
 
 void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>& wrong) {
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
-    if (was != nullptr && (is == nullptr || is->second.replicas() < was->second.replicas()))
+    if (was == nullptr) return;
+    const bool is_recreated = is != nullptr && is->second.revision <= was->second.revision &&
+                              is->second.applied_at != was->second.applied_at;
+    if (is == nullptr || is_recreated || is->second.replicas() < was->second.replicas())
       scaled_down_below_[was->first] = state.next_instance;
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* /*is*/) {

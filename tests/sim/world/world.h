@@ -145,6 +145,7 @@ class World {
   std::function<Duration(const WorkloadSpec&)> listens_after;
   std::function<Duration(const WorkloadSpec&)> exits_after;  // its stop signal
   std::function<void(const Process&)> on_sigkill;
+  std::function<void()> on_signalled;  // a leased process has got the signal that ends it
   // Whether a hook succeeds; nothing: it hangs. It takes the place of the rules in act(RunHook).
   std::function<std::optional<bool>(const NodeName&, const agent::RunHook&)> runs_hook;
   std::function<bool(const NodeName&, const std::string& workload)> is_unready_on;  // for now

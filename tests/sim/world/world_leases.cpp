@@ -52,8 +52,10 @@ void World::act(HostId id, Host& host, agent::Guard& effect) {
   const InstanceId instance = effect.instance;
   const bool holds = !effect.paused && local(host, now()) < effect.until && effect.token != 0;
   for (auto& [pid, process] : host.processes) {
-    if (process.instance != instance || !effect.processes) continue;
-    if (holds) process.guarded_at = now();
+    if (process.instance != instance) continue;
+    // The next agent cannot tell a guard of a member's onRelease from a guard of the member.
+    if (holds && (effect.processes || effect.spec.group)) process.guarded_at = now();
+    if (!effect.processes) continue;
     if (holds) process.was_pausable = effect.pause != Duration{0};
     if (effect.paused) pause(id, process);
     if (!holds || effect.stays_frozen || process.killed ||

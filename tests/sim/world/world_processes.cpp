@@ -118,6 +118,7 @@ void World::act(HostId id, Host& host, agent::SignalProcess& effect) {
     const bool kill = effect.signal == agent::Signal::Kill;
     if (!kill && (found->second.stubborn || found->second.paused_since != kNever)) return;
     found->second.killed = true;
+    if (on_signalled) on_signalled();
     return end_process(id, effect.pid, rng_.below(kEndTakes), kill ? "signal 9" : "exit 0");
   }
   if (const auto found = host.processes.find(effect.pid); found != host.processes.end()) {
@@ -148,14 +149,14 @@ void World::act(HostId id, Host& host, agent::RunProbe& effect) {
 }
 
 // A hook succeeds, if its agent lives. One that is called "flaky" fails one time in four, and
-// sometimes by hanging. "fails-on-n2" always fails there.
+// "fails-on-n2" always fails there.
 void World::act(HostId id, Host& host, agent::RunHook& effect) {
   const std::string& program = agent::command_of(effect.spec, effect.hook).front();
   std::optional<bool> result = program != "fails-on-" + names_[id];
   if (runs_hook) {
     result = runs_hook(names_[id], effect);
   } else if (program == "flaky" && !rng_.chance(75)) {
-    result = rng_.chance(20) ? std::nullopt : std::optional(false);
+    result = false;
   }
   const bool passes = result.value_or(false);
   for (auto& [pid, process] : host.processes) {

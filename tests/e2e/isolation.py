@@ -18,6 +18,7 @@ FORK = multiprocessing.get_context("fork")
 FILE_SECONDS_MAX = 1800 * harness.SCALE
 Running = collections.namedtuple("Running", "process item report deadline")
 has_own_network = False
+shared_mounts = None  # the descriptor of the mount namespace that this file has left
 
 
 def enter_own_network():
@@ -32,8 +33,20 @@ def enter_own_network():
 
 def enter_own_mounts():
     """Hides the file systems that this file mounts, such as a full disk, from the agents of other files."""
-    if lan.LIBC.unshare(CLONE_NEWNS) == 0:
-        subprocess.run(["mount", "--make-rslave", "/"], check=True)
+    global shared_mounts
+    before = os.open("/proc/self/ns/mnt", os.O_RDONLY)
+    if lan.LIBC.unshare(CLONE_NEWNS) != 0:  # without root, nothing is mounted either
+        return os.close(before)
+    shared_mounts = before
+    subprocess.run(["mount", "--make-rslave", "/"], check=True)
+
+
+def enter_shared_mounts():
+    """For a file whose mounts must appear in the metrics, which list those of process 1. Call before any thread."""
+    if shared_mounts is not None:
+        directory = os.getcwd()
+        lan.enter(shared_mounts)
+        os.chdir(directory)
 
 
 def add_interface():

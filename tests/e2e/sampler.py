@@ -30,10 +30,11 @@ class Sampler(Background):
         self.cluster, self.workload, self.port = cluster, workload, port
         # (monotonic time, nodes with a process, those of them that answer /readyz with 200 or None if unknown)
         self.samples = []
+        self.at_start = len(cluster.processes(workload))  # the first sample may overlap the change
         super().__init__(self.watch)
 
     def watch(self):
-        most = 0
+        most = self.at_start
         while not self.ended.is_set():
             processes = self.cluster.processes(self.workload)
             running = [process.node for process in processes]

@@ -14,6 +14,7 @@ import cluster as harness
 import lan
 from high_availability.test_availability import ADDRESS, FLOATING, HAS_FREEZER
 from high_availability.test_exclusive import LEASE, now, runs
+from receiver import Receiver
 
 EXAMPLES = harness.ROOT / "systemd" / "examples"
 WORKERS = ("n4", "n5", "n6")
@@ -181,21 +182,23 @@ class Holders(unittest.TestCase):
         self.cluster.remove("db")
         self.assertEqual(self.hooks(), [f"offline 1 {holder}", f"online None {standby}"])
 
-    def alerts(self, name):
-        return [one for one in self.cluster.get("/v1/alerts")["alerts"] if one["labels"]["alertname"] == name]
-
     def test_a_switchover_is_called_off_when_on_release_fails(self):
+        receiver = self.enterContext(Receiver(lan.OWN))
+        (self.here / "alerts.yaml").write_text(json.dumps({
+            "route": {"receiver": "people", "group_wait": "0s", "group_interval": "1s", "group_by": ["alertname"]},
+            "receivers": [{"name": "people", "webhook_configs": [{"url": receiver.url}]}]}))
+        self.cluster.muster("alerts", "apply", "-f", self.here / "alerts.yaml", check=True)
         (self.here / "busy").touch()
         holder, standby = self.place(onAcquire=["sh", "-c", "echo acquire $MUSTER_NODE >>hooks"],
                                      onRelease=["sh", "-c", "! test -e busy || { echo target is busy; exit 32; }"])
         self.cluster.muster("group", "switch", "db", standby, check=True)
-        alert, = self.wait(lambda: self.alerts("OnReleaseFailed"), "the page")
+        _, alert = self.wait(lambda: receiver.alerts("OnReleaseFailed", "firing"), "the page")[0]
         self.assertRegex(alert["annotations"]["description"], "exit 32: target is busy; the move is called off")
         self.wait(lambda: self.holders() == [holder], "the address to go back")
         self.assertEqual(self.hooks(), [f"acquire {holder}"] * 2)
         (self.here / "busy").unlink()
         self.cluster.muster("acknowledge", "workload", "db", check=True)
-        self.wait(lambda: not self.alerts("OnReleaseFailed"), "the all-clear")
+        self.wait(lambda: receiver.alerts("OnReleaseFailed", "resolved"), "the all-clear")
 
     def test_with_await_release_the_successor_of_a_crashed_member_waits_for_the_hook(self):
         release = "if test -e busy; then echo busy >>hooks; exit 1; fi; echo release $MUSTER_NODE >>hooks"
@@ -213,12 +216,14 @@ class Holders(unittest.TestCase):
                          [f"promote {holder}", f"release {holder}", f"promote {standby}"])
 
     def test_a_hook_ends_the_running_check_and_no_check_begins_beside_it(self):
-        check = "if test -e slow; then exec flock lock-$MUSTER_NODE sh -c 'touch runs-$MUSTER_NODE; sleep 20'; fi"
+        waits = "while test -e slow; do touch runs-$MUSTER_NODE; sleep 0.05; done"
+        check = f"if test -e slow; then exec flock lock-$MUSTER_NODE sh -c '{waits}'; fi"
         alone = "flock -n lock-$MUSTER_NODE true"
         hook = ["sh", "-c", f"{alone} && sleep 1.5 && {alone} && echo alone >>hooks || echo beside >>hooks"]
         holder, standby = self.place(replicas=None, group={"standbys": 1, "promote": hook, "demote": hook,
                                                            "check": ["sh", "-c", check]})
         (self.here / "slow").touch()
+        self.addCleanup((self.here / "slow").unlink)
         self.wait(lambda: len(list(self.here.glob("runs-*"))) == 2, "both checks to run")
         self.cluster.muster("group", "switch", "db", standby, check=True)
         self.wait(lambda: self.holders() == [standby], "the switchover")

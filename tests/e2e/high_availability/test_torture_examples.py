@@ -32,8 +32,8 @@ class SharedDisk(unittest.TestCase):
     def torture_without(self, action):
         """Runs a switchover with a script in which this action does not touch the disk."""
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (directory / "script").write_text(
-            f'#!/bin/sh\n[ "$1" != {action} ] || mountpoint() {{ [ {action} = promote ]; }}\n. {shared_disk.SCRIPT}\n')
+        pretends = {"promote": "mountpoint() { true; }", "release": "findmnt() { false; }"}[action]
+        (directory / "script").write_text(f'#!/bin/sh\n[ "$1" != {action} ] || {pretends}\n. {shared_disk.SCRIPT}\n')
         return self.torture("shared-disk", "--failovers", 1, "--faults", "switch",
                             "--member-script", directory / "script", status=1)
 

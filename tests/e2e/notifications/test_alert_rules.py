@@ -4,10 +4,12 @@ import os
 import time
 import unittest
 
+import isolation
 import speed
 from alerting import AlertingCase, certificate, show
 from observability.test_hung_mount import DEVICE, hung_mount
 
+setUpModule = isolation.enter_shared_mounts
 HTTPS = """
 import http.server, os, ssl, sys
 class Answer(http.server.BaseHTTPRequestHandler):

@@ -8,12 +8,14 @@ import time
 import unittest
 
 import cluster as harness
+import isolation
 import speed
 from scrape_differences import parse
 from shared import ClusterCase
 
 DEVICE = "/dev/fuse"
 MNT_DETACH = 2
+setUpModule = isolation.enter_shared_mounts
 
 
 @contextlib.contextmanager

@@ -60,7 +60,11 @@ bool EndChecker::may_stop(const ClusterState& state, const Placement& placement)
                                !node->second.conditions.empty() ||
                                unwanted_.contains(placement.instance);
   const auto scaled = scaled_down_below_.find(placement.workload);
-  return spec.job || has_failed_node || drained_.contains(placement.instance) ||
+  // It waits for a lease that it cannot get, so the instance goes back to the former node.
+  const BoxedOptional<FailedRelease>& release = record->second.failed_release;
+  const bool is_called_back = release && release->called_off && release->node != placement.node &&
+                              placement.exclusive && placement.status.pid == 0;
+  return spec.job || has_failed_node || is_called_back || drained_.contains(placement.instance) ||
          has_failed(record->second, placement) ||
          is_ordered(state, record->second, node->second, placement) ||
          is_needless(state, record->second, placement) ||

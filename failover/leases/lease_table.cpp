@@ -48,6 +48,7 @@ bool may_have_lost_its_spec(const ClusterState& state, const Placement& placemen
 }  // namespace
 
 LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
+  std::set<std::string> extended_for_former;
   for (const auto& [id, placement] : state.placements) {
     if (placement.lease == Duration{0})
       continue;  // standbys count too: one may have just been active
@@ -57,14 +58,18 @@ LeaseTable::LeaseTable(const ClusterState& state, Instant now) {
     const bool serves = placement.leased() || placement.status.standing != Standing::Standby;
     grant.until = std::max(
         grant.until, now + LeaseTimes{placement.lease + (serves ? extension : Duration{0})}.wait());
+    const bool is_holder = placement.leased() && placement.wanted == Wanted::Run;
     if (serves && extension != Duration{0}) {
       grant.extended = true;
+      if (!is_holder) extended_for_former.insert(placement.workload);
       extensions_[placement.node] = {agent.boot, now + extension};
     }
-    if (placement.leased() && placement.wanted == Wanted::Run) grant.holder = agent;
+    if (is_holder) grant.holder = agent;
     grant.addresses.merge(addresses_of(state, placement));
     if (may_have_lost_its_spec(state, placement)) grant.any_address_until = grant.until;
   }
+  // The successor's agent cannot give up the extension of a former holder.
+  for (const std::string& workload : extended_for_former) grants_[workload].extended = false;
   if (state.restored_at == WallTime{}) return;
   for (const auto& [name, node] : state.nodes) {
     if (node.state == NodeState::Alive && node.info.takes_workloads) unreported_.insert(name);

@@ -39,6 +39,23 @@ TEST_F(LeaseTableTest, TheNextInstanceWaitsForTheLeasePlusClockDrift) {
   EXPECT_TRUE(table->answer(state, first, {1, true}, now, now).taken);
 }
 
+TEST_F(LeaseTableTest, ASuccessorsRestartedAgentDoesNotEndTheFormerHoldersExtension) {
+  ASSERT_TRUE(put(NodeShutdownNotice{"n1", {10'000}}));
+  replace();
+  InstanceStatus waiting;
+  waiting.instance = 2;
+  waiting.phase = Phase::Starting;
+  waiting.restarts = 1;
+  waiting.at = wall;
+  ASSERT_TRUE(put(ReportInstances{{waiting}}));
+  table.emplace(state, now);
+  EXPECT_NE(refusal(second, 2), "");
+  now += 12s;
+  EXPECT_NE(refusal(second, 2), "");
+  now += 1s;
+  EXPECT_EQ(refusal(second, 2), "");
+}
+
 TEST_F(LeaseTableTest, AnAddressPassesToAnotherWorkloadWhenTheLeaseOfTheFirstIsOver) {
   const auto with_address = [&](const char* name, const NodeName& where) {
     WorkloadSpec workload_spec = spec(name, 1);

@@ -178,8 +178,14 @@ class Faults(example_group.Faults):
         before = self.group.failovers()
         with self.busy(primary):
             fault(primary)
-            self.group.wait(lambda: self.failed_hooks() >= hooks or self.group.failovers() > before,
-                            "onRelease to fail")
+            since = time.monotonic()
+
+            def serves_again():
+                # A process that is restarted on its node may keep its token, so it counts as no failover.
+                is_back = fault == self.crash and self.failed_hooks() and self.group.commits[-1].began > since
+                return is_back or self.group.failovers() > before
+
+            self.group.wait(lambda: self.failed_hooks() >= hooks or serves_again(), "onRelease to fail")
 
     def freeze_primary(self, primary):
         """A frozen agent cannot unmount. The example requires a disk that refuses the second node in that case."""

@@ -53,7 +53,7 @@ void World::act(HostId id, Host& host, agent::Guard& effect) {
   const bool holds = !effect.paused && local(host, now()) < effect.until && effect.token != 0;
   for (auto& [pid, process] : host.processes) {
     if (process.instance != instance) continue;
-    // The next agent cannot tell a guard of a member's onRelease from a guard of the member.
+    // To the next agent, a guard of a member's onRelease looks like a guard of the member.
     if (holds && (effect.processes || effect.spec.group)) process.guarded_at = now();
     if (!effect.processes) continue;
     if (holds) process.was_pausable = effect.pause != Duration{0};

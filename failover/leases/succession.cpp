@@ -237,8 +237,8 @@ Succession succession(const ClusterState& state, const WorkloadRecord& record,
       best->instance, reason,
       active != nullptr && !trouble.empty() && (active->lost || active->wanted == Wanted::Run)};
   for (const Placement* placement : instances) {
-    constexpr std::size_t kGroundsMax = 16;
-    if (placement == best || placement == active || activate.grounds.size() == kGroundsMax)
+    constexpr std::size_t kCandidatesNamedMax = 16;
+    if (placement == best || placement == active || activate.grounds.size() == kCandidatesNamedMax)
       continue;
     const std::string why = why_no_candidate(state, *placement);
     activate.grounds.push_back(instance_text(*placement) + " " +

@@ -40,7 +40,7 @@ bool is_needless(const ClusterState& state, const WorkloadRecord& record,
     return other->instance == placement.replaces && other->wanted == Wanted::Run;
   };
   const auto ready = std::ranges::count_if(all, [&](const Placement* other) {
-    return other->instance != placement.instance && failover::works(*other);
+    return other->instance != placement.instance && failover::is_ready(*other);
   });
   return placement.is_second || std::ranges::any_of(all, is_original) ||
          (placement.status.phase == Phase::Ready &&
@@ -94,9 +94,15 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
   });
 }
 
-void EndChecker::on_answer(const rpc::HeartbeatAck& ack, Instant asked, Instant now) {
+void EndChecker::on_answer(const rpc::HeartbeatAck& ack, const Host& holder, Instant asked,
+                           Instant now) {
   for (const rpc::LeaseAnswer& answer : ack.leases) {
-    if (answer.refusal.empty()) granted_[answer.instance][now] = asked;
+    // A heartbeat that a partition has delayed may ask for a member that has ended since.
+    const bool is_obsolete = std::ranges::any_of(holder.processes, [&](const auto& entry) {
+      const Process& process = entry.second;
+      return process.instance == answer.instance && !process.exclusive && process.started > asked;
+    });
+    if (answer.refusal.empty() && !is_obsolete) granted_[answer.instance][now] = asked;
   }
 }
 

@@ -20,7 +20,7 @@ class EndChecker {
  public:
   // Called when a coordinator sends `ack`. `asked` is when the heartbeat was sent; a lease counts
   // from that time.
-  void on_answer(const rpc::HeartbeatAck& ack, Instant asked, Instant now);
+  void on_answer(const rpc::HeartbeatAck& ack, const Host& holder, Instant asked, Instant now);
   // Takes the state of any master and that master's current clocks. Returns the violations among
   // the changes since the newest state that was passed before.
   [[nodiscard]] std::vector<std::string> on_state(const ClusterState& state,

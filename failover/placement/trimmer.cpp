@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/model/fitness.h"
+#include "base/serving/serving.h"
 #include "failover/placement/holds.h"
 #include "failover/placement/instance_numbers.h"
 #include "failover/placement/relocation.h"
@@ -31,8 +32,8 @@ bool has_served_longer(const WorkloadSpec& spec, const Placement& original,
   if (has_served(replacement) && absence > kShortAbsence &&
       absence > replacement.placed_at - original.placed_at)
     return false;
-  if (!works(original)) return original.was_ready && spec.restart.elsewhere != true;
-  return original.was_ready || !works(replacement) || original.ready_at <= replacement.ready_at;
+  if (!is_ready(original)) return original.was_ready && spec.restart.elsewhere != true;
+  return original.was_ready || !is_ready(replacement) || original.ready_at <= replacement.ready_at;
 }
 
 // Work leaves such a node for good, before further failures use up the workload's own flap budget.
@@ -58,6 +59,8 @@ void Trimmer::vacate(const WorkloadRecord& record) {
     const bool drains = node.maintenance == Maintenance::Draining;
     if (node.leaves() && draft_.is_stuck()) {
       draft_.stop(*placement, placement->node + " is leaving, and no other node can take it");
+    } else if (node.leaves() && is_repaired(record, *placement)) {
+      draft_.stop(*placement, why_replaced(draft_, record, *placement));
     } else if (drains && draft_.now() >= node.drain_by && !draft_.context().clock_doubted) {
       draft_.stop(*placement, placement->node + " is draining, and its deadline has come");
     } else if (drains) {
@@ -75,6 +78,18 @@ void Trimmer::vacate(const WorkloadRecord& record) {
   }
 }
 
+// Whether an open rollout has replaced the instance with a ready one of the stable revision. The
+// rollout itself keeps the instance for as long as any other one is missing.
+bool Trimmer::is_repaired(const WorkloadRecord& record, const Placement& placement) {
+  const auto replaces_it = [&](const Placement* other) {
+    return other->replaces == placement.instance && other->revision == record.roll.stable &&
+           is_ready(*other) && (!other->active || other->status.standing == Standing::Active);
+  };
+  return record.roll.open() &&
+         std::ranges::any_of(draft_.occupancy().instances_of(record.spec.name), replaces_it) &&
+         why_spared(record, draft_.instances_of(record), placement).empty();
+}
+
 // Whether the workload can do without this standby: the active member serves elsewhere. In a group
 // with `promote`, another standby must remain too, because the active member may need a standby to
 // accept writes.
@@ -83,9 +98,11 @@ bool Trimmer::is_spare_standby(const WorkloadRecord& record, const Placement& pl
   bool served = false;
   bool backed = !record.spec.group || record.spec.group->promote.empty();
   for (const Placement* other : draft_.instances_of(record).current) {
-    if (!works(*other) || draft_.nodes().cut_off.contains(other->node)) continue;
-    served = served || (other->active && other->status.standing == Standing::Active);
-    backed = backed || (!other->active && other->status.standing == Standing::Standby);
+    if (other->wanted != Wanted::Run || draft_.nodes().cut_off.contains(other->node)) continue;
+    const Serving serving = serving_of(draft_.state(), record.spec, *other);
+    served = served || (other->active && serving == Serving::Yes);
+    backed = backed || (!other->active && serving == Serving::Standby &&
+                        other->status.standing == Standing::Standby);
   }
   return served && backed;
 }
@@ -96,7 +113,7 @@ const Placement* Trimmer::needless(const InstanceSets& instances) const {
   for (const Placement* next : instances.current) {
     const auto old = std::ranges::find(instances.old, next->replaces, &Placement::instance);
     if (old == instances.old.end() || !draft_.nodes().moves(**old) || (*old)->active) continue;
-    if (works(*next) || (is_failing(**old) && !is_failing(*next))) return *old;
+    if (is_ready(*next) || (is_failing(**old) && !is_failing(*next))) return *old;
   }
   return nullptr;
 }

@@ -19,6 +19,7 @@ class Trimmer {
   void trim(const WorkloadRecord& record);
 
  private:
+  [[nodiscard]] bool is_repaired(const WorkloadRecord& record, const Placement& placement);
   [[nodiscard]] bool is_spare_standby(const WorkloadRecord& record, const Placement& placement);
   [[nodiscard]] const Placement* needless(const InstanceSets& instances) const;
   void free_shared_index(const WorkloadRecord& record);

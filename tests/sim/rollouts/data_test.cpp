@@ -124,7 +124,7 @@ struct KeepsData : testing::Test {
         [&] {
           const Placements all = placements_of(state(), "app");
           const auto is_current = [&](const Placement* one) {
-            return failover::works(*one) && one->revision == record().revision;
+            return failover::is_ready(*one) && one->revision == record().revision;
           };
           const auto is_active = [](const Placement* one) {
             return one->status.standing == Standing::Active;
@@ -223,6 +223,24 @@ TEST_F(KeepsData, AMemberIsReplacedWhenItsDrainedNodeFails) {
   EXPECT_TRUE(settles(3, 1min));
 }
 
+TEST_F(KeepsData, APausedRolloutDoesNotHoldUpTheShutdownOfAMemberThatIsReplaced) {
+  WorkloadSpec pair = spec_for(Driver::Process, Data::Group, false);
+  pair.replicas = 2;
+  pair.group->standbys = 1;
+  pair.update->on_failure = OnFailure::Pause;
+  form(pair);
+  world->exits_after = nullptr;
+  release("bad");
+  ASSERT_TRUE(run_until([&] { return record().roll.pause != Pause::No; }, 1min));
+  const Placements members = placements_of(state(), "app");
+  const NodeName active = (*std::ranges::find(members, true, &Placement::active))->node;
+  write(MaintainNode{homes.at(homes.at(0) == active ? 1 : 0), Maintenance::Draining, 1s});
+  ASSERT_TRUE(lasts(10s));
+  may_move = true;
+  world->leave(active);
+  EXPECT_TRUE(run_until([&] { return world->processes_on(active).empty(); }, 25s));
+}
+
 TEST_F(KeepsData, AVolumeThatIsMountedLateIsAwaited) {
   form(spec_for(Driver::Process, Data::HostVolumes, true));
   const NodeName home = homes.at(0);
@@ -283,7 +301,7 @@ TEST_F(KeepsData, SharedStorageLetsTheNewInstanceStartFirst) {
   release("good");
   const auto serving = [&] {
     return std::ranges::count_if(placements_of(state(), "app"),
-                                 [](const Placement* one) { return failover::works(*one); });
+                                 [](const Placement* one) { return failover::is_ready(*one); });
   };
   EXPECT_TRUE(run_until([&] { return serving() < 2 || !record().roll.open(); }, 2min));
   EXPECT_EQ(serving(), 2);

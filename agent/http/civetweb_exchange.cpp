@@ -96,27 +96,31 @@ RequestOrigin Exchange::sender(bool tls) const {
           header("Sec-Fetch-Site"), header("Host"), tls};
 }
 
-tl::expected<std::string, HttpRefusal> Exchange::body(std::size_t bytes_max) {
+tl::expected<std::string, HttpRefusal> Exchange::body(std::size_t bytes_max, bool keeps_end) {
   const auto refuse = [this](int status, const char* why) {
     last_ = true;
     return tl::unexpected<HttpRefusal>(HttpRefusal{status, why});
   };
   const long long announced = mg_get_request_info(connection_)->content_length;
   const bool chunked = has_header("Transfer-Encoding");
-  if (!chunked && announced > static_cast<long long>(bytes_max)) return refuse(413, "too large");
+  if (!chunked && !keeps_end && announced > static_cast<long long>(bytes_max))
+    return refuse(413, "too large");
   std::string body;
   if (!chunked && announced <= 0) return body;  // without either field there is none
-  const std::size_t whole = chunked ? 0 : static_cast<std::size_t>(announced);
-  body.reserve(whole);
+  const std::uint64_t whole = chunked ? 0 : static_cast<std::uint64_t>(announced);
+  body.reserve(std::min<std::uint64_t>(whole, bytes_max));
   if (std::exchange(waits_for_continue_, false)) write("HTTP/1.1 100 Continue\r\n\r\n");
   std::array<char, 16 * 1024> bytes{};
-  while (chunked || body.size() < whole) {
+  for (std::uint64_t total = 0; chunked || total < whole;) {
     const int got = mg_read(connection_, bytes.data(), bytes.size());
     if (got < 0) return refuse(400, "the request ended before its body did");
     if (got == 0 && chunked) break;  // the empty chunk
     if (got == 0) return refuse(408, "the rest of the body did not come in time");
     body.append(bytes.data(), static_cast<std::size_t>(got));
-    if (body.size() > bytes_max) return refuse(413, "too large");
+    total += static_cast<std::uint64_t>(got);
+    if (body.size() <= bytes_max) continue;
+    if (!keeps_end) return refuse(413, "too large");
+    body.erase(0, body.size() - bytes_max);
   }
   return body;
 }

@@ -47,8 +47,10 @@ class Exchange {
   [[nodiscard]] const std::optional<HttpRefusal>& unclear() const { return unclear_; }
 
   // The whole body. Fails with 413 when it is larger than `bytes_max`, and when it ended or stopped
-  // before its end (RFC 9112, 8): what is there of it then means nothing.
-  [[nodiscard]] tl::expected<std::string, HttpRefusal> body(std::size_t bytes_max);
+  // before its end (RFC 9112, 8): what is there of it then means nothing. With `keeps_end`, a
+  // larger body is read to its end, and its last `bytes_max` bytes are returned.
+  [[nodiscard]] tl::expected<std::string, HttpRefusal> body(std::size_t bytes_max,
+                                                            bool keeps_end = false);
   // `close`: the connection ends with this answer. So it does when not all of it could be written.
   void answer(const ApiResponse& response, bool close);
   // Without a connection: the bytes of the answer.

@@ -70,7 +70,7 @@ ApiResponse Handlers::change(OpenRequest& request) {
   // One that is not asked for is read too: what was cut off must not be done.
   const std::size_t asked_for = request.route.body_bytes;
   const std::size_t bytes_max = asked_for > 0 ? asked_for : kIgnoredBodyBytesMax;
-  auto read = request.exchange.body(bytes_max);
+  auto read = request.exchange.body(bytes_max, request.route.keeps_end);
   if (!read && read.error().status == 413) return too_large(request.route, bytes_max);
   if (!read) {
     return problem(read.error().status, "incomplete", read.error().why,

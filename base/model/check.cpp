@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
+#include <iterator>
 
+#include "base/model/check_commands.h"
 #include "base/model/node_action.h"
 #include "base/state_version.h"
 
@@ -18,6 +20,28 @@ constexpr double kLevelsPerE = 180;  // resolution of the logarithm; the highest
 std::string why_forbidden(const NodeAction& action, ProgramRights rights) {
   const Result<Permit> permit = permit_for(action, rights);
   return permit ? "" : permit.error().text;
+}
+
+// Before 0.12, an outage was the time in the state Failing.
+std::optional<WallTime> outage_start(const CheckRecord& record) {
+  if (record.failing_since != WallTime{}) return record.failing_since;
+  const bool fails = record.has_result() && record.state == CheckState::Failing;
+  return fails ? std::optional(record.since) : std::nullopt;
+}
+
+// True if the change only says that the nodes which saw the failure can no longer run the check.
+bool leaves_outage_open(const CheckRecord& record, const CheckChange& change, WallTime at) {
+  if (change.state != CheckState::Unknown || change.seen_at == WallTime{}) return false;
+  if (!is_per_node(record.spec) || change.votes.empty())
+    return !condition_of(record, at).unconfirmed_since;
+  return std::ranges::any_of(
+      change.votes, [](const CheckVote& vote) { return vote.failing_since != WallTime{}; });
+}
+
+// The failed runs of a new outage may already have caused a warning.
+WallTime earliest_outage_start(const CheckRecord& record) {
+  if (record.state != CheckState::Warning) return record.since;
+  return record.outages.empty() ? record.first_result_at : record.outages.back().until;
 }
 
 }  // namespace
@@ -108,24 +132,93 @@ std::vector<CheckSpec> endpoint_checks(const WorkloadSpec& workload) {
   return checks;
 }
 
-void change_state(CheckRecord& record, CheckState state, WallTime at) {
-  if (record.has_result() && record.state == state) return;
-  UptimeHistory history = history_of(record, at);
+CheckCondition condition_of(const CheckRecord& record, WallTime now, const CheckVote* vote) {
+  CheckCondition condition{.state = record.state, .since = record.since};
+  std::optional<WallTime> start = outage_start(record);
+  if (vote != nullptr) {
+    condition = {.state = vote->state, .since = now};
+    start = vote->failing_since != WallTime{} ? std::optional(vote->failing_since) : std::nullopt;
+  }
+  condition.is_down = start || condition.state == CheckState::Failing;
+  condition.since = start.value_or(condition.since);
+  const WallTime seen_at = vote != nullptr ? vote->seen_at : record.seen_at;
+  const bool needs_run = condition.state != CheckState::Passing && seen_at != WallTime{};
+  for (const TimeSpan& span : record.planned) {
+    if (span.until > now || condition.state == CheckState::Passing) break;
+    if (needs_run && span.until > seen_at) {
+      condition.unconfirmed_since = span.until;
+      break;
+    }
+    if (span.from <= condition.since) condition.since = std::max(condition.since, span.until);
+  }
+  condition.is_planned = condition.unconfirmed_since || is_within(record.planned, now);
+  return condition;
+}
+
+const CheckVote* vote_of(const std::vector<CheckVote>& votes, const NodeName& node) {
+  const auto found = std::ranges::lower_bound(votes, node, {}, &CheckVote::node);
+  return found != votes.end() && found->node == node ? &*found : nullptr;
+}
+
+void apply_change(CheckRecord& record, const CheckChange& change, WallTime at) {
+  const std::optional<WallTime> was_down = outage_start(record);
+  const bool is_down =
+      change.state == CheckState::Failing || (was_down && leaves_outage_open(record, change, at));
+  const bool is_new_state = !record.has_result() || record.state != change.state;
+  const bool is_dated = change.seen_at != WallTime{};
+  const WallTime began = change.began_at != WallTime{} ? change.began_at : at;
+  const auto between = [at](WallTime least, WallTime time) {
+    return std::min(std::max(least, time), at);
+  };
+  UptimeHistory history{record.first_result_at, record.hours, record.days};
+  WallTime start = was_down.value_or(at);
+  if (was_down && !is_down) {
+    const WallTime end =
+        between(start, std::min(began, condition_of(record, at).unconfirmed_since.value_or(at)));
+    history.add_outage(start, end, record.planned);
+    record.outages.push_back({start, end});
+    if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
+    record.since = at;
+  } else if (!was_down && is_new_state) {
+    if (is_down) start = between(earliest_outage_start(record), began);
+    if (record.has_result() && record.state == CheckState::Unknown)
+      history.add(record.since, start, &Downtime::unknown_ms);
+    history.expire(at);
+  }
   record.hours = std::move(history.hours);
   record.days = std::move(history.days);
-  if (!record.has_result()) record.first_result_at = at;
-  record.state = state;
-  record.since = at;
+  if (!record.has_result()) record.first_result_at = start;
+  if (is_new_state) record.since = at;
+  record.state = change.state;
+  record.failing_since = is_down && is_dated ? start : WallTime{};
+  record.seen_at = change.seen_at;
+  record.reason = change.reason;
+  record.votes = change.votes;
+}
+
+TimeSpans outages_of(const CheckRecord& record, WallTime now) {
+  TimeSpans all;
+  const auto add = [&](TimeSpan outage) {
+    std::ranges::copy(split_at(outage, record.planned), std::back_inserter(all));
+  };
+  std::ranges::for_each(record.outages, add);
+  if (const std::optional<WallTime> start = outage_start(record)) {
+    const std::optional<WallTime> end = condition_of(record, now).unconfirmed_since;
+    add({*start, end.value_or(now)});
+    if (!end) all.back().until = WallTime::max();
+  }
+  return all;
 }
 
 UptimeHistory history_of(const CheckRecord& record, WallTime now) {
   UptimeHistory history{record.first_result_at, record.hours, record.days};
-  const bool is_down = record.has_result() && record.state >= CheckState::Unknown;
-  if (record.state == CheckState::Failing && is_down) {
-    history.add_outage(record.since, now, record.planned);
-  } else {
-    history.add(is_down ? record.since : now, now, &Downtime::unknown_ms);
+  WallTime unknown_since =
+      record.has_result() && record.state == CheckState::Unknown ? record.since : now;
+  if (const std::optional<WallTime> start = outage_start(record)) {
+    unknown_since = condition_of(record, now).unconfirmed_since.value_or(now);
+    history.add_outage(*start, unknown_since, record.planned);
   }
+  history.add(unknown_since, now, &Downtime::unknown_ms);
   return history;
 }
 

@@ -74,7 +74,7 @@ struct CheckSpec {
   // The members below exist since 0.11.
   Duration retry{0};                         // delay after a bad run; 0: the default
   SharedOptional<FailedRuns> failed_runs{};  // empty: the defaults
-  std::vector<std::string> depends_on{};     // names of other checks
+  std::vector<std::string> depends_on{};     // other checks; since 0.12 also workloads
   std::string public_name{};                 // name on the status page; empty: not shown
   bool operator==(const CheckSpec&) const = default;
 };
@@ -116,6 +116,9 @@ struct CheckVote {  // the result on one node
   std::string message{};
   std::string action{};  // what the CheckAction has done; human-readable
   bool absent = false;   // the node is down, which raises its own alert
+  // As in CheckRecord. Only the votes of a per-node check have these two; since 0.12.
+  WallTime failing_since{};
+  WallTime seen_at{};
   bool operator==(const CheckVote&) const = default;
 };
 
@@ -130,7 +133,7 @@ struct CheckRecord {
   // Sorted by node. A per-node check stores only the votes that are not passing. Any other check
   // stores all votes, unless the check is passing.
   std::vector<CheckVote> votes{};
-  // Downtime before `since`, oldest first. Hours and days without downtime are left out.
+  // Downtime that has ended, oldest first. Hours and days without downtime are left out.
   std::vector<Downtime> hours{};
   std::vector<Downtime> days{};
   WallTime pinged_at{};
@@ -139,6 +142,9 @@ struct CheckRecord {
   bool job_failed = false;  // the last ping reported a failure
   TimeSpans outages{};      // the most recent outages that have ended
   TimeSpans planned{};      // planned downtime, past and future
+  // These two exist since 0.12. Read them through condition_of().
+  WallTime failing_since{};  // the first failed run of the open outage; 0: there is none
+  WallTime seen_at{};        // when results that support `state` were last written
   [[nodiscard]] bool has_result() const { return first_result_at != WallTime{}; }
   bool operator==(const CheckRecord&) const = default;
 };
@@ -158,9 +164,29 @@ void each_registered_check(const CowMap<std::string, CheckRecord>& checks, const
 // deregistration is pending.
 [[nodiscard]] std::optional<WallTime> deregistration_deadline(const CheckRecord& record);
 
-// Adds the time in the current state to the check's history, and switches to `state`.
-void change_state(CheckRecord& record, CheckState state, WallTime at);
+// What the record says about a check, or about one node of a per-node check. Alerts, problems,
+// uptime and the status page all derive from it.
+struct CheckCondition {
+  CheckState state = CheckState::Unknown;
+  // An outage is open: no success was seen after the failure. `state` is Failing or Unknown.
+  bool is_down = false;
+  WallTime since{};  // the start of the outage, or else of `state`
+  // If `state` is not Passing and no run has confirmed it after planned downtime: the end of that
+  // downtime.
+  std::optional<WallTime> unconfirmed_since{};
+  bool is_planned = false;  // downtime is planned now, or `state` is unconfirmed
+};
+[[nodiscard]] CheckCondition condition_of(const CheckRecord& record, WallTime now,
+                                          const CheckVote* vote = nullptr);
+[[nodiscard]] const CheckVote* vote_of(const std::vector<CheckVote>& votes, const NodeName& node);
 
+struct CheckChange;
+// Takes over the change's state, reason and votes, and opens or closes the outage.
+void apply_change(CheckRecord& record, const CheckChange& change, WallTime at);
+
+// The recent outages, split where planned downtime starts or ends. One that lasts ends at
+// WallTime::max().
+[[nodiscard]] TimeSpans outages_of(const CheckRecord& record, WallTime now);
 [[nodiscard]] UptimeHistory history_of(const CheckRecord& record, WallTime now);
 
 // --- between the coordinator and agents ---
@@ -249,6 +275,8 @@ struct CheckReport {
   std::string recent{};
   std::uint32_t runs = 0;       // runs with a known result in the last 24 hours
   std::uint32_t good_runs = 0;  // those of `runs` that did not fail
+  // How long before this report the first of the runs began that led to `state`; since 0.12.
+  Duration age{};
   bool operator==(const CheckReport&) const = default;
 };
 // agent to coordinator: state changes immediately, the rest every few seconds
@@ -263,6 +291,7 @@ struct CheckObservation {
   StreamId ordered_on = 0;
   bool absent = false;
   WallTime reworded_at{};  // when a changed message last caused a write to the state
+  WallTime since{};        // CheckReport::age, as a time on the coordinator's clock
 };
 using CheckObservations = CowMap<std::string, CheckObservation>;  // keyed by "CHECK NODE"
 [[nodiscard]] inline std::string observation_key(const std::string& check, const NodeName& node) {

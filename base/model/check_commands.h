@@ -42,6 +42,9 @@ struct CheckChange {  // the members have the same meaning as in CheckRecord
   CheckState state = CheckState::Unknown;
   std::string reason{};
   std::vector<CheckVote> votes{};
+  // These two exist since 0.12, and are ignored at a lower state version.
+  WallTime began_at{};  // the first of the runs that led to `state`; 0: now
+  WallTime seen_at{};
   bool operator==(const CheckChange&) const = default;
 };
 struct ChangeChecks {  // proposed by the coordinator

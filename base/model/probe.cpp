@@ -48,8 +48,14 @@ constexpr auto kProbeTraits = std::to_array<ProbeTraits>({
 });
 static_assert(has_row_for_each_kind(kProbeTraits));
 
+bool has_underscore_or_final_dot(const std::string& host) {
+  return host.find('_') != std::string::npos || host.ends_with('.');
+}
+
 std::uint32_t probe_settings_since(const ProbeSpec& probe) {
   const ProbeOptions& options = options_of(probe);
+  if (has_underscore_or_final_dot(probe.host) || has_underscore_or_final_dot(options.server_name))
+    return kRelease0_12;
   if (!options.json_assertions.empty() || !options.header_assertions.empty() ||
       !options.client_certificate.empty() || !options.proxy.empty() ||
       !options.proxy_secret.empty() || !options.ip_family.empty() || !options.schedule.empty()) {

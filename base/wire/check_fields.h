@@ -54,7 +54,9 @@ MESSAGE(CheckVote,
         field(2, "state", &T::state),
         field(3, "message", &T::message, kCheckMessage),
         field(4, "action", &T::action, kCheckMessage),
-        field(5, "absent", &T::absent));
+        field(5, "absent", &T::absent),
+        field(6, "failing_since_ms", &T::failing_since),
+        field(7, "seen_at_ms", &T::seen_at));
 
 MESSAGE(Downtime,
         "downtime",
@@ -81,7 +83,9 @@ MESSAGE(CheckRecord,
         field(13, "started_at_ms", &T::started_at),
         field(14, "job_failed", &T::job_failed),
         list(15, "outages", &T::outages, kDowntimesMax),
-        list(16, "planned", &T::planned, kDowntimesMax));
+        list(16, "planned", &T::planned, kDowntimesMax),
+        field(17, "failing_since_ms", &T::failing_since),
+        field(18, "seen_at_ms", &T::seen_at));
 
 MESSAGE(CheckOrder,
         "check_order",
@@ -114,7 +118,8 @@ MESSAGE(CheckReport,
         field(8, "ran_at_ms", &T::ran_at),
         field(9, "recent", &T::recent, Text{kCheckMessageBytesMax}),
         field(10, "runs", &T::runs),
-        field(11, "good_runs", &T::good_runs));
+        field(11, "good_runs", &T::good_runs),
+        field(12, "age_ns", &T::age));
 
 MESSAGE(CheckReports, "check_reports", list(1, "items", &T::items, kChecksAtOnceMax));
 

@@ -3,10 +3,26 @@
 #include <algorithm>
 #include <vector>
 
-namespace muster::failover {
+#include "base/state_version.h"
 
-Status check_dependencies_of(const ClusterState& state, const std::string& name,
-                             std::set<std::string_view>& validated) {
+namespace muster::failover {
+namespace {
+
+bool is_workload_dependency(const ClusterState& state, const std::string& name) {
+  return state.version >= kRelease0_12 && state.workloads.contains(name);
+}
+
+bool had_workload_dependency(const ClusterState& before, const std::string& check,
+                             const std::string& name) {
+  const auto found = before.checks.find(check);
+  return found != before.checks.end() && !before.checks.contains(name) &&
+         std::ranges::count(found->second.spec.depends_on, name) != 0;
+}
+
+}  // namespace
+
+Status check_dependencies_of(const ClusterState& before, const ClusterState& state,
+                             const std::string& name, std::set<std::string_view>& validated) {
   struct Visit {
     const CheckSpec* spec;
     std::size_t next = 0;  // index of the next dependency to visit
@@ -25,7 +41,14 @@ Status check_dependencies_of(const ClusterState& state, const std::string& name,
     if (validated.contains(other)) continue;
     const auto found = state.checks.find(other);
     const std::string relation = "dependsOn: " + spec.name + " depends on " + other;
-    if (found == state.checks.end()) return fail(Code::Conflict, relation + ", which is no check");
+    if (found == state.checks.end()) {
+      if (is_workload_dependency(state, other) || had_workload_dependency(before, spec.name, other))
+        continue;
+      return fail(Code::Conflict,
+                  relation + (state.workloads.contains(other)
+                                  ? ", which is a workload: upgrade all masters to 0.12 first"
+                                  : ", which is no check and no workload"));
+    }
     if (!on_path.insert(other).second)
       return fail(Code::Conflict, relation + ", which closes a cycle");
     path.push_back({&found->second.spec});
@@ -33,10 +56,11 @@ Status check_dependencies_of(const ClusterState& state, const std::string& name,
   return {};
 }
 
-Status check_dependencies_exist(const ClusterState& state) {
+Status check_dependencies_exist(const ClusterState& before, const ClusterState& state) {
   for (const auto& [name, record] : state.checks) {
     for (const std::string& other : record.spec.depends_on) {
-      if (state.checks.contains(other)) continue;
+      const bool is_deleted = before.checks.contains(other) && !state.checks.contains(other);
+      if (!is_deleted || is_workload_dependency(state, other)) continue;
       return fail(Code::Conflict, ("check " + name + " depends on ").append(other) +
                                       ": change or delete that one first");
     }

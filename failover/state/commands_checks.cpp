@@ -19,12 +19,13 @@ tl::unexpected<Error> no_check(const std::string& name) {
               "no check is called " + in_quotes(name) + ": `muster checks` lists them");
 }
 
-const CheckVote* vote_of(const std::vector<CheckVote>& votes, const NodeName& node) {
-  const auto found = std::ranges::lower_bound(votes, node, {}, &CheckVote::node);
-  return found != votes.end() && found->node == node ? &*found : nullptr;
-}
-
 std::string event_kind(CheckState state) { return "check-" + std::string(to_text(state)); }
+
+CheckChange without_times(CheckChange change) {
+  change.began_at = change.seen_at = {};
+  for (CheckVote& vote : change.votes) vote.failing_since = vote.seen_at = {};
+  return change;
+}
 
 void change_check(Applying& applying, CheckRecord& record, const CheckChange& change) {
   const EventSubject subject{"check", change.name};
@@ -57,14 +58,10 @@ void change_check(Applying& applying, CheckRecord& record, const CheckChange& ch
     if (only_nodes && !old.absent && vote_of(change.votes, old.node) == nullptr)
       add("check-passing.node", old.node, "");
   }
-  if (before == CheckState::Failing && change.state != before &&
-      applying.state().version >= kRelease0_11) {
-    record.outages.push_back({record.since, applying.at()});
-    if (record.outages.size() > kCheckOutagesMax) record.outages.erase(record.outages.begin());
-  }
-  change_state(record, change.state, applying.at());
-  record.reason = change.reason;
-  record.votes = change.votes;
+  // The state must be the same on masters that do not know the newer members.
+  const std::uint32_t version = applying.state().version;
+  apply_change(record, version >= kRelease0_12 ? change : without_times(change), applying.at());
+  if (version < kRelease0_11) record.outages.clear();
 }
 
 }  // namespace
@@ -74,7 +71,7 @@ Applying::Said Applying::operator()(const PutCheck& c) {
   const ClusterState before = state_;
   Said said = put_check(c.spec);
   std::set<std::string_view> validated;
-  Status ok = said ? check_dependencies_of(state_, c.spec.name, validated) : Status();
+  Status ok = said ? check_dependencies_of(before, state_, c.spec.name, validated) : Status();
   if (ok && !c.spec.public_name.empty()) ok = check_public_names(state_);
   if (ok) return said;
   state_ = before;
@@ -134,7 +131,7 @@ Applying::Said Applying::operator()(const DeleteCheck& c) {
   if (state_.version < kRelease0_11 || !valid_name(c.name)) return delete_check(c.name);
   const ClusterState before = state_;
   Said said = delete_check(c.name);
-  const Status ok = check_dependencies_exist(state_);
+  const Status ok = check_dependencies_exist(before, state_);
   if (ok) return said;
   state_ = before;
   return tl::unexpected(ok.error());
@@ -160,7 +157,10 @@ Applying::Said Applying::operator()(const PingCheck& c) {
   record.version = index_;
   if (c.event == JobEvent::Started) {
     // If runs never finish, the first start counts. A new start therefore resolves no failure.
-    if (record.started_at == WallTime{}) record.started_at = sent;
+    // A run that started in planned downtime has no deadline, so the next start replaces it.
+    const bool is_excused =
+        state_.version >= kRelease0_12 && is_within(record.planned, record.started_at);
+    if (record.started_at == WallTime{} || is_excused) record.started_at = sent;
     return "the job of check " + c.name + " has started";
   }
   record.pinged_at = sent;
@@ -168,9 +168,12 @@ Applying::Said Applying::operator()(const PingCheck& c) {
   record.job_failed = c.event == JobEvent::Failed;
   const std::string reason = (record.job_failed ? "the job has failed" : "pinged in time") +
                              (c.message.empty() ? "" : ": " + c.message);
-  change_check(
-      *this, record,
-      {c.name, index_, record.job_failed ? CheckState::Failing : CheckState::Passing, reason});
+  change_check(*this, record,
+               {.name = c.name,
+                .state = record.job_failed ? CheckState::Failing : CheckState::Passing,
+                .reason = reason,
+                .began_at = sent,
+                .seen_at = sent});
   return "check " + c.name + (record.job_failed ? " is failing" : " is pinged");
 }
 

@@ -50,17 +50,18 @@ Status check_workloads(const ClusterState& state, const ApplyManifest& manifest,
   return {};
 }
 
-Status check_relations(const ClusterState& state, const ApplyManifest& manifest, bool has_pruned) {
+Status check_relations(const ClusterState& before, const ClusterState& state,
+                       const ApplyManifest& manifest, bool has_pruned) {
   std::set<std::string_view> validated;
   std::size_t document = manifest.size() - manifest.checks.size();
   for (const PutCheck& put : manifest.checks) {
     const Status ok = put.spec.depends_on.empty()
                           ? Status()
-                          : check_dependencies_of(state, put.spec.name, validated);
+                          : check_dependencies_of(before, state, put.spec.name, validated);
     if (!ok) return tl::unexpected(manifest.located(document, ok.error()));
     ++document;
   }
-  if (Status ok = has_pruned ? check_dependencies_exist(state) : Status(); !ok) return ok;
+  if (Status ok = has_pruned ? check_dependencies_exist(before, state) : Status(); !ok) return ok;
   const auto is_public = [](const auto& put) { return !put.spec.public_name.empty(); };
   const bool publishes = std::ranges::any_of(manifest.checks, is_public) ||
                          std::ranges::any_of(manifest.workloads, is_public);
@@ -146,7 +147,7 @@ Applying::Said Applying::operator()(const ApplyManifest& c) {
     done = apply_each(pruned.checks,
                       [this](const DeleteCheck& one) { return delete_check(one.name); });
   if (done) done = check_workloads(state_, c, version_);
-  if (done) done = check_relations(state_, c, !pruned.checks.empty());
+  if (done) done = check_relations(before, state_, c, !pruned.checks.empty());
   const bool is_0_12 = state_.version >= kRelease0_12;
   if (done && is_0_12) done = check_pruned_is_unused(before, state_, c, pruned);
   if (!done) {

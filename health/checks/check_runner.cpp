@@ -56,6 +56,11 @@ bool is_ttl(const CheckSpec& spec) { return spec.probe.kind == ProbeKind::Heartb
 // or of a workload's probe.
 bool is_user_check(const CheckSpec& spec) { return !spec.registered && spec.workload.empty(); }
 
+// A warning counts as a success.
+CheckState kind_of_run(CheckState state) {
+  return state == CheckState::Warning ? CheckState::Passing : state;
+}
+
 std::string action_name(const CheckAction& action) {
   return action.run.empty() ? "restart of " + action.restart_unit : action.run.front();
 }
@@ -149,6 +154,16 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   // The order is unchanged, but the coordinator may have lost the last report.
   if (check.order && *check.order == order) return report(check, now + kReportBatchDelay);
   if (check.order) due_times_.erase({check.due, order.spec.name});
+  const bool is_same_spec = check.order && check.order->spec == order.spec;
+  // Planned downtime must not discard the last update of a TTL check: no run can replace it.
+  if (is_same_spec && is_ttl(order.spec) && !order.planned.empty() &&
+      check.report.state < CheckState::Unknown) {
+    saved_.edit(order.spec.name)->order = check.order = std::make_shared<const CheckOrder>(order);
+    check.report.stamp = order.stamp;
+    save_soon(now);
+    schedule(check, check.due);
+    return report(check, now + kReportBatchDelay);
+  }
   Check fresh{.order = std::make_shared<const CheckOrder>(order),
               .first_run = last_run_ + 1,
               .is_queued = check.is_queued,
@@ -158,6 +173,8 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   if (check.order && target_of(check.order->spec.probe) == target_of(probe)) {
     if (check.order->spec.failed_runs == order.spec.failed_runs)
       fresh.intermittent = check.intermittent;
+    fresh.first_failure_at = check.first_failure_at;
+    fresh.streak = check.streak;
     fresh.last_failure = std::move(check.last_failure);
     fresh.counts = check.counts;
     fresh.report.recent = std::move(check.report.recent);
@@ -172,7 +189,8 @@ void CheckRunner::put(const CheckOrder& order, Instant now) {
   // gets its own offset in the period.
   if (probe.kind == ProbeKind::Exec) check.advance = offset_in_period(checks_.size(), probe.period);
   next_first_run_ = std::max(next_first_run_ + kBetweenFirstRuns, now);
-  schedule(check, now + probe.initial_delay + (next_first_run_ - now) % probe.period);
+  const Duration delay = is_same_spec && !order.planned.empty() ? Duration{0} : probe.initial_delay;
+  schedule(check, now + delay + (next_first_run_ - now) % probe.period);
 }
 
 void CheckRunner::schedule(Check& check, Instant due) {
@@ -284,9 +302,12 @@ void CheckRunner::on(const TtlUpdated& event, Instant now) {
 void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
   CheckReport& reported = check.report;
   const bool is_first = reported.ran_at == WallTime{};
+  check.answer.add_to(result, check.order->secrets,
+                      reported.decided && reported.state != CheckState::Passing);
   result.message = redacted_check_message(result.message, check.order->secrets);
   record_run(check, result, now);
   const bool changed = advance_state(check, result.state);
+  if (changed) check.state_since = start_of_state(check, now);
   if (check.intermittent.is_active() && reported.state == check.intermittent.level()) {
     reported.message = check_message("many recent runs failed: " + check.last_failure);
   } else if (changed || !reported.decided || result.state == reported.state) {
@@ -310,6 +331,8 @@ void CheckRunner::apply_result(Check& check, ProbeResult result, Instant now) {
 void CheckRunner::record_run(Check& check, const ProbeResult& result, Instant now) const {
   const CheckSpec& spec = check.order->spec;
   append_run(check.report.recent, {result.state, result.took});
+  if (check.streak.kind != kind_of_run(result.state))
+    check.streak = {kind_of_run(result.state), now - result.took};
   if (result.state == CheckState::Unknown) return;
   const bool failed = result.state == CheckState::Failing;
   check.counts.add(!failed, now);
@@ -322,8 +345,19 @@ void CheckRunner::record_run(Check& check, const ProbeResult& result, Instant no
     return;
   }
   if (failed) check.last_failure = result.message;
+  if (!check.intermittent.has_failures()) check.first_failure_at = now - result.took;
   check.intermittent.add(failed, spec.failed_runs ? *spec.failed_runs : FailedRuns{},
                          spec.probe.failure_threshold);
+}
+
+Instant CheckRunner::start_of_state(const Check& check, Instant now) {
+  const CheckSpec& spec = check.order->spec;
+  const Instant since =
+      check.streak.kind == kind_of_run(check.report.state) ? check.streak.since : now;
+  if (check.intermittent.level() != CheckState::Failing) return since;
+  // Only the failures within the window have led to the state.
+  const std::uint32_t window = (spec.failed_runs ? *spec.failed_runs : FailedRuns{}).window;
+  return std::min(since, std::max(check.first_failure_at, now - spec.probe.period * window));
 }
 
 // Shortens the delay between runs until a result agrees with the state. While the check then does
@@ -440,7 +474,9 @@ std::vector<CheckReports> CheckRunner::take_reports(Instant now) {
     const auto found = checks_.find(name);
     if (found == checks_.end() || !std::exchange(found->second.unreported, false)) continue;
     if (frames.empty() || frames.back().items.size() == kChecksAtOnceMax) frames.emplace_back();
-    frames.back().items.emplace_back(found->second.report).name = std::move(name);
+    CheckReport& item = frames.back().items.emplace_back(found->second.report);
+    item.name = std::move(name);
+    if (item.decided) item.age = now - found->second.state_since;
   }
   return frames;
 }

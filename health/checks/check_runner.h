@@ -20,6 +20,7 @@
 #include "base/model/check.h"
 #include "health/checks/run_history.h"
 #include "health/probes/probe_result.h"
+#include "health/probes/quoted_answer.h"
 
 namespace muster::health {
 
@@ -107,6 +108,10 @@ class CheckRunner {
   [[nodiscard]] std::uint64_t changes() const { return changes_; }
 
  private:
+  struct Streak {  // the latest consecutive runs that were all failures, successes or unknown
+    std::optional<CheckState> kind{};
+    Instant since{};
+  };
   struct Check {
     SharedOrder order;
     Instant due{};
@@ -124,7 +129,11 @@ class CheckRunner {
     int better_in_row = 0;   // consecutive results that were better than the check's state
     Duration retry_after{};  // the last delay between runs, while the check does not pass
     IntermittentFailure intermittent{};
+    Instant first_failure_at{};  // of those that `intermittent` counts
+    Streak streak{};
+    Instant state_since{};       // the first of the runs that led to the state
     std::string last_failure{};  // the message of the last failed run
+    QuotedAnswer answer{};
     RunCounts counts{};
     CheckReport report{};          // the name is filled in when the report is sent
     std::uint64_t action_run = 0;  // 0 if no action is running
@@ -140,6 +149,7 @@ class CheckRunner {
   void start_queued(Instant now);
   void apply_result(Check& check, ProbeResult result, Instant now);
   void record_run(Check& check, const ProbeResult& result, Instant now) const;
+  [[nodiscard]] static Instant start_of_state(const Check& check, Instant now);
   void schedule_retry(Check& check, CheckState seen, Instant now);
   // true if the state changed
   [[nodiscard]] static bool advance_state(Check& check, CheckState seen);

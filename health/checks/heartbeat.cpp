@@ -19,20 +19,30 @@ WallTime last_due(const CheckRecord& record, const Zones& zones) {
   const bool pinged = record.pinged_at != WallTime{};
   WallTime at = pinged ? record.pinged_at : record.applied_at + whole_ms(probe.initial_delay);
   const auto line = parse_crontab(options.schedule);
-  if (!line) return at + whole_ms(probe.period) * probe.failure_threshold;
   const Zone zone =
       zones && !options.time_zone.empty() ? zones(options.time_zone).value_or(Zone()) : Zone();
   // the schedule may be newer than the last ping
-  if (pinged) at = std::max(at + kClockTolerance, record.applied_at);
-  for (int missed = 0; missed < probe.failure_threshold; ++missed) at = next_time(*line, zone, at);
+  if (line && pinged) at = std::max(at + kClockTolerance, record.applied_at);
+  const auto due_after = [&](WallTime time) {
+    return line ? next_time(*line, zone, time) : time + whole_ms(probe.period);
+  };
+  for (int missed = 0; missed < probe.failure_threshold; ++missed) {
+    at = due_after(at);
+    // A ping that is due in planned downtime is not missed. One may be scheduled for its very end.
+    for (const TimeSpan& span : record.planned) {
+      if (span.from <= at && at < span.until)
+        at = due_after(span.until - WallTime::duration(line ? 1 : 0));
+    }
+  }
   return at;
 }
 
 }  // namespace
 
 WallTime run_deadline(const CheckRecord& record) {
-  return record.started_at == WallTime{} ? WallTime::max()
-                                         : record.started_at + whole_ms(record.spec.probe.timeout);
+  if (record.started_at == WallTime{} || is_within(record.planned, record.started_at))
+    return WallTime::max();
+  return record.started_at + whole_ms(record.spec.probe.timeout);
 }
 
 WallTime ping_deadline(const CheckRecord& record, const Zones& zones) {

@@ -19,6 +19,7 @@ class IntermittentFailure {
   // The best state that the check may have.
   [[nodiscard]] CheckState level() const { return level_; }
   [[nodiscard]] bool is_active() const { return level_ != CheckState::Passing; }
+  [[nodiscard]] bool has_failures() const { return failures_ != 0; }
 
  private:
   std::uint64_t failures_ = 0;  // one bit per run; the lowest bit is the latest run

@@ -10,11 +10,12 @@ namespace {
 
 struct Poll {
   std::vector<CheckVote> votes;   // sorted by node
+  std::vector<WallTime> since;    // for each vote: the first of the runs that led to it
   std::vector<NodeName> pending;  // nodes that have no result yet
   [[nodiscard]] std::size_t size() const { return votes.size() + pending.size(); }
 };
 
-Poll poll_of(const CheckRecord& record, const CheckObservations& observations) {
+Poll poll_of(const CheckRecord& record, const CheckObservations& observations, WallTime now) {
   Poll poll;
   each_observation(
       observations, record.spec.name, [&](NodeName node, const CheckObservation& seen) {
@@ -22,8 +23,10 @@ Poll poll_of(const CheckRecord& record, const CheckObservations& observations) {
         if (seen.absent) {
           poll.votes.push_back(
               {std::move(node), CheckState::Unknown, why_checker_absent(record.spec), "", true});
+          poll.since.push_back(now);
         } else if (report.decided) {
           poll.votes.push_back({std::move(node), report.state, report.message, report.action});
+          poll.since.push_back(std::max(seen.since, record.applied_at));
         } else {
           poll.pending.push_back(std::move(node));
         }
@@ -55,6 +58,23 @@ std::string reason_of(const std::vector<CheckVote>& votes, std::size_t nodes, Ch
          ": " + first->message;
 }
 
+// A failure began when `quorum` nodes had seen their first failed run. It ended when the last of
+// the nodes that have recovered saw its first success. Returns 0 if the reports do not say.
+WallTime began_at(const CheckRecord& record, const Poll& poll, CheckState state,
+                  std::size_t quorum) {
+  const bool fails = state == CheckState::Failing;
+  std::vector<WallTime> times;
+  for (std::size_t i = 0; i < poll.votes.size(); ++i) {
+    const CheckVote* old = vote_of(record.votes, poll.votes[i].node);
+    const bool was_bad = old != nullptr && old->state >= CheckState::Unknown;
+    if (fails ? poll.votes[i].state == state : was_bad && poll.votes[i].state < CheckState::Unknown)
+      times.push_back(poll.since[i]);
+  }
+  if (times.empty() || state == CheckState::Unknown) return {};
+  std::ranges::sort(times);
+  return times.at((fails ? std::min(quorum, times.size()) : times.size()) - 1);
+}
+
 std::optional<CheckChange> by_quorum(const CheckRecord& record, Poll poll, CheckChange change) {
   const std::size_t quorum = quorum_of(record.spec, poll.size());
   change.state = tally(poll, quorum, CheckState::Passing);
@@ -66,8 +86,20 @@ std::optional<CheckChange> by_quorum(const CheckRecord& record, Poll poll, Check
   // Missing reports must not make a check pass.
   if (is_open && change.state == CheckState::Passing) return std::nullopt;
   change.reason = reason_of(poll.votes, poll.size(), change.state);
+  change.began_at = began_at(record, poll, change.state, quorum);
   if (change.state != CheckState::Passing) change.votes = std::move(poll.votes);
   return change;
+}
+
+// A node's outage lasts until the node sees a success, or planned downtime ends without a failure.
+WallTime failing_since(const CheckRecord& record, const CheckVote& vote, WallTime first_run,
+                       WallTime now) {
+  const CheckVote* old = vote_of(record.votes, vote.node);
+  const WallTime open = old != nullptr ? old->failing_since : WallTime{};
+  if (vote.state == CheckState::Failing) return open != WallTime{} ? open : first_run;
+  const bool stays = vote.state == CheckState::Unknown && old != nullptr &&
+                     !condition_of(record, now, old).unconfirmed_since;
+  return stays ? open : WallTime{};
 }
 
 std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckChange change) {
@@ -76,7 +108,12 @@ std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckCh
   // Clients also read the output of a registered check that passes.
   const std::string output =
       record.spec.registered && !poll.votes.empty() ? poll.votes.front().message : "";
-  change.votes = std::move(poll.votes);
+  const WallTime now = change.seen_at;
+  for (std::size_t i = 0; i < poll.votes.size(); ++i) {
+    CheckVote& vote = change.votes.emplace_back(poll.votes[i]);
+    vote.failing_since = failing_since(record, vote, poll.since[i], now);
+    vote.seen_at = now;
+  }
   for (const CheckVote& old : record.votes) {
     if (std::ranges::binary_search(poll.pending, old.node)) change.votes.push_back(old);
   }
@@ -89,6 +126,11 @@ std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckCh
   std::ranges::stable_sort(change.votes, std::greater(), &CheckVote::state);
   change.state = change.votes.empty() ? CheckState::Passing : change.votes.front().state;
   change.reason = change.votes.empty() ? output : reason_of(change.votes, nodes, change.state);
+  change.began_at = began_at(record, poll, change.state, 1);
+  // The vote of a node that has no result yet confirms nothing.
+  if (change.state != CheckState::Passing &&
+      std::ranges::count(poll.votes, change.state, &CheckVote::state) == 0)
+    change.seen_at = record.seen_at;
   change.votes.resize(std::min(change.votes.size(), kCheckVotesMax));
   std::ranges::sort(change.votes, {}, &CheckVote::node);
   if (!record.has_result() && change.votes.empty() && !is_complete) return std::nullopt;
@@ -97,9 +139,18 @@ std::optional<CheckChange> by_node(const CheckRecord& record, Poll poll, CheckCh
 
 std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, const Zones& zones,
                                     CheckChange change) {
-  if (record.job_failed) return std::nullopt;
   const bool pinged = record.pinged_at != WallTime{};
   const bool overdue = now >= ping_deadline(record, zones);
+  if (record.job_failed) {
+    // After planned downtime, a failure that began in it needs another one, or a missed ping.
+    const bool was_planned = std::ranges::any_of(record.planned, [&](const TimeSpan& span) {
+      return span.from <= record.failing_since && record.pinged_at < span.until;
+    });
+    if (was_planned && !overdue) return std::nullopt;
+    change.state = CheckState::Failing;
+    change.reason = record.reason;
+    return change;
+  }
   if (!overdue && !pinged) return std::nullopt;
   change.state = overdue ? CheckState::Failing : CheckState::Passing;
   if (now >= run_deadline(record))
@@ -111,12 +162,19 @@ std::optional<CheckChange> by_pings(const CheckRecord& record, WallTime now, con
   return change;
 }
 
-bool needs_write(const CheckRecord& record, const CheckChange& change, bool compares_messages) {
+bool needs_write(const CheckRecord& record, const CheckChange& change, WallTime now,
+                 bool compares_messages) {
+  const auto is_confirmed = [&](const CheckVote* old, WallTime seen_at) {
+    const std::optional<WallTime> since = condition_of(record, now, old).unconfirmed_since;
+    return since && seen_at >= *since;
+  };
   const auto same = [&](const CheckVote& a, const CheckVote& b) {
     return a.node == b.node && a.state == b.state && a.action == b.action && a.absent == b.absent &&
+           !is_confirmed(&a, b.seen_at) &&
            (!compares_messages || a.state == CheckState::Passing || a.message == b.message);
   };
   return !record.has_result() || record.state != change.state ||
+         is_confirmed(nullptr, change.seen_at) ||
          !std::ranges::equal(record.votes, change.votes, same);
 }
 
@@ -125,8 +183,9 @@ bool needs_write(const CheckRecord& record, const CheckChange& change, bool comp
 std::optional<CheckChange> judge_check(const CheckRecord& record,
                                        const CheckObservations& observations, WallTime now,
                                        bool compares_messages, const Zones& zones) {
-  Poll poll = poll_of(record, observations);
-  std::optional<CheckChange> change = CheckChange{record.spec.name, record.version};
+  Poll poll = poll_of(record, observations, now);
+  std::optional<CheckChange> change =
+      CheckChange{.name = record.spec.name, .version = record.version, .seen_at = now};
   if (record.spec.registered && record.spec.registered->is_maintenance()) {
     change->state = CheckState::Failing;
     change->reason = record.spec.registered->notes;
@@ -138,7 +197,7 @@ std::optional<CheckChange> judge_check(const CheckRecord& record,
   } else {
     change = (is_per_node(record.spec) ? by_node : by_quorum)(record, std::move(poll), *change);
   }
-  return change && needs_write(record, *change, compares_messages) ? change : std::nullopt;
+  return change && needs_write(record, *change, now, compares_messages) ? change : std::nullopt;
 }
 
 }  // namespace muster::health

@@ -12,7 +12,9 @@ namespace muster::health {
 
 // Returns the change to write, or nothing if the record is up to date. A changed state or action
 // causes a write. With `compares_messages`, so does a new message from a node on which the check
-// does not pass. A node that has no result yet never causes a change.
+// does not pass. A node that has no result yet never causes a change. After planned downtime,
+// a result that confirms the state causes a write, too.
+// Pre: no report is about a run that began before the latest end of planned downtime.
 [[nodiscard]] std::optional<CheckChange> judge_check(const CheckRecord& record,
                                                      const CheckObservations& observations,
                                                      WallTime now, bool compares_messages = false,

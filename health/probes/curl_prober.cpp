@@ -20,6 +20,7 @@ namespace muster::health {
 namespace {
 
 constexpr std::size_t kUnusedBodyBytesMax = std::size_t{10} << 10;  // of a workload's probe
+constexpr std::size_t kQuotedBodyBytesMax = std::size_t{2} << 10;   // of a check
 constexpr std::size_t kMatchedBodyBytesMax = std::size_t{1} << 20;
 constexpr std::size_t kDrainedBodyBytesMax = std::size_t{127} << 20;
 
@@ -66,7 +67,6 @@ std::string as_utf8(std::string text) {
   return text;
 }
 
-// The body is never quoted: it may hold anything.
 void judge_body(const ProbeOptions& options, const HttpOutcome& outcome, ProbeResult& result) {
   bool mismatch = false;
   const bool has_pattern = !options.pattern.empty() || !options.forbidden_pattern.empty();
@@ -128,6 +128,19 @@ void add_http_figures(const HttpOutcome& outcome, ProbeResult& result) {
                          {Figure::HttpTransfer, seconds(times.transfer)}});
 }
 
+// Every viewer and receiver gets a check's quote, so it is not taken from a response that may hold
+// data: one without an error status, to a request with a secret or with assertions on JSON. A
+// refusal of credentials may repeat them in another encoding.
+std::string quotable_body(const ProbeOrder& order, const HttpOutcome& outcome) {
+  if (!order.for_check) return outcome.body.substr(0, kUnusedBodyBytesMax);
+  const bool has_secret = !secrets_of(order.probe).empty();
+  const bool is_refusal = outcome.status == 401 || outcome.status == 403 || outcome.status == 407;
+  const bool may_hold_data = outcome.status < 400
+                                 ? has_secret || !options_of(order.probe).json_assertions.empty()
+                                 : has_secret && is_refusal;
+  return !outcome.reached || may_hold_data ? "" : outcome.body.substr(0, kQuotedBodyBytesMax);
+}
+
 ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
   const ProbeSpec& probe = order.probe;
   ProbeResult result = outcome.unresolved              ? lookup_failed(order, outcome.error)
@@ -141,8 +154,8 @@ ProbeResult judge(const ProbeOrder& order, const HttpOutcome& outcome) {
   if (result.state >= CheckState::Unknown && !outcome.redirected_to.empty())
     result.message += " after a redirect to " + outcome.redirected_to;
   result.has_no_connection = !outcome.reached && outcome.times.connect == Duration{0};
-  if (!order.for_check && probe.kind == ProbeKind::Http && result.state == CheckState::Failing)
-    result.body = outcome.body.substr(0, kUnusedBodyBytesMax);
+  if (probe.kind == ProbeKind::Http && result.state == CheckState::Failing)
+    result.body = quotable_body(order, outcome);
   if (order.for_check && probe.kind == ProbeKind::Http) add_http_figures(outcome, result);
   if (order.for_check && probe.kind != ProbeKind::Http)
     result.figures.emplace_back(Figure::LookupSeconds, seconds(outcome.times.resolve));
@@ -201,7 +214,7 @@ void ask_http(const ProbeOrder& order, HttpRequest& request) {
   if (matches && header_of(request, "accept-encoding") == nullptr)
     request.headers.emplace_back("Accept-Encoding", "identity");  // some servers compress anyway
   if (!order.for_check) return;
-  if (!matches) request.body_bytes_max = 0;
+  if (!matches) request.body_bytes_max = kQuotedBodyBytesMax;
   request.drained_bytes_max = kMatchedBodyBytesMax + kDrainedBodyBytesMax - request.body_bytes_max;
 }
 

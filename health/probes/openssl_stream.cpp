@@ -153,13 +153,22 @@ class TlsStream : public ByteStream {
     return fail(Code::Unavailable, "TLS failed: " + openssl_reason("the connection was closed"));
   }
 
-  bool expect_name(const std::string& name) {
+  bool expect_name(std::string name) {
     SSL* const ssl = ssl_.get();
+    if (name.ends_with('.')) name.pop_back();  // neither SNI nor a certificate has it (RFC 6066, 3)
     if (parse_ip(name))
       return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name.c_str()) == 1;
     SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
     return SSL_set_tlsext_host_name(ssl, name.c_str()) == 1 &&
-           SSL_set1_host(ssl, name.c_str()) == 1;
+           SSL_set1_host(ssl, name.c_str()) == 1 && accept_wildcard_for(name);
+  }
+
+  // Unlike libcurl, OpenSSL matches no wildcard with a label that has an underscore. It does match
+  // one with a literal *.
+  bool accept_wildcard_for(const std::string& name) {
+    const std::size_t dot = name.find('.');
+    if (name.find('_') >= dot || dot == name.rfind('.')) return true;
+    return SSL_add1_host(ssl_.get(), ("*" + name.substr(dot)).c_str()) == 1;
   }
 
   template <class Step>

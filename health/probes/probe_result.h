@@ -66,7 +66,7 @@ struct ProbeResult {
   Duration took{};
   std::vector<std::pair<Figure, double>> figures{};
   std::vector<PerformanceValue> performance{};
-  std::string body{};  // from a failing HTTP response to a workload's probe; may contain secrets
+  std::string body{};              // the start of a failing HTTP response; may contain secrets
   bool has_no_connection = false;  // a probe over TCP failed before it was connected
   bool is_too_slow = false;  // it failed for slowness, possibly without waiting for the timeout
 

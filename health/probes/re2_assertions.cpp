@@ -98,8 +98,9 @@ bool holds_for(const Assertion& assertion, const json& value) {
 // is null if the value is missing.
 std::optional<std::string> violation_of(const Assertion& assertion, const json* found) {
   if (assertion.of == Assertion::Of::Presence) {
-    if (holds_for(assertion, json(found != nullptr))) return std::nullopt;
-    return found != nullptr ? "it is there" : "it is missing";
+    const bool is_there = found != nullptr && !found->is_null();  // as in Gatus
+    if (holds_for(assertion, json(is_there))) return std::nullopt;
+    return is_there ? "it is there" : found != nullptr ? "it is null" : "it is missing";
   }
   if (found == nullptr) return "it is missing";
   const std::optional<json> length =

@@ -153,7 +153,7 @@ class Targets(contextlib.ExitStack):
                      f"{name}.pem")
 
     def make_certificates(self):
-        names = f"subjectAltName=IP:{self.address},DNS:shop.test"
+        names = f"subjectAltName=IP:{self.address},DNS:shop.test,DNS:*.shop.test"
         self.issue("ca", None, "basicConstraints=critical,CA:true", 900)
         self.issue("expired", "ca", names, 0)
         self.issue("intermediate", "ca", "basicConstraints=critical,CA:true", 60)

@@ -10,7 +10,6 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "base/problem.h"
-#include "workloads/logs/last_line.h"
 #include "workloads/spec/container.h"
 
 namespace muster::workloads {
@@ -330,9 +329,9 @@ void ExecOutput::append(std::string_view bytes) {
 std::string ExecOutput::refusal() const {
   const std::size_t by_runtime = tail_.find(": OCI ");
   if (!tail_.starts_with("Error: ") || by_runtime == tail_.npos) return {};
-  return workloads::last_line(std::string_view(tail_).substr(0, by_runtime));
+  return muster::last_line(std::string_view(tail_).substr(0, by_runtime));
 }
 
-std::string ExecOutput::last_line() const { return workloads::last_line(tail_); }
+std::string ExecOutput::last_line() const { return muster::last_line(tail_); }
 
 }  // namespace muster::workloads

@@ -19,7 +19,7 @@
 
 #include "base/io/posix_file.h"
 #include "base/io/posix_passing.h"
-#include "workloads/logs/last_line.h"
+#include "base/problem.h"
 #include "workloads/process/posix_control_groups.h"
 #include "workloads/process/posix_lineage.h"
 

@@ -98,7 +98,7 @@ void check_dependencies(const CheckSpec& spec, std::vector<Problem>& out) {
     const std::string& name = spec.depends_on[i];
     if (valid_name(name) && name != spec.name) continue;
     out.push_back({"dependsOn[" + std::to_string(i) + "]",
-                   in_quotes(name) + " is not the name of another check"});
+                   in_quotes(name) + " is not the name of another check or of a workload"});
   }
 }
 

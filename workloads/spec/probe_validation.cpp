@@ -1,5 +1,6 @@
 #include "workloads/spec/probe_validation.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/hosts.h"
@@ -26,6 +27,17 @@ constexpr std::string_view kStarttlsProtocols = "smtp, imap, pop3, ftp, postgres
 bool is_url_path(const std::string& path) {
   return path.starts_with('/') && path.size() <= kUrlPathBytesMax && one_line_text(path) &&
          path.find(' ') == std::string::npos;
+}
+
+// Unlike the host of a node, it may have underscores, as the names of containers do, and a final
+// dot, which turns the search domains off.
+bool is_probed_host(std::string host) {
+  if (host.ends_with('.') && !is_ipv6(host)) {
+    host.pop_back();
+    if (parse_ip(host)) return false;
+  }
+  if (!is_ipv6(host)) std::ranges::replace(host, '_', 'x');
+  return valid_host(host);
 }
 
 // Collects the problems of one probe. The files in workloads/spec/probes/ call the public rules.
@@ -67,7 +79,7 @@ class ProbeRules {
   void host(const char* key, const std::string& name) {
     if (const std::string why = ipv6_problem(name); !why.empty()) {
       add(key, in_quotes(name) + " " + why);
-    } else if (!name.empty() && !valid_host(name)) {
+    } else if (!name.empty() && !is_probed_host(name)) {
       add(key, in_quotes(name) + " is not a host name or numeric address");
     }
   }
@@ -126,7 +138,7 @@ class ProbeRules {
     const std::string_view rest = url.substr(separator + 3);
     const auto address =
         parse_address(rest.substr(0, rest.size() - (rest.ends_with('/') ? 1 : 0)), 1);
-    if (!address || !valid_host(address->host))
+    if (!address || !is_probed_host(address->host))
       add(key, in_quotes(rest) + " is not a host with a port");
   }
 
@@ -232,7 +244,7 @@ Status parse_probe_url(std::string_view url, ProbeSpec& out) {
   if (separator == url.npos || (scheme != "http" && scheme != "https"))
     return refuse("begin it with http:// or https://");
   const auto address = parse_address(authority, scheme == "https" ? 443 : 80);
-  if (!address || !valid_host(address->host))
+  if (!address || !is_probed_host(address->host))
     return refuse("write a host name or a numeric address, and a port from 1 to 65535 if any");
   std::string path(rest.substr(authority.size()));
   if (!path.starts_with('/')) path.insert(0, "/");

@@ -9,6 +9,7 @@
 #include "agent/net/posix_clock.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "health/probes/nagios.h"
+#include "health/probes/quoted_answer.h"
 
 namespace muster::agent {
 namespace {
@@ -174,8 +175,9 @@ std::vector<health::ProbeResult> run_checks_once(
   std::size_t ended = 0;
   AsioChecks runner(io, context, [&](const Event& event) {
     const auto& probe = get<health::CheckEnded>(event);
-    results[probe.run] = probe.result;
-    results[probe.run].message = health::redacted_check_message(probe.result.message, secrets);
+    health::ProbeResult& result = results[probe.run] = probe.result;
+    health::QuotedAnswer().add_to(result, secrets);
+    result.message = health::redacted_check_message(result.message, secrets);
     ++ended;
   });
   for (std::size_t begun = 0; ended < checks.size();) {

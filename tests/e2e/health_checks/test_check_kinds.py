@@ -188,6 +188,11 @@ class Kinds(Checking, unittest.TestCase):
             ("failing", "slower than 20ms", "httpGet", {"url": slow, "maxResponseTime": "20ms"}),
             ("warning", "expires at", "httpGet", {"url": at.url("/ok", "soon"), "caFile": at.ca, "warnDays": 6}),
             ("failing", "expires at", "tls", {**tls, "port": TLS["soon"], "failDays": 6}),
+            *((state, text, kind, {**keys, "serverName": name})
+              for kind, keys in (("tls", {**tls, "port": TLS["good"]}),
+                                 ("httpGet", {"url": at.url("/ok", "good"), "caFile": at.ca}))
+              for state, text, name in (("passing", "", "shop.test."), ("passing", "", "db_1.shop.test"),
+                                        ("failing", "certificate", "db_1.other.test."))),
             ("unknown", "/no/ca.pem", "tls", {**tls, "port": TLS["good"], "caFile": "/no/ca.pem"}),
             ("failing", "the body matches", "httpGet", {"url": at.url("/packed"), "bodyNotMatches": "(error ){9}"}),
             ("failing", 'but it is "ok"', "httpGet", {"url": at.url("/ok"), "json": [".status == UP"]}),

@@ -6,6 +6,8 @@ import itertools
 import json
 import os
 import pathlib
+import re
+import subprocess
 import time
 import unittest
 
@@ -14,6 +16,7 @@ import speed
 from browser import Browser
 from checking import Checking
 from receiver import Receiver
+from system import HTTP
 
 PAGE_PORT = 7949
 QUICK = {"periodSeconds": 0.1, "timeoutSeconds": 10}
@@ -71,6 +74,35 @@ class Monitoring(Checking, unittest.TestCase):
 
     def page(self, path="/", method="GET"):
         return harness.request(self.server.address, method, path, port=PAGE_PORT, timeout=10)
+
+    def test_a_failed_check_quotes_the_answer_without_secrets_or_further_writes(self):
+        self.receiver.answers["/shop"] = lambda asked: asked.answer(
+            503, f"no database for {asked.headers['X-Key']}, request {len(self.receiver.at('/shop'))}".encode())
+        self.secret("shop-key", "s3cret-key")
+        self.apply_checks({"quoted": {**QUICK, "periodSeconds": 0.2, "publicName": "Shop", "from": {"count": 1},
+                                      "httpGet": {"url": self.receiver.root + "/shop", "httpHeaders": [
+                                          {"name": "X-Key", "value": {"secret": "shop-key"}}]}}})
+        cause = self.notified("quoted")[0][1]["annotations"]["cause"]
+        self.assertRegex(cause, r"status 503: no database for <secret>, request \d+$")
+        self.wait(lambda: b"Down since" in self.page().body, "the outage to be shown")
+        self.assertNotRegex(self.page().body.decode(), "database|status 503")
+        first = self.check("quoted")["nodes"][0]
+
+        def later_report():
+            report = self.check("quoted")["nodes"][0]
+            return report["ran_at_ms"] > first["ran_at_ms"] and report
+        self.assertEqual(self.wait(later_report, "a later report")["message"], first["message"])
+
+    def test_a_ping_counts_whatever_the_size_of_its_body(self):
+        self.apply_checks({"backup": {"heartbeat": {}, "periodSeconds": 3600}})
+        for event, state, options in (("failure", "failing", ["-H", "Expect:"]),
+                                      ("success", "passing", ["-H", "Transfer-Encoding: chunked"]),
+                                      ("failure", "failing", ["-H", "Expect: 100-continue"])):
+            end = f"the end with {options[1]}"
+            subprocess.run(["curl", "-sSf", "--noproxy", "*", "--data-binary", "@-", *options,
+                            f"http://{self.server.address}:{HTTP}/v1/checks/backup/ping?event={event}"],
+                           input=("é" * 10**7 + f"\n{end}\n").encode(), stdout=subprocess.DEVNULL, check=True)
+            self.assertNotIn("?", self.wait_state("backup", state, f"éé {end}")["message"])
 
     def test_a_site_that_fails_every_second_request_is_failing(self):
         site, turns = self.enterContext(Receiver()), itertools.cycle((200, 500))
@@ -135,6 +167,33 @@ class Monitoring(Checking, unittest.TestCase):
             **{f"check {name} is failing during planned downtime": "note" for name in ("once", "recurring")}})
         self.assertIn("planned downtime recurs", self.muster("alerts", "apply", "-f", self.write(
             "other.yaml", "builtin_rules: false"), status=1))
+
+    def test_after_planned_downtime_a_check_runs_at_once_and_only_a_new_failure_counts(self):
+        rarely = {"periodSeconds": 3600, "retrySeconds": 3600, "failureThreshold": 1}
+        flags = {name: self.flag_check(name, publicName=name, **rarely) for name in ("repaired", "broken")}
+        for name, flag in flags.items():
+            flag.unlink()
+            self.muster("silence", "add", "--downtime", f"check={name}", "--for", f"{round(5 * harness.SCALE)}s")
+            self.assertTrue(self.wait_state(name, "failing")["in_downtime"])
+            if name == "repaired":
+                flag.touch()
+        self.assertEqual(self.receiver.alerts(check="broken"), [])
+        self.notified("broken")
+        self.assertEqual(self.wait_state("repaired", "passing")["uptime_24h"], 1)
+        self.assertEqual(self.receiver.alerts(check="repaired"), [])
+        self.wait(lambda: b"broken</h3><p class=quiet>Down since" in self.page().body, "the outage to be shown")
+        self.assertEqual(re.findall(rb"repaired</h3><p class=quiet>(\w+)", self.page().body), [b"Planned"])
+
+    def test_a_check_behind_a_workload_that_is_down_is_part_of_its_problem(self):
+        check = {"kind": "Check", "name": "front", "file": {"path": "/no/file"}, "dependsOn": ["back"], **QUICK}
+        self.addCleanup(self.cluster.remove, "back")
+        self.muster("apply", "-f", self.write("both.yaml", json.dumps(check) + "\n---\n" + json.dumps(
+            {"name": "back", "command": ["/bin/false"]})))
+        self.wait(lambda: re.search(r"back keeps crashing(?s:.*)front", self.muster("status")), "one problem")
+        self.assertEqual(self.problems(), [])
+        self.cluster.remove("back")
+        self.apply_checks({"front": check})
+        self.wait(lambda: [one["title"] for one in self.problems()] == ["check front is failing"], "its own problem")
 
     def test_the_status_page_shows_only_what_is_public_and_is_accessible(self):
         flag = self.flag_check("private-shop", publicName="<b>Shop</b>", labels={"team": "private-team"})

@@ -19,6 +19,7 @@
 
 #include "agent/net/http_head.h"
 #include "tests/driver/agent/http/loopback.h"
+#include "tests/driver/agent/http/tls_client.h"
 #include "tests/driver/identity/openssl_tls_fixture.h"
 #include "tests/driver/temp_dir.h"
 
@@ -30,6 +31,7 @@ using identity::node;
 using identity::OpensslTls;
 using identity::Town;
 using identity::user;
+using tls_test::Client;
 
 // The plain server behind the front: it notes each request as it came and answers as it is told.
 class Server {
@@ -122,50 +124,6 @@ class Server {
   std::vector<std::thread> threads_;
   std::mutex mutex_;
   std::vector<std::string> requests_;
-};
-
-// A client whose bytes are what the test says.
-class Client {
- public:
-  Client(std::uint16_t port, const OpensslTls& tls)
-      : socket_(connect_to(port)), ssl_(tls.begin(identity::TlsEnd::NodeClient)) {
-    SSL_set_fd(ssl_.get(), socket_);
-    EXPECT_EQ(SSL_do_handshake(ssl_.get()), 1);
-  }
-  ~Client() { ::close(socket_); }
-  Client(const Client&) = delete;
-  Client& operator=(const Client&) = delete;
-
-  // It says that this was all, and reads on.
-  void end_sending() {
-    SSL_shutdown(ssl_.get());
-    ::shutdown(socket_, SHUT_WR);
-  }
-  void send(const std::string& bytes) {
-    for (std::size_t sent = 0; sent < bytes.size();) {
-      const int n =
-          SSL_write(ssl_.get(), bytes.data() + sent, static_cast<int>(bytes.size() - sent));
-      if (n <= 0) return;
-      sent += static_cast<std::size_t>(n);
-    }
-  }
-  // Until the text ends so or the connection is closed.
-  std::string read_until(const std::string& end) {
-    std::string text;
-    char byte = 0;
-    while (!text.ends_with(end) && SSL_read(ssl_.get(), &byte, 1) == 1) text += byte;
-    return text;
-  }
-  std::string read_all() { return read_until("\x01 never"); }
-  // For a moment.
-  [[nodiscard]] bool hears_nothing() const {
-    pollfd ears{socket_, POLLIN, 0};
-    return ::poll(&ears, 1, 50) == 0;
-  }
-
- private:
-  int socket_;
-  identity::Ssl ssl_;
 };
 
 // Who shows a user's certificate, which no node's context takes: OpenSSL is asked directly.
@@ -449,6 +407,17 @@ TEST_F(AsioTlsFrontTest, ABodyMustBeWholeInTimeHoweverItDrips) {
   EXPECT_LT(drops, 60);
   EXPECT_TRUE(slow.read_all().starts_with("HTTP/1.1 408"));
   EXPECT_TRUE(server_->requests().empty());
+}
+
+TEST_F(AsioTlsFrontTest, ALargeBodyThatKeepsComingGetsMoreTime) {
+  open([](const std::string& target) { return ok(target); });
+  Client client(port_, *agent_);
+  client.send("POST /large HTTP/1.1\r\nHost: x\r\nContent-Length: 720000\r\n\r\n");
+  for (int piece = 0; piece < 36; ++piece) {  // 1.8 s
+    ASSERT_TRUE(piece == 0 || client.hears_nothing()) << piece;
+    client.send(std::string(20'000, 'x'));
+  }
+  EXPECT_TRUE(client.read_until("/large").starts_with("HTTP/1.1 200"));
 }
 
 TEST_F(AsioTlsFrontTest, LargeBodiesOfOneAddressHoldFewConnections) {

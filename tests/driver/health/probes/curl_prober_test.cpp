@@ -59,6 +59,31 @@ TEST_F(CurlProberTest, HttpPassesFrom200To399) {
   }
 }
 
+TEST_F(CurlProberTest, AFailedCheckKeepsTheBodyUnlessItMayHoldData) {
+  const auto body_kept = [&](int status, const ProbeOptions& options) {
+    HttpFixture server([status](const std::string&) { return http_reply(status, "{}"); });
+    ProbeOrder order{spec(ProbeKind::Http, server.port()), true, {{"key", "s3cret"}}};
+    order.probe.options = options;
+    auto promise = std::make_shared<std::promise<ProbeResult>>();
+    auto result = promise->get_future();
+    prober.run(order, [promise](const ProbeResult& found) { promise->set_value(found); });
+    return result.get().body;
+  };
+  ProbeOptions options;
+  EXPECT_EQ(body_kept(200, options), "");
+  EXPECT_EQ(body_kept(503, options), "{}");
+  options.pattern = "OK";
+  EXPECT_EQ(body_kept(200, options), "{}");
+  options.secret_headers = {{"X-Key", "key"}};
+  EXPECT_EQ(body_kept(200, options), "");
+  EXPECT_EQ(body_kept(503, options), "{}");
+  EXPECT_EQ(body_kept(401, options), "");
+  options.secret_headers.clear();
+  EXPECT_EQ(body_kept(401, options), "{}");
+  options.json_assertions = {".token == x"};
+  EXPECT_EQ(body_kept(200, options), "");
+}
+
 TEST_F(CurlProberTest, WhoSpeaksNoGrpcFailsAndIsNamed) {
   HttpFixture server([](const std::string&) { return http_reply(200); });
   const Verdict verdict = check(spec(ProbeKind::Grpc, server.port()));

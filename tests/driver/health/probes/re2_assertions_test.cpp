@@ -43,6 +43,15 @@ TEST(Assertions, FalseAssertionsReportWhatWasFound) {
   }
 }
 
+TEST(Assertions, NullIsNotThere) {
+  constexpr std::string_view kBody = R"({"data": null, "list": [null], "zero": 0, "no": false})";
+  EXPECT_EQ(asserted("has([BODY].data) == true", kBody).message,
+            "expected has([BODY].data) == true, but it is null");
+  for (const char* one : {"has(.data) == false", "has(.data.id) == false", "has(.list[0]) == false",
+                          "has(.zero) == true", "has(.no) == true", ".data == null"})
+    EXPECT_EQ(asserted(one, kBody).state, CheckState::Passing) << one;
+}
+
 TEST(Assertions, ABodyMustBeJsonOfBoundedDepth) {
   const auto nested = [](std::size_t depth) {
     return std::string(depth, '[') + std::string(depth, ']');

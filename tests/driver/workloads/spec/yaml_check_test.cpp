@@ -37,6 +37,27 @@ TEST(YamlCheck, IsReadBackFromItsJson) {
   }
 }
 
+TEST(YamlCheck, AHostMayHaveUnderscoresAndAFinalDot) {
+  const auto probes_of = [](const std::string& host) {
+    return std::vector<std::string>{"httpGet: {url: 'https://" + host + ":8443/'}",
+                                    "tcpSocket: {port: 1, host: " + host + "}",
+                                    "grpc: {port: 1, host: " + host + "}",
+                                    "tls: {host: a, serverName: " + host + "}",
+                                    "icmp: {host: " + host + "}",
+                                    "dns: {name: a, server: " + host + "}"};
+  };
+  for (const char* host : {"shop_db_1", "_a.example", "shop.example."}) {
+    for (const std::string& probe : probes_of(host)) {
+      const auto parsed = check_with(probe);
+      ASSERT_TRUE(parsed) << parsed.error().text;
+      EXPECT_EQ(read_since(parsed->checks.at(0)), kRelease0_12) << probe;
+    }
+  }
+  for (const char* host : {".", "a..", ".a", "a-.", "10.0.0.1."}) {
+    for (const std::string& probe : probes_of(host)) EXPECT_FALSE(check_with(probe)) << probe;
+  }
+}
+
 TEST(YamlCheck, InvalidChecksAreRefusedWithLineAndColumn) {
   for (const auto& [lines, message] : std::initializer_list<std::pair<const char*, const char*>>{
            {"smtp: {host: a}", "f:3:1: smtp: unknown key"},

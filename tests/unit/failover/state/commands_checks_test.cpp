@@ -51,6 +51,36 @@ TEST_F(CheckCommands, DependenciesExistAndFormNoCycle) {
   EXPECT_TRUE(put(DeleteCheck{"switch"}));
 }
 
+TEST_F(CheckCommands, ADependencyOnAWorkloadNeedsNewMastersAndOutlivesTheWorkload) {
+  rules = kRelease0_11;
+  ASSERT_TRUE(put(PutWorkload{spec("db", 1)}));
+  const Result<Outcome> refused = put(check_depending_on("shop", {"db"}));
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().text.find("upgrade all masters"), std::string::npos);
+  rules = kRelease0_12;
+  ASSERT_TRUE(put(check_depending_on("shop", {"db"})));
+  ASSERT_TRUE(put(StopWorkload{"db"}));
+  ASSERT_FALSE(state.workloads.contains("db"));
+  EXPECT_TRUE(put(check_depending_on("front", {"shop"})));
+  EXPECT_TRUE(put(DeleteCheck{"front"}));
+  EXPECT_TRUE(put(check_depending_on("shop", {"db"})));
+  EXPECT_FALSE(put(check_depending_on("front", {"db"})));
+}
+
+TEST_F(CheckCommands, TheTimesOfAChangeAreIgnoredWhileAMasterIsOlder) {
+  rules = kRelease0_11;
+  ASSERT_TRUE(put(check_depending_on("shop", {})));
+  const CheckChange plain{"shop", index, CheckState::Failing, "", {{"n1", CheckState::Failing}}};
+  CheckChange dated = plain;
+  dated.began_at = dated.seen_at = dated.votes[0].failing_since = dated.votes[0].seen_at = wall;
+  ClusterState older = state;
+  ASSERT_TRUE(put(ChangeChecks{{dated}}));
+  Command command{ChangeChecks{{plain}}, wall};
+  command.version = rules;
+  ASSERT_TRUE(apply(older, index, command));
+  EXPECT_EQ(state.checks.at("shop"), older.checks.at("shop"));
+}
+
 TEST_F(CheckCommands, DeletingADowntimeKeepsOnlyItsPastPart) {
   ASSERT_TRUE(put(check_depending_on("shop", {})));
   const WallTime start = wall + 1h;

@@ -89,6 +89,35 @@ TEST_F(CheckRunnerTest, FailuresInPlannedDowntimeRunNoActionAndDoNotCountLater) 
   EXPECT_EQ(actions.size(), 1U);
 }
 
+TEST_F(CheckRunnerTest, AReportDatesItsStateFromTheFirstRunThatLedToIt) {
+  spec.probe.success_threshold = 2;
+  order();
+  EXPECT_EQ(run({Passing, Failing, Passing, Failing, Failing, Failing}).age, 2s);
+  EXPECT_EQ(run({Failing}).age, 3s);
+  EXPECT_EQ(run({Passing, Passing}).age, 1s);
+}
+
+TEST_F(CheckRunnerTest, ANewOrderAfterDowntimeRunsAtOnceAndOneFailureDecides) {
+  spec.probe.initial_delay = 10s;
+  const TimeSpans planned{{wall.wall_at(now), wall.wall_at(now + 13s)}};
+  runner.on_orders({.run = {{spec, 1, {}, planned}}}, now);
+  advance(9500ms);
+  run({Failing, Failing, Failing});
+  runner.on_orders({.run = {{spec, 2, {}, planned}}}, now);
+  runner.on(CheckEnded{spec.name, advance(10ms).at(0).run, {Failing}}, now);
+  const CheckReport report = runner.take_reports(now + 1s).at(0).items.at(0);
+  EXPECT_TRUE(report.decided && report.state == Failing && report.stamp == 2);
+}
+
+TEST_F(CheckRunnerTest, DowntimeKeepsTheLastUpdateOfATtlCheck) {
+  spec.probe.kind = ProbeKind::Heartbeat;
+  order();
+  runner.on(TtlUpdated{spec.name}, now);
+  runner.on_orders({.run = {{spec, 2, {}, {{wall.wall_at(now), wall.wall_at(now + 1s)}}}}}, now);
+  const CheckReport report = runner.take_reports(now + 1s).at(0).items.at(0);
+  EXPECT_TRUE(report.decided && report.state == Passing && report.stamp == 2);
+}
+
 TEST_F(CheckRunnerTest, AfterARetryACheckReturnsToItsOffsetInThePeriod) {
   spec.probe.period = 1h;
   order();

@@ -43,5 +43,15 @@ TEST(Heartbeat, AJobThatHasStartedMustEndWithinTheTimeout) {
   EXPECT_EQ(ping_deadline(record), kFriday + 3h);
 }
 
+TEST(Heartbeat, APingThatIsDueInPlannedDowntimeIsNotMissed) {
+  CheckRecord record = scheduled("0 * * * *", kFriday);
+  record.planned = {{kFriday + 30min, kFriday + 3h}};
+  record.started_at = kFriday + 1h;
+  EXPECT_EQ(ping_deadline(record), kFriday + 4h);
+  record.spec.probe.options = ProbeOptions();
+  record.spec.probe.period = 2h;
+  EXPECT_EQ(ping_deadline(record), kFriday + 6h);
+}
+
 }  // namespace
 }  // namespace muster::health

@@ -14,28 +14,53 @@ using namespace std::chrono_literals;
 constexpr WallTime kMidnight{20'000 * 24h};
 
 // One letter per node: P(assing), W(arning), U(nknown), F(ailing), ? for no result yet, - for down.
-CheckObservations observed(std::string_view letters) {
+CheckObservations observed(std::string_view letters, const std::vector<WallTime>& since) {
   CheckObservations all;
   for (std::size_t i = 0; i < letters.size(); ++i) {
     const std::size_t state = std::string_view("PWUF").find(letters[i]);
     CheckObservation seen{.absent = letters[i] == '-'};
     if (state != letters.npos)
       seen.report = {.decided = true, .state = static_cast<CheckState>(state), .message = "seen"};
+    seen.since = since.at(std::min(i, since.size() - 1));
     all.put(observation_key("shop", "n" + std::to_string(i + 1)), seen);
   }
   return all;
 }
 
 struct VerdictTest : testing::Test {
-  // Returns the state that is written, or "" if nothing is written.
-  std::string judge(std::string_view letters, WallTime now = kMidnight) {
-    const auto change = judge_check(record, observed(letters), now);
+  // Returns the state that is written, or "" if nothing is written. `since` has the first run of
+  // each node's result.
+  std::string judge(std::string_view letters, WallTime now = kMidnight,
+                    const std::vector<WallTime>& since = {}) {
+    const auto change =
+        judge_check(record, observed(letters, since.empty() ? std::vector{now} : since), now);
     if (!change) return "";
-    change_state(record, change->state, now);
-    record.votes = change->votes;
-    record.reason = change->reason;
+    apply_change(record, *change, now);
     return std::string(to_text(change->state));
   }
+  [[nodiscard]] bool is_planned(WallTime now, const char* node = "") const {
+    return condition_of(record, now, vote_of(record.votes, node)).is_planned;
+  }
+  [[nodiscard]] std::optional<double> uptime(WallTime now) const {
+    const Uptime both = uptime_of(history_of(record, now), now);
+    EXPECT_EQ(both.day, both.month);
+    return both.day;
+  }
+  // The check passes from midnight on, and fails in its downtime from 1:00 to 2:00.
+  void fail_in_downtime(std::string_view letters) {
+    record.planned = {{at(60min), at(120min)}};
+    judge("PPP");
+    ASSERT_EQ(judge(letters, at(90min)), "failing");
+  }
+  void expect_pings_every_hour() {
+    record.spec.probe.kind = ProbeKind::Heartbeat;
+    record.spec.probe.period = 1h;
+    record.spec.probe.timeout = 5min;
+    record.spec.probe.failure_threshold = 1;
+    record.applied_at = kMidnight;
+  }
+  static WallTime at(std::chrono::seconds time) { return kMidnight + time; }
+
   CheckRecord record{.spec = {.name = "shop"}};
 };
 
@@ -81,15 +106,111 @@ TEST_F(VerdictTest, EachNodeKeepsItsStateOverAnElection) {
 }
 
 TEST_F(VerdictTest, AHeartbeatFailsAfterItsPeriodAndGrace) {
-  record.spec.probe.kind = ProbeKind::Heartbeat;
-  record.spec.probe.period = 1h;
-  record.spec.probe.timeout = 5min;
-  record.spec.probe.failure_threshold = 1;
-  record.applied_at = kMidnight;
+  expect_pings_every_hour();
   EXPECT_EQ(judge("", kMidnight + 64min), "");
   EXPECT_EQ(judge("", kMidnight + 65min), "failing");
   record.pinged_at = kMidnight + 2h;
   EXPECT_EQ(judge("", kMidnight + 3h), "passing");
+}
+
+TEST_F(VerdictTest, AnOutageLastsFromTheFirstFailedRunsOfAQuorumToTheirFirstSuccess) {
+  judge("PPP");
+  judge("FFF", at(200s), {at(10s), at(100s), at(110s)});
+  EXPECT_EQ(condition_of(record, at(200s)).since, at(100s));
+  judge("PPF", at(400s), {at(290s), at(300s), at(110s)});
+  EXPECT_EQ(outages_of(record, at(400s)), (TimeSpans{{at(100s), at(300s)}}));
+  EXPECT_EQ(uptime(at(400s)), 0.5);
+}
+
+TEST_F(VerdictTest, AnOutageLastsWhileTheCheckCannotRun) {
+  judge("PPP");
+  judge("FFF", at(1min));
+  EXPECT_EQ(judge("", at(2min)), "unknown");
+  EXPECT_EQ(outages_of(record, at(3min)), (TimeSpans{{at(1min), WallTime::max()}}));
+  judge("PPP", at(3min));
+  EXPECT_EQ(uptime(at(4min)), 0.5);
+}
+
+TEST_F(VerdictTest, OnlyTheNodeThatFailedKeepsAnOutageOpen) {
+  record.spec.on_every_node = true;
+  judge("FP-");
+  judge("-P-", at(1min));
+  EXPECT_TRUE(condition_of(record, at(1min)).is_down);
+  EXPECT_EQ(judge("PP-", at(2min)), "unknown");
+  EXPECT_EQ(outages_of(record, at(3min)), (TimeSpans{{kMidnight, at(2min)}}));
+  EXPECT_EQ(uptime(at(3min)), 0.0);
+}
+
+TEST_F(VerdictTest, AFailureInDowntimeThatNoLaterRunConfirmsIsPlanned) {
+  fail_in_downtime("FFF");
+  EXPECT_EQ(judge("F??", at(121min)), "");
+  EXPECT_TRUE(is_planned(at(121min)));
+  const TimeSpans planned{{at(90min), at(120min)}};
+  EXPECT_EQ(outages_of(record, at(121min)), planned);
+  EXPECT_EQ(uptime(at(121min)), 1.0);
+  EXPECT_EQ(judge("FPP", at(122min)), "passing");
+  EXPECT_EQ(outages_of(record, at(122min)), planned);
+  EXPECT_EQ(uptime(at(122min)), 1.0);
+}
+
+TEST_F(VerdictTest, AFailedRunAfterDowntimeStartsAnUnplannedOutage) {
+  fail_in_downtime("FFF");
+  EXPECT_EQ(judge("FFF", at(121min)), "failing");
+  EXPECT_EQ(judge("FFF", at(122min)), "");
+  EXPECT_FALSE(is_planned(at(122min)));
+  EXPECT_EQ(condition_of(record, at(122min)).since, at(120min));
+  EXPECT_EQ(outages_of(record, at(122min)),
+            (TimeSpans{{at(90min), at(120min)}, {at(120min), WallTime::max()}}));
+  EXPECT_EQ(uptime(at(210min)), 0.5);
+}
+
+TEST_F(VerdictTest, EachNodeConfirmsItsOwnFailureAfterDowntime) {
+  record.spec.on_every_node = true;
+  fail_in_downtime("FFF");
+  judge("P??", at(121min));
+  EXPECT_TRUE(is_planned(at(121min)));
+  judge("PF?", at(122min));
+  EXPECT_FALSE(is_planned(at(122min)));
+  EXPECT_FALSE(is_planned(at(122min), "n2"));
+  EXPECT_TRUE(is_planned(at(122min), "n3"));
+  judge("PFF", at(123min));
+  EXPECT_FALSE(is_planned(at(123min), "n3"));
+}
+
+TEST_F(VerdictTest, AJobThatFailedInDowntimeHasUntilItsNextPing) {
+  expect_pings_every_hour();
+  record.planned = {{at(60min), at(120min)}};
+  record.job_failed = true;
+  record.pinged_at = at(90min);
+  apply_change(record, {.name = "shop", .state = CheckState::Failing, .seen_at = at(90min)},
+               at(90min));
+  EXPECT_EQ(judge("", at(154min)), "");
+  EXPECT_TRUE(is_planned(at(154min)));
+  EXPECT_EQ(judge("", at(155min)), "failing");
+  EXPECT_FALSE(is_planned(at(155min)));
+}
+
+TEST_F(VerdictTest, AJobThatFailsAgainInTheNextDowntimeCounts) {
+  expect_pings_every_hour();
+  record.planned = {{at(60min), at(70min)}, {at(120min), at(130min)}};
+  record.job_failed = true;
+  apply_change(record, {.name = "shop", .state = CheckState::Failing, .seen_at = at(65min)},
+               at(65min));
+  record.pinged_at = at(125min);
+  EXPECT_EQ(judge("", at(131min)), "failing");
+  EXPECT_FALSE(is_planned(at(131min)));
+}
+
+TEST_F(VerdictTest, APingThatWasMissedBeforeDowntimeIsStillMissedAfterIt) {
+  expect_pings_every_hour();
+  record.planned = {{at(70min), at(120min)}};
+  judge("", at(65min));
+  EXPECT_EQ(judge("", at(120min)), "failing");
+  EXPECT_FALSE(is_planned(at(120min)));
+}
+
+void change_state(CheckRecord& record, CheckState state, WallTime at) {
+  apply_change(record, {.name = "shop", .state = state}, at);
 }
 
 TEST(CheckUptime, CountsFailuresAndLeavesUnknownTimeOut) {

@@ -18,10 +18,20 @@ inline constexpr std::size_t kCauseBytesMax = 512;
 inline constexpr std::size_t kOutagesMax = 100;  // per workload
 inline constexpr std::size_t kGapsMax = 8;       // per instance
 
+enum class OutageReason {  // how an outage began
+  Failure,                 // no instance served
+  PlannedStop,             // the last instance was stopped in order, as in a release or a reboot
+  Unreachable,             // instances were ready, but other nodes could not connect to them
+  FailedRequests,          // instances were ready, but failed most requests
+};
+
 struct Outage {
   WallTime from{};
-  WallTime until{};     // 0 while the outage lasts
-  std::string cause{};  // human-readable
+  WallTime until{};                             // 0 while the outage lasts
+  std::string cause{};                          // human-readable
+  OutageReason reason = OutageReason::Failure;  // since 0.12; not set in the gaps of an instance
+  // Whether only clients saw it begin: the agents reported instances as serving.
+  [[nodiscard]] bool is_seen_by_clients() const { return reason >= OutageReason::Unreachable; }
   [[nodiscard]] bool is_open() const { return until == WallTime{}; }
   bool operator==(const Outage&) const = default;
 };

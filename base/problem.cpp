@@ -6,6 +6,8 @@
 #include <cstring>
 #include <utility>
 
+#include "base/outages.h"
+
 namespace muster {
 namespace {
 
@@ -121,6 +123,51 @@ bool valid_utf8(std::string_view bytes) { return utf8_length(bytes) == bytes.siz
 
 bool one_line_text(std::string_view bytes) {
   return std::none_of(bytes.begin(), bytes.end(), control) && valid_utf8(bytes);
+}
+
+std::string last_line(std::string_view text) {
+  constexpr std::size_t kLastLineBytesMax = 200;
+  while (!text.empty() && (text.back() == '\n' || text.back() == '\r' || text.back() == ' ')) {
+    text.remove_suffix(1);
+  }
+  const std::size_t before = text.rfind('\n');
+  if (before != text.npos) text.remove_prefix(before + 1);
+  std::size_t length = std::min(text.size(), kLastLineBytesMax);
+  const auto inside = [&](std::size_t at) { return (text[at] & 0xc0) == 0x80; };  // mid-character
+  while (length > 0 && length < text.size() && inside(length)) --length;
+  std::string line(text.substr(0, length));
+  std::replace(line.begin(), line.end(), '\t', ' ');
+  if (!one_line_text(line)) {
+    std::replace_if(
+        line.begin(), line.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  }
+  return line;
+}
+
+std::string as_printed(std::string_view line) {
+  constexpr std::size_t kShownLineBytesMax = 160;
+  while (line.ends_with('\r')) line.remove_suffix(1);
+  line.remove_prefix(line.rfind('\r') + 1);  // npos + 1 is 0
+  std::string plain;
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    if (!line.substr(at).starts_with("\x1b[")) {
+      plain += line[at];
+      continue;
+    }
+    at = std::min(line.find_first_not_of("0123456789;?", at + 2), line.size());
+  }
+  return shortened(last_line(plain), kShownLineBytesMax);
+}
+
+std::string answer_in(std::string_view body) {
+  if (body.find('\0') != body.npos) return "";  // compressed, or other binary data
+  if (body.starts_with("\xef\xbb\xbf")) body.remove_prefix(3);
+  std::string line;
+  for (const char c : body) {
+    const bool is_blank = c == ' ' || c == '\t' || c == '\r' || c == '\n';
+    if (!is_blank || (!line.empty() && line.back() != ' ')) line += is_blank ? ' ' : c;
+  }
+  return line.starts_with('<') ? "" : as_printed(line);
 }
 
 }  // namespace muster

@@ -28,6 +28,17 @@ struct Problem {
 // The same with everything escaped that is not ASCII.
 [[nodiscard]] std::string in_ascii_quotes(std::string_view outside);
 
+// The next three functions cut and change the text, so the caller must hide secrets first.
+//
+// Returns the last non-empty line: at most 200 bytes, with ? in place of unprintable bytes.
+[[nodiscard]] std::string last_line(std::string_view text);
+// Returns the line as a terminal shows it: without colours, and with only the last state of a
+// progress bar. It has at most 160 bytes.
+[[nodiscard]] std::string as_printed(std::string_view line);
+// Returns the start of a response body as one line. HTML is dropped, because the start of a page is
+// not useful.
+[[nodiscard]] std::string answer_in(std::string_view body);
+
 // How many bytes at the start of `bytes` are well-formed UTF-8 (RFC 3629): no overlong forms, no
 // surrogates.
 [[nodiscard]] std::size_t utf8_length(std::string_view bytes);

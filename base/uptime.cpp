@@ -65,6 +65,18 @@ bool is_within(const TimeSpans& spans, WallTime at) {
       spans, [&](const TimeSpan& span) { return span.from <= at && at < span.until; });
 }
 
+TimeSpans split_at(TimeSpan span, const TimeSpans& cuts) {
+  TimeSpans parts;
+  for (const TimeSpan& cut : cuts) {
+    for (const WallTime edge : {cut.from, cut.until}) {
+      if (span.from < edge && edge < span.until)
+        parts.push_back({std::exchange(span.from, edge), edge});
+    }
+  }
+  parts.push_back(span);
+  return parts;
+}
+
 Uptime uptime_of(const UptimeHistory& history, WallTime now) {
   return {share_up(history.known_since, history.hours, start_of(now - kDay, kHour), now),
           share_up(history.known_since, history.days, start_of(now - kMonth, kDay), now)};

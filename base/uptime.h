@@ -26,6 +26,8 @@ struct TimeSpan {
 };
 using TimeSpans = std::vector<TimeSpan>;  // oldest first; they do not overlap
 [[nodiscard]] bool is_within(const TimeSpans& spans, WallTime at);
+// Splits `span` wherever one of `cuts` starts or ends.
+[[nodiscard]] TimeSpans split_at(TimeSpan span, const TimeSpans& cuts);
 
 struct UptimeHistory {
   WallTime known_since{};  // 0 if nothing is known

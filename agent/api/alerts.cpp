@@ -94,9 +94,11 @@ std::vector<ShownAlert> alerts_now(const View& view) {
   options.cluster = view.cluster;
   options.brakes = master.brakes;
   std::vector<alerting::Alert> own = alerting::evaluate(state, view.now, options);
-  if (master.quorum_lost && master.leaderless_since) {
+  if (master.quorum_lost && master.leaderless_since &&
+      view.now >= *master.leaderless_since + alerting::kLeaderlessFor) {
     own.push_back(alerting::quorum_lost(view.cluster, view.self.name, *master.leaderless_since,
-                                        alerting::workloads_needing_quorum(state)));
+                                        alerting::workloads_needing_quorum(state),
+                                        master.is_alone));
   }
   std::vector<ShownAlert> all;
   std::set<const AlertRecord*> found;
@@ -114,11 +116,13 @@ std::vector<ShownAlert> alerts_now(const View& view) {
     one.alert.acknowledged_until = alerting::alert_of(stored->second).acknowledged_until;
   }
   for (const auto& [id, record] : state.alerts) {
-    const std::string_view name = text_in(record.labels, "alertname");
+    const alerting::BuiltinAlert* builtin =
+        alerting::find_builtin(text_in(record.labels, "alertname"));
     const bool by_record =  // known only from its record, not from evaluate()
         record.source == AlertSource::Cluster &&
-        (name == "PlannerSuspended" || std::ranges::count(alerting::kAlertNames, name) == 0 ||
-         (!record.over && !found.contains(&record) && alerting::awaits_recovery(state, record)));
+        (builtin == nullptr || builtin->source != alerting::BuiltinAlert::Source::State ||
+         (!record.over && !found.contains(&record) &&
+          alerting::awaits_recovery(state, record, view.now)));
     const bool fires = by_record || record.source == AlertSource::Node ||
                        (record.source == AlertSource::Outside && view.now < record.ends_at);
     if (fires && !record.over) all.push_back({id, alerting::alert_of(record), &record});

@@ -34,7 +34,7 @@ int trouble_rank(const Placement& instance) {
 // Rounded down, so that a short outage never shows as 100 %.
 json uptime_json(std::optional<double> share) {
   constexpr double kSteps = 10'000;
-  return share ? json(std::floor(*share * kSteps) / kSteps) : json();
+  return share ? json(std::floor(*share * kSteps + 1e-9) / kSteps) : json();
 }
 
 }  // namespace

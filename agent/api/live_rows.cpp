@@ -96,6 +96,11 @@ std::string alert_row(ShownAlert& one, WallTime now) {
                                  "starts_ms", "silenced_by", "acknowledged"});
 }
 
+bool changes_quickly(const CheckRecord& record, WallTime now) {
+  return record.state != CheckState::Passing ||
+         (!record.hours.empty() && now - record.first_result_at < std::chrono::days(1));
+}
+
 }  // namespace
 
 void LiveRows::follow(const View& view) {
@@ -217,7 +222,7 @@ void LiveRows::follow_events(const ClusterState& state) {
 }
 
 // Uptime changes as time passes, so the row of a check is also rebuilt every minute while the check
-// is not passing, and every hour otherwise.
+// is not passing or has had downtime on its first day, and every hour otherwise.
 void LiveRows::follow_checks(const ClusterState& state, WallTime now) {
   using std::chrono::floor;
   std::set<std::string> names;
@@ -227,14 +232,14 @@ void LiveRows::follow_checks(const ClusterState& state, WallTime now) {
   if (floor<std::chrono::hours>(now) != floor<std::chrono::hours>(checks_at_)) {
     for (const auto& [name, record] : state.checks) names.insert(name);
   } else if (floor<std::chrono::minutes>(now) != floor<std::chrono::minutes>(checks_at_)) {
-    names.insert(checks_not_passing_.begin(), checks_not_passing_.end());
+    names.insert(checks_changing_.begin(), checks_changing_.end());
   }
   checks_at_ = now;
   for (const std::string& name : names) {
     const auto found = state.checks.find(name);
     const bool exists = found != state.checks.end();
-    checks_not_passing_.erase(name);
-    if (exists && found->second.state != CheckState::Passing) checks_not_passing_.insert(name);
+    checks_changing_.erase(name);
+    if (exists && changes_quickly(found->second, now)) checks_changing_.insert(name);
     board_.put(LiveTopic::Checks, name, exists ? check_row(found->second, now) : "");
   }
 }

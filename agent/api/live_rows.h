@@ -44,7 +44,7 @@ class LiveRows {
   std::shared_ptr<const ClusterState> before_ = std::make_shared<const ClusterState>();
   std::shared_ptr<const Waits> waits_;
   std::map<NodeName, std::string> unreachable_;
-  std::set<std::string> checks_not_passing_;
+  std::set<std::string> checks_changing_;
   WallTime checks_at_{};
   WallTime alerts_at_{};
   std::size_t alerts_ = 0;     // the number that was firing at alerts_at_

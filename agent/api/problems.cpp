@@ -42,6 +42,7 @@ void add_own_checks(const View& view, ClusterState& state) {
 // own observations.
 ClusterState own_state(const View& view) {
   ClusterState state = view.master ? *view.master->state : ClusterState{};
+  state.outages = {};  // only a coordinator can end one
   const NodeName& self = view.self.name;
   NodeRecord& node = state.nodes[self];
   node.info = view.self;
@@ -134,6 +135,7 @@ std::vector<ClusterProblem> problems_of(const View& view, const std::vector<Show
     situation.unreachable = view.master->unreachable;
     situation.config = view.master->alerting_config.get();
     situation.whole_match = view.master->whole_match;
+    situation.check_observations = view.master->checks;
   }
   return alerting::find_problems(situation);
 }

@@ -70,6 +70,7 @@ struct Route {
   std::string_view query;    // the parameters that it takes, separated by commas
   std::variant<FromView, FromAgent> answer;
   std::size_t body_bytes = 0;  // at most
+  bool keeps_end = false;      // a longer body is accepted, and its last body_bytes are kept
 };
 
 [[nodiscard]] std::span<const Route> routes();

@@ -7,8 +7,8 @@
 
 #include "agent/api/api.h"
 #include "agent/api/view.h"
-#include "alerting/availability_rules.h"
-#include "base/model/fitness.h"
+#include "alerting/builtin_alerts.h"
+#include "base/serving/serving.h"
 
 namespace muster::agent {
 namespace {
@@ -72,25 +72,27 @@ PublicItem item_of(const CheckRecord& record, WallTime now) {
   constexpr std::array kStates{DisplayState::Operational, DisplayState::Degraded,
                                DisplayState::NoData, DisplayState::Outage};
   PublicItem item{record.spec.public_name, DisplayState::NoData, history_of(record, now),
-                  record.outages, record.planned};
-  if (record.has_result()) item.state = kStates.at(static_cast<std::size_t>(record.state));
-  if (item.state == DisplayState::Outage) item.outages.push_back({record.since, WallTime::max()});
+                  outages_of(record, now), record.planned};
+  const CheckCondition condition = condition_of(record, now);
+  if (!record.has_result() || condition.unconfirmed_since) return item;
+  item.state = condition.is_down ? DisplayState::Outage
+                                 : kStates.at(static_cast<std::size_t>(condition.state));
   return item;
 }
 
-PublicItem item_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
-  PublicItem item{record.spec.public_name, DisplayState::NoData, history_of(state, record, now)};
-  const auto log = state.outages.find(record.spec.name);
-  const bool is_wanted = alerting::is_wanted(state, record);
-  if (log == state.outages.end()) {  // the workload has never been up
-    if (is_wanted && !alerting::is_served(state, record)) item.state = DisplayState::Outage;
-    return item;
+PublicItem item_of(const ClusterState& state, const WorkloadRecord& record, const View& view) {
+  PublicItem item{record.spec.public_name, DisplayState::NoData,
+                  history_of(state, record, view.now)};
+  if (const auto log = state.outages.find(record.spec.name); log != state.outages.end()) {
+    item.planned = log->second.planned;
+    for (const Outage& one : log->second.outages)
+      item.outages.push_back({one.from, one.is_open() ? WallTime::max() : one.until});
+    if (is_wanted(state, record)) item.state = DisplayState::Operational;
   }
-  item.planned = log->second.planned;
-  for (const Outage& one : log->second.outages)
-    item.outages.push_back({one.from, one.is_open() ? WallTime::max() : one.until});
-  if (is_wanted) item.state = DisplayState::Operational;
-  if (log->second.open() != nullptr) item.state = DisplayState::Outage;
+  const auto errors = state.alerts.find(
+      fingerprint(alerting::builtin_labels("ServiceErrors", view.cluster, record.spec.name)));
+  if (errors != state.alerts.end() && !errors->second.over) item.state = DisplayState::Degraded;
+  if (is_down(state, record)) item.state = DisplayState::Outage;
   return item;
 }
 
@@ -182,7 +184,7 @@ ApiResponse public_status(const View& view) {
     if (!record.spec.public_name.empty()) items.push_back(item_of(record, view.now));
   }
   for (const auto& [name, record] : state.workloads) {
-    if (!record.spec.public_name.empty()) items.push_back(item_of(state, record, view.now));
+    if (!record.spec.public_name.empty()) items.push_back(item_of(state, record, view));
   }
   std::ranges::stable_sort(items, {}, &PublicItem::name);
   DisplayState worst = DisplayState::Operational;

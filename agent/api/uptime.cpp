@@ -6,7 +6,7 @@
 
 #include "agent/api/json.h"
 #include "agent/api/response.h"
-#include "base/model/fitness.h"
+#include "base/serving/serving.h"
 
 namespace muster::agent {
 namespace {

@@ -85,7 +85,8 @@ struct MasterView {  // only on masters
   std::array<std::uint64_t, kCommandKinds> commands{};  // applied since this agent's start, by kind
   bool has_leader = false;                   // false: reads are stale and writes are refused
   std::optional<WallTime> leaderless_since;  // nothing: it has one
-  bool quorum_lost = false;                  // for as long as QuorumLost waits for
+  bool quorum_lost = false;                  // it has had no leader for several election timeouts
+  bool is_alone = false;                     // ... and reaches none of the other masters
   bool coordinating = false;
   bool disk_failing = false;
   std::string planner_suspended{};  // why it does not plan when it coordinates; empty: it does

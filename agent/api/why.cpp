@@ -242,8 +242,8 @@ std::vector<std::string> explain(const MemberEvent& event, const WallAnchor& clo
 
 ApiResponse why_alert(const ViewRead& read) {
   const MasterView& master = read.master();
-  std::set<std::string> names(alerting::kAlertNames.begin(), alerting::kAlertNames.end());
-  names.insert(alerting::kAvailabilityAlertNames.begin(), alerting::kAvailabilityAlertNames.end());
+  std::set<std::string> names;
+  for (const alerting::BuiltinAlert& one : alerting::builtin_alerts()) names.emplace(one.name);
   for (const alerting::NodeRule& rule : alerting::all_rules(master.alerting_config->nodes))
     names.insert(rule.alert);
   for (const alerting::NodeRule& rule : master.alerting_config->workload_rules)

@@ -52,6 +52,8 @@ Result<PingCheck> ping_in(const Request& request) {
                                     : JobEvent::Succeeded;
   std::string text = request.body.substr(0, request.body.find_last_not_of(" \r\n") + 1);
   text.erase(0, text.size() - std::min(text.size(), kCheckMessageBytesMax));
+  // The cut may have split a character.
+  text.erase(text.begin(), std::ranges::find_if(text, [](char c) { return (c & 0xc0) != 0x80; }));
   std::ranges::replace_if(
       text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
   ping.message = health::check_message(text);

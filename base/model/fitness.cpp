@@ -145,24 +145,6 @@ std::string called_off_text(const WorkloadRecord& record, const NodeName& node) 
          "acknowledge workload " + record.spec.name + "`";
 }
 
-bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status) {
-  return status.phase == Phase::Ready && !status.paused &&
-         (!has_active(spec) || status.standing == Standing::Active);
-}
-
-bool is_reachable(const ClusterState& state, const WorkloadSpec& spec, const Placement& instance) {
-  const auto node = state.nodes.find(instance.node);
-  return !instance.lost && node != state.nodes.end() &&
-         !(instance.leased() && node->second.cut_off) &&
-         link_condition(node->second, spec) == nullptr;
-}
-
-UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record, WallTime now) {
-  if (record.spec.job || record.spec.restart.when == RestartWhen::Never) return {};
-  const auto log = state.outages.find(record.spec.name);
-  return log != state.outages.end() ? log->second.history(now) : UptimeHistory{};
-}
-
 WallTime ready_counts_at(const WorkloadSpec& spec, const Placement& placement) {
   const bool is_probed =
       spec.readiness || spec.startup || (spec.group && !spec.group->check.empty());

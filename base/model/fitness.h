@@ -64,14 +64,6 @@ struct Callback {
 // The reason for `muster workloads` why an instance stays on that node.
 [[nodiscard]] std::string called_off_text(const WorkloadRecord& record, const NodeName& node);
 
-// Whether the instance serves clients, according to its own status.
-[[nodiscard]] bool is_serving(const WorkloadSpec& spec, const InstanceStatus& status);
-// Whether clients can reach the instance, as far as the masters know.
-[[nodiscard]] bool is_reachable(const ClusterState& state, const WorkloadSpec& spec,
-                                const Placement& instance);
-[[nodiscard]] UptimeHistory history_of(const ClusterState& state, const WorkloadRecord& record,
-                                       WallTime now);
-
 // An instance without a probe enters Phase::Ready as soon as it runs, but counts_as_ready() is true
 // only after this time.
 inline constexpr std::chrono::seconds kUnprobedCountsAfter{3};

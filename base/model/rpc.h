@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -426,6 +427,19 @@ struct AddressHolders {
   std::vector<AddressHolder> items{};
   bool operator==(const AddressHolders&) const = default;
 };
+// The only master to one worker of 0.12, after a registration and when it changes: what the worker
+// needs to send an alert if that master falls silent.
+struct MasterWatch {
+  std::string config{};  // an alerting configuration, a secret; empty: the worker stops watching
+  std::map<std::string, std::string> secrets{};  // the values of those that `config` names
+  std::string external_url{};                    // alerting::DeliveryOptions::external_url
+  std::string zone{};                            // of the master
+  WallTime silenced_until{};                     // the end of the silences that match the alert
+  bool in_maintenance = false;                   // the master is cordoned or drained
+  bool is_stopping = false;  // its agent is shutting down or restarting in order
+  bool operator==(const MasterWatch&) const = default;
+};
+inline constexpr std::size_t kMasterWatchBytesMax = std::size_t{1} << 20;  // of its `config`
 // Parting: agent to coordinator, and back when the masters know.
 using Frame =
     Variant<Hello, HelloReply, Register, Heartbeat, HeartbeatAck, StatusReport, Assignments, Write,
@@ -434,7 +448,7 @@ using Frame =
             ConfigUpdate, AgentsConfig, AgentsReport, SamplesWanted, Readings, Dismissal,
             Preflights, CheckOrders, CheckReports, IdleRules, NodeUpdate, WitnessRequest,
             WitnessReport, AddressHolders, TrafficReport, Exclusions, ReachOrders, ReachSeries,
-            ReachResults, DrainRequests, DrainQuestions, DrainAnswers, DrainsDone>;
+            ReachResults, DrainRequests, DrainQuestions, DrainAnswers, DrainsDone, MasterWatch>;
 
 }  // namespace muster::rpc
 

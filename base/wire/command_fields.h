@@ -169,7 +169,9 @@ MESSAGE(CheckChange,
         field(2, "version", &T::version),
         field(3, "state", &T::state),
         field(4, "reason", &T::reason, kCheckMessage),
-        list(5, "votes", &T::votes, kCheckVotesMax));
+        list(5, "votes", &T::votes, kCheckVotesMax),
+        field(6, "began_at_ms", &T::began_at),
+        field(7, "seen_at_ms", &T::seen_at));
 MESSAGE(ChangeChecks, "change_checks", list(1, "changes", &T::changes, kChecksAtOnceMax));
 
 MESSAGE(RegisterService,

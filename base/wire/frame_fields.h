@@ -349,6 +349,16 @@ MESSAGE(rpc::IdleRules,
         field(1, "rules", &T::rules, Fixed{}),
         list(2, "items", &T::items, kAlertsOfNodeMax));
 
+MESSAGE(rpc::MasterWatch,
+        "master_watch",
+        field(1, "config", &T::config, Text{rpc::kMasterWatchBytesMax}),
+        field(2, "zone", &T::zone, Text{kLabelBytesMax}),
+        field(3, "silenced_until_ms", &T::silenced_until),
+        field(4, "in_maintenance", &T::in_maintenance),
+        field(5, "is_stopping", &T::is_stopping),
+        field(6, "external_url", &T::external_url, Text{kTextBytesMax}),
+        pairs(7, "secrets", &T::secrets));
+
 // --- services ---
 
 ENUMERATORS(EndpointState, Ready, Starting, NotReady, Backoff, Stopping, Standby, NodeFailed);
@@ -465,7 +475,8 @@ inline constexpr auto kFrameNumbers = numbers_of(static_cast<const rpc::Frame*>(
                                                  as<DrainRequests>(49),
                                                  as<DrainQuestions>(50),
                                                  as<DrainAnswers>(51),
-                                                 as<DrainsDone>(52));
+                                                 as<DrainsDone>(52),
+                                                 as<rpc::MasterWatch>(53));
 MESSAGE(rpc::Frame, "frame", one_of("body", kWholeValue, kFrameNumbers));
 
 }  // namespace muster::protobuf

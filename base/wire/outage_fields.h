@@ -10,11 +10,14 @@ namespace muster::protobuf {
 
 inline constexpr Text kCauseText{kCauseBytesMax};
 
+ENUMERATORS(OutageReason, Failure, PlannedStop, Unreachable, FailedRequests);
+
 MESSAGE(Outage,
         "outage",
         field(1, "from_ms", &T::from),
         field(2, "until_ms", &T::until),
-        field(3, "cause", &T::cause, kCauseText));
+        field(3, "cause", &T::cause, kCauseText),
+        field(4, "reason", &T::reason, ZeroBased{}));
 
 MESSAGE(RecentFailures,
         "recent_failures",

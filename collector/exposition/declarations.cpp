@@ -164,7 +164,7 @@ const std::vector<Declaration> kDeclarations{
     {Gauge,
      "muster_workload_up",
      {"workload"},
-     "1 if an instance is ready; only for workloads that should always run."},
+     "1 unless the workload fails its clients; only for workloads that should always run."},
     {Gauge,
      "muster_workload_uptime_ratio",
      {"workload", "window"},

@@ -18,7 +18,7 @@
 #include "base/io/posix_file.h"
 #include "base/io/posix_socket.h"
 #include "base/model/service.h"
-#include "workloads/logs/last_line.h"
+#include "base/problem.h"
 #include "workloads/logs/posix_logs.h"
 #include "workloads/process/posix_keeper.h"
 #include "workloads/process/posix_start_validation.h"
@@ -193,7 +193,7 @@ std::string PosixHaproxy::first_alert() const {
   if (at == std::string::npos) return "it has exited: see " + path;
   const std::string line = log.substr(at, log.find('\n', at) - at);
   const std::size_t words = line.find(": ");
-  return workloads::last_line(words == std::string::npos ? line : line.substr(words + 2));
+  return last_line(words == std::string::npos ? line : line.substr(words + 2));
 }
 
 // Connects through the directory's descriptor, because the full path may be too long for a socket

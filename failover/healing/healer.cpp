@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/model/fitness.h"
+#include "base/serving/serving.h"
 #include "failover/placement/instance_numbers.h"
 #include "failover/placement/relocation.h"
 #include "failover/state/pins.h"
@@ -113,7 +114,7 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
   const Placement* first = find(second.replaces);
   const bool both_matter = first != nullptr && stays(*first) && !(second.active && serves(*first));
   // A spare that serves and must leave its node moves like any other instance.
-  if (!both_matter || ((second.active || works(second)) && !stays(second))) {
+  if (!both_matter || ((second.active || is_ready(second)) && !stays(second))) {
     draft_.decide(KeepSecond{id, false}, {&second});
     return;
   }
@@ -144,12 +145,12 @@ bool Healer::has_stayed_ready(const Placement& placement) {
 
 // A spare that serves is not given up for a short recovery, such as the probation of an outlier.
 bool Healer::has_recovered(const Placement& first, const Placement& second) {
-  return serves(first) && (!first.was_ready || !works(second) || has_stayed_ready(first));
+  return serves(first) && (!first.was_ready || !is_ready(second) || has_stayed_ready(first));
 }
 
 bool Healer::has_failed(const Placement& first, const Placement& second) {
   if (!stays(second) || has_failed_at_once(second)) return true;
-  if (works(second)) return false;
+  if (is_ready(second)) return false;
   if (second.was_ready) return may_be_replaced(record_.spec, second);
   const bool runs = second.status.phase != Phase::Pending;
   return is_late(second, {},
@@ -195,7 +196,8 @@ std::optional<WallTime> Healer::up_since(const std::string& workload, const Node
   bool is_awaited = found->second.replicas() != 0;
   for (const Placement* placement : draft_.occupancy().instances_of(workload)) {
     is_awaited = is_awaited && placement->node != node;
-    if (works(*placement) && (placement->active || !has_active(spec)))
+    if (placement->wanted == Wanted::Run &&
+        serving_of(draft_.state(), spec, *placement) == Serving::Yes)
       since = std::min(since.value_or(WallTime::max()), draft_.since(placement->ready_at));
   }
   return since || is_awaited ? since : WallTime{};
@@ -239,7 +241,7 @@ Healer::Tries Healer::tries_against(const Placement& first) {
     // The try of a spare stays open for as long as the spare serves.
     const auto spare = draft_.state().placements.find(second);
     const bool has_helped = one.outcome == SecondTry::Outcome::Open &&
-                            spare != draft_.state().placements.end() && works(spare->second);
+                            spare != draft_.state().placements.end() && is_ready(spare->second);
     const SecondTry::Outcome outcome = has_helped ? SecondTry::Outcome::Won : one.outcome;
     if (one.kind == kind) tries.all.add(outcome, one.at);
     if (one.workload == first.workload && one.revision == first.revision)
@@ -254,7 +256,7 @@ std::string Healer::why_backs_off(const Placement& first) {
     return "its revision is not ready on two nodes";
   // The failures of other workloads do not hold back a workload that has stayed ready elsewhere.
   const auto is_unaffected = [&](const Placement* other) {
-    return works(*other) && other->ready_at <= unready_since(first);
+    return is_ready(*other) && other->ready_at <= unready_since(first);
   };
   if (std::ranges::any_of(draft_.instances_of(record_).current, is_unaffected)) all = {};
   const WallTime by_workload = next_try_of_workload(own);
@@ -344,8 +346,10 @@ void Healer::place_seconds() {
   std::map<NodeName, std::optional<WallTime>> dependencies_up;
   const Placements all = draft_.occupancy().instances_of(record_.spec.name);
   // After a shared fault, each instance needs up to a probe period to show that it is ready again.
-  const bool has_steady_instance = std::ranges::any_of(
-      all, [&](const Placement* other) { return works(*other) && has_stayed_ready(*other); });
+  const bool has_steady_instance = std::ranges::any_of(all, [&](const Placement* other) {
+    return other->wanted == Wanted::Run &&
+           can_serve(serving_of(draft_.state(), record_.spec, *other)) && has_stayed_ready(*other);
+  });
   for (const Placement* placement : all) {
     if (!std::ranges::binary_search(candidates, placement->instance) || !is_late(*placement))
       continue;

@@ -23,8 +23,9 @@ namespace muster::failover {
 [[nodiscard]] bool is_failing(const Placement& placement);
 // Whether it is failing for more than a single crash.
 [[nodiscard]] bool keeps_crashing(const Placement& placement);
-// Whether the instance serves clients, as far as the masters know.
-[[nodiscard]] inline bool works(const Placement& placement) {
+// Whether the instance should run and has passed its probes, so that stopping it may cost service.
+// To rely on an instance, ask serving_of() instead.
+[[nodiscard]] inline bool is_ready(const Placement& placement) {
   return placement.wanted == Wanted::Run && !placement.lost &&
          placement.status.phase == Phase::Ready;
 }

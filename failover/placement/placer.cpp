@@ -6,6 +6,7 @@
 
 #include "base/model/fitness.h"
 #include "base/model/restart_escalation.h"
+#include "base/serving/serving.h"
 #include "failover/placement/data_homes.h"
 #include "failover/placement/feasibility.h"
 #include "failover/placement/preemption.h"
@@ -265,7 +266,7 @@ Placer::Step Placer::add_instance(const WorkloadRecord& record, const Placement*
   for (Placements old = may ? instances.old : Placements(); !old.empty();) {
     const Placement* victim = first_to_stop(old, first);
     std::erase(old, victim);
-    if ((is_short && works(*victim)) || choose_without(record, {victim}, anywhere).node.empty())
+    if ((is_short && is_ready(*victim)) || choose_without(record, {victim}, anywhere).node.empty())
       continue;
     // An instance that this rollout has placed as a repair would be placed again at once.
     const bool useless = is_failing(*victim) && victim->placed_at < record.applied_at;
@@ -309,8 +310,8 @@ void Placer::repair_with_former(const WorkloadRecord& record, const Placement* r
 std::optional<Choice> Placer::choose_prepared(const WorkloadRecord& record,
                                               const Placements& before, const Placement* replaces) {
   const auto serving = std::ranges::find_if(before, [&](const Placement* placement) {
-    return works(*placement) &&
-           link_condition(draft_.state().nodes.at(placement->node), record.spec) == nullptr;
+    return placement->wanted == Wanted::Run &&
+           can_serve(serving_of(draft_.state(), record.spec, *placement));
   });
   PlacementRequest request = request_for(record, draft_.instances_of(record), replaces);
   // Also keep an instance that has returned to a draining node and is still starting.

@@ -16,7 +16,7 @@ constexpr std::chrono::seconds kEvictionTimeout{30};
 // Whether the victim keeps running until its replacement is ready elsewhere.
 bool moves_first(PlanDraft& draft, PlacementHolds& holds, const Placement& victim) {
   const auto found = draft.state().workloads.find(victim.workload);
-  if (found == draft.state().workloads.end() || !works(victim)) return false;
+  if (found == draft.state().workloads.end() || !is_ready(victim)) return false;
   const WorkloadRecord& record = found->second;
   if (record.spec.job || record.spec.on_every_node || lease_of(record.spec) != Duration{0} ||
       record.roll.open() || is_replaced_at_home(record.spec))
@@ -25,7 +25,7 @@ bool moves_first(PlanDraft& draft, PlacementHolds& holds, const Placement& victi
     if (next->replaces != victim.instance || next->wanted == Wanted::Stop) continue;
     const WallTime until = draft.since(next->placed_at) + kEvictionTimeout;
     draft.replan_at(until);
-    return draft.now() < until && !works(*next) && !is_failing(*next);
+    return draft.now() < until && !is_ready(*next) && !is_failing(*next);
   }
   const Choice choice = draft.occupancy().choose_for(record.spec, {.gone = victim.node});
   return !choice.node.empty() && !choice.last_resort && holds.why_no_move(victim).empty() &&
@@ -59,7 +59,7 @@ bool preempt(PlanDraft& draft, PlacementHolds& holds, const WorkloadRecord& reco
     eviction = draft.occupancy().eviction_for(spec, only, excluded);
     if (!eviction) break;
     const bool breaks =
-        std::ranges::any_of(eviction->victims, [](const auto* one) { return works(*one); });
+        std::ranges::any_of(eviction->victims, [](const auto* one) { return is_ready(*one); });
     found = can_wait && breaks ? prepare(draft, record, eviction->node) : Preparation();
     if (found.state != Preparation::State::Refused || !only.empty()) break;
     refusals.push_back(found.why);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/serving/serving.h"
 #include "failover/placement/feasibility.h"
 #include "failover/state/pins.h"
 #include "failover/state/revisions.h"
@@ -26,7 +27,7 @@ std::string why_kept_running(PlanDraft& draft, const WorkloadRecord& record, con
   const auto node = draft.state().nodes.find(old.node);
   const bool starts =
       old.revision == record.roll.stable && !is_failing(old) && !done(old) && !old.lost;
-  if (!(works(old) || starts) || node == draft.state().nodes.end() ||
+  if (!(is_ready(old) || starts) || node == draft.state().nodes.end() ||
       !ever_fits(node->second, record.spec))
     return "";
   Preparation found = prepare(draft, record, old.node);
@@ -54,7 +55,9 @@ std::string starved_for(const PlanDraft& draft, const WorkloadSpec& spec, const 
     if (++count > kExaminedMax) break;
     const auto other = state.workloads.find(name);
     if (other == state.workloads.end() || other->second.spec.priority >= spec.priority) continue;
-    const auto serves = [](const Placement* placement) { return works(*placement); };
+    const auto serves = [&](const Placement* one) {
+      return one->wanted == Wanted::Run && can_serve(serving_of(state, other->second.spec, *one));
+    };
     if (std::ranges::none_of(draft.occupancy().instances_of(name), serves) &&
         !draft.occupancy().why_not(state.nodes.at(node), other->second.spec))
       return name;

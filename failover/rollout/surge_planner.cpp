@@ -51,8 +51,8 @@ void SurgePlanner::make_room_for_repair(const WorkloadRecord& record) {
   Placements idle;
   for (const Placements* some : {&instances.current, &instances.old}) {
     for (const Placement* placement : *some) {
-      if (placement->revision != record.roll.stable && !works(*placement) && !placement->active &&
-          !done(*placement))
+      if (placement->revision != record.roll.stable && !is_ready(*placement) &&
+          !placement->active && !done(*placement))
         idle.push_back(placement);
     }
   }
@@ -81,7 +81,7 @@ SurgeTally SurgePlanner::count(const WorkloadRecord& record) {
     return placement->revision == roll.stable && !instances.replaced.contains(placement->instance);
   });
   tally.has_left_over = std::ranges::any_of(instances.old, [&](const Placement* placement) {
-    return placement->revision != roll.stable && !works(*placement);
+    return placement->revision != roll.stable && !is_ready(*placement);
   });
   tally.has_fallback = stable_.has_value();
   tally.only_files_differ = stable_ && takes_turns(record, *stable_);
@@ -250,7 +250,7 @@ const Placement* SurgePlanner::next_to_retire(const WorkloadRecord& record) {
         !old.on_refusing_node && has_no_new(tally.instances) && is_blocked(draft_, holds_, record);
     if (retirement_of(tally, old) == Retirement::Keep) continue;
     // Its successor could start neither on its node nor anywhere else.
-    if (works(*placement) && is_replaced_at_home(record.spec) &&
+    if (is_ready(*placement) && is_replaced_at_home(record.spec) &&
         !ever_fits(draft_.state().nodes.at(placement->node), record.spec) &&
         DataHomes(draft_, record).needs(placement->node))
       continue;

@@ -4,6 +4,7 @@
 
 #include "base/model/instance_index.h"
 #include "base/request_tally.h"
+#include "base/serving/serving.h"
 #include "base/traffic_rules.h"
 
 namespace muster::failover {
@@ -19,6 +20,11 @@ constexpr Duration kMeasuredWithin =
 constexpr std::size_t kMeasurementsMax = 32;  // concurrent measurements
 constexpr std::size_t kSuspectsAtOnce = 16;   // per workload
 constexpr std::size_t kRevisionsKept = 8;
+
+std::string port_text(const Placement& instance, const ReachTarget& target) {
+  return "port " + std::to_string(target.probe.port) +
+         (target.id.is_floating ? " of " + target.probe.host : "") + " on " + instance.node;
+}
 
 }  // namespace
 
@@ -74,9 +80,7 @@ class ReachJudge::Conclusion {
       probes += vote->probes;
       missed += vote->missed;
     }
-    const std::string port = "port " + std::to_string(target.probe.port) +
-                             (target.id.is_floating ? " of " + target.probe.host : "") + " on " +
-                             instance.node;
+    const std::string port = port_text(instance, target);
     return is_blocked(target.id) ? port + " cannot be reached from " + observers
                                  : port + " loses " + percent_text(missed / probes) +
                                        " of the connections from " + observers;
@@ -100,10 +104,16 @@ void ReachJudge::measure_soon(const std::string& name, Workload& workload, Insta
 void ReachJudge::on_reached(const Placement& instance, ReachId id, Instant now) {
   Workload& workload = workloads_[instance.workload];
   workload.reached_targets.insert(id);
+  if (workload.suspects.contains(id)) workload.reached_again_at = now;
   const bool is_first = workload.reached.emplace(instance.revision, id.is_floating).second;
   while (workload.reached.size() > kRevisionsKept) workload.reached.erase(workload.reached.begin());
   if (is_first || (workload.suspects.contains(id) && now >= workload.concluded_at + kFirstPause))
     measure_soon(instance.workload, workload, now);
+}
+
+Instant ReachJudge::reached_again_at(const std::string& workload) const {
+  const auto found = workloads_.find(workload);
+  return found == workloads_.end() ? kNever : found->second.reached_again_at;
 }
 
 void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
@@ -115,7 +125,9 @@ void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
   const std::string& name = found->second.workload;
   if (result.series == 0 && result.missed == 0) return on_reached(found->second, result.id, now);
   Workload& workload = workloads_[name];
+  if (workload.suspects.empty()) workload.suspected_since = now;
   if (result.series == 0) {
+    workload.reached_again_at = kNever;
     const auto doubted = doubted_until_.find(observer);
     if (doubted != doubted_until_.end() && now < doubted->second) return;
     if (reach_target(state, result.id) && workload.suspects.insert(result.id).second)
@@ -133,16 +145,33 @@ void ReachJudge::on_result(const ClusterState& state, const NodeName& observer,
   if (--workload.measurement->awaited == 0) schedule(name, workload, now);
 }
 
-void ReachJudge::follow_workload(const ClusterState& state, const std::string& name, Instant now) {
-  const bool is_known = workloads_.contains(name);
-  for (const Placement* instance : is_known ? Placements() : placements_of(state, name)) {
-    if (instance->status.excluded != Excluded::Unreachable) continue;
+// Takes over the targets that an earlier coordinator found unreachable. It had reached them before.
+void ReachJudge::resume(const ClusterState& state, const std::string& name, Instant now) {
+  const Outage* outage = open_outage(state, name);
+  const bool is_cut_off = outage != nullptr && outage->reason == OutageReason::Unreachable;
+  const auto suspect = [&](const Placement& instance, ReachId id) {
     Workload& workload = workloads_[name];
-    workload.reached.emplace(instance->revision, false);
-    workload.suspects.insert({instance->instance});
-    unreachable_[instance->instance] = {instance->status.probe, true};
+    workload.reached.emplace(instance.revision, id.is_floating);
+    workload.suspects.insert(id);
+    workload.suspected_since = now;
     measure_soon(name, workload, now);
+  };
+  for (const Placement* instance : placements_of(state, name)) {
+    if (instance->status.excluded == Excluded::Unreachable) {
+      suspect(*instance, {instance->instance});
+      unreachable_[instance->instance] = {instance->status.probe, true, false, now};
+    }
+    if (!is_cut_off) continue;
+    for (const bool is_floating : {false, true}) {
+      const auto target = reach_target(state, {instance->instance, is_floating});
+      if (target && outage->cause.starts_with(port_text(*instance, *target) + " "))
+        suspect(*instance, target->id);
+    }
   }
+}
+
+void ReachJudge::follow_workload(const ClusterState& state, const std::string& name, Instant now) {
+  if (!workloads_.contains(name)) resume(state, name, now);
   const auto found = workloads_.find(name);
   if (found == workloads_.end()) return;
   Workload& workload = found->second;
@@ -218,7 +247,8 @@ std::optional<Unreachable> ReachJudge::judge(const ClusterState& state, const Co
   const auto before = unreachable_.find(id.instance);
   Unreachable verdict = before != unreachable_.end()
                             ? before->second
-                            : Unreachable{found.text(instance, *reach_target(state, id))};
+                            : Unreachable{.why = found.text(instance, *reach_target(state, id)),
+                                          .since = workload.suspected_since};
   // A reachable sibling does not show that the floating IP would work on the sibling's node.
   verdict.is_excluded = !id.is_floating && found.has_reached_sibling(instance);
   verdict.is_cut_off = found.is_cut_off(id);

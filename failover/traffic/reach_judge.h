@@ -23,6 +23,7 @@ struct Unreachable {
   std::string why;           // human-readable; names the node and the port
   bool is_excluded = false;  // false if it keeps its traffic, because nothing better is available
   bool is_cut_off = false;   // most connections fail, so resent packets do not hide the loss
+  Instant since{};           // when a probe first missed it
 };
 using Unreachables = std::map<InstanceId, Unreachable>;
 
@@ -45,6 +46,8 @@ class ReachJudge {
                                                                    Instant now);
   [[nodiscard]] bool is_idle() const { return agenda_.empty(); }
   [[nodiscard]] const Unreachables& unreachable() const { return unreachable_; }
+  // When a probe last began to reach a suspect of the workload again; kNever if none has.
+  [[nodiscard]] Instant reached_again_at(const std::string& workload) const;
 
  private:
   struct Vote {
@@ -62,6 +65,8 @@ class ReachJudge {
     std::set<std::pair<std::uint64_t, bool>> reached;
     std::set<ReachId> reached_targets;  // kept because an in-place update changes their revision
     std::set<ReachId> suspects;
+    Instant suspected_since{};  // there have been suspects since then
+    Instant reached_again_at = kNever;
     ReachId measured_last{};
     std::optional<Measurement> measurement;
     Instant due = kNever;  // when the measurement ends, or when the next one starts
@@ -71,6 +76,7 @@ class ReachJudge {
   class Conclusion;
 
   void on_reached(const Placement& instance, ReachId id, Instant now);
+  void resume(const ClusterState& state, const std::string& name, Instant now);
   void schedule(const std::string& name, Workload& workload, Instant due);
   void measure_soon(const std::string& name, Workload& workload, Instant now);
   [[nodiscard]] static std::set<ReachId> choose(const ClusterState& state, const std::string& name,

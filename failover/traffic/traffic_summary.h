@@ -11,6 +11,7 @@
 
 #include "base/cow_map.h"
 #include "base/request_tally.h"
+#include "failover/traffic/failure_watch.h"
 
 namespace muster::failover {
 
@@ -30,6 +31,7 @@ struct TrafficHistory {
 struct TrafficSummary {
   // Rates per second, mostly from the last ten seconds.
   RequestTally total{};
+  RequestFailures failures{};
   std::map<std::uint64_t, RequestTally> endpoints{};
   std::vector<std::pair<NodeName, Outlier>> outliers{};  // each with its load balancer
   std::vector<std::pair<NodeName, Outlier>> slow{};

@@ -27,6 +27,7 @@ void TrafficTable::on_report(const ClusterState& state, const NodeName& balancer
     const RequestTally requests = RequestTally::of(row.counts);
     WorkloadTraffic& workload = entry_of(row.workload, now);
     workload.total.add(requests, now);
+    workload.failures.add(requests, now);
     workload.step += requests;
     workload.balancers.try_emplace(balancer, kRules.usual_memory).first->second.add(requests, now);
     if (row.counts.answers != 0) {
@@ -110,6 +111,7 @@ void TrafficTable::refresh(const ClusterState& state, Instant now) {
     extend_history(workload, now);
     TrafficSummary summary = std::move(listed[name]);
     summary.total = workload.total.per_second(now);
+    summary.failures = workload.failures.conclude(summary.total, now);
     summary.history = workload.history;
     for (const auto& [id, endpoint] : workload.endpoints)
       summary.endpoints.emplace_hint(summary.endpoints.end(), id, endpoint.tally.per_second(now));

@@ -63,6 +63,7 @@ class TrafficTable {
     std::map<std::uint64_t, EndpointTraffic> endpoints;
     std::map<NodeName, FadingTally> balancers;
     CanaryComparison canary;
+    FailureWatch failures;
     RequestTally step;  // since history->until
     std::shared_ptr<const TrafficHistory> history;
     Instant answered_at = Instant::min();

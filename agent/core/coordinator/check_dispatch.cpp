@@ -47,6 +47,11 @@ void CheckDispatch::follow_check(const CheckRecord* was, const CheckRecord* is) 
   if (const auto due = deadline_of(is, options_.zones)) deadlines_.emplace(*due, spec.name);
   if (was != nullptr && is != nullptr && was->spec == is->spec && was->planned == is->planned)
     return void(to_judge_.insert(spec.name));
+  for (const TimeSpan& span : was != nullptr ? was->planned : TimeSpans())
+    downtime_ends_.erase({span.until, spec.name});
+  for (const TimeSpan& span : is != nullptr ? is->planned : TimeSpans()) {
+    if (span.until > wall_) downtime_ends_.emplace(span.until, spec.name);
+  }
   to_assign_.insert(spec.name);
   if (!spec.workload.empty()) workloads_to_sync_.insert(spec.workload);
 }
@@ -72,12 +77,28 @@ void CheckDispatch::follow(const ClusterState& state) {
   workloads_ = state.workloads;
 }
 
+void CheckDispatch::follow_downtimes(WallTime wall) {
+  if (wall < wall_) {  // the clock was set back, so downtime may end a second time
+    for (const auto& [name, record] : checks_) {
+      for (const TimeSpan& span : record.planned) {
+        if (span.until <= wall || span.until > wall_) continue;
+        downtime_ends_.emplace(span.until, name);
+        to_assign_.insert(name);
+      }
+    }
+  }
+  wall_ = wall;
+  while (!downtime_ends_.empty() && downtime_ends_.begin()->first <= wall)
+    to_assign_.insert(downtime_ends_.extract(downtime_ends_.begin()).value().second);
+}
+
 std::uint64_t CheckDispatch::stamp_of(const CheckSpec& spec) const {
   const CheckRecord& record = checks_.at(spec.name);
   std::uint64_t stamp = record.version;
   for (const TimeSpan& span : record.planned) {
     for (const WallTime edge : {span.from, span.until})
       stamp = fnv1a64(std::to_string(edge.time_since_epoch().count()), stamp);
+    if (span.until <= wall_) stamp = fnv1a64("ended", stamp);
   }
   for (const std::string& name : secrets_of(spec.probe)) {
     const auto secret = secrets_.find(name);
@@ -166,7 +187,8 @@ void CheckDispatch::follow_message(const CheckRecord& record, const NodeName& no
   to_reword_.insert(record.spec.name);
 }
 
-void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const CheckReports& reports) {
+void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const CheckReports& reports,
+                               WallTime wall) {
   for (const CheckReport& report : reports.items) {
     // A new coordinator may get a report before it has assigned the check. The assignment requests
     // a new report.
@@ -176,6 +198,10 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
     if (seen == nullptr || seen->absent || seen->report.stamp != report.stamp) continue;
     const CheckReport before = std::exchange(seen->report, report);
     seen->report.name = std::string();
+    // An older agent reports no age, so only the first report of a state shows when it began.
+    if (before.decided != report.decided || before.state != report.state)
+      seen->since =
+          wall - std::chrono::floor<WallTime::duration>(std::max(report.age, Duration{0}));
     if (before.decided != report.decided || before.state != report.state ||
         before.action != report.action)
       to_judge_.insert(report.name);
@@ -188,6 +214,7 @@ void CheckDispatch::on_reports(StreamId stream, const NodeName& node, const Chec
 }
 
 void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) {
+  follow_downtimes(wall);
   follow(state);
   if (began_ == WallTime{}) {
     began_ = wall;
@@ -198,16 +225,16 @@ void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) 
     to_judge_.merge(awaiting_pings_);
     awaiting_pings_.clear();
   }
-  if ((!to_assign_.empty() || to_revisit_ != 0) && pacer_.is_due(now)) {
+  if ((!to_assign_.empty() || revisit_.left != 0) && pacer_.is_due(now)) {
     std::size_t budget =
         std::max<std::size_t>(kPairsAtOnce / (choice_.nodes() + kPairsPerCheck), 1);
     for (; budget != 0 && !to_assign_.empty(); --budget)
       assign(to_assign_.extract(to_assign_.begin()).value());
-    if (checks_.empty()) to_revisit_ = 0;
-    for (; budget != 0 && to_revisit_ != 0; --budget, --to_revisit_) {
-      const auto next = checks_.lower_bound(revisit_from_);
+    if (checks_.empty()) revisit_.left = 0;
+    for (; budget != 0 && revisit_.left != 0; --budget, --revisit_.left) {
+      const auto next = checks_.lower_bound(revisit_.from);
       const std::string& name = (next != checks_.end() ? next : checks_.begin())->first;
-      revisit_from_ = name + '\0';
+      revisit_.from = name + '\0';
       assign(name);
     }
     if (budget == 0) pacer_.on_work(now, std::chrono::milliseconds(1));
@@ -219,10 +246,13 @@ void CheckDispatch::step(const ClusterState& state, WallTime wall, Instant now) 
     (checks_.at(name).spec.registered ? overdue_ : to_judge_).insert(std::move(name));
   }
   // Wait for at most a minute, because the wall clock may be set in the meantime.
-  next_deadline_ = deadlines_.empty()
-                       ? kNever
-                       : now + std::min<WallTime::duration>(deadlines_.begin()->first - wall,
-                                                            std::chrono::minutes(1));
+  next_deadline_ = kNever;
+  for (const auto* times : {&deadlines_, &downtime_ends_}) {
+    if (times->empty()) continue;
+    const auto wait =
+        std::min<WallTime::duration>(times->begin()->first - wall, std::chrono::minutes(1));
+    next_deadline_ = std::min<Instant>(next_deadline_, now + wait);
+  }
 }
 
 void CheckDispatch::add_endpoint_checks(const ClusterState& state, const std::string& workload,
@@ -249,6 +279,7 @@ bool CheckDispatch::may_have_kept_ping(const CheckRecord& record) const {
 }
 
 std::vector<CommandBody> CheckDispatch::take_changes(const ClusterState& state, WallTime wall) {
+  follow_downtimes(wall);
   std::vector<CommandBody> commands;
   workloads_synced_.clear();
   while (!workloads_to_sync_.empty() && commands.size() < kChecksAtOnceMax) {
@@ -304,7 +335,7 @@ void CheckDispatch::on_batch_failed() {
 }
 
 Instant CheckDispatch::deadline() const {
-  const bool has_work = !to_assign_.empty() || to_revisit_ != 0;
+  const bool has_work = !to_assign_.empty() || revisit_.left != 0;
   return std::min({has_work ? pacer_.deadline() : kNever, next_deadline_,
                    awaiting_pings_.empty() ? kNever : awaits_pings_until_});
 }

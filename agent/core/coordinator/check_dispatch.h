@@ -26,7 +26,8 @@ class CheckDispatch {
       : options_(options), sessions_(sessions), effects_(effects) {}
 
   void on_registered() { revisit_all(); }
-  void on_reports(StreamId stream, const NodeName& node, const CheckReports& reports);
+  void on_reports(StreamId stream, const NodeName& node, const CheckReports& reports,
+                  WallTime wall);
   void on_batch_failed();
 
   // Follows the applied state, and sends agents the orders to start or stop checks.
@@ -40,12 +41,21 @@ class CheckDispatch {
   [[nodiscard]] const CheckObservations& observations() const { return observations_; }
 
  private:
+  // A pass that assigns all checks again, in name order and wrapping around.
+  struct Revisit {
+    std::size_t left = 0;
+    std::string from{};
+  };
+
   void follow(const ClusterState& state);
   void follow_check(const CheckRecord* was, const CheckRecord* is);
-  void revisit_all() { to_revisit_ = checks_.size(); }
+  void revisit_all() { revisit_.left = checks_.size(); }
   void follow_message(const CheckRecord& record, const NodeName& node, CheckObservation& seen);
   // Assigns the check to the nodes that should run it, or to none if the check was deleted.
   void assign(const std::string& name);
+  // Assigns the checks again whose planned downtime has ended. Their stamp changes, so each node
+  // runs them at once, and earlier results no longer count.
+  void follow_downtimes(WallTime wall);
   [[nodiscard]] std::uint64_t stamp_of(const CheckSpec& spec) const;
   [[nodiscard]] CheckOrder order_of(const CheckSpec& spec) const;
   // True if an agent may still deliver a ping that arrived while there was no coordinator.
@@ -66,10 +76,7 @@ class CheckDispatch {
 
   CheckObservations observations_;
   std::set<std::string> to_assign_;
-  // This many checks remain to be assigned again, in name order from `revisit_from_`, wrapping
-  // around.
-  std::size_t to_revisit_ = 0;
-  std::string revisit_from_;
+  Revisit revisit_;
   std::set<std::string> to_judge_;
   // Checks in `to_judge_` for which a new message alone counts as a change.
   std::set<std::string> to_reword_;
@@ -77,6 +84,8 @@ class CheckDispatch {
   std::vector<std::string> workloads_synced_;  // workloads that the last batch synced
   // The times at which a heartbeat check fails, or the service of a failing check is deregistered.
   std::set<std::pair<WallTime, std::string>> deadlines_;
+  std::set<std::pair<WallTime, std::string>> downtime_ends_;  // those after `wall_`
+  WallTime wall_{};                                           // when follow_downtimes() last ran
   Instant next_deadline_ = kNever;
   std::set<std::string> overdue_;         // checks whose services are to be deregistered
   WallTime began_{};                      // start of this term

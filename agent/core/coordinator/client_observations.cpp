@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/model/instance_index.h"
-#include "failover/placement/instances.h"
+#include "base/serving/serving.h"
 
 namespace muster::agent {
 namespace {
@@ -20,9 +20,11 @@ bool awaits_second(const ClusterState& state, const Placement& instance) {
   });
 }
 
-bool has_serving_sibling(const ClusterState& state, const Placement& instance) {
+bool has_serving_sibling(const ClusterState& state, const WorkloadSpec& spec,
+                         const Placement& instance) {
   return std::ranges::any_of(placements_of(state, instance.workload), [&](const Placement* other) {
-    return other->instance != instance.instance && failover::works(*other);
+    return other->instance != instance.instance && other->wanted == Wanted::Run &&
+           can_serve(serving_of(state, spec, *other));
   });
 }
 
@@ -125,10 +127,10 @@ void ClientObservations::send_exclusions(const ClusterState& state, Instant now)
   for (const auto& [node, sent] : sent_) by_node[node];
   for (auto& [id, exclusion] : wanted_exclusions(state, now)) {
     const auto instance = state.placements.find(id);
-    if (instance == state.placements.end() || !has_serving_sibling(state, instance->second))
-      continue;
+    if (instance == state.placements.end()) continue;
     const auto record = state.workloads.find(instance->second.workload);
-    if (record != state.workloads.end() && !record->second.unmanaged)
+    if (record != state.workloads.end() && !record->second.unmanaged &&
+        has_serving_sibling(state, record->second.spec, instance->second))
       by_node[instance->second.node].items.push_back(std::move(exclusion));
   }
   for (auto& [node, exclusions] : by_node) {
@@ -141,7 +143,7 @@ void ClientObservations::send_exclusions(const ClusterState& state, Instant now)
   }
 }
 
-bool ClientObservations::step(const ClusterState& state, Instant now) {
+bool ClientObservations::step(const ClusterState& state, WallTime wall, Instant now) {
   if (now < deadline()) return false;
   stepped_at_ = now;
   index_ = state.index;
@@ -156,14 +158,21 @@ bool ClientObservations::step(const ClusterState& state, Instant now) {
   if (state.version < kRelease0_11) return has_failed_canary;
   follow_reach(state, now);
   send_exclusions(state, now);
+  outages_.follow(state, {{now, wall},
+                          began_,
+                          traffic_.summaries(),
+                          has_balancer(),
+                          judge_,
+                          [&](const WorkloadSpec& spec) { return serves_clients(spec, now); }});
   is_due_ = targets_.has_more();
-  return has_failed_canary;
+  return has_failed_canary || outages_.has_changed();
 }
 
 Instant ClientObservations::deadline() const {
   const Instant soon = stepped_at_ + kStepEvery;
   if (is_due_ || !judge_.is_idle()) return std::max(soon, began_);
-  return traffic_.is_empty() && sent_.empty() ? kNever : std::max(soon, traffic_due_);
+  const bool is_idle = traffic_.is_empty() && sent_.empty() && outages_.all().empty();
+  return is_idle ? kNever : std::max(soon, traffic_due_);
 }
 
 }  // namespace muster::agent

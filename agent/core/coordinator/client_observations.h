@@ -10,6 +10,7 @@
 #include <string>
 
 #include "agent/core/coordinator/agent_sessions.h"
+#include "agent/core/coordinator/client_outages.h"
 #include "failover/traffic/reach_judge.h"
 #include "failover/traffic/traffic_table.h"
 
@@ -29,11 +30,13 @@ class ClientObservations {
                 Instant now);
   void on_state(const ClusterState& state);
 
-  [[nodiscard]] bool step(const ClusterState& state, Instant now);  // true if a canary has failed
+  // Returns true if a canary has failed, or if outages() has changed.
+  [[nodiscard]] bool step(const ClusterState& state, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
 
   [[nodiscard]] const failover::TrafficTable& traffic() const { return traffic_; }
   [[nodiscard]] const failover::Unreachables& unreachable() const { return judge_.unreachable(); }
+  [[nodiscard]] ClientOutages& outages() { return outages_; }
   // Whether the load balancers show that the workload's clients are served, or would show it if
   // they were not.
   [[nodiscard]] bool serves_clients(const WorkloadSpec& spec, Instant now) const;
@@ -57,6 +60,7 @@ class ClientObservations {
   failover::TrafficTable traffic_;
   failover::ReachTargets targets_;
   failover::ReachJudge judge_{targets_};
+  ClientOutages outages_;
   std::map<NodeName, Exclusions> sent_;  // as last sent to each agent; no entry is empty
   std::set<NodeName> balancers_;         // registered nodes with a load balancer
   std::uint64_t index_ = 0;              // log index of the state at the last step

@@ -336,7 +336,8 @@ std::vector<Command> Coordinator::decide(const ClusterState& state, WallTime wal
     batch.add_all(term_->fitness.take_changes(batch.scratch(), written_for_, wall));
   sessions_.add_reports(batch);
   if (written_for_ >= kRelease0_11) {
-    batch.add_all(term_->outages.take_changes(state, batch.scratch(),
+    batch.add_all(term_->outages.take_changes(state, batch.scratch(), written_for_,
+                                              term_->clients.outages(),
                                               evidence_.at({now, wall}, term_->began, sessions_)));
   }
   batch.add_all(notes_);
@@ -366,7 +367,7 @@ void Coordinator::step(const ClusterState& state, WallTime wall, Instant now) {
   term.checks.step(state, wall, now);
   dirty_ = dirty_ || has_check_changes();
   follow_clock(wall, now);
-  dirty_ = term.clients.step(state, now) || dirty_;
+  dirty_ = term.clients.step(state, wall, now) || dirty_;
   sample(state, now);
   if (term.commit && term.commit->last == 0)
     term.commit = NoteCommit{term.commit->first, state.next_event - 1, wall};

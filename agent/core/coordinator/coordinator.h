@@ -60,10 +60,11 @@ class Coordinator {
   void on_input_delay(Duration delay, Instant now) { sessions_.input_delay().set(delay, now); }
 
   [[nodiscard]] std::size_t members() const { return sightings_.size(); }
+  [[nodiscard]] const Sightings& sightings() const { return sightings_; }
   void on_witness_report(StreamId stream, const rpc::WitnessReport& report, Instant now);
   void on_config(StreamId stream, const AgentsReport& report);
   void on_readings(StreamId stream, const Readings& readings, Instant now);
-  void on_check_reports(StreamId stream, const CheckReports& reports);
+  void on_check_reports(StreamId stream, const CheckReports& reports, WallTime wall);
   void on_idle_rules(StreamId stream, const rpc::IdleRules& idle);
   // It is told so, too, when the masters know.
   void on_shutdown_notice(StreamId stream, const ShutdownNotice& shutdown_notice);

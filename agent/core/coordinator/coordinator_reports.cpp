@@ -90,9 +90,9 @@ void Coordinator::on_readings(StreamId stream, const Readings& readings, Instant
   term_->updates.on_readings(stream);
 }
 
-void Coordinator::on_check_reports(StreamId stream, const CheckReports& reports) {
+void Coordinator::on_check_reports(StreamId stream, const CheckReports& reports, WallTime wall) {
   const AgentSession* agent = sessions_.registered(stream);
-  if (agent != nullptr) term_->checks.on_reports(stream, agent->node, reports);
+  if (agent != nullptr) term_->checks.on_reports(stream, agent->node, reports, wall);
 }
 
 void Coordinator::on_idle_rules(StreamId stream, const rpc::IdleRules& idle) {

@@ -12,7 +12,7 @@
 
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/sighting.h"
-#include "base/model/unreachable.h"
+#include "base/serving/unreachable.h"
 
 namespace muster::agent {
 

@@ -6,7 +6,9 @@
 #include "alerting/availability_rules.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/serving/serving.h"
 #include "failover/leases/lease.h"
+#include "failover/placement/instances.h"
 
 namespace muster::agent {
 namespace {
@@ -14,11 +16,6 @@ namespace {
 constexpr std::size_t kInstancesReadAtOnce = 10'000;  // a few milliseconds of work
 constexpr std::size_t kCostOfWorkload = 10;           // measured in instances
 constexpr WallTime kOngoing = WallTime::max();
-
-const Outage* open_outage(const ClusterState& state, const std::string& workload) {
-  const auto log = state.outages.find(workload);
-  return log == state.outages.end() ? nullptr : log->second.open();
-}
 
 const std::vector<Outage>& gaps_of(const InstanceStatus& status) {
   static const std::vector<Outage> none;
@@ -30,16 +27,15 @@ std::string cause_on(const Placement& instance, const std::string& why) {
                    why);
 }
 
-bool is_failing(const Placement& instance) {
-  const InstanceStatus& status = instance.status;
-  return status.phase == Phase::Backoff || status.failed || cannot_start(status) ||
-         (status.phase != Phase::Ready && !status.probe.empty());
+bool shows_failure(const Placement& instance) {
+  return failover::is_failing(instance) || !instance.status.probe.empty();
 }
 
-bool is_served_now(const ClusterState& state, const WorkloadSpec& spec) {
-  return std::ranges::any_of(placements_of(state, spec.name), [&](const Placement* one) {
-    return is_serving(spec, one->status) && is_reachable(state, spec, *one);
-  });
+bool is_stopped_in_order(const ClusterState& state, const Placement& instance) {
+  const auto node = state.nodes.find(instance.node);
+  if (node == state.nodes.end() || node->second.state == NodeState::Failed) return false;
+  return instance.wanted == Wanted::Stop || instance.hands_over || node->second.shutdown_notice ||
+         node->second.state == NodeState::Left;
 }
 
 // Returns a new outage for a workload that was down when it was scaled to 0 or became unmanaged,
@@ -47,10 +43,11 @@ bool is_served_now(const ClusterState& state, const WorkloadSpec& spec) {
 std::optional<Outage> resumed_outage(const ClusterState& state, const WorkloadRecord& record,
                                      WallTime now) {
   const std::string& name = record.spec.name;
-  if (!state.outages.contains(name) || is_served_now(state, record.spec)) return std::nullopt;
+  if (!state.outages.contains(name) || has_serving_instance(state, record.spec))
+    return std::nullopt;
   for (const Placement* one : placements_of(state, name)) {
     const InstanceStatus& status = one->status;
-    if (is_failing(*one))
+    if (shows_failure(*one))
       return Outage{now, {}, cause_on(*one, status.probe.empty() ? status.why : status.probe)};
   }
   return std::nullopt;
@@ -67,7 +64,7 @@ class OutageFinder::Timeline {
         evidence_(evidence),
         ahead_(evidence.clock_ahead(instance.node)) {
     const InstanceStatus& status = instance.status;
-    const bool serves = is_serving(spec, status);
+    const bool serves = serving_of(spec, status) == Serving::Yes;
     if (status.first_served_at == WallTime{}) {  // it never served, or its agent is too old
       if (serves) periods_.push_back({std::min(instance.ready_at, evidence.now)});
       return;
@@ -112,7 +109,7 @@ class OutageFinder::Timeline {
   // Like end_ongoing(), if the instance is unreachable. `not_after` is a known upper bound of the
   // end.
   WallTime end_if_unreachable(const ClusterState& state, WallTime not_after) {
-    if (is_reachable(state, spec_, instance_)) return kOngoing;
+    if (!is_due_to_node(serving_of(state, spec_, instance_))) return kOngoing;
     const NodeName& name = instance_.node;
     const auto found = state.nodes.find(name);
     const WallTime silent = evidence_.silent_since(name);
@@ -136,13 +133,14 @@ class OutageFinder::Timeline {
     const WallTime back = std::max(node->second.since,
                                    spec_.floating_address ? node->second.recovered_at : WallTime{});
     if (back <= down_from) return;
-    for (Period& one : std::exchange(periods_, {})) {
-      if (one.from < down_from) periods_.push_back({one.from, std::min(one.until, down_from)});
-      if (one.until > back) periods_.push_back({std::max(one.from, back), one.until, one.ended_by});
-    }
+    exclude(periods_, {down_from, back});
   }
 
-  void add_to(std::vector<Period>& all) const {
+  void add_to(std::vector<Period>& all, const ClusterState& state) {
+    // The instance's record says only how its last period ended.
+    if (!periods_.empty() && periods_.back().until != kOngoing &&
+        is_stopped_in_order(state, instance_))
+      periods_.back().reason = OutageReason::PlannedStop;
     all.insert(all.end(), periods_.begin(), periods_.end());
   }
 
@@ -159,6 +157,20 @@ class OutageFinder::Timeline {
   std::vector<Period> periods_;
 };
 
+void OutageFinder::exclude(std::vector<Period>& periods, const Outage& outage) {
+  for (Period& one : std::exchange(periods, {})) {
+    if (one.until <= outage.from) {
+      periods.push_back(std::move(one));
+      continue;
+    }
+    if (one.from < outage.from)
+      periods.push_back({one.from, outage.from, outage.cause, outage.reason});
+    if (outage.is_open() || one.until <= outage.until) continue;
+    one.from = std::max(one.from, outage.until);
+    periods.push_back(std::move(one));
+  }
+}
+
 void OutageFinder::follow_instance(const ClusterState& state, const Placement* was,
                                    const Placement* is, const Evidence& evidence) {
   const std::string& name = (is != nullptr ? is : was)->workload;
@@ -166,11 +178,11 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
   if (record == state.workloads.end() || record->second.spec.job) return;
   const WorkloadSpec& spec = record->second.spec;
   const auto serves = [&](const ClusterState& in, const Placement* one) {
-    return one != nullptr && is_serving(spec, one->status) && is_reachable(in, spec, *one);
+    return one != nullptr && serving_of(in, spec, *one) == Serving::Yes;
   };
   const auto note = [&](WallTime at) { pending_[name].from = std::min(pending_[name].from, at); };
   const bool is_first = serves(state, is) && !state.outages.contains(name);
-  if (is_first || open_outage(state, name) != nullptr || (is != nullptr && is_failing(*is)))
+  if (is_first || open_outage(state, name) != nullptr || (is != nullptr && shows_failure(*is)))
     note(kOngoing);
   const bool has_stopped = serves(*before_, was) && !serves(state, is);
   if (is != nullptr && (has_stopped || is->status.failures)) {
@@ -191,7 +203,7 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
   WallTime end = former.end_if_unreachable(*before_, kOngoing);
   if (end == kOngoing && is != nullptr && !is_replaced) {
     end = former.end_if_unreachable(state, kOngoing);
-    if (end == kOngoing && is_reachable(state, spec, *is))
+    if (end == kOngoing && !is_due_to_node(serving_of(state, spec, *is)))
       end = former.end_ongoing(evidence.now, cause_on(*is, is->status.why));
   }
   if (end == kOngoing) {
@@ -200,7 +212,7 @@ void OutageFinder::follow_instance(const ClusterState& state, const Placement* w
                       : former.end_ongoing(evidence.silent_since(was->node), std::move(cause));
   }
   note(serves(*before_, was) ? end : kOngoing);
-  former.add_to(pending_[name].former);
+  former.add_to(pending_[name].former, *before_);
 }
 
 void OutageFinder::follow(const ClusterState& state, const Evidence& evidence) {
@@ -231,6 +243,7 @@ void OutageFinder::follow(const ClusterState& state, const Evidence& evidence) {
 
 std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
                                              const WorkloadRecord& record, Pending pending,
+                                             const std::vector<Outage>& seen_by_clients,
                                              const Evidence& evidence) {
   const std::string& name = record.spec.name;
   const Outage* open = open_outage(state, name);
@@ -242,30 +255,41 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
   Outage next{std::min(pending.from, open_from), {}, open != nullptr ? open->cause : ""};
   if (next.from == kOngoing) next = resumed_outage(state, record, evidence.now).value_or(next);
   if (next.from == kOngoing) return {};
-  if (!alerting::is_wanted(state, record)) {
+  if (!is_wanted(state, record)) {
     if (open == nullptr) return {};
-    return {{open->from, std::max(evidence.now, open->from), open->cause}};
+    return {{open->from, std::max(evidence.now, open->from), open->cause, open->reason}};
   }
   std::vector<Period> periods = std::move(pending.former);
   for (const Placement* one : placements_of(state, name)) {
     Timeline timeline(record.spec, *one, evidence);
     timeline.end_if_unreachable(state, open_from);
     timeline.exclude_absence(state, open_from);
-    timeline.add_to(periods);
+    timeline.add_to(periods, state);
   }
+  for (const Outage& one : seen_by_clients) exclude(periods, one);
   std::ranges::sort(periods, {}, &Period::from);
   std::vector<Outage> outages;
   for (Period& period : periods) {
-    if (period.from > next.from) outages.push_back({next.from, period.from, next.cause});
+    if (period.from > next.from)
+      outages.push_back({next.from, period.from, next.cause, next.reason});
     if (period.until < next.from) {
       if (next.cause.empty()) next.cause = std::move(period.ended_by);
       continue;
     }
     next.from = period.until;
+    next.reason = period.reason;
     if (!period.ended_by.empty()) next.cause = std::move(period.ended_by);
   }
   if (next.from != kOngoing) outages.push_back(std::move(next));
+  const bool clients_fail = !seen_by_clients.empty() && seen_by_clients.back().is_open();
   for (Outage& one : outages) {
+    // A failed instance is stopped in order too when it is replaced.
+    if (one.from == open_from) one.reason = open->reason;
+    if (one.is_open() && one.is_seen_by_clients()) one.reason = OutageReason::Failure;
+    if (one.is_open() && clients_fail) {  // the next coordinator must wait for a success too
+      one.reason = seen_by_clients.back().reason;
+      one.cause = seen_by_clients.back().cause;
+    }
     if (one.cause.empty()) one.cause = "its last instances ended while there was no coordinator";
   }
   const std::size_t surplus = outages.size() - std::min(outages.size(), kOutagesMax);
@@ -274,8 +298,10 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
 }
 
 std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
-                                                    const ClusterState& next,
+                                                    const ClusterState& next, std::uint32_t version,
+                                                    ClientOutages& clients,
                                                     const Evidence& evidence) {
+  std::set<std::string> changed = clients.take_changed();
   if (!before_) {
     before_.emplace();
     before_->nodes = applied.nodes;
@@ -285,6 +311,11 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
       if (record.spec.job) continue;
       if (!applied.outages.contains(name) || open_outage(applied, name) != nullptr) pending_[name];
     }
+    for (const auto& [name, periods] : clients.all()) changed.insert(name);
+  }
+  for (const std::string& name : changed) {
+    WallTime& from = pending_[name].from;
+    if (!clients.of(name).empty()) from = std::min(from, clients.of(name).back().from);
   }
   follow(next, evidence);
   std::vector<CommandBody> commands;
@@ -294,14 +325,18 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     const auto record = next.workloads.find(entry.key());
     if (record == next.workloads.end()) continue;
     read += kCostOfWorkload + placements_of(next, entry.key()).size();
-    std::vector<Outage> found =
-        outages_of(next, record->second, std::move(entry.mapped()), evidence);
+    std::vector<Outage> found = outages_of(next, record->second, std::move(entry.mapped()),
+                                           clients.of(entry.key()), evidence);
+    for (Outage& one : found) {
+      if (version < kRelease0_12) one.reason = OutageReason::Failure;
+    }
     const auto known = next.outages.find(entry.key());
     const OutageLog before = known != next.outages.end() ? known->second : OutageLog{};
     OutageLog after = before;
     after.merge(found, kOutagesMax);
     // The first record of a workload starts the measurement of its uptime.
-    const bool is_first = known == next.outages.end() && is_served_now(next, record->second.spec);
+    const bool is_first =
+        known == next.outages.end() && has_serving_instance(next, record->second.spec);
     if (after != before || is_first)
       command.found.push_back({std::move(entry.key()), std::move(found)});
     if (command.found.size() == kOutageLogsAtOnceMax)

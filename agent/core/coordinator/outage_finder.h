@@ -1,8 +1,8 @@
-// Finds the periods in which no instance of a workload served.
+// Finds the periods in which a workload failed its clients.
 //
 // A core; one for each term of a coordinator. Its cost is proportional to the changes between two
 // states. Agents report the periods in which each instance served, including past periods without a
-// quorum. An outage is a time that none of those periods covers.
+// quorum. An outage is a time that none of those periods covers, or that ClientOutages has found.
 #pragma once
 
 #include <functional>
@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "agent/core/coordinator/client_outages.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
 
@@ -33,8 +34,10 @@ class OutageFinder {
   };
 
   // `applied` is the replicated state. `next` also includes the coordinator's next commands.
+  // `version` is the state version that all masters can read.
   [[nodiscard]] std::vector<CommandBody> take_changes(const ClusterState& applied,
                                                       const ClusterState& next,
+                                                      std::uint32_t version, ClientOutages& clients,
                                                       const Evidence& evidence);
   [[nodiscard]] bool has_more() const { return !pending_.empty(); }
   void on_batch_failed() { before_.reset(); }
@@ -45,17 +48,20 @@ class OutageFinder {
     WallTime from{};
     WallTime until = WallTime::max();
     std::string ended_by{};
+    OutageReason reason = OutageReason::Failure;  // of the outage that its end begins
   };
   struct Pending {
     WallTime from = WallTime::max();  // the earliest time at which an outage may have begun
     std::vector<Period> former{};     // from instance records that were replaced or removed
   };
 
+  static void exclude(std::vector<Period>& periods, const Outage& outage);
   void follow(const ClusterState& state, const Evidence& evidence);
   void follow_instance(const ClusterState& state, const Placement* was, const Placement* is,
                        const Evidence& evidence);
   [[nodiscard]] std::vector<Outage> outages_of(const ClusterState& state,
                                                const WorkloadRecord& record, Pending pending,
+                                               const std::vector<Outage>& seen_by_clients,
                                                const Evidence& evidence);
 
   std::optional<ClusterState> before_;  // the previous state: only nodes, workloads and placements

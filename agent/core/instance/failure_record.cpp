@@ -4,8 +4,8 @@
 #include <ranges>
 #include <utility>
 
-#include "base/model/fitness.h"
-#include "workloads/logs/last_line.h"
+#include "base/problem.h"
+#include "base/serving/serving.h"
 
 namespace muster::agent {
 namespace {
@@ -16,23 +16,6 @@ constexpr Duration kGapsKept = std::chrono::minutes(1);
 constexpr Duration kFirstReadAfter = std::chrono::seconds(2);
 constexpr Duration kReadAfterMax = std::chrono::minutes(10);
 constexpr std::size_t kLinesShown = 3;
-constexpr std::size_t kShownLineBytesMax = 160;
-
-// Returns the line as a terminal shows it: without colours, and with only the last state of a
-// progress bar.
-std::string as_printed(std::string_view line) {
-  while (line.ends_with('\r')) line.remove_suffix(1);
-  line.remove_prefix(line.rfind('\r') + 1);  // npos + 1 is 0
-  std::string plain;
-  for (std::size_t at = 0; at < line.size(); ++at) {
-    if (!line.substr(at).starts_with("\x1b[")) {
-      plain += line[at];
-      continue;
-    }
-    at = std::min(line.find_first_not_of("0123456789;?", at + 2), line.size());
-  }
-  return shortened(workloads::last_line(plain), kShownLineBytesMax);
-}
 
 // A crash loop prints the same lines again and again, so duplicates are dropped.
 std::string last_lines_of(std::string_view text) {
@@ -47,17 +30,6 @@ std::string last_lines_of(std::string_view text) {
   for (auto line = lines.rbegin(); line != lines.rend(); ++line)
     joined.append(joined.empty() ? "" : "\n").append(*line);
   return joined;
-}
-
-// Returns the response body as one line. HTML is dropped, because the start of a page is not
-// useful.
-std::string answer_in(std::string_view body) {
-  std::string line;
-  for (const char c : body) {
-    const bool is_blank = c == ' ' || c == '\t' || c == '\r' || c == '\n';
-    if (!is_blank || (!line.empty() && line.back() != ' ')) line += is_blank ? ' ' : c;
-  }
-  return line.starts_with('<') ? "" : as_printed(line);
 }
 
 std::string why_not_serving(const InstanceStatus& status) {
@@ -97,7 +69,8 @@ bool FailureRecord::follow(const WorkloadSpec& spec, Instant lease_ends, Instant
     read_after_ = kFirstReadAfter;
     read_at_ = before == Phase::Ready ? now : now + read_after_;
   }
-  const bool serves = is_serving(spec, status_);
+  const bool serves = serving_of(spec, status_) == Serving::Yes;
+  const Instant failing_since = std::exchange(failing_since_, kNever);
   const bool is_undecided = phase_ == Phase::Running && status_.probe.empty() &&
                             (!has_active(spec) || status_.standing == Standing::Active);
   if (!serves && !is_undecided) adopted_from_ = kNever;
@@ -105,7 +78,8 @@ bool FailureRecord::follow(const WorkloadSpec& spec, Instant lease_ends, Instant
   if (serves) {
     close_gap(now);
   } else {
-    open_gap(std::min(lease_ends, now), now);  // a stalled agent notices the expiry late
+    // A stalled agent notices the end of a lease late.
+    open_gap(std::min({lease_ends, failing_since, now}), now);
     gap_awaits_output_ = has_failed;
   }
   return true;

@@ -112,6 +112,8 @@ bool InstanceProbes::on(const ProbeEnded& event, bool late, Instant now) {
     entry->not_run_since = kNever;
     entry->blind.clear();
     entry->answered = entry->asked_at;
+    entry->failing_since =
+        result == CheckResult::Failed ? std::min(entry->failing_since, entry->asked_at) : kNever;
     entry->probed = {now - entry->asked_at, result == CheckResult::Failed, event.certificate_ends};
   }
   if (result == CheckResult::NotMade && !late) {
@@ -210,8 +212,9 @@ std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role,
   std::vector<Action> actions;
   for (const health::ProbeEffect& effect : entry.probe.take_effects()) {
     if (const auto* verdict = std::get_if<health::VerdictChanged>(&effect)) {
-      actions.emplace_back(
-          Verdict{role, verdict->passing, entry.answer, entry.resolved.termination_grace});
+      actions.emplace_back(Verdict{role, verdict->passing, entry.answer,
+                                   entry.resolved.termination_grace,
+                                   readiness_ ? readiness_->failing_since : entry.failing_since});
       continue;
     }
     const auto& start = std::get<health::StartCheck>(effect);

@@ -24,6 +24,9 @@ class InstanceProbes {
     bool passing;
     std::string answer;
     Duration termination_grace;  // the probe's own setting; 0 means the workload's
+    // When the first of the failed runs was started; kNever if there is none. They are the runs of
+    // the readiness probe if there is one, because an instance that passes it serves.
+    Instant failing_since;
   };
   // For an exec probe, the caller must still fill in the spec and env of the RunProbe.
   using Action = std::variant<RunProbe, Verdict>;
@@ -79,6 +82,7 @@ class InstanceProbes {
     std::uint64_t running = 0;  // ID of the last run, as health::Probe counts
     std::uint64_t asked = 0;    // ID of the last run, as this instance counts
     Instant asked_at{};
+    Instant failing_since = kNever;
     Instant answered{};    // when the last run with a result was started
     std::string answer{};  // the last result, for people; empty if it passed without a warning
     health::CheckResult result = health::CheckResult::Passed;  // the last result

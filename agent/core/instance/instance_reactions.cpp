@@ -87,7 +87,8 @@ void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant no
 }
 
 void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
-  const auto& [role, passing, answer, grace] = verdict;
+  const auto& [role, passing, answer, grace, failing_since] = verdict;
+  if (!passing) failures_.on_failing_since(failing_since);
   if (role == health::ProbeRole::Readiness) {
     if (!is_up()) return;
     if (status_.phase == Phase::Running && passing) enter(Up{}, Phase::Ready, "", now);

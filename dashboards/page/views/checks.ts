@@ -2,7 +2,7 @@
 import { filter } from "../address";
 import { detail } from "../details";
 import { Child, h } from "../dom";
-import { checkLink, choice, Column, facts, filters, heading, loaded, matching, nodeLink, pairs, quiet, section, table, tags } from "../parts";
+import { checkLink, choice, Column, facts, filters, heading, loaded, matching, nodeLink, pairs, quiet, section, table, tags, workloadLink } from "../parts";
 import { problemOf } from "../problems";
 import { Check, rows } from "../rows";
 import { Step, steps } from "../steps";
@@ -60,6 +60,7 @@ interface Why {
     labels: Record<string, string>;
     pinged_at: string | null;
     uptime_24h: number | null;
+    uptime_30d: number | null;
     good_runs_24h?: number | null;
     in_downtime?: boolean;
     spec: { dependsOn?: string[] };
@@ -89,9 +90,10 @@ export function check(name: string): Child {
     facts(["Kind", one.kind], ["Target", one.target], ["Since", time(one.since_ms)], ["Severity", one.severity],
       ["Quorum", more?.quorum && `${more.quorum} of ${count(more.nodes.length, "node")}`],
       ["Last ping", more?.pinged_at && time(Date.parse(more.pinged_at))], ["Labels", tags(pairs(more?.labels))],
-      ["Depends on", more?.spec.dependsOn?.map((other) => [checkLink(other), " "])], ["Planned downtime", more?.in_downtime && "now"],
+      ["Depends on", more?.spec.dependsOn?.map((other) => [(rows.checks.has(other) ? checkLink : workloadLink)(other), " "])], ["Planned downtime", more?.in_downtime && "now"],
       ["Good runs, 24 hours", typeof more?.good_runs_24h === "number" && percent(more.good_runs_24h)]),
-    section("Uptime", uptimeDetails(one, more?.uptime_24h)),
+    // Both figures come from one answer, because the row may be older.
+    section("Uptime", uptimeDetails({ days: one.days, uptime_30d: (more ?? one).uptime_30d }, more?.uptime_24h)),
     one.kind !== "heartbeat" && section("What each node saw", loaded(read, (why) => seenByNodes(why.check?.nodes ?? []))),
     more && more.nodes.length > 0 && section("Latency", latencyPlots(name, more.nodes.filter((seen) => seen.ran_at_ms).map((seen) => seen.node))),
     section("Events and reasons", loaded(read, (why) => steps("steps", why.events))),

@@ -12,7 +12,8 @@ export interface Uptime {
 const DAY_MS = 86_400_000;
 const MOSTLY_UP = 0.99;
 
-export const percent = (share: number | null): string => (share === null ? "no data" : `${Number((share * 100).toFixed(2))} %`);
+// Rounded down, so that an outage never shows as 100 %.
+export const percent = (share: number | null): string => (share === null ? "no data" : `${Math.floor(share * 10_000 + 1e-9) / 100} %`);
 const toneOf = (share: number | null): Tone => (share === null ? "off" : share === 1 ? "good" : share >= MOSTLY_UP ? "warn" : "bad");
 
 // One bar for each day (UTC), today last. The states also differ in height, for users who cannot distinguish the

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "alerting/availability_rules.h"
+#include "base/serving/serving.h"
 
 namespace muster::sim {
 namespace {
@@ -82,7 +82,7 @@ bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firin
   if (name != "WorkloadDown" && name != "WorkloadFailing" && name != "NoActiveCopy") return true;
   const std::string workload(text_in(firing.alert.labels, "workload"));
   const auto record = state.workloads.find(workload);
-  if (record == state.workloads.end() || !alerting::is_wanted(state, record->second)) return true;
+  if (record == state.workloads.end() || !is_wanted(state, record->second)) return true;
   const Instant served = clients_.at(workload).last_served;
   return served != kNever && served >= firing.since - kTolerance;
 }

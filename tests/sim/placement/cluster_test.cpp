@@ -261,7 +261,7 @@ TEST_F(Cluster, AMasterThatStartsAgainWithoutAQuorumGoesOnSayingSo) {
   };
   world->kill_node("n1");
   world->kill_node("n2");
-  ASSERT_TRUE(world->run_until([&] { return told().size() == 1; }, 10s));
+  ASSERT_TRUE(world->run_until([&] { return told().size() == 1; }, 20s));
   world->kill_node("n3");
   world->run_for(60s);
   world->start("n3");

@@ -118,6 +118,19 @@ TEST_F(Reach, TheOnlyInstanceStaysAndAlertsIfMostConnectionsFail) {
   EXPECT_EQ(world.state()->next_instance, placed);
 }
 
+TEST_F(Reach, OnlyASuccessEndsTheOutageAfterAnElection) {
+  place(1);
+  loss_percent["n4"] = 100;
+  ASSERT_TRUE(world.run_until([&] { return fires(); }, 45s));
+  world.kill_node(world.coordinator());
+  world.run_for(3min);
+  EXPECT_TRUE(fires());
+  EXPECT_EQ(world.state()->outages.at("web").outages.size(), 1U);
+  EXPECT_NE(world.state()->outages.at("web").open(), nullptr);
+  loss_percent.clear();
+  EXPECT_TRUE(world.run_until([&] { return !fires(); }, 90s));
+}
+
 TEST_F(Reach, AFloatingIpThatOnlyClientsMayReachStaysWhereItIs) {
   spec.floating_address = FloatingAddress{"10.9.0.50/24", "eth0"};
   place(2);

@@ -183,7 +183,7 @@ void World::act(HostId id, Host& host, agent::SendFrame& effect) {
   if (found == ends_.end() || found->second.peer_stream == 0) return;
   if (auto* ack = get_if<rpc::HeartbeatAck>(&effect.frame)) {
     const Instant asked = global(hosts_[found->second.peer], Instant(Duration(ack->sent_at_ns)));
-    ends_of_processes_.on_answer(*ack, asked, now());
+    ends_of_processes_.on_answer(*ack, hosts_[found->second.peer], asked, now());
     if (options_.thaws_unconfirmed) forge_confirmations(hosts_[found->second.peer], *ack);
   }
   if (const auto* consensus = get_if<rpc::Consensus>(&effect.frame)) {

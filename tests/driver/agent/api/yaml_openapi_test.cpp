@@ -91,7 +91,7 @@ std::set<int> refused_with(const Route& route) {
   if (route.role) all.insert({401, 429, 503});
   if (route.path == "/v1/join") all.insert({403, 429});
   if (changes || (route.role && (asks || *route.role != Role::Viewer))) all.insert(403);
-  if (route.body_bytes > 0) all.insert(413);
+  if (route.body_bytes > 0 && !route.keeps_end) all.insert(413);
   if (v1) all.insert(421);
   if (asks) all.insert({503, 504});
   if (changes && writes(route)) all.insert(507);

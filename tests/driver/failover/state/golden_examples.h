@@ -57,6 +57,8 @@ class Examples {
     for (CommandBody& body : release_examples()) add(std::move(body), {}, ann_, 0, 12);
     for (CommandBody& body : monitoring_examples(at_)) add(std::move(body), {}, ann_, 0, 12);
     written_defaults();
+    for (CommandBody& body : outage_examples(at_, kOutagesAt))
+      add(std::move(body), {}, {}, 0, kRelease0_12);
   }
   [[nodiscard]] const std::vector<Command>& all() const { return all_; }
 
@@ -475,6 +477,7 @@ class Examples {
 
   static constexpr std::uint64_t kRenewedAt = 1174;
   static constexpr std::uint64_t kConfiguredAt = 1316;
+  static constexpr std::uint64_t kOutagesAt = 1448;
   const Actor ann_{"ann", "admin", "10.0.0.9"};
   WallTime at_{std::chrono::milliseconds(1'800'000'000'000)};
   std::vector<Command> all_;

@@ -1,5 +1,5 @@
-// The commands of state version 12 in the golden log (see golden_log.h): manifests, transactions,
-// heartbeats and planned downtime.
+// The commands of state versions 12 and 13 in the golden log (see golden_log.h): manifests,
+// transactions, heartbeats, planned downtime and outages.
 #pragma once
 
 #include <memory>
@@ -68,6 +68,18 @@ inline std::vector<CommandBody> monitoring_examples(WallTime now) {
           PingCheck{"nightly", JobEvent::Succeeded, "", 1min},  // older than the last ping
           MoveSilence{"nights", now + 24h, now + 25h},
           PingCheck{"nightly"}};
+}
+
+// `index` is the log index that the first command gets.
+inline std::vector<CommandBody> outage_examples(WallTime now, std::uint64_t index) {
+  using namespace std::chrono_literals;
+  CheckSpec front{.name = "front", .depends_on = {"healed"}};
+  front.probe.kind = ProbeKind::Tcp;
+  front.probe.host = "shop_front_1.example.";
+  front.probe.port = 443;
+  return {PutCheck{front}, ChangeChecks{{{"front", index, CheckState::Passing}}},
+          ChangeChecks{{{"front", index, CheckState::Failing, "refused", {}, now + 2500ms}}},
+          RecordOutages{{{"healed", {{now, {}, "5xx", OutageReason::FailedRequests}}}}}};
 }
 
 }  // namespace muster::golden

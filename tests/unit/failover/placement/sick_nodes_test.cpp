@@ -69,7 +69,7 @@ struct SickNodesTest : StateTest {
   [[nodiscard]] std::string where(const std::string& workload, bool active_only = false) const {
     std::multiset<NodeName> all;
     for (const Placement* placement : placements_of(state, workload)) {
-      if (works(*placement) && (placement->active || !active_only)) all.insert(placement->node);
+      if (is_ready(*placement) && (placement->active || !active_only)) all.insert(placement->node);
     }
     std::string text;
     for (const NodeName& node : all) text += (text.empty() ? "" : " ") + node;

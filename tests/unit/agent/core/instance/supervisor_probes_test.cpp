@@ -73,6 +73,19 @@ TEST_F(SupervisorTest, AFailedLivenessEndsItWithGraceThenKillThenBackOff) {
   EXPECT_EQ(only<StartProcess>().size(), 1U);
 }
 
+TEST_F(SupervisorTest, AnInstanceThatStaysReadyServesUntilItsLivenessProbeStopsIt) {
+  rpc::Assignment item = run(1);
+  item.spec.readiness = probe(1);
+  item.spec.liveness = probe(10);
+  running(item);
+  for (int step = 0; step < 100 && phase() != Phase::Stopping && !status().failures; ++step) {
+    next();
+    for (const RunProbe& asked : only<RunProbe>()) check(asked, asked.role == ProbeRole::Readiness);
+  }
+  ASSERT_TRUE(status().failures && status().failures->gaps.size() == 1);
+  EXPECT_EQ(status().failures->gaps[0].from, wall.wall_at(now));
+}
+
 TEST_F(SupervisorTest, ACleanEndAfterAFailedLivenessIsAFailureAllTheSame) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(1);

@@ -21,4 +21,8 @@ void read_receivers(const YamlNode& root, AlertValues& values, AlertingConfig& o
 void read_node_rules(const YamlNode& root, const ConfigReadOptions& reading,
                      const WholeMatch& whole_match, AlertingConfig& out);
 
+// Reads a whole configuration. Problems are recorded in the YamlFile of `root`.
+void read_alerting_document(const YamlNode& root, const YamlNode& attachment,
+                            const ConfigReadOptions& reading, AlertingConfig& out);
+
 }  // namespace muster::alerting

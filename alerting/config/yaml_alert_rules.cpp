@@ -336,7 +336,8 @@ struct RuleReader {
     name.require("write the alert's name, such as MemoryShort");
     if (name.read(out.alert) && !valid_label_name(out.alert))
       name.wrong("expected letters, digits and _");
-    if (std::find(kAlertNames.begin(), kAlertNames.end(), out.alert) != kAlertNames.end()) {
+    if (const BuiltinAlert* builtin = find_builtin(out.alert);
+        builtin != nullptr && builtin->source != BuiltinAlert::Source::SharedName) {
       name.wrong("the cluster itself has an alert of this name");
     }
     if (from.key("workload").read(out.workload) && !valid_name(out.workload))

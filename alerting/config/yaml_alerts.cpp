@@ -160,7 +160,9 @@ class Reader {
       out.groups_by_default = false;
       out.group_by_all = out.group_by == std::vector<std::string>{"..."};
     }
-    read_clamped(values_.given(from, "group_wait"), out.group_wait, 0s, 24h);
+    const YamlNode wait = values_.given(from, "group_wait");
+    read_clamped(wait, out.group_wait, 0s, 24h);
+    if (wait.present()) out.waits_by_default = false;
     const YamlNode between = values_.given(from, "group_interval");
     read_clamped(between, out.group_interval, 100ms, 24h * 30);
     if (between.present()) out.hurries_checks = false;
@@ -244,6 +246,11 @@ class Reader {
 
 }  // namespace
 
+void read_alerting_document(const YamlNode& root, const YamlNode& attachment,
+                            const ConfigReadOptions& reading, AlertingConfig& out) {
+  Reader(reading, out).read(root, attachment);
+}
+
 Matchers read_matcher_list(const YamlNode& from, const WholeMatch& whole_match) {
   Matchers all;
   for (const YamlNode& item :
@@ -279,7 +286,7 @@ Result<std::shared_ptr<const AlertingConfig>> read_alerting_config(
                std::to_string(kAlertingConfigBytesMax) + " bytes");
   }
   auto config = std::make_shared<AlertingConfig>();
-  Reader(reading, *config).read(root, attachment);
+  read_alerting_document(root, attachment, reading, *config);
   if (const std::vector<Error> errors = file->finish(); !errors.empty())
     return tl::unexpected(joined(errors));
   if (file->is_extended() && config->first_new_feature.empty())

@@ -6,6 +6,7 @@
 
 #include "alerting/gotemplate/characters.h"
 #include "alerting/gotemplate/faults.h"
+#include "alerting/gotemplate/slack_text.h"
 #include "alerting/gotemplate/templates.h"
 #include "alerting/gotemplate/time_layout.h"
 #include "alerting/gotemplate/value.h"
@@ -32,6 +33,16 @@ class DataStorage {
     for (const auto& [name, value] : labels_.emplace_back(content))
       pairs.insert(pairs.end(), {Value::of_text(name), Value::of_text(value)});
     return items(std::move(pairs), Type::Labels);
+  }
+
+  // A time in the result still points into the storage of `value`.
+  Value masked_for_slack(const Value& value) {
+    if (value.kind() == Kind::String) return text(slack_masked(value.text()));
+    if (value.type() == Type::Time) return value;
+    std::vector<Value> content;
+    content.reserve(value.items().size());
+    for (const Value& item : value.items()) content.push_back(masked_for_slack(item));
+    return items(std::move(content), value.type());
   }
 
   // JSON null gives the zero value of `type`. `path` is used in error messages.
@@ -119,6 +130,12 @@ Data Data::of(const Notification& notification) {
        storage->labels(common(notification, &Alert::annotations)), external_url,
        storage->text(notification.reason)},
       Type::Data);
+  return Data({storage, &storage->root});
+}
+
+Data Data::masked_for_slack() const {
+  const auto storage = std::make_shared<DataStorage>();
+  storage->root = storage->masked_for_slack(*root_);
   return Data({storage, &storage->root});
 }
 

@@ -8,6 +8,7 @@
 #include "alerting/gotemplate/functions.h"
 #include "alerting/gotemplate/html_context.h"
 #include "alerting/gotemplate/printing.h"
+#include "alerting/gotemplate/slack_text.h"
 #include "alerting/gotemplate/variables.h"
 
 namespace muster::alerting::gotemplate {
@@ -25,7 +26,7 @@ struct Arguments {
 class Renderer {
  public:
   Renderer(const Definitions& definitions, Format format, Workspace& work)
-      : definitions_(definitions), work_(work) {
+      : definitions_(definitions), work_(work), is_masked_(format == Format::Slack) {
     if (format == Format::Html) html_.emplace();
   }
 
@@ -244,12 +245,15 @@ class Renderer {
       if (is_logical && value.is_true() == (function.name == "or")) return value;
       values.push_back(value);
     }
+    if (is_masked_ && function.name == "safeHtml")
+      return value_or_nil(Call{values, work_}.keep(slack_unmasked(values[0].text())), operand.at);
     if (&operand != left_to_html_) return value_or_nil(function.call(values, work_), operand.at);
     return value_or_nil(Call{values, work_}.keep(print_for_output(values, work_)), operand.at);
   }
 
   const Definitions& definitions_;
   Workspace& work_;
+  bool is_masked_;
   std::optional<HtmlContext> html_;
   // The call of html or urlquery whose escaping html_ performs.
   const Operand* left_to_html_ = nullptr;

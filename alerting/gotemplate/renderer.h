@@ -12,7 +12,8 @@
 
 namespace muster::alerting::gotemplate {
 
-// An error message includes the position in the source.
+// An error message includes the position in the source. With Format::Slack, `data` must be masked
+// (alerting/gotemplate/slack_text.h), and so is the result.
 [[nodiscard]] Result<std::string> render_template(const Definition& main,
                                                   const Definitions& definitions, const Value& data,
                                                   Format format, Workspace& work);

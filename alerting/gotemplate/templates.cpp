@@ -6,6 +6,7 @@
 #include "alerting/gotemplate/default_templates.h"
 #include "alerting/gotemplate/parser.h"
 #include "alerting/gotemplate/renderer.h"
+#include "alerting/gotemplate/slack_text.h"
 
 namespace muster::alerting::gotemplate {
 namespace {
@@ -54,9 +55,17 @@ Result<std::string> Templates::render(std::string_view name, std::string_view te
                                       Format format) const {
   const auto parsed = parse(name, text);
   if (!parsed) return tl::unexpected(parsed.error());
-  Workspace work(environment);
-  return render_template(*parsed->main, *merged(definitions_, parsed->defined), *data.root_, format,
-                         work);
+  const auto definitions = merged(definitions_, parsed->defined);
+  const auto run = [&](const Data& with, Format as) {
+    Workspace work(environment);
+    return render_template(*parsed->main, *definitions, *with.root_, as, work);
+  };
+  if (format != Format::Slack) return run(data, format);
+  Result<std::string> plain = run(data, Format::Text);
+  if (!plain || slack_masked(*plain) == *plain) return plain;
+  return run(data.masked_for_slack(), format).map([&](const std::string& masked) {
+    return slack_escaped(*plain, masked);
+  });
 }
 
 std::vector<std::string> Templates::names() const {

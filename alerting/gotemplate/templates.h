@@ -25,7 +25,8 @@ inline constexpr std::size_t kOutputBytesMax = 4 << 20;  // for the output, and 
 
 enum class Format {
   Text,
-  Html,  // values are escaped for their context, as in Go's html/template
+  Html,   // values are escaped for their context, as in Go's html/template
+  Slack,  // only the template itself, and a value after safeHtml, can write a link or a mention
 };
 
 class Value;
@@ -42,6 +43,8 @@ class Data {
 
  private:
   friend class Templates;
+  // A copy in which each string has passed through slack_masked(). This must outlive it.
+  [[nodiscard]] Data masked_for_slack() const;
   explicit Data(std::shared_ptr<const Value> root) : root_(std::move(root)) {}
   std::shared_ptr<const Value> root_;
 };

@@ -3,6 +3,7 @@
 // Driver (YAML, templates; no IO).
 #include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_receiver_kind.h"
+#include "alerting/receivers/priority.h"
 #include "alerting/receivers/wording.h"
 
 namespace muster::alerting {
@@ -17,8 +18,7 @@ void read_ntfy(const YamlNode& from, AlertValues& values, Integration& out) {
 
 Status compose_ntfy(MessageTexts& texts, HttpMessage& message) {
   HttpRequest& request = message.request;
-  const bool urgent = texts.fires() && text_in(common(texts.notification(), &Alert::labels),
-                                               "severity") == "critical";
+  const bool urgent = texts.fires() && priority_of(texts.notification()) == Priority::Critical;
   const std::string priority =
       one_of(texts, "priority",
              {"1", "2", "3", "4", "5", "min", "low", "default", "high", "max", "urgent"},

@@ -9,6 +9,7 @@
 #include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_receiver_kind.h"
 #include "alerting/receivers/openssl_digests.h"
+#include "alerting/receivers/priority.h"
 #include "alerting/receivers/wording.h"
 #include "base/json_text.h"
 #include "base/problem.h"
@@ -91,6 +92,12 @@ json opsgenie_details(MessageTexts& texts) {
   return details;
 }
 
+// P3 is Opsgenie's own default.
+std::string opsgenie_priority(const Notification& notification) {
+  constexpr std::array kByPriority{"P5", "P3", "P3", "P2", "P1"};
+  return kByPriority.at(static_cast<std::size_t>(priority_of(notification)));
+}
+
 json opsgenie_alert(MessageTexts& texts) {
   constexpr std::size_t kMessageMax = 130;
   constexpr std::size_t kDescriptionMax = 15'000;
@@ -103,7 +110,8 @@ json opsgenie_alert(MessageTexts& texts) {
       {"description", cut_characters(texts.field("description", "{{text}}"), kDescriptionMax)},
       {"entity", cut_characters(texts.field("entity"), kEntityMax)},
       {"note", cut_characters(texts.field("note"), kNoteMax)},
-      {"priority", one_of(texts, "priority", {"P1", "P2", "P3", "P4", "P5"}, "")},
+      {"priority", one_of(texts, "priority", {"P1", "P2", "P3", "P4", "P5"},
+                          opsgenie_priority(texts.notification()))},
       {"tags", opsgenie_list(texts.field("tags"), kTagsMax)},
       {"actions", opsgenie_list(texts.field("actions"), kActionsMax)},
       {"responders", opsgenie_responders(texts)},
@@ -136,13 +144,20 @@ Status compose_opsgenie(MessageTexts& texts, HttpMessage& message) {
   alert["source"] = source;
   request.url = alerts;
   request.body = write_json(alert);
-  if (!texts.has("update_alerts")) return {};
   // If the alias is already open, the request above only increments a counter.
-  for (const char* key : {"message", "description"}) {
-    HttpRequest& update = message.follow_ups.emplace_back(request);
-    update.method = "PUT";
-    update.url = url_of(key);
-    update.body = write_json({{key, alert.value(key, "")}});
+  const auto update = [&](const char* key) {
+    HttpRequest& put = message.follow_ups.emplace_back(request);
+    put.method = "PUT";
+    put.url = url_of(key);
+    put.body = write_json({{key, alert.value(key, "")}});
+  };
+  // A template that reads .CommonLabels.severity finds none in a group of several severities. The
+  // priority that it then gives must not lower that of the open alert.
+  const bool is_lowered = alert.value("priority", "") > opsgenie_priority(texts.notification());
+  if (texts.notification().reason != "first notification" && !is_lowered) update("priority");
+  if (texts.has("update_alerts")) {
+    update("message");
+    update("description");
   }
   return {};
 }

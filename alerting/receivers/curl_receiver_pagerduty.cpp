@@ -9,6 +9,7 @@
 #include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_receiver_kind.h"
 #include "alerting/receivers/openssl_digests.h"
+#include "alerting/receivers/priority.h"
 #include "alerting/receivers/wording.h"
 #include "base/json_text.h"
 
@@ -72,6 +73,12 @@ json pagerduty_details(MessageTexts& texts) {
   return rendered;
 }
 
+std::string pagerduty_severity(MessageTexts& texts) {
+  constexpr std::array kByPriority{"info", "warning", "error", "error", "critical"};
+  return one_of(texts, "severity", {"critical", "error", "warning", "info"},
+                kByPriority.at(static_cast<std::size_t>(priority_of(texts.notification()))));
+}
+
 // Converts the event for Events API v1, which integrations with a `service_key` use.
 void convert_to_v1(json event, HttpRequest& request) {
   constexpr std::string_view kV2Path = "/v2/enqueue";
@@ -99,7 +106,7 @@ void convert_to_v1(json event, HttpRequest& request) {
 Status compose_pagerduty(MessageTexts& texts, HttpMessage& message) {
   json payload{{"summary", cut_text(texts.filled("description", "{{title}}"), kTitleBytesMax)},
                {"source", cut_text(texts.filled("source", "muster"), kTitleBytesMax)},
-               {"severity", one_of(texts, "severity", {"critical", "warning", "info"}, "error")},
+               {"severity", pagerduty_severity(texts)},
                {"custom_details", pagerduty_details(texts)}};
   add_fields(texts, payload, {"class", "component", "group"});
   json event{{"routing_key", texts.secret("the key", texts.to().key)},

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "alerting/gotemplate/slack_text.h"
 #include "alerting/receivers/curl_answers.h"
 #include "alerting/receivers/curl_message_fields.h"
 #include "alerting/receivers/curl_receiver_kind.h"
@@ -90,8 +91,16 @@ void read_slack(const YamlNode& from, AlertValues& values, Integration& out) {
     item.read(out.lists["mrkdwn_in"].emplace_back()["name"]);
 }
 
+TextStyle slack_style() {
+  const auto escape = [](const std::string& text) {
+    const std::string escaped = markup_escaped(text);
+    return gotemplate::slack_escaped(escaped, gotemplate::slack_masked(escaped));
+  };
+  return {escape, gotemplate::Format::Slack};
+}
+
 json slack_fields(MessageTexts& texts) {
-  json fields = rendered_list(texts, "fields", {markup_escaped});
+  json fields = rendered_list(texts, "fields", slack_style());
   for (json& one : fields) one["short"] = one.value("short", "") == "true";
   return fields;
 }
@@ -120,7 +129,7 @@ json slack_markdown_fields(MessageTexts& texts) {
 }
 
 Status compose_slack(MessageTexts& texts, HttpMessage& message) {
-  const TextStyle style{markup_escaped};
+  const TextStyle style = slack_style();
   const std::string title = cut_text(texts.field("title", "{{title}}", style), kTitleBytesMax);
   json attachment{{"title", title},
                   {"fallback", title},

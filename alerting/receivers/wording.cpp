@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "alerting/receivers/priority.h"
 #include "base/base64.h"
 #include "base/problem.h"
 #include "base/text.h"
@@ -35,13 +36,17 @@ std::string paragraph(const NotifiedAlert& one) {
   return text + (one.firing ? "" : ", until " + rfc3339(one.ends_at)) + "\n";
 }
 
-// Chooses the alert for the title: a failed node before its consequences, otherwise the newest
-// alert.
+// Chooses the alert for the title: the most severe one, and a failed node before its consequences.
+// Within one incident, the rest are likely consequences of the first alert that is not a check's.
+// Otherwise it is the newest alert.
 const NotifiedAlert& leading_alert(const Notification& notification) {
-  return *std::ranges::max_element(notification.alerts, {}, [](const NotifiedAlert& one) {
+  const bool is_one_incident = common(notification, &Alert::annotations).contains(kIncident);
+  return *std::ranges::max_element(notification.alerts, {}, [&](const NotifiedAlert& one) {
     const Labels& labels = one.alert.labels;
-    return std::tuple(one.firing, text_in(labels, "alertname") == "NodeFailed",
-                      text_in(labels, "severity") == "critical", one.alert.starts_at);
+    const auto start = one.alert.starts_at.time_since_epoch();
+    return std::tuple(
+        one.firing, priority_of(one.alert), text_in(labels, "alertname") == "NodeFailed",
+        is_one_incident && !labels.contains("check"), is_one_incident ? -start : start);
   });
 }
 
@@ -76,7 +81,7 @@ std::string subjects_and_causes(const Notification& notification, const Labels& 
   const auto add = [&](const NotifiedAlert& one) {
     const std::string_view subject = subject_of(one.alert);
     if (one.firing != lead.firing || text_in(one.alert.labels, "alertname") != name ||
-        !seen.insert(subject).second)
+        priority_of(one.alert) != priority_of(lead.alert) || !seen.insert(subject).second)
       return;
     std::vector<std::string>& with_cause = subjects[one.firing ? cause_of(one.alert) : ""];
     const auto is_it = [&](const auto& label) { return label.second == subject; };

@@ -77,8 +77,6 @@ std::string_view instance_of(const Alert& alert) {
   return {};
 }
 
-// A pager notifies nobody of an alert that joins an open incident. So a critical alert never joins
-// a warning, and each of a node's alerts stands alone.
 std::string incident_of(const Alert& alert) {
   const auto label = [&](std::string_view name) { return text_in(alert.labels, name); };
   const bool is_own = alert.source == AlertSource::Cluster;

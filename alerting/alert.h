@@ -18,6 +18,8 @@ using Labels = AlertTexts;
 // An annotation of the cluster's alerts that share one cause. It is set when an alert begins, and
 // never changes.
 inline constexpr std::string_view kIncident = "incident";
+// The incident of a node's trouble. A master that is cut off uses the same as the coordinator.
+[[nodiscard]] inline std::string node_incident(const std::string& node) { return "node " + node; }
 
 struct Alert {
   Labels labels;       // with alertname; names match [a-zA-Z_][a-zA-Z0-9_]*

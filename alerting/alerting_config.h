@@ -154,6 +154,7 @@ struct Route {
   bool groups_by_default = true;  // group_by is not set, so pagers group by incident_of()
   // How long to wait for more alerts of the group.
   Duration group_wait = std::chrono::milliseconds(500);
+  bool waits_by_default = true;  // group_wait is not set, so people wait for kPersonWaits
   // The minimum time between two notifications of a group.
   Duration group_interval = std::chrono::seconds(5);
   // Unless group_interval is set, the alert of a newly failing check waits at most one second.

@@ -12,7 +12,6 @@
 namespace muster::alerting {
 namespace {
 
-constexpr std::chrono::seconds kServedFor{5};  // an outage ends after this much service
 constexpr std::chrono::seconds kUnhealthyFor{10};
 constexpr std::chrono::minutes kMasterMissingFor{1};
 constexpr std::chrono::hours kRevertedFor{1};
@@ -41,29 +40,20 @@ WallTime last_change(const ClusterState& state, const WorkloadRecord& record, Wa
   return std::min(last, now);
 }
 
-// Returns for how long probes had failed before the only instance became unready. That time counts
-// as part of the outage, because no second instance will end it.
-WallTime::duration probed_in_vain(const ClusterState& state, const WorkloadRecord& record) {
-  const BoxedOptional<ProbeSpec>& probe = record.spec.readiness;
-  const auto has_failed_probes = [&](const Placement* one) {
-    return stays_by_default(record, *one) && one->status.was_ready && !one->lost &&
-           one->status.phase == Phase::Running && one->wanted == Wanted::Run;
-  };
-  if (!probe || std::ranges::none_of(placements_of(state, record.spec.name), has_failed_probes))
-    return {};
-  const auto period = std::chrono::ceil<WallTime::duration>(probe->period);
-  return std::min<WallTime::duration>(period * (probe->failure_threshold - 1), kDownFor);
-}
-
 std::string describe_instance(const ClusterState& state, const WorkloadRecord& record,
                               const Placement& placement) {
   const std::string which =
       "instance " + std::to_string(placement.instance) + " on " + placement.node;
-  const auto node = state.nodes.find(placement.node);
-  if (placement.lost || node == state.nodes.end()) return which + " is lost with its node";
-  if (node->second.cut_off) return which + " is cut off from the coordinator";
-  if (const NodeCondition* link = link_condition(node->second, record.spec))
-    return which + ": " + link->text;
+  switch (serving_of(state, record.spec, placement)) {
+    case Serving::Lost: return which + " is lost with its node";
+    case Serving::CutOff: return which + " is cut off from the coordinator";
+    case Serving::LinkDown:
+      return which + ": " + link_condition(state.nodes.at(placement.node), record.spec)->text;
+    case Serving::Paused: return which + " is paused: its lease has run out";
+    case Serving::Standby: return which + " is not active";
+    case Serving::NotReady:
+    case Serving::Yes: break;
+  }
   const std::string& why =
       placement.status.probe.empty() ? placement.status.why : placement.status.probe;
   return which + (placement.status.phase == Phase::Backoff ? " is in " : " is ") +
@@ -109,29 +99,6 @@ bool is_harmful(const ClusterState& state, const NodeRecord& node,
 
 }  // namespace
 
-bool is_wanted(const ClusterState& state, const WorkloadRecord& record) {
-  const WorkloadSpec& spec = record.spec;
-  if (!has_instances(spec) || spec.job || record.unmanaged ||
-      spec.restart.when == RestartWhen::Never)
-    return false;
-  const Placements placements = placements_of(state, spec.name);
-  const auto has_succeeded = [](const Placement* placement) {
-    return placement->status.phase == Phase::Done && !placement->status.failed;
-  };
-  if (spec.restart.when != RestartWhen::Always && std::ranges::any_of(placements, has_succeeded))
-    return false;
-  if (!spec.on_every_node) return record.replicas() != 0;
-  return !placements.empty() || state.unplaceable.contains(spec.name);
-}
-
-bool is_served(const ClusterState& state, const WorkloadRecord& record) {
-  return std::ranges::any_of(placements_of(state, record.spec.name),
-                             [&](const Placement* placement) {
-                               return placement->status.phase == Phase::Ready &&
-                                      is_reachable(state, record.spec, *placement);
-                             });
-}
-
 bool stops_without_quorum(const WorkloadSpec& spec) {
   const bool releases = has_active(spec) && spec.without_quorum == WithoutQuorum::Release;
   return (spec.exclusive || releases) && !spec.job;
@@ -163,15 +130,17 @@ class AvailabilityRules::Evaluation {
   void renewals();
   void masters();
   void unreachable();
-  void down(std::map<std::string, Outage>& outages);
+  void down(std::map<std::string, WallTime>& troubled, WallTime began);
   void blind(const std::set<InstanceId>& instances);
   void reverted(std::set<std::string>& workloads);
 
  private:
-  // `label` is "node", "workload", or empty for neither.
-  [[nodiscard]] Labels labels_of(const char* name, const char* severity, std::string_view label,
-                                 const std::string& value) const;
-  void add(Labels labels, WallTime since, std::string summary, std::string description);
+  [[nodiscard]] Labels labels_of(const char* name, const std::string& subject = {}) const;
+  [[nodiscard]] std::string describe_outage(const WorkloadRecord& record,
+                                            const OutageSeries& series,
+                                            const AlertRecord* firing) const;
+  void add(Labels labels, WallTime since, const std::string& summary, const std::string& cause,
+           const std::string& advice = {});
 
   const ClusterState& state_;
   WallTime now_;
@@ -180,23 +149,21 @@ class AvailabilityRules::Evaluation {
   std::vector<Alert>& alerts_;
 };
 
-Labels AvailabilityRules::Evaluation::labels_of(const char* name, const char* severity,
-                                                std::string_view label,
-                                                const std::string& value) const {
-  Labels labels{{"alertname", name}, {"severity", severity}, {"cluster", cluster_}};
-  if (!label.empty()) labels.set(std::string(label), value);
-  const auto node = label == "node" ? state_.nodes.find(value) : state_.nodes.end();
+Labels AvailabilityRules::Evaluation::labels_of(const char* name,
+                                                const std::string& subject) const {
+  Labels labels = builtin_labels(name, cluster_, subject);
+  const auto node = state_.nodes.find(text_in(labels, "node"));
   if (node != state_.nodes.end() && !node->second.info.zone.empty())
     labels.set("zone", node->second.info.zone);
   return labels;
 }
 
-void AvailabilityRules::Evaluation::add(Labels labels, WallTime since, std::string summary,
-                                        std::string description) {
+void AvailabilityRules::Evaluation::add(Labels labels, WallTime since, const std::string& summary,
+                                        const std::string& cause, const std::string& advice) {
   Alert& alert = alerts_.emplace_back();
   alert.muted = !muted_by(state_, labels).empty();
   alert.labels = std::move(labels);
-  alert.annotations = {{"summary", std::move(summary)}, {"description", std::move(description)}};
+  alert.annotations = builtin_texts(summary, cause, advice);
   alert.starts_at = std::min(since, now_);
 }
 
@@ -205,14 +172,15 @@ void AvailabilityRules::Evaluation::nodes() {
     if (!node.conditions.empty() &&
         std::chrono::abs(now_ - node.unhealthy_since) >= kUnhealthyFor &&
         is_harmful(state_, node, context_)) {
-      add(labels_of("NodeUnhealthy", "warning", "node", name), node.unhealthy_since + kUnhealthyFor,
+      add(labels_of("NodeUnhealthy", name), node.unhealthy_since + kUnhealthyFor,
           "node " + name + " is unhealthy",
           conditions_text(node.conditions) + "; it gets work only if no other node can take that");
     }
     if (node.state == NodeState::Left && node.maintenance == Maintenance::None &&
         now_ >= node.since + kLeftFor) {
-      add(labels_of("NodeLeft", "warning", "node", name), node.since + kLeftFor,
+      add(labels_of("NodeLeft", name), node.since + kLeftFor,
           "node " + name + " was shut down and has not come back",
+          "its agent left the cluster in order",
           ("start it; or if that is intended, `muster node cordon " + name)
               .append("` or `muster node forget " + name + "`")
               .append(has_data(state_, name) ? "; instances with data there now start without it"
@@ -239,10 +207,10 @@ void AvailabilityRules::Evaluation::renewals() {
         node->second.cut_off)
       continue;
     if (count++ == kAlertsOfRuleMax) return;
-    add(labels_of("NodeRenewalOverdue", "warning", "node", name), overdue,
+    add(labels_of("NodeRenewalOverdue", name), overdue,
         "the certificate of node " + name + " was not renewed",
-        "the node drops out of the cluster at " + utc_text(expires) +
-            "; `journalctl -u muster` on " + name + " says why the renewal fails");
+        "the node drops out of the cluster at " + utc_text(expires),
+        "`journalctl -u muster` on " + name + " says why the renewal fails");
   }
 }
 
@@ -254,15 +222,17 @@ void AvailabilityRules::Evaluation::masters() {
     const auto node = state_.nodes.find(name);
     if (node == state_.nodes.end() || node->second.state == NodeState::Alive) continue;
     missing.push_back(&node->second);
-    since = std::max(since, node->second.since + kMasterMissingFor);
+    const bool has_left = node->second.state == NodeState::Left;  // it may only be rebooting
+    since = std::max(since, node->second.since + (has_left ? kLeftFor : kMasterMissingFor));
   }
   if (voters < 3 || voters - missing.size() > voters / 2 + 1 || now_ < since) return;
   for (const NodeRecord* node : missing) {
     const NodeName& name = node->info.name;
-    add(labels_of("MasterRedundancyLost", "critical", "node", name), since,
+    add(labels_of("MasterRedundancyLost", name), since,
         "master " + name + " is missing, and no other may be lost",
         std::to_string(voters - missing.size()) + " of " + std::to_string(voters) +
-            " masters are left: one more loss ends the quorum; start " + name + ", or replace it");
+            " masters are left: one more loss ends the quorum",
+        "start " + name + ", or replace it");
   }
 }
 
@@ -278,35 +248,53 @@ void AvailabilityRules::Evaluation::unreachable() {
   }
   for (const auto& [name, one] : *context_.unreachable) {
     if (now_ < one.since + kUnreachableFor && !firing.contains(name)) continue;
-    add(labels_of("NodeUnreachable", "critical", "node", name), one.since + kUnreachableFor,
+    add(labels_of("NodeUnreachable", name), one.since + kUnreachableFor,
         one.has_expired ? "the certificate of node " + name + " has expired"
                         : "a port or protocol of node " + name + " is blocked",
-        one.why + (one.has_expired ? "" : "; check the firewall, and its journal"));
+        one.why, one.has_expired ? "" : "check the firewall, and its journal");
   }
 }
 
-void AvailabilityRules::Evaluation::down(std::map<std::string, Outage>& outages) {
+std::string AvailabilityRules::Evaluation::describe_outage(const WorkloadRecord& record,
+                                                           const OutageSeries& series,
+                                                           const AlertRecord* firing) const {
+  const bool serves = has_serving_instance(state_, record.spec);
+  if (firing != nullptr &&
+      (serves ? !is_down(state_, record) : is_restarting(state_, record.spec.name)))
+    return std::string(text_in(firing->annotations, "description"));
+  const Outage* last = last_outage(state_, record.spec.name);
+  const std::string why =
+      serves && last != nullptr ? last->cause : why_down(state_, record, context_);
+  return series.outages > 1 && serves ? "it fails again and again: " + why : why;
+}
+
+void AvailabilityRules::Evaluation::down(std::map<std::string, WallTime>& troubled,
+                                         WallTime began) {
   std::size_t count = 0;
-  for (auto next = outages.begin(); next != outages.end();) {
+  for (auto next = troubled.begin(); next != troubled.end();) {
     const auto entry = next++;
-    auto& [name, outage] = *entry;
-    const bool served = outage.served_since != WallTime{};
-    if (served && std::chrono::abs(now_ - outage.served_since) >= kServedFor) {
-      outages.erase(entry);
+    auto& [name, awaited_since] = *entry;
+    const WorkloadRecord& record = state_.workloads.at(name);
+    if (has_recovered(state_, record, now_)) {
+      troubled.erase(entry);
       continue;
     }
-    outage.since = std::min(outage.since, now_);  // the clock may have been set back
-    const bool due = !served && now_ >= outage.since + kDownFor;
-    if (!due && !outage.fires) continue;
+    awaited_since = std::min(awaited_since, now_);  // the clock may have been set back
+    const OutageSeries series = awaited_since == WallTime{}
+                                    ? series_of(state_, name, now_, began)
+                                    : OutageSeries{.down_for = now_ - awaited_since};
+    Labels labels = labels_of("WorkloadDown", name);
+    const auto known = state_.alerts.find(fingerprint(labels));
+    const AlertRecord* firing =
+        known == state_.alerts.end() || known->second.over ? nullptr : &known->second;
+    if (firing == nullptr && series.down_for < kDownFor) continue;
     if (count++ == kAlertsOfRuleMax) {
-      return add(labels_of("WorkloadDown", "critical", "", ""), now_, "more workloads are down",
-                 "`muster workloads` lists them");
+      return add(labels_of("WorkloadDown"), now_, "more workloads are down",
+                 "too many are down for an alert each", "`muster workloads` lists them");
     }
-    outage.fires = true;
-    if (!served && (outage.why.empty() || !is_restarting(state_, name)))
-      outage.why = why_down(state_, state_.workloads.at(name), context_);
-    add(labels_of("WorkloadDown", "critical", "workload", name), outage.since + kDownFor,
-        "workload " + name + " is down", outage.why);
+    add(std::move(labels),
+        firing != nullptr ? firing->starts_at : now_ - (series.down_for - kDownFor),
+        "workload " + name + " is down", describe_outage(record, series, firing));
   }
 }
 
@@ -318,7 +306,7 @@ void AvailabilityRules::Evaluation::blind(const std::set<InstanceId>& instances)
     if (first.size() == kAlertsOfRuleMax) break;
   }
   for (const auto& [workload, placement] : first) {
-    add(labels_of("ProbeBlind", "warning", "workload", placement->workload), now_,
+    add(labels_of("ProbeBlind", placement->workload), now_,
         "a probe of " + placement->workload + " cannot be run",
         "instance " + std::to_string(placement->instance) + " on " + placement->node + ", " +
             placement->status.blind + "; its health is unknown");
@@ -331,7 +319,7 @@ void AvailabilityRules::Evaluation::reverted(std::set<std::string>& workloads) {
   });
   for (const std::string& name : workloads) {
     const WorkloadRecord& record = state_.workloads.at(name);
-    add(labels_of("RolloutReverted", "warning", "workload", name), record.applied_at,
+    add(labels_of("RolloutReverted", name), record.applied_at,
         "a change of " + name + " was rolled back",
         record.roll.why + "; it runs revision " + std::to_string(record.roll.rollback_to) +
             " again; this ends with the next change, or after an hour");
@@ -342,29 +330,25 @@ void AvailabilityRules::follow_workload(const ClusterState& state, const std::st
                                         WallTime now, bool unseen) {
   const auto found = state.workloads.find(name);
   reverted_.erase(name);
-  if (found == state.workloads.end()) return void(outages_.erase(name));
+  if (found == state.workloads.end()) return void(troubled_.erase(name));
   const WorkloadRecord& record = found->second;
   if (record.roll.rollback_to != 0 && !record.roll.why.empty()) reverted_.insert(name);
-  if (!is_wanted(state, record)) return void(outages_.erase(name));
-  const auto known = outages_.find(name);
-  if (!is_served(state, record)) {
-    if (known != outages_.end()) return void(known->second.served_since = {});
-    outages_[name].since =
-        (unseen ? last_change(state, record, now) : now) - probed_in_vain(state, record);
-  } else if (known != outages_.end() && known->second.served_since == WallTime{}) {
-    known->second.served_since = now;
+  if (!is_wanted(state, record) || has_recovered(state, record, now))
+    return void(troubled_.erase(name));
+  WallTime& awaited_since = troubled_[name];
+  if (open_outage(state, name) != nullptr || !is_down(state, record)) {
+    awaited_since = {};
+  } else if (awaited_since == WallTime{}) {
+    awaited_since = unseen ? last_change(state, record, now) : now;
   }
 }
 
 // Keeps the alerts of the previous coordinator firing without interruption.
 void AvailabilityRules::resume_firing(const ClusterState& state, WallTime now) {
+  began_ = now;
   for (const auto& [id, record] : state.alerts) {
-    if (record.over || record.source != AlertSource::Cluster) continue;
-    const std::string name(text_in(record.labels, "workload"));
-    follow_workload(state, name, now, true);
-    const auto outage = outages_.find(name);
-    if (outage != outages_.end() && text_in(record.labels, "alertname") == "WorkloadDown")
-      outage->second.fires = true;
+    if (!record.over && record.source == AlertSource::Cluster)
+      follow_workload(state, std::string(text_in(record.labels, "workload")), now, true);
   }
 }
 
@@ -394,6 +378,7 @@ void AvailabilityRules::follow(const ClusterState& state, WallTime now) {
   if (followed_) {
     state.workloads.changes_since(state_.workloads, touch_key);
     state.unplaceable.changes_since(state_.unplaceable, touch_key);
+    state.outages.changes_since(state_.outages, touch_key);
     state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
       for (const Placement* placement : placements_on(state, (is != nullptr ? is : was)->first))
         touch(placement->workload);
@@ -406,6 +391,7 @@ void AvailabilityRules::follow(const ClusterState& state, WallTime now) {
   state_.placements = state.placements;
   state_.nodes = state.nodes;
   state_.unplaceable = state.unplaceable;
+  state_.outages = state.outages;
   if (!std::exchange(followed_, true)) resume_firing(state, now);
   sweep(state, now);
 }
@@ -421,7 +407,7 @@ void AvailabilityRules::evaluate(const ClusterState& state, WallTime now,
   evaluation.unreachable();
   evaluation.blind(blind_);
   evaluation.reverted(reverted_);
-  evaluation.down(outages_);
+  evaluation.down(troubled_, began_);
 }
 
 }  // namespace muster::alerting

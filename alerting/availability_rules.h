@@ -4,7 +4,6 @@
 // follow from the replicated state alone, so other components read them from the alert records.
 #pragma once
 
-#include <array>
 #include <functional>
 #include <map>
 #include <optional>
@@ -14,21 +13,12 @@
 #include <vector>
 
 #include "alerting/alert.h"
+#include "alerting/outage_series.h"
 #include "base/model/cluster_state.h"
-#include "base/model/unreachable.h"
+#include "base/serving/serving.h"
+#include "base/serving/unreachable.h"
 
 namespace muster::alerting {
-
-// User-defined rules may also use these names, because earlier releases did not reserve them.
-inline constexpr std::array<std::string_view, 16> kAvailabilityAlertNames{
-    "CheckFailed",        "CheckUnknown",         "CheckWarning",
-    "ComponentFailing",   "MasterRedundancyLost", "NodeLeft",
-    "NodeRenewalOverdue", "NodeUnhealthy",        "NodeUnreachable",
-    "ProbeBlind",         "ReceiverFailing",      "RolloutReverted",
-    "WorkloadDown",       "EndpointUnreachable",  "InstanceTakenOut",
-    "ServiceErrors"};
-
-inline constexpr std::chrono::seconds kDownFor{30};
 
 struct AvailabilityContext {  // Facts that only the coordinator knows. The pointers may be null.
   const CowMap<std::string, std::string>* waits = nullptr;  // failover::Plan::waits
@@ -37,12 +27,9 @@ struct AvailabilityContext {  // Facts that only the coordinator knows. The poin
   std::string_view own_interface{};  // the network interface of the coordinator's floating IP
   // Returns the serial number of the certificate that a node reports using; empty if unknown.
   std::function<std::string_view(const NodeName&)> serial_in_use{};
+  std::function<const std::vector<std::string>&(const ClusterState&, std::string_view service)>
+      workloads_of_service{};
 };
-
-// Whether the workload should have running instances at all times.
-[[nodiscard]] bool is_wanted(const ClusterState& state, const WorkloadRecord& record);
-// Whether an instance is ready and, as far as the masters know, reachable by its clients.
-[[nodiscard]] bool is_served(const ClusterState& state, const WorkloadRecord& record);
 
 // Whether the workload stops serving without a coordinator, because its leases expire.
 [[nodiscard]] bool stops_without_quorum(const WorkloadSpec& spec);
@@ -57,20 +44,9 @@ class AvailabilityRules {
   // Appends the firing alerts to `alerts`. Call on every change and once a second.
   void evaluate(const ClusterState& state, WallTime now, const std::string& cluster,
                 const AvailabilityContext& context, std::vector<Alert>& alerts);
-  // Whether, at the last evaluation, the workload was not served or had only just recovered.
-  [[nodiscard]] bool is_down(std::string_view workload) const {
-    return outages_.contains(std::string(workload));
-  }
 
  private:
   class Evaluation;
-  struct Outage {
-    WallTime since{};
-    // Zero if the workload is not served. A process that exits again at once is not a recovery.
-    WallTime served_since{};
-    bool fires = false;
-    std::string why{};
-  };
   void follow(const ClusterState& state, WallTime now);
   void resume_firing(const ClusterState& state, WallTime now);
   void sweep(const ClusterState& state, WallTime now);
@@ -78,11 +54,14 @@ class AvailabilityRules {
   void follow_workload(const ClusterState& state, const std::string& name, WallTime now,
                        bool unseen);
 
-  ClusterState state_;  // the nodes, workloads and placements of the previous evaluation
+  ClusterState state_;  // as of the previous evaluation; only the parts that follow() compares
   bool followed_ = false;
+  WallTime began_{};  // the first evaluation
   // The first workload that the initial scan has not read yet; nullopt once the scan is complete.
   std::optional<std::string> unswept_ = "";
-  std::map<std::string, Outage> outages_;
+  // The workloads that are down or have only just recovered. One that has yet to start has no
+  // outage on record, so the value is the start of that wait. It is 0 for the others.
+  std::map<std::string, WallTime> troubled_;
   std::set<std::string> reverted_;
   std::set<InstanceId> blind_;
 };

@@ -33,10 +33,10 @@ std::string vote_text(const CheckVote& vote) {
 Alert alert_of_check(const ClusterState& state, const std::string& cluster,
                      const CheckRecord& record, const CheckVote* vote, WallTime now) {
   const CheckSpec& spec = record.spec;
-  const CheckState level = vote != nullptr ? vote->state : record.state;
-  // A node may fail long after the check did, so its alert starts now. An alert that is already
-  // firing keeps its original start time.
-  Alert alert = check_alert_of(level, cluster, spec.severity, vote != nullptr ? now : record.since);
+  const CheckCondition condition = condition_of(record, now, vote);
+  const CheckState level = condition.state;
+  // An alert that is already firing keeps its original start time.
+  Alert alert = check_alert_of(level, cluster, spec.severity, condition.since);
   for (const auto& [name, value] : spec.labels) alert.labels.set(name, value);
   alert.labels.set("check", spec.name);
   if (!spec.workload.empty()) alert.labels.set("workload", spec.workload);
@@ -85,11 +85,13 @@ void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster
     const CheckRecord& record = checks_.at(name);
     if (is_in_maintenance(state, record.spec)) continue;
     const auto add = [&](const CheckVote* vote) {
-      const CheckState level = vote != nullptr ? vote->state : record.state;
-      if (!record.spec.depends_on.empty() &&
-          waits_for_dependency(state, observations, record, vote, now) &&
-          !is_firing(state, alert_of_check(state, cluster, record, vote, now)))
-        return;
+      const CheckCondition condition = condition_of(record, now, vote);
+      const CheckState level = condition.state;
+      // In planned downtime no alert starts. A silenced one would be sent when the silence ends.
+      const bool waits =
+          condition.is_planned || (!record.spec.depends_on.empty() &&
+                                   waits_for_dependency(state, observations, record, vote, now));
+      if (waits && !is_firing(state, alert_of_check(state, cluster, record, vote, now))) return;
       const std::size_t before = counts[level]++;
       if (before < kAlertsOfRuleMax)
         alerts.push_back(alert_of_check(state, cluster, record, vote, now));
@@ -98,6 +100,7 @@ void CheckAlerts::evaluate(const ClusterState& state, const std::string& cluster
           {"summary",
            "more checks are " +
                std::string(level == CheckState::Warning ? "in warning" : to_text(level))},
+          {"cause", "there are too many for an alert each"},
           {"description", "`muster checks` lists them"}};
     };
     if (!is_per_node(record.spec) || record.votes.empty()) {

@@ -89,18 +89,39 @@ bool has_run(const CheckRecord& record, const CheckObservations& observations, W
 
 }  // namespace
 
-const CheckRecord* failing_dependency(const ClusterState& state, const CheckRecord& record) {
+const CheckRecord* explaining_check(const ClusterState& state,
+                                    const CheckObservations& observations,
+                                    const CheckRecord& record, const CheckVote* vote) {
   const CheckRecord* furthest = nullptr;
   for (const CheckRecord* one : ancestors_of(state, record))
-    furthest = fails(*one) ? one : furthest;
+    furthest = explains(*one, observations, record, vote) ? one : furthest;
   return furthest;
+}
+
+std::vector<const WorkloadRecord*> workloads_behind(const ClusterState& state,
+                                                    const CheckRecord& record) {
+  std::vector<const WorkloadRecord*> workloads;
+  const auto add = [&](const std::string& name) {
+    const auto found = state.workloads.find(name);
+    if (found != state.workloads.end() && std::ranges::count(workloads, &found->second) == 0)
+      workloads.push_back(&found->second);
+  };
+  std::vector<const CheckRecord*> checks = ancestors_of(state, record);
+  checks.insert(checks.begin(), &record);
+  for (const CheckRecord* check : checks) {
+    add(check->spec.workload);
+    for (const std::string& name : check->spec.depends_on) {
+      if (!state.checks.contains(name)) add(name);
+    }
+  }
+  return workloads;
 }
 
 bool waits_for_dependency(const ClusterState& state, const CheckObservations& observations,
                           const CheckRecord& record, const CheckVote* vote, WallTime now) {
+  if (explaining_check(state, observations, record, vote) != nullptr) return true;
   return std::ranges::any_of(ancestors_of(state, record), [&](const CheckRecord* dependency) {
-    if (explains(*dependency, observations, record, vote) || now < record.since + kWaitMin)
-      return true;
+    if (now < record.since + kWaitMin) return true;
     if (now < record.since + kWaitMin + time_to_fail(dependency->spec.probe) &&
         !has_run(*dependency, observations, record.since, Run::Good))
       return true;

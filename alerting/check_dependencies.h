@@ -4,13 +4,22 @@
 // otherwise.
 #pragma once
 
+#include <vector>
+
 #include "base/model/cluster_state.h"
 
 namespace muster::alerting {
 
-// Returns the most distant failing check among the transitive dependencies, or null if none fails.
-[[nodiscard]] const CheckRecord* failing_dependency(const ClusterState& state,
-                                                    const CheckRecord& record);
+// Returns the most distant of the transitive dependencies whose failure explains the result, or
+// null if there is none.
+[[nodiscard]] const CheckRecord* explaining_check(const ClusterState& state,
+                                                  const CheckObservations& observations,
+                                                  const CheckRecord& record, const CheckVote* vote);
+
+// The workloads that the check depends on, also through other checks, and the workload whose
+// endpoint it probes. Nearest first.
+[[nodiscard]] std::vector<const WorkloadRecord*> workloads_behind(const ClusterState& state,
+                                                                  const CheckRecord& record);
 
 // Whether the check's alert must not fire yet, because a dependency is failing, may be about to
 // fail, or has only just recovered.

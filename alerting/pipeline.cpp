@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "alerting/builtin_alerts.h"
 #include "base/key_head.h"
 
 namespace muster::alerting {
@@ -108,6 +109,15 @@ void Pipeline::end(const std::string& id, WallTime at, Instant now) {
   tracked.resolved_at = now;
   if (!tracked.states.empty()) return touch(tracked);
   forget({id});
+}
+
+void Pipeline::leave_incidents(const std::string& id,
+                               const std::function<bool(std::uint64_t)>& is_shared) {
+  Tracked* const known = alerts_.edit(id);
+  if (known == nullptr) return;
+  for (NotificationState& state : known->states) {
+    if (flows_.at(state.flow).path.to->is_pager && is_shared(state.flow)) state = {state.flow};
+  }
 }
 
 void Pipeline::mute(const std::function<bool(const std::string&, const Alert&)>& muted) {
@@ -231,11 +241,28 @@ void Pipeline::release(Flow& flow) {
   forget(std::move(forgotten));
 }
 
+WallTime Pipeline::worth_telling_from(const Flow& flow, const Alert& alert) const {
+  if (flow.path.to->channel == Channel::Webhook) return {};
+  const Route& route = *flow.path.route;
+  const BuiltinAlert* builtin = builtin_of(alert);
+  const BuiltinAlert::Person person =
+      builtin != nullptr ? builtin->person : BuiltinAlert::Person::Waits;
+  if (person == BuiltinAlert::Person::Never)
+    return route.key.find(builtin->name) != std::string::npos ? WallTime{} : WallTime::max();
+  // An open incident must not close while one of its alerts is waiting.
+  const bool is_open = flow.path.to->is_pager && flow.accepted_at != WallTime{};
+  const bool has_wrong_clock = alert.starts_at > wall_ + kPersonWaits;
+  const bool waits = route.waits_by_default && person == BuiltinAlert::Person::Waits && !is_open &&
+                     !has_wrong_clock;
+  return waits ? alert.starts_at + kPersonWaits : WallTime{};
+}
+
 WallTime Pipeline::notifiable_from(const Flow& flow, const Tracked& tracked,
                                    const NotificationState& state) const {
   const Alert& alert = tracked.alert;
   if (alert.muted || state.retired) return WallTime::max();
-  if (flow.path.after == Duration{0}) return WallTime{};
+  const WallTime worth_telling = state.perhaps ? WallTime{} : worth_telling_from(flow, alert);
+  if (flow.path.after == Duration{0} || worth_telling == WallTime::max()) return worth_telling;
   if (state.perhaps) return alert.acknowledged_until;
   WallTime first = WallTime::max();
   bool anybody = false;

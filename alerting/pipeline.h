@@ -41,13 +41,16 @@ class Pipeline {
   Pipeline(const Pipeline&) = delete;
   Pipeline& operator=(const Pipeline&) = delete;
 
-  // What follows from these five is due with the next tick().
+  // What follows from these six is due with the next tick().
   // A new coordinator takes over who was told: nothing is announced again but what is not certain.
   void restore(const std::string& id, const AlertRecord& record, WallTime wall, Instant now);
   // It fires. One that comes and goes within group_wait is never told. One that is muted is told
   // when it is not any more; its end is told to whoever heard of it before.
   void put(const std::string& id, Alert alert);
   void end(const std::string& id, WallTime at, Instant now);
+  // Call before end(). The pagers of the flows for which `is_shared` is true get no resolved
+  // notification, because another sender has alerts in the same incident and will close it.
+  void leave_incidents(const std::string& id, const std::function<bool(std::uint64_t)>& is_shared);
   // Asks anew of each that fires.
   void mute(const std::function<bool(const std::string& id, const Alert&)>& muted);
   // Another document. Who gets an alert by the same way as before keeps what it was told; a new way
@@ -144,6 +147,8 @@ class Pipeline {
   void touch(const Tracked& tracked);
   void forget(std::vector<std::string> ids);
   void release(Flow& flow);  // drops resolved alerts that need no notification
+  // A person is not notified of a blip, nor of a mere event unless the route names it.
+  [[nodiscard]] WallTime worth_telling_from(const Flow& flow, const Alert& alert) const;
   // When it may first be told in this flow; WallTime::max(): not as things are.
   [[nodiscard]] WallTime notifiable_from(const Flow& flow, const Tracked& tracked,
                                          const NotificationState& state) const;

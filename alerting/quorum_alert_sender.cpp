@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "alerting/muting.h"
+#include "base/quantity.h"
 
 namespace muster::alerting {
 
@@ -16,8 +17,19 @@ void QuorumAlertSender::set(std::optional<Alert> alert, const ClusterState& stat
                             Instant now) {
   if (!alert) {
     if (forwarding_) forwarding_->end(firing_, wall, now);
+    pipeline_.leave_incidents(firing_, [&](std::uint64_t flow) {
+      return std::ranges::any_of(state.alerts, [&](const auto& one) {
+        return find_notification_record(one.second, flow) != nullptr;
+      });
+    });
     return pipeline_.end(std::exchange(firing_, {}), wall, now);
   }
+  // An incident that was open before may have been acknowledged, and would wake nobody.
+  const std::string incident = incident_of(*alert);
+  if (std::ranges::any_of(state.alerts, [&](const auto& one) {
+        return text_in(one.second.annotations, kIncident) == incident;
+      }))
+    alert->annotations.set(kIncident, incident + " at " + utc_text(alert->starts_at));
   firing_ = fingerprint(alert->labels);
   alert->muted = Muting(state, options_.config, options_.whole_match, wall).of(*alert).any();
   pipeline_.put(firing_, *alert);

@@ -1,7 +1,7 @@
-// Sends a master's QuorumLost alert, which cannot be replicated because there is no quorum.
+// Sends one alert that cannot be replicated, because there is no quorum.
 //
-// A core; one on each master. It uses the last alerting configuration and silences that this master
-// has.
+// A core. Each master has one for QuorumLost, with the last alerting configuration and silences
+// that it knows. A worker uses one to report the failure of the only master.
 #pragma once
 
 #include <optional>
@@ -20,11 +20,13 @@ class QuorumAlertSender {
       : options_(options), pipeline_(options) {}
 
   void configure(const DeliveryOptions& options);
-  // Pass nullopt if the alert is not firing. Call at least once a second while it is firing.
+  // Pass nullopt if the alert is not firing. Whether it is muted is decided in each call.
   void set(std::optional<Alert> alert, const ClusterState& state, WallTime wall, Instant now);
   void on_delivery(std::uint64_t id, const DeliveryOutcome& outcome, WallTime wall, Instant now);
   [[nodiscard]] std::vector<Deliver> tick(WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
+  // Whether the alert fires, or a receiver has yet to accept its resolved notification.
+  [[nodiscard]] bool has_pending() const { return pipeline_.tracked() != 0; }
 
  private:
   DeliveryOptions options_;

@@ -10,6 +10,7 @@
 #include "base/model/instance_index.h"
 #include "base/model/restart_escalation.h"
 #include "base/quantity.h"
+#include "base/serving/serving.h"
 
 namespace muster::alerting {
 namespace {
@@ -109,10 +110,9 @@ class Evaluation {
     return flapping_until(setbacks, options_.brakes, now_) > now_;
   }
   [[nodiscard]] std::string budget_text() const;
-  Alert& add(std::string name, std::string severity, WallTime since, std::string summary,
-             std::string description);
-  void add_each(const char* name, const char* severity, const Troubles& troubles, const char* what,
-                const char* remedy);
+  Alert& add(std::string_view name, WallTime since, const std::string& summary,
+             const std::string& cause, const std::string& advice = {});
+  void add_each(const char* name, const Troubles& troubles, const char* what, const char* remedy);
 
   const ClusterState& state_;
   WallTime now_;
@@ -121,13 +121,11 @@ class Evaluation {
   std::vector<Alert> alerts_;
 };
 
-Alert& Evaluation::add(std::string name, std::string severity, WallTime since, std::string summary,
-                       std::string description) {
+Alert& Evaluation::add(std::string_view name, WallTime since, const std::string& summary,
+                       const std::string& cause, const std::string& advice) {
   Alert alert;
-  alert.labels = {{"alertname", std::move(name)},
-                  {"severity", std::move(severity)},
-                  {"cluster", options_.cluster}};
-  alert.annotations = {{"summary", std::move(summary)}, {"description", std::move(description)}};
+  alert.labels = builtin_labels(name, options_.cluster);
+  alert.annotations = builtin_texts(summary, cause, advice);
   alert.starts_at = since;
   return alerts_.emplace_back(std::move(alert));
 }
@@ -138,21 +136,21 @@ void Evaluation::brake_engaged() {
   for (const auto& [name, node] : state_.nodes) {
     if (behind_brake(state_, name, node)) failed.push_back(name);
   }
-  add("BrakeEngaged", "critical", state_.brake->since,
+  add("BrakeEngaged", state_.brake->since,
       std::to_string(failed.size()) + " of " + std::to_string(state_.nodes.size()) +
           " nodes failed at once: their work is not moved",
-      "failed: " + joined(failed) +
-          "; the fault may be in the network, and their instances may still run; if the nodes are "
-          "dead, `muster brake release` has their work moved");
+      "failed: " + joined(failed),
+      "the fault may be in the network, and their instances may still run; if the nodes are "
+      "dead, `muster brake release` has their work moved");
 }
 
 void Evaluation::configuration_reverted() {
   const Rollout& rollout = state_.rollout;
   if (rollout.stage != Stage::Reverted) return;
-  add("ConfigurationReverted", "warning", rollout.step_at,
+  add("ConfigurationReverted", rollout.step_at,
       "version " + std::to_string(rollout.version) +
           " of the agents' configuration was rolled back",
-      rollout.why + "; this ends with the next `muster config put agents` or `revert agents`");
+      rollout.why, "this ends with the next `muster config put agents` or `revert agents`");
 }
 
 void Evaluation::coordinator_changed() {
@@ -172,11 +170,9 @@ void Evaluation::coordinator_changed() {
     const auto& [before, now] = names;
     std::string summary = "coordinator changed from " + before;
     summary.append(" to ").append(now);
-    std::string description = now + " was elected coordinator after ";
-    description.append(before).append(
-        "; this resolves by itself, look at `muster events` for the cause");
-    Alert& alert =
-        add("CoordinatorChanged", "warning", at, std::move(summary), std::move(description));
+    Alert& alert = add("CoordinatorChanged", at, summary,
+                       (now + " was elected coordinator after ").append(before),
+                       "this resolves by itself, look at `muster events` for the cause");
     alert.labels.set("from", before);
     alert.labels.set("to", now);
   }
@@ -188,9 +184,9 @@ void Evaluation::group_failed_over() {
     for (auto one = setbacks.rbegin(); one != setbacks.rend(); ++one)
       failovers.push_back(one->what);
     const WallTime since = setbacks.front().at;
-    Alert& alert = add("GroupFailedOver", "warning", since, "workload " + name + " failed over",
-                       joined(failovers) + "; look after the member that failed, then `muster " +
-                           "acknowledge workload " + name + "`");
+    Alert& alert =
+        add("GroupFailedOver", since, "workload " + name + " failed over", joined(failovers),
+            "look after the member that failed, then `muster acknowledge workload " + name + "`");
     alert.labels.set("workload", name);
   }
 }
@@ -201,10 +197,10 @@ void Evaluation::no_active_copy() {
   for (const auto& [name, inactive_since] : inactive_workloads(state_, candidates_)) {
     const WallTime since = after(inactive_since, options_.inactive_for);
     if (now_ < since && !firing.contains(name)) continue;
-    Alert& alert = add("NoActiveCopy", "critical", std::min(since, now_),
-                       "no instance of " + name + " is active",
-                       "none has been for " + duration_text(options_.inactive_for) +
-                           " or more; `muster workloads " + name + "` says what each waits for");
+    Alert& alert =
+        add("NoActiveCopy", std::min(since, now_), "no instance of " + name + " is active",
+            "none has been for " + duration_text(options_.inactive_for) +
+                " or more; `muster workloads " + name + "` says what each waits for");
     alert.labels.set("workload", name);
   }
 }
@@ -227,19 +223,18 @@ void Evaluation::jobs() {
           {job.next + kOverdue, "its run for " + utc_text(job.next) + " has not begun"});
     }
   }
-  add_each("JobFailed", "warning", failed, ", a job, has failed",
-           "; this ends with a run that succeeds");
-  add_each("JobLate", "warning", late, ", a job, is late", "; `muster job runs` shows details");
+  add_each("JobFailed", failed, ", a job, has failed", "this ends with a run that succeeds");
+  add_each("JobLate", late, ", a job, is late", "`muster job runs` shows details");
 }
 
 void Evaluation::on_release_failed() {
   for (const auto& [name, record] : candidates_.workloads()) {
     const BoxedOptional<FailedRelease>& failed = record->failed_release;
     if (!failed) continue;
-    add("OnReleaseFailed", "critical", failed->at,
+    add("OnReleaseFailed", failed->at,
         "workload " + name + ": onRelease has failed on " + failed->node,
-        failed->why + (failed->called_off ? "; the move is called off" : "") +
-            "; correct that, then run `muster acknowledge workload " + name + "`")
+        failed->why + (failed->called_off ? "; the move is called off" : ""),
+        "correct that, then run `muster acknowledge workload " + name + "`")
         .labels.set("workload", name);
   }
 }
@@ -252,8 +247,8 @@ void Evaluation::rollout_failed() {
       paused[name].push_back(
           {roll.progress_at, "revision " + std::to_string(record->revision) + ": " + roll.why});
   }
-  add_each("RolloutFailed", "critical", paused, ": its rollout cannot continue",
-           "; `muster rollout resume` or `revert`, or apply another spec");
+  add_each("RolloutFailed", paused, ": its rollout cannot continue",
+           "`muster rollout resume` or `revert`, or apply another spec");
 }
 
 std::string Evaluation::budget_text() const {
@@ -265,9 +260,10 @@ void Evaluation::node_flapping() {
   for (const auto& [name, node] : state_.nodes) {
     if (!flaps(node.setbacks)) continue;
     Alert& alert =
-        add("NodeFlapping", "warning", node.setbacks.back().at, "node " + name + " flaps",
-            "it has failed " + budget_text() + ": it is the last choice for instances until " +
-                "that is past, or `muster acknowledge node " + name + "`");
+        add("NodeFlapping", node.setbacks.back().at, "node " + name + " flaps",
+            "it has failed " + budget_text(),
+            "it is the last choice for instances until that is past, or `muster acknowledge node " +
+                name + "`");
     alert.labels.set("node", name);
     if (!node.info.zone.empty()) alert.labels.set("zone", node.info.zone);
   }
@@ -277,9 +273,9 @@ void Evaluation::workload_flapping() {
   for (const auto& [name, record] : candidates_.workloads()) {
     if (!flaps(record->setbacks)) continue;
     Alert& alert = add(
-        "WorkloadFlapping", "critical", record->setbacks.back().at, "workload " + name + " flaps",
-        "failures have moved it " + budget_text() + ": the next one does not, until that is " +
-            "past, or `muster acknowledge workload " + name + "`");
+        "WorkloadFlapping", record->setbacks.back().at, "workload " + name + " flaps",
+        "failures have moved it " + budget_text(),
+        "the next one does not, until that is past, or `muster acknowledge workload " + name + "`");
     alert.labels.set("workload", name);
   }
 }
@@ -291,7 +287,7 @@ void Evaluation::node_failed() {
     // One that was told stays, muted: its end would say that the node is back.
     if (behind_brake(state_, name, node) && !was_told(state_, labels)) continue;
     const std::vector<std::string> lost = lost_workloads(state_, name);
-    add("NodeFailed", "critical", node.since, "node " + name + " failed",
+    add("NodeFailed", node.since, "node " + name + " failed",
         "no member of the cluster reaches " + name + " since " + "it was declared failed; " +
             (lost.empty() ? std::string("no workload ran there")
                           : "workloads that ran there: " + joined(lost)) +
@@ -354,8 +350,8 @@ std::optional<Evaluation::Trouble> Evaluation::trouble_of(const Placement& place
                  where + "is " + std::string(to_text(phase)) + " and does not get ready" + why};
 }
 
-void Evaluation::add_each(const char* name, const char* severity, const Troubles& troubles,
-                          const char* what, const char* remedy) {
+void Evaluation::add_each(const char* name, const Troubles& troubles, const char* what,
+                          const char* remedy) {
   for (const auto& [workload, copies] : troubles) {
     WallTime since = copies.front().since;
     std::vector<std::string> texts;
@@ -363,8 +359,7 @@ void Evaluation::add_each(const char* name, const char* severity, const Troubles
       since = std::min(since, trouble.since);
       texts.push_back(trouble.text);
     }
-    Alert& alert =
-        add(name, severity, since, "workload " + workload + what, joined(texts) + remedy);
+    Alert& alert = add(name, since, "workload " + workload + what, joined(texts), remedy);
     alert.labels.set("workload", workload);
   }
 }
@@ -376,8 +371,8 @@ void Evaluation::address_conflict() {
     conflicts[copy->workload].push_back(
         {since_of(*copy), where_of(*copy) + "has it, but " + copy->status.address_conflict});
   }
-  add_each("AddressConflict", "warning", conflicts, ": another host answers for its floating IP",
-           "; remove the address from that host, or silence this if the network itself answers");
+  add_each("AddressConflict", conflicts, ": another host answers for its floating IP",
+           "remove the address from that host, or silence this if the network itself answers");
 }
 
 void Evaluation::workload_failing() {
@@ -392,7 +387,7 @@ void Evaluation::workload_failing() {
     if (!failing.contains(name) && lacks_ready_instances(state_, name))
       failing[name].push_back({now_, "not all of its instances are ready yet"});
   }
-  add_each("WorkloadFailing", "warning", failing, " is failing", "");
+  add_each("WorkloadFailing", failing, " is failing", "");
 }
 
 void Evaluation::workload_given_up() {
@@ -404,7 +399,7 @@ void Evaluation::workload_given_up() {
     if (!copy.given_up_on.empty()) text += ", and before that on " + joined(copy.given_up_on);
     over[copy.workload].push_back({since_of(copy), std::move(text)});
   }
-  add_each("WorkloadGivenUp", "critical", over, " is given up", "; apply or restart it to retry");
+  add_each("WorkloadGivenUp", over, " is given up", "apply or restart it to retry");
 }
 
 void Evaluation::workload_unplaceable() {
@@ -418,14 +413,14 @@ void Evaluation::workload_unplaceable() {
     const auto is_ready = [](auto* one) { return !one->lost && one->status.phase == Phase::Ready; };
     const auto ready = std::ranges::count_if(placements_of(state_, record.spec.name), is_ready);
     return static_cast<std::size_t>(ready) + maintained >= record.replicas() &&
-           is_served(state_, record);
+           has_serving_instance(state_, record.spec);
   };
   std::size_t count = 0;
   for (const auto& [workload, reasons] : state_.unplaceable) {
     const auto record = state_.workloads.find(workload);
     if (maintained != 0 && record != state_.workloads.end() && is_planned(record->second)) continue;
     if (count++ == kAlertsOfRuleMax) {
-      add("WorkloadUnplaceable", "critical", alerts_.back().starts_at,
+      add("WorkloadUnplaceable", alerts_.back().starts_at,
           "no node can take " + std::to_string(state_.unplaceable.size() - kAlertsOfRuleMax) +
               " more workloads",
           "`muster workloads` lists them");
@@ -435,8 +430,8 @@ void Evaluation::workload_unplaceable() {
     const WallTime since = event != marked.end()              ? event->second
                            : record != state_.workloads.end() ? record->second.applied_at
                                                               : WallTime{};
-    Alert& alert = add("WorkloadUnplaceable", "critical", since,
-                       "no node can take workload " + workload, joined(reasons));
+    Alert& alert =
+        add("WorkloadUnplaceable", since, "no node can take workload " + workload, joined(reasons));
     alert.labels.set("workload", workload);
   }
 }
@@ -480,10 +475,7 @@ std::string_view muted_by(const ClusterState& state, const Labels& labels) {
 }
 
 Labels node_failed_labels(const std::string& cluster, const NodeInfo& node) {
-  Labels labels{{"alertname", "NodeFailed"},
-                {"severity", "critical"},
-                {"cluster", cluster},
-                {"node", node.name}};
+  Labels labels = builtin_labels("NodeFailed", cluster, node.name);
   // To Alertmanager a label without a value is no label at all.
   if (!node.zone.empty()) labels.set("zone", node.zone);
   return labels;

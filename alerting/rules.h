@@ -4,43 +4,18 @@
 // goes on where the old one stopped.
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "alerting/alert.h"
+#include "alerting/builtin_alerts.h"
 #include "alerting/rule_candidates.h"
 #include "base/model/brakes.h"
 #include "base/model/cluster_state.h"
 
 namespace muster::alerting {
-
-// Every alert, its severities, and every label that an alert may have.
-inline constexpr std::array<std::string_view, 18> kAlertNames{"AddressConflict",
-                                                              "BrakeEngaged",
-                                                              "ConfigurationReverted",
-                                                              "CoordinatorChanged",
-                                                              "GroupFailedOver",
-                                                              "JobFailed",
-                                                              "JobLate",
-                                                              "NoActiveCopy",
-                                                              "NodeFailed",
-                                                              "NodeFlapping",
-                                                              "OnReleaseFailed",
-                                                              "PlannerSuspended",
-                                                              "QuorumLost",
-                                                              "RolloutFailed",
-                                                              "WorkloadFailing",
-                                                              "WorkloadFlapping",
-                                                              "WorkloadGivenUp",
-                                                              "WorkloadUnplaceable"};
-inline constexpr std::array<std::string_view, 2> kSeverities{"critical", "warning"};
-inline constexpr std::array<std::string_view, 3> kFreeTextLabels{"check", "component",
-                                                                 "integration"};
-inline constexpr std::array<std::string_view, 8> kAlertLabels{
-    "alertname", "cluster", "from", "node", "severity", "to", "workload", "zone"};
 
 // Of WorkloadUnplaceable and WorkloadDown. One more alert, without the label `workload`, stands for
 // the rest.
@@ -58,25 +33,8 @@ struct RuleOptions {
   Duration inactive_for = std::chrono::seconds(15);  // no copy is active, before it is an alert
 };
 
-// Everything that fires now, ordered by alertname, then by what it is about:
-//   AddressConflict     another host answers for a floating IP that an instance has
-//   BrakeEngaged        so many nodes have failed that their work is not moved
-//   ConfigurationReverted  a version of the agents' was taken back, and none was put since
-//   CoordinatorChanged  for a while after an election that changed the coordinator
-//   GroupFailedOver     a failure made another copy the active one, and nobody has acknowledged it
-//   JobFailed           its last run that has ended
-//   JobLate             a scheduled time was missed and no run has begun since, or one is overdue
-//   NoActiveCopy        for a while no copy is active of a workload that has_active()
-//   NodeFailed          a node's state is Failed, and BrakeEngaged does not stand for it
-//   NodeFlapping        its flap budget is spent
-//   OnReleaseFailed     the hook has failed, and nobody has acknowledged it
-//   RolloutFailed       it is paused, and not by an operator
-//   WorkloadFailing     a copy crash-loops, was refused by its node, does not get ready, was moved
-//                       for that and is not settled yet, or is a job that failed for good
-//   WorkloadFlapping    its flap budget is spent
-//   WorkloadGivenUp     a copy failed as often as it may, and nobody tries it again
-//   WorkloadUnplaceable a copy finds no node, unless the workload is served and lacks only the
-//                       instances of nodes in maintenance
+// Every alert of BuiltinAlert::Source::State that fires now, apart from QuorumLost; ordered by
+// alertname, then by what it is about. docs/reference/alerting.md says when each fires.
 // Time alone makes some of them begin and end: call it on every change and once a second. Who
 // does so hands in the same `known` each time, which changes nothing but the cost.
 [[nodiscard]] std::vector<Alert> evaluate(const ClusterState& state, WallTime now,
@@ -94,10 +52,15 @@ struct RuleOptions {
 [[nodiscard]] Alert planner_suspended(const std::string& cluster, const std::string& workload,
                                       std::string description, WallTime since);
 
+// QuorumLost fires when a master has had no leader for this long. A shorter time may be a blip of
+// its own link, while the other masters go on.
+inline constexpr std::chrono::seconds kLeaderlessFor = kPersonWaits;
 // What a master says of itself when it cannot reach a quorum. `master` is the node's name, and
-// `stopping` the result of workloads_needing_quorum() for its last state.
+// `stopping` the result of workloads_needing_quorum() for its last state. `is_alone`: there are
+// other masters, and it reaches none of them.
 [[nodiscard]] Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since,
-                                const std::vector<std::string>& stopping = {});
+                                const std::vector<std::string>& stopping = {},
+                                bool is_alone = false);
 [[nodiscard]] std::vector<std::string> workloads_needing_quorum(const ClusterState& state);
 
 }  // namespace muster::alerting

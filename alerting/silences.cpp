@@ -44,8 +44,11 @@ std::string doubt_of(const Matcher& matcher, const WholeMatch& whole_match) {
   }
   if (kind == MatchKind::NotEqual || kind == MatchKind::NotLike || kind == MatchKind::NotRegex)
     return {};
-  if (matcher.label == "alertname" && unless_among(kAvailabilityAlertNames, "").empty()) return {};
-  if (matcher.label == "alertname") return unless_among(kAlertNames, "is called ");
+  if (matcher.label == "alertname") {
+    std::vector<std::string_view> names;
+    for (const BuiltinAlert& one : builtin_alerts()) names.push_back(one.name);
+    return unless_among(names, "is called ");
+  }
   if (matcher.label == "severity") return unless_among(kSeverities, "has the severity ");
   const bool is_name =
       matcher.label != "zone" && kind == MatchKind::Equal && !matcher.value.empty();

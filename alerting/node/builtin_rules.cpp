@@ -1,5 +1,6 @@
 #include "alerting/node/builtin_rules.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace muster::alerting {
@@ -7,6 +8,8 @@ namespace {
 
 using namespace std::chrono_literals;
 using Rules = std::vector<NodeRule>;
+
+constexpr const char* kNodeRebooted = "NodeRebooted";
 
 Measure series(const char* name, Aggregation take = Aggregation::Last, Duration over = {}) {
   return {.series = name, .take = take, .over = over};
@@ -32,7 +35,8 @@ Condition exceeds(Measure of, Measure less, double by) {
 struct AlertWording {
   const char* unit;
   const char* summary;
-  const char* description;
+  const char* description;  // a statement, because it is shown as the cause
+  const char* remedy = nullptr;
 };
 void add(Rules& rules, const char* name, const char* severity, Duration pending_for,
          std::vector<Condition> conditions, AlertWording wording) {
@@ -46,6 +50,7 @@ void add(Rules& rules, const char* name, const char* severity, Duration pending_
        .annotations = {{"summary", wording.summary}, {"description", wording.description}},
        .unit = wording.unit,
        .missing_max = 5min});
+  if (wording.remedy != nullptr) rules.back().annotations.set("remedy", wording.remedy);
 }
 
 void add_load(Rules& rules) {
@@ -53,7 +58,7 @@ void add_load(Rules& rules) {
       {exceeds(series("cpu_busy", Aggregation::Mean, 5min),
                series("cpu_steal", Aggregation::Mean, 5min), 0.9)},
       {"ratio", "{{node}} has used {{value}} of its CPUs for 15 minutes",
-       "High CPU usage is not a fault, but it can increase the latency of workloads."});
+       "Its processes leave almost no CPU time idle, which can slow workloads down."});
   add(rules, "NodeSystemSaturation", "warning", 15min,
       {above(metric("node_load1"), 2,
              where(metric("node_cpu_seconds_total", Aggregation::Count), "mode", "idle"))},
@@ -61,7 +66,7 @@ void add_load(Rules& rules) {
        "Tasks wait for a CPU, or hang in the kernel (state D), for example on a disk or on NFS."});
   add(rules, "NodeMemoryHighUtilization", "warning", 15min, {above(series("memory_used"), 0.9)},
       {"ratio", "{{node}} has used {{value}} of its memory for 15 minutes",
-       "When memory runs out, the kernel's OOM killer terminates processes."});
+       "Little memory is left before the kernel's OOM killer terminates processes."});
   add(rules, "NodeMemoryMajorPagesFaults", "warning", 15min,
       {above(metric("node_vmstat_pgmajfault", Aggregation::Rate, 5min), 500)},
       {"", "{{node}} has {{value}} major page faults per second",
@@ -73,7 +78,8 @@ void add_load(Rules& rules) {
   add(rules, "NodeOOMKill", "warning", 0min,
       {above(metric("node_vmstat_oom_kill", Aggregation::Increase, 10min), 0)},
       {"", "The OOM killer terminated a process on {{node}}",
-       "The kernel log names the process (`journalctl -k`)."});
+       "The node or a cgroup on it ran out of memory.",
+       "`journalctl -k` on {{node}} names the process"});
   add(rules, "NodeDiskIOSaturation", "warning", 30min,
       {above(series("disk_queue:*", Aggregation::Mean, 5min), 10)},
       {"", "{{device}} of {{node}} has {{value}} requests waiting",
@@ -81,7 +87,7 @@ void add_load(Rules& rules) {
   add(rules, "NodeFileDescriptorLimit", "warning", 15min,
       {above(metric("node_filefd_allocated"), 0.8, metric("node_filefd_maximum"))},
       {"ratio", "{{node}} has used {{value}} of the kernel's file descriptors",
-       "At the limit, processes cannot open files or connections (fs.file-max)."});
+       "The number of open files and connections is close to fs.file-max."});
 }
 
 void add_filesystems(Rules& rules) {
@@ -103,23 +109,26 @@ void add_filesystems(Rules& rules) {
   add(rules, "NodeFilesystemSpaceFillingUp", "critical", 15min, left(kSpace, 0.15, 4h),
       {"ratio", "{{mountpoint}} of {{node}} will be full within four hours", kPrediction});
   add(rules, "NodeFilesystemAlmostOutOfSpace", "warning", 30min, left(kSpace, 0.05),
-      {"ratio", kLeft, "It is {{device}} ({{fstype}})."});
+      {"ratio", kLeft, "{{device}} ({{fstype}}) is almost full."});
   add(rules, "NodeFilesystemAlmostOutOfSpace", "critical", 5min, left(kSpace, 0.03),
-      {"ratio", kLeft, "It is {{device}} ({{fstype}}). A master that cannot write steps down."});
+      {"ratio", kLeft,
+       "{{device}} ({{fstype}}) is almost full. A master that cannot write steps down."});
   add(rules, "NodeFilesystemFilesFillingUp", "warning", 1h, left(kFiles, 0.4, 24h),
       {"ratio", "{{mountpoint}} of {{node}} will have no inode left within a day", kPrediction});
   add(rules, "NodeFilesystemAlmostOutOfFiles", "critical", 15min, left(kFiles, 0.03),
       {"ratio", "{{mountpoint}} of {{node}} has {{value}} of its inodes left",
-       "It is {{device}} ({{fstype}}); no file can be made without one."});
+       "{{device}} ({{fstype}}) has almost no room for more files."});
   add(rules, "NodeFilesystemReadOnly", "critical", 1min,
       {above(metric("node_filesystem_readonly"), 0),
        below(metric("node_filesystem_readonly", Aggregation::Min, 24h), 1)},
       {"", "{{mountpoint}} of {{node}} has become read-only",
-       "It is {{device}} ({{fstype}}). The kernel does that after an error (`journalctl -k`)."});
+       "{{device}} ({{fstype}}) was remounted read-only, as the kernel does after an error.",
+       "`journalctl -k` on {{node}} shows the error"});
   add(rules, "NodeFilesystemDeviceError", "warning", 15min,
       {above(metric("node_filesystem_device_error"), 0)},
       {"", "{{mountpoint}} of {{node}} does not answer",
-       "It is {{device}} ({{fstype}}); a common cause is an unreachable NFS server."});
+       "The size of {{device}} ({{fstype}}) cannot be read.",
+       "check the device, or the server of a network filesystem"});
 }
 
 void add_network(Rules& rules) {
@@ -127,30 +136,35 @@ void add_network(Rules& rules) {
     return above(metric(errors, Aggregation::Rate, 5min), 0.01,
                  metric(packets, Aggregation::Rate, 5min));
   };
-  constexpr const char* kCable = "Check the cable, the connector and the switch port.";
+  constexpr const char* kCable = "check the cable, the connector and the switch port";
   add(rules, "NodeNetworkReceiveErrs", "warning", 30min,
       {broken("node_network_receive_errs_total", "node_network_receive_packets_total")},
-      {"ratio", "{{device}} of {{node}} receives {{value}} broken packets", kCable});
+      {"ratio", "{{device}} of {{node}} receives {{value}} broken packets",
+       "The interface counts errors for more than 1% of the packets that it receives.", kCable});
   add(rules, "NodeNetworkTransmitErrs", "warning", 30min,
       {broken("node_network_transmit_errs_total", "node_network_transmit_packets_total")},
-      {"ratio", "{{device}} of {{node}} fails to send {{value}} of its packets", kCable});
+      {"ratio", "{{device}} of {{node}} fails to send {{value}} of its packets",
+       "The interface counts errors for more than 1% of the packets that it sends.", kCable});
   add(rules, "NodeBondingDegraded", "warning", 5min,
       {exceeds(metric("node_bonding_slaves"), metric("node_bonding_active"), 0)},
       {"", "The bond {{master}} of {{node}} lacks links",
-       "The next one that fails may cut the node off."});
+       "Not all links of the bond are up, so the next failure may cut the node off."});
   add(rules, "NodeHighNumberConntrackEntriesUsed", "warning", 5min,
       {above(metric("node_nf_conntrack_entries"), 0.75, metric("node_nf_conntrack_entries_limit"))},
       {"ratio", "{{node}} has used {{value}} of its conntrack table",
-       "When it is full, packets of new connections are dropped "
-       "(net.netfilter.nf_conntrack_max)."});
+       "The tracked connections are close to the limit at which new ones are dropped.",
+       "raise net.netfilter.nf_conntrack_max"});
 }
 
 void add_others(Rules& rules) {
   const Measure offset = metric("node_timex_offset_seconds");
   const Measure drift = metric("node_timex_offset_seconds", Aggregation::Slope, 5min);
   constexpr double kEpsilon = 1e-12;  // emulates the >= of the PromQL rule
+  constexpr const char* kTimeService =
+      "check that chrony or systemd-timesyncd runs on {{node}} and reaches a server";
   const AlertWording skew{"s", "The clock of {{node}} is {{value}} off, and is not converging",
-                          "Check the time synchronization service (chrony, systemd-timesyncd)."};
+                          "The clock's offset is more than 50 ms, and is not shrinking.",
+                          kTimeService};
   add(rules, "NodeClockSkewDetected", "warning", 10min,
       {above(offset, 0.05), above(drift, -kEpsilon)}, skew);
   add(rules, "NodeClockSkewDetected", "warning", 10min,
@@ -159,35 +173,38 @@ void add_others(Rules& rules) {
       {below(metric("node_timex_sync_status", Aggregation::Min, 5min), 1),
        above(metric("node_timex_maxerror_seconds"), 16 - kEpsilon)},
       {"", "The clock of {{node}} is not synchronized",
-       "Is a service that keeps the time (chrony, systemd-timesyncd) installed, and does it reach "
-       "a server?"});
+       "The kernel reports that no time service keeps the clock synchronized.", kTimeService});
   // The boot time also moves when the clock is set, so the uptime must be short too.
   const Measure boot = metric("node_boot_time_seconds");
-  add(rules, "NodeRebooted", "warning", 0min,
+  add(rules, kNodeRebooted, "warning", 0min,
       {{.of = metric("node_time_seconds"), .below = 900, .less = boot},
        exceeds(boot, metric("node_boot_time_seconds", Aggregation::Min, 24h), 30)},
-      {"s", "{{node}} has rebooted",
+      {"s", "{{node}} has rebooted without an orderly shutdown",
        "`journalctl -b -1 -e` shows how it went down. This alert ends 15 minutes after the boot."});
   add(rules, "NodeRAIDDegraded", "critical", 15min,
       {exceeds(metric("node_md_disks_required"), where(metric("node_md_disks"), "state", "active"),
                0)},
       {"", "The array {{device}} of {{node}} lacks disks",
-       "The array has no spare disk to rebuild on."});
+       "Fewer disks are active than the array requires."});
   add(rules, "NodeRAIDDiskFailure", "warning", 0min,
       {above(where(metric("node_md_disks"), "state", "failed"), 0)},
       {"", "A disk has failed in the array {{device}} of {{node}}",
-       "`mdadm --detail /dev/{{device}}` says which."});
+       "The kernel has marked a disk of the array as faulty.",
+       "`mdadm --detail /dev/{{device}}` on {{node}} says which"});
   add(rules, "NodeSystemdServiceFailed", "warning", 5min,
       {above(where(metric("node_systemd_unit_state"), "state", "failed"), 0)},
-      {"", "{{name}} of {{node}} has failed", "`systemctl status {{name}}` says why."});
+      {"", "{{name}} of {{node}} has failed", "systemd reports the unit as failed.",
+       "`systemctl status {{name}}` on {{node}} says why"});
   add(rules, "NodeSystemdServiceCrashlooping", "warning", 5min,
       {above(metric("node_systemd_service_restart_total", Aggregation::Increase, 15min), 2)},
       {"", "{{name}} of {{node}} was restarted {{value}} times in 15 minutes",
-       "`journalctl -u {{name}}` says why."});
+       "The service keeps exiting, and systemd restarts it.",
+       "`journalctl -u {{name}}` on {{node}} says why"});
   add(rules, "NodeTextFileCollectorScrapeError", "warning", 5min,
       {above(metric("node_textfile_scrape_error"), 0)},
       {"", "The textfile collector on {{node}} cannot read a file",
-       "The log of its agent names the file and the line."});
+       "A file in its directory is unreadable or malformed.",
+       "`journalctl -u muster` on {{node}} names the file and the line"});
 }
 
 }  // namespace
@@ -205,6 +222,13 @@ std::vector<NodeRule> all_rules(const NodeRules& nodes) {
   Rules rules = nodes.builtin ? builtin_rules() : Rules();
   rules.insert(rules.end(), nodes.rules.begin(), nodes.rules.end());
   return rules;
+}
+
+void drop_reboot_alert(const NodeRules& nodes, std::vector<AlertRecord>& firing) {
+  if (std::ranges::count(nodes.rules, kNodeRebooted, &NodeRule::alert) != 0) return;  // the user's
+  std::erase_if(firing, [](const AlertRecord& alert) {
+    return text_in(alert.labels, "alertname") == kNodeRebooted;
+  });
 }
 
 }  // namespace muster::alerting

@@ -16,4 +16,8 @@ namespace muster::alerting {
 // Returns the built-in rules, unless they are disabled, followed by the user's rules.
 [[nodiscard]] std::vector<NodeRule> all_rules(const NodeRules& nodes);
 
+// Removes the built-in NodeRebooted. Call it after an orderly reboot, which no metric distinguishes
+// from a crash. The rule must still be evaluated, because it compares with earlier boots.
+void drop_reboot_alert(const NodeRules& nodes, std::vector<AlertRecord>& firing);
+
 }  // namespace muster::alerting

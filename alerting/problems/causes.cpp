@@ -29,7 +29,8 @@ Trouble trouble_of(const ClusterState& state, const WorkloadSpec& spec, const Pl
   if (status.phase == Phase::Done) return status.failed ? Trouble::GivenUp : Trouble::None;
   if (instance.lost) return Trouble::None;
   if (cannot_start(status)) return Trouble::CannotStart;
-  if (status.paused || !is_reachable(state, spec, instance)) return Trouble::Unreachable;
+  if (status.paused || is_due_to_node(serving_of(state, spec, instance)))
+    return Trouble::Unreachable;
   const bool has_crashed = status.failures && !status.failures->last_exit.empty();
   const RuleOptions rules;
   const bool loops = has_crashed && instance.setbacks() >= rules.restarts_min &&
@@ -161,8 +162,8 @@ WorkloadCause Diagnosis::of_job() && {
 void Diagnosis::count(const Placement& instance) {
   const InstanceStatus& status = instance.status;
   const WorkloadSpec& spec = record_.spec;
-  const bool is_there = is_reachable(state_, spec, instance);
-  serves_ = serves_ || (is_there && is_serving(spec, status));
+  const Serving serving = serving_of(state_, spec, instance);
+  serves_ = serves_ || serving == Serving::Yes;
   const auto node = state_.nodes.find(instance.node);
   if (instance.lost && node != state_.nodes.end()) {
     changed_at_ = std::max(changed_at_, node->second.since);
@@ -173,7 +174,7 @@ void Diagnosis::count(const Placement& instance) {
   if (instance.wanted == Wanted::Run) {
     present_ += instance.lost ? 0 : 1;
     done_ += status.phase == Phase::Done && !status.failed ? 1 : 0;
-    cause_.ready += is_there && status.phase == Phase::Ready && !status.paused ? 1 : 0;
+    cause_.ready += can_serve(serving) ? 1 : 0;
   }
   const Trouble trouble = trouble_of(state_, spec, instance, now_);
   if (trouble <= trouble_) return;
@@ -214,12 +215,10 @@ WorkloadCause Diagnosis::of_service() && {
   changed_at_ = record_.applied_at;
   for (const Placement* instance : placements_of(state_, spec.name)) count(*instance);
   cause_.wanted = !has_instances(spec) ? 0 : spec.on_every_node ? present_ : record_.replicas();
-  cause_.is_down = !serves_ && is_wanted(state_, record_);
+  cause_.is_down = is_down(state_, record_);
   cause_.since = changed_at_;
   if (worst_ != nullptr) quote_worst();
-  const auto log = state_.outages.find(spec.name);
-  const Outage* outage =
-      cause_.is_down && log != state_.outages.end() ? log->second.open() : nullptr;
+  const Outage* outage = cause_.is_down ? open_outage(state_, spec.name) : nullptr;
   if (outage != nullptr) cause_.since = outage->from;
   const std::string instance = worst_ == nullptr ? "" : text_of(state_, spec, *worst_, trouble_);
   if (const WorkloadRollout& roll = record_.roll; roll.pause > Pause::Asked) {
@@ -230,6 +229,7 @@ WorkloadCause Diagnosis::of_service() && {
                                        roll.why);
   }
   if (record_.unmanaged) return {};
+  if (outage != nullptr && serves_) return as(Kind::FailsClients, outage->cause);
   if (trouble_ == Trouble::GivenUp)
     return as(given_up(state_, *worst_) == GivenUp::There ? Kind::Crashing : Kind::GivenUp,
               instance);

@@ -26,6 +26,7 @@ struct WorkloadCause {
     Unplaceable,
     NoActive,
     NotReady,
+    FailsClients,  // although its instances are ready
   };
   Kind kind = Kind::None;
   std::string text{};
@@ -40,7 +41,7 @@ struct WorkloadCause {
   bool may_be_planned = false;
   std::size_t ready = 0;
   std::size_t wanted = 0;
-  bool is_down = false;  // the workload should run, but no instance is serving
+  bool is_down = false;  // see muster::is_down()
 };
 
 // `waits` is failover::Plan::waits, and may be null.

@@ -27,8 +27,11 @@ void add_isolation(const Situation& situation, const Situation::Isolation& isola
                   : isolation.why.empty() ? "no coordinator answers " + self
                                           : isolation.why;
   if (isolation.is_quorum_lost) {
-    problem.title = "no quorum";
-    problem.impact = "nothing fails over, and no change is accepted";
+    // The masters that this agent misses may have a quorum among themselves.
+    const bool is_alone = missing != 0 && missing + 1 == voters &&
+                          std::ranges::count(situation.voters, self, &Situation::Voter::name) != 0;
+    problem.title = self + (is_alone ? " reaches no other master" : " reaches no quorum");
+    problem.impact = "without a quorum nothing fails over, and no change is accepted";
     problem.remedy =
         "start the missing masters, or repair the network between them; if most are lost for "
         "good, see `muster help recover`";

@@ -57,10 +57,7 @@ void ComponentAlerts::evaluate(const ClusterState& state, const std::string& clu
   for (const auto& [integration, one] : receivers_) {
     if (now < one.since + kRefusingFor) continue;
     Alert& alert = alerts.emplace_back();
-    alert.labels = {{"alertname", "ReceiverFailing"},
-                    {"severity", "critical"},
-                    {"cluster", cluster},
-                    {"integration", integration}};
+    alert.labels = builtin_labels("ReceiverFailing", cluster, integration);
     alert.annotations = {
         {"summary", "notifications to " + one.receiver + " fail"},
         {"description", std::string(integration).append(": ").append(one.problem)}};

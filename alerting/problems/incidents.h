@@ -1,5 +1,5 @@
 // Turns cluster alerts into incidents. An alert keeps firing until recovery is observed, names its
-// current cause, and joins the incident of a node failure that caused it.
+// current cause, and joins the incident of what has caused it.
 //
 // A core; one for each term of a coordinator. All of its lasting state is in the alert records.
 #pragma once
@@ -15,15 +15,11 @@
 
 namespace muster::alerting {
 
-// Node failures at most this far apart form one incident, such as the loss of a rack.
-inline constexpr std::chrono::seconds kFailTogetherWithin{15};
-
 class Incidents {
  public:
-  // `alerts` holds all alerts that the rules have found. Pre: `availability` has just evaluated
-  // `state`.
-  void complete(const ClusterState& state, const AvailabilityRules& availability,
-                const AvailabilityContext& context, WallTime now, std::vector<Alert>& alerts);
+  // `alerts` holds all alerts that the rules have found.
+  void complete(const ClusterState& state, const AvailabilityContext& context, WallTime now,
+                std::vector<Alert>& alerts);
 
  private:
   CowMap<std::string, AlertRecord> records_;  // as of the previous call
@@ -31,6 +27,7 @@ class Incidents {
 };
 
 // Whether the alert's rule no longer matches, but its subject has not been seen to recover.
-[[nodiscard]] bool awaits_recovery(const ClusterState& state, const AlertRecord& record);
+[[nodiscard]] bool awaits_recovery(const ClusterState& state, const AlertRecord& record,
+                                   WallTime now);
 
 }  // namespace muster::alerting

@@ -4,7 +4,7 @@
 
 #include "alerting/availability_rules.h"
 #include "alerting/problems/causes.h"
-#include "alerting/problems/incidents.h"
+#include "alerting/problems/incident_names.h"
 #include "alerting/problems/problem_list.h"
 #include "base/model/fitness.h"
 #include "base/quantity.h"

@@ -77,6 +77,7 @@ struct Situation {
   std::vector<NodeName> unregistered{};  // alive in gossip for a while, but not in `state`
   const AlertingConfig* config = nullptr;
   WholeMatch whole_match{};
+  CheckObservations check_observations{};
 };
 
 // Returns one problem for each cause. Outages come first, then problems that disable muster, then

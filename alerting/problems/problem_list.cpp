@@ -1,64 +1,28 @@
 #include "alerting/problems/problem_list.h"
 
 #include <algorithm>
-#include <array>
 #include <tuple>
+
+#include "alerting/builtin_alerts.h"
 
 namespace muster::alerting {
 namespace {
 
-struct ExplainedAlert {
-  std::string_view name;
-  std::string_view kind;   // the kind of subject whose problem the alert reports
-  std::string_view label;  // the label that names the subject
-};
-constexpr std::array kExplainedAlerts{
-    ExplainedAlert{"BrakeEngaged", "brake", ""},
-    ExplainedAlert{"CheckFailed", "check", "check"},
-    ExplainedAlert{"CheckUnknown", "check", "check"},
-    ExplainedAlert{"CheckWarning", "check", "check"},
-    ExplainedAlert{"CoordinatorChanged", "node", "from"},
-    ExplainedAlert{"EndpointUnreachable", "workload", "workload"},
-    ExplainedAlert{"GroupFailedOver", "workload", "workload"},
-    ExplainedAlert{"InstanceTakenOut", "workload", "workload"},
-    ExplainedAlert{"JobFailed", "workload", "workload"},
-    ExplainedAlert{"MasterRedundancyLost", "node", "node"},
-    ExplainedAlert{"NoActiveCopy", "workload", "workload"},
-    ExplainedAlert{"NodeFailed", "node", "node"},
-    ExplainedAlert{"NodeFlapping", "node", "node"},
-    ExplainedAlert{"NodeLeft", "node", "node"},
-    ExplainedAlert{"NodeUnhealthy", "node", "node"},
-    ExplainedAlert{"NodeUnreachable", "node", "node"},
-    ExplainedAlert{"QuorumLost", "quorum", ""},
-    ExplainedAlert{"ReceiverFailing", "receiver", "integration"},
-    ExplainedAlert{"RolloutFailed", "workload", "workload"},
-    ExplainedAlert{"WorkloadDown", "workload", "workload"},
-    ExplainedAlert{"WorkloadFailing", "workload", "workload"},
-    ExplainedAlert{"WorkloadFlapping", "workload", "workload"},
-    ExplainedAlert{"WorkloadGivenUp", "workload", "workload"},
-    ExplainedAlert{"WorkloadUnplaceable", "workload", "workload"},
-};
-
 ClusterProblem* explanation_of(const Alert& alert, ProblemList& list) {
-  if (alert.source != AlertSource::Cluster) return nullptr;
-  const std::string_view name = text_in(alert.labels, "alertname");
-  if (name == "ComponentFailing") {
-    return list.explaining("component", std::string(text_in(alert.labels, "node"))
-                                            .append(" ")
-                                            .append(text_in(alert.labels, "component")));
-  }
-  const auto* rule = std::ranges::find(kExplainedAlerts, name, &ExplainedAlert::name);
-  return rule == kExplainedAlerts.end()
-             ? nullptr
-             : list.explaining(rule->kind, text_in(alert.labels, rule->label));
+  const BuiltinAlert* builtin = builtin_of(alert);
+  if (builtin == nullptr || builtin->incident == BuiltinAlert::Incident::Alone) return nullptr;
+  std::string name(text_in(alert.labels, builtin->subject.label));
+  if (builtin->subject == BuiltinAlert::kComponent)
+    name.insert(0, " ").insert(0, text_in(alert.labels, "node"));
+  return list.explaining(builtin->subject.kind, name);
 }
 
 // An election is only a note, not a problem. So is an alert that always fires, such as a watchdog.
 Severity severity_of(const Alert& alert) {
   const std::string_view severity = text_in(alert.labels, "severity");
+  const BuiltinAlert* builtin = builtin_of(alert);
   if (severity == "info" || severity == "none" ||
-      (alert.source == AlertSource::Cluster &&
-       text_in(alert.labels, "alertname") == "CoordinatorChanged"))
+      (builtin != nullptr && builtin->person == BuiltinAlert::Person::Never))
     return Severity::Note;
   return severity == "critical" ? Severity::Critical : Severity::Warning;
 }
@@ -79,9 +43,12 @@ ClusterProblem& add_alert(const Situation::Firing& firing, ProblemList& list) {
       problem.subject.name != text_in(alert.labels, "cluster"))
     problem.impact = name + " on " + problem.subject.name;
   problem.subject.note = problem.title;
-  problem.cause = shortened(text_in(alert.annotations, "description"), 2 * kCauseBytesMax);
+  const char* cause = alert.annotations.contains("cause") ? "cause" : "description";
+  problem.cause = shortened(text_in(alert.annotations, cause), 2 * kCauseBytesMax);
   problem.output = shortened(text_in(alert.annotations, "output"));
-  problem.remedy = "`muster why alert " + firing.id + "` says what led to it";
+  problem.remedy = shortened(text_in(alert.annotations, "remedy"));
+  if (problem.remedy.empty())
+    problem.remedy = "`muster why alert " + firing.id + "` says what led to it";
   const std::string key = "alert " + name + " " + std::string(to_text(problem.severity));
   return list.share(key, std::move(problem),
                     [&](const std::string& number) { return number + " " + name + " alerts"; });

@@ -1,9 +1,8 @@
-// Finds the problems of workloads and checks.
+// Finds the problems of workloads.
 #include <algorithm>
 #include <set>
 
 #include "alerting/availability_rules.h"
-#include "alerting/check_dependencies.h"
 #include "alerting/problems/causes.h"
 #include "alerting/problems/problem_list.h"
 #include "alerting/rules.h"
@@ -45,6 +44,9 @@ ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
     case Kind::NoActive:
       return as("workload-inactive", "no instance of " + name + " is active",
                 "`muster workloads " + name + "` says what each instance waits for");
+    case Kind::FailsClients:
+      return as("workload-fails-clients", name + " is ready, but fails its clients",
+                "`muster workloads " + name + "` has the figures of each instance; " + logs);
     case Kind::None:
     case Kind::NodeLost:
     case Kind::NotReady: break;
@@ -192,61 +194,6 @@ void add_workloads(const Situation& situation, ProblemList& list) {
   for (const auto& [name, record] : situation.state.workloads) {
     problems.add(record);
     problems.add_notes(record);
-  }
-}
-
-void add_checks(const Situation& situation, ProblemList& list) {
-  std::map<std::string, const CheckRecord*> dependent;  // by check: the failing dependency
-  for (const auto& [name, record] : situation.state.checks) {
-    const CheckSpec& spec = record.spec;
-    if (!record.has_result() || record.state == CheckState::Passing ||
-        is_in_maintenance(situation.state, spec))
-      continue;
-    if (const CheckRecord* cause = record.state == CheckState::Warning
-                                       ? nullptr
-                                       : failing_dependency(situation.state, record)) {
-      dependent.emplace(name, cause);
-      continue;
-    }
-    const bool fails = record.state == CheckState::Failing;
-    const bool warns = record.state == CheckState::Warning;
-    const auto nodes = static_cast<std::size_t>(
-        std::ranges::count_if(record.votes, [state = record.state](const CheckVote& vote) {
-          return !vote.absent && vote.state == state;
-        }));
-    if (nodes == 0 && !record.votes.empty() && !fails) {  // the check's nodes are down
-      if (ClusterProblem* owner = list.explaining("node", record.votes.front().node))
-        list.explain("check", name, *owner);
-      if (is_per_node(spec)) continue;
-    }
-    const std::string target = shortened(target_of(spec.probe));
-    const bool is_planned = is_within(record.planned, situation.now);
-    ClusterProblem& problem =
-        list.add({.kind = fails   ? "check-failing"
-                          : warns ? "check-warning"
-                                  : "check-unknown",
-                  .subject = {"check", name},
-                  .severity = spec.severity == "info" || is_planned  ? Severity::Note
-                              : fails && spec.severity == "critical" ? Severity::Critical
-                                                                     : Severity::Warning,
-                  .title = "check " + name +
-                           (fails   ? " is failing"
-                            : warns ? " has a warning"
-                                    : " cannot be run") +
-                           (is_planned ? " during planned downtime" : ""),
-                  .impact = nodes == 0 ? "" : "on " + counted(nodes, "node"),
-                  .cause = find_cause(record),
-                  .remedy = (target.empty() ? "" : "look at " + target + "; ")
-                                .append("`muster checks " + name + "` shows what each node saw"),
-                  .since = record.since});
-    list.explain("check", name, problem);
-  }
-  for (auto [name, cause] : dependent) {
-    while (dependent.contains(cause->spec.name)) cause = dependent.at(cause->spec.name);
-    ClusterProblem* problem = list.explaining("check", cause->spec.name);
-    if (problem == nullptr) continue;
-    problem->affected.push_back({"check", name, "depends on it"});
-    list.explain("check", name, *problem);
   }
 }
 

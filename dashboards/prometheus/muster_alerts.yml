@@ -43,7 +43,7 @@ groups:
           summary: "The cluster {{ $labels.cluster }} elected a coordinator {{ $value }} times in 15 minutes"
           description: >-
             Check the masters for slow disks or a slow network. `muster masters` shows the reason for the last election.
-      - alert: MusterNoMasterToLose # the built-in MasterRedundancyLost; quiet while all missing masters are in maintenance
+      - alert: MusterNoMasterToLose # like MasterRedundancyLost; quiet while all missing masters are in maintenance
         expr: |
           cluster:muster_masters_spare:count < 1 and cluster:muster_masters_voting:count > 2
             and on (cluster) (

@@ -26,13 +26,33 @@ struct AvailabilityRulesTest : testing::Test {
     placement.node = "n1";
     placement.status.phase = phase;
     placement.status.why = "exit 3";
+    // What OutageFinder would record.
+    const bool is_open = open_outage(state, "web") != nullptr;
+    if (phase == Phase::Ready && is_open) state.outages["web"].outages.back().until = now;
+    if (phase == Phase::Ready) state.outages["web"];
+    if (phase != Phase::Ready && !is_open && state.outages.contains("web"))
+      state.outages["web"].outages.push_back({now, {}, "exit 3", reason});
+  }
+  // Returns what fires at the end of an outage that follows a time of service.
+  std::string cycle(WallTime::duration up, WallTime::duration down) {
+    web(Phase::Ready);
+    firing_after(0s);
+    firing_after(up);
+    web(Phase::Backoff);
+    return firing_after(down);
   }
   std::string firing_after(WallTime::duration time) {
     now += time;
     alerts.clear();
     rules.evaluate(state, now, "c", context, alerts);
     std::string names;
-    for (const Alert& alert : alerts) names += text_in(alert.labels, "alertname");
+    state.alerts = {};
+    for (const Alert& alert : alerts) {
+      names += text_in(alert.labels, "alertname");
+      AlertRecord record = record_of(alert);
+      record.source = AlertSource::Cluster;
+      state.alerts.put(fingerprint(alert.labels), record);
+    }
     return names;
   }
 
@@ -42,20 +62,55 @@ struct AvailabilityRulesTest : testing::Test {
   AvailabilityRules rules;
   WallTime now = kBegan;
   std::vector<Alert> alerts;
+  OutageReason reason = OutageReason::Failure;
 };
 
 TEST_F(AvailabilityRulesTest, WorkloadDownFiresAfter30SecondsDespiteBriefReadiness) {
-  for (int i = 0; i < 3; ++i) {
-    web(Phase::Ready);
-    EXPECT_EQ(firing_after(i == 0 ? 0s : 9s), "");
-    web(Phase::Backoff);
-    EXPECT_EQ(firing_after(1s), "");
-  }
-  EXPECT_EQ(firing_after(10s), "WorkloadDown");
+  EXPECT_EQ(cycle(1s, 10s), "");
+  EXPECT_EQ(cycle(1s, 19s), "");
+  EXPECT_EQ(firing_after(1s), "WorkloadDown");
   EXPECT_EQ(alerts.at(0).annotations.at("description"), "instance 1 on n1 is in backoff: exit 3");
   web(Phase::Ready);
   EXPECT_EQ(firing_after(1s), "WorkloadDown");
   EXPECT_EQ(firing_after(5s), "");
+}
+
+TEST_F(AvailabilityRulesTest, ShortOutagesAddUpAndTheAlertOutlastsTheirPauses) {
+  for (int i = 0; i < 9; ++i) EXPECT_EQ(cycle(20s, 3s), "");
+  EXPECT_EQ(cycle(20s, 3s), "WorkloadDown");
+  web(Phase::Ready);
+  EXPECT_EQ(firing_after(39s), "WorkloadDown");
+  EXPECT_EQ(firing_after(1s), "");
+  EXPECT_EQ(cycle(3min, 29s), "") << "a new series";
+}
+
+TEST_F(AvailabilityRulesTest, AnOutageThatWasResolvedDoesNotCountAgain) {
+  EXPECT_EQ(cycle(1s, 40s), "WorkloadDown");
+  EXPECT_EQ(cycle(1min, 1s), "");
+  EXPECT_EQ(cycle(1min, 28s), "");
+  EXPECT_EQ(firing_after(1s), "WorkloadDown");
+}
+
+TEST_F(AvailabilityRulesTest, PlannedStopsDoNotAddUpButOneThatLastsFires) {
+  reason = OutageReason::PlannedStop;
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(cycle(20s, 25s), "");
+  now += 1min;
+  rules = {};
+  EXPECT_EQ(firing_after(0s), "") << "the only master was rebooted with it";
+  EXPECT_EQ(firing_after(30s), "WorkloadDown");
+}
+
+TEST_F(AvailabilityRulesTest, PlannedDowntimeDoesNotCount) {
+  state.outages["web"].planned = {{now, now + 10min}};
+  EXPECT_EQ(cycle(1s, 10min + 28s), "");
+  EXPECT_EQ(firing_after(1s), "WorkloadDown");
+}
+
+TEST_F(AvailabilityRulesTest, AWorkloadThatNeverStartsIsDownAfter30Seconds) {
+  web(Phase::Running);
+  EXPECT_EQ(firing_after(0s), "");
+  EXPECT_EQ(firing_after(29s), "");
+  EXPECT_EQ(firing_after(1s), "WorkloadDown");
 }
 
 TEST_F(AvailabilityRulesTest, ANewCoordinatorReadsManyWorkloadsInSeveralEvaluations) {
@@ -69,19 +124,19 @@ TEST_F(AvailabilityRulesTest, ANewCoordinatorReadsManyWorkloadsInSeveralEvaluati
   EXPECT_EQ(firing_after(1s), "WorkloadDown");
   EXPECT_EQ(alerts.at(0).starts_at, kBegan + kDownFor);
 
-  AlertRecord firing = record_of(alerts.at(0));
-  firing.source = AlertSource::Cluster;
-  state.alerts.put(fingerprint(firing.labels), firing);
   rules = {};
   EXPECT_EQ(firing_after(1s), "WorkloadDown") << "what fires goes on without a break";
 }
 
-TEST_F(AvailabilityRulesTest, AStoppedMasterRaisesAlertsAfterOneAndTenMinutes) {
-  state.nodes["n2"].state = NodeState::Left;
+TEST_F(AvailabilityRulesTest, AFailedMasterIsMissedAfterAMinuteAndAStoppedOneAfterTen) {
+  state.nodes["n2"].state = NodeState::Failed;
   state.nodes["n2"].since = now;
   EXPECT_EQ(firing_after(59s), "");
   EXPECT_EQ(firing_after(1s), "MasterRedundancyLost");
-  EXPECT_EQ(firing_after(9min), "MasterRedundancyLostNodeLeft");
+  state.nodes["n2"].state = NodeState::Left;
+  state.nodes["n2"].since = now;
+  EXPECT_EQ(firing_after(10min - 1s), "");
+  EXPECT_EQ(firing_after(1s), "MasterRedundancyLostNodeLeft");
   state.nodes["n2"].maintenance = Maintenance::Cordoned;
   EXPECT_EQ(firing_after(1s), "MasterRedundancyLost");
   EXPECT_TRUE(alerts.at(0).muted);

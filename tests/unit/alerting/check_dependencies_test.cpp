@@ -3,6 +3,9 @@
 
 #include <gtest/gtest.h>
 
+#include "alerting/check_alerts.h"
+#include "alerting/problems/problem.h"
+
 namespace muster::alerting {
 namespace {
 
@@ -62,7 +65,8 @@ TEST_F(CheckDependencies, AGatewayThatFailsLaterAndRecoversEarlierExplainsTheFai
   EXPECT_TRUE(waits_after(60s));
   set("gateway", CheckState::Failing, start + 65s);
   EXPECT_TRUE(waits_after(1h));
-  EXPECT_EQ(failing_dependency(state, state.checks.at("shop")), &state.checks.at("gateway"));
+  EXPECT_EQ(explaining_check(state, observations, state.checks.at("shop"), nullptr),
+            &state.checks.at("gateway"));
   set("gateway", CheckState::Passing, start + 1h);
   state.checks["gateway"].outages = {{start + 65s, start + 1h}};
   EXPECT_TRUE(waits_after(1h + 60s));
@@ -89,6 +93,42 @@ TEST_F(CheckDependencies, AGatewayThatFailsOnOneNodeDoesNotExplainAFailureOnThre
   EXPECT_FALSE(waits_after(5min));
   state.checks["gateway"].votes.push_back({"n2", CheckState::Failing});
   EXPECT_TRUE(waits_after(5min));
+}
+
+TEST_F(CheckDependencies, AFailureOnAnotherNodeThanTheGatewaysIsAProblemOfItsOwn) {
+  set("gateway", CheckState::Failing, start);
+  for (const char* name : {"gateway", "shop"}) {
+    state.checks[name].spec.on_every_node = true;
+    state.checks[name].votes = {{"n1", CheckState::Failing, "no route"}};
+    observations[observation_key(name, "n2")].report.decided = true;
+  }
+  state.checks["shop"].votes.push_back({"n2", CheckState::Failing, "no licence"});
+  Situation situation{state, start + 5min};
+  situation.check_observations = observations;
+  std::map<std::string, std::string> causes;
+  for (const ClusterProblem& one : find_problems(situation)) {
+    for (const ProblemSubject& other : one.affected)
+      causes[other.name + " " + other.note] = one.cause;
+    if (one.subject.kind == "check") causes[one.subject.name] = one.cause;
+  }
+  EXPECT_EQ(causes,
+            (std::map<std::string, std::string>{{"gateway", "n1: no route"},
+                                                {"shop depends on it on n1", "n1: no route"},
+                                                {"shop", "n2: no licence"}}));
+  std::vector<Alert> alerts;
+  CheckAlerts().evaluate(state, "", situation.now, alerts, observations);
+  ASSERT_EQ(alerts.size(), 2U);
+  EXPECT_EQ(alerts.back().labels.at("node"), "n2");
+}
+
+TEST_F(CheckDependencies, AWorkloadIsFoundThroughChecksUnlessACheckHasItsName) {
+  state.workloads["switch"].spec.name = "switch";
+  state.workloads["db"].spec.name = "db";
+  state.checks["gateway"].spec.depends_on = {"deleted", "db"};
+  const std::vector<const WorkloadRecord*> behind =
+      workloads_behind(state, state.checks.at("shop"));
+  ASSERT_EQ(behind.size(), 1U);
+  EXPECT_EQ(behind.front()->spec.name, "db");
 }
 
 }  // namespace

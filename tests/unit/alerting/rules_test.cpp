@@ -322,7 +322,8 @@ TEST_F(RulesTest, EveryAlertAndLabelIsAmongThoseThatAreListed) {
     severities.insert(alert.labels.at("severity"));
     for (const auto& [label, value] : alert.labels) labels.emplace(label);
   }
-  EXPECT_TRUE(std::equal(names.begin(), names.end(), kAlertNames.begin(), kAlertNames.end()));
+  for (const BuiltinAlert& one : builtin_alerts())
+    EXPECT_EQ(names.contains(one.name), one.source != BuiltinAlert::Source::SharedName) << one.name;
   EXPECT_TRUE(std::equal(labels.begin(), labels.end(), kAlertLabels.begin(), kAlertLabels.end()));
   EXPECT_TRUE(
       std::equal(severities.begin(), severities.end(), kSeverities.begin(), kSeverities.end()));

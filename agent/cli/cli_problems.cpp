@@ -109,7 +109,7 @@ std::string uptime_text(const json& subject, const char* key) {
   const json& share = field(subject, key);
   if (!share.is_number()) return "-";
   char text[16];
-  std::snprintf(text, sizeof text, "%.2f%%", std::floor(share.get<double>() * 10'000) / 100);
+  std::snprintf(text, sizeof text, "%.2f%%", std::floor(share.get<double>() * 10'000 + 1e-9) / 100);
   return text;
 }
 

@@ -111,9 +111,8 @@ void say_doubts(const Target& target, const SilenceRecord& silence) {
 
 std::string alerts_there_are() {
   std::string text = "Alerts of the cluster itself:";
-  for (const std::string_view name : alerting::kAlertNames) text += " " + std::string(name);
-  for (const std::string_view name : alerting::kAvailabilityAlertNames)
-    text += " " + std::string(name);
+  for (const alerting::BuiltinAlert& one : alerting::builtin_alerts())
+    text.append(" ").append(one.name);
   text += "\nTheir labels:";
   for (const std::string_view label : alerting::kFreeTextLabels) text += " " + std::string(label);
   for (const std::string_view label : alerting::kAlertLabels) text += " " + std::string(label);

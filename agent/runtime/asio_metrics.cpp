@@ -42,7 +42,8 @@ std::vector<std::string> collectors_of_history(const std::vector<collector::Coll
 AsioMetrics::AsioMetrics(const Config& config, asio::io_context& io,
                          collector::Instruments& instruments, const Published<View>& views,
                          const AsioNetwork& network, collector::CollectorOptions collectors,
-                         std::optional<collector::SqliteHistory> history, Happened happened)
+                         std::optional<collector::SqliteHistory> history, bool is_boot_unclean,
+                         Happened happened)
     : io_(io),
       happened_(std::move(happened)),
       views_(views),
@@ -55,7 +56,7 @@ AsioMetrics::AsioMetrics(const Config& config, asio::io_context& io,
                [](const collector::ErrorNews::Line& line) {
                  say(line.good ? Level::Info : Level::Warning, line.text);
                }),
-      rules_(config, *own_fs_,
+      rules_(config, *own_fs_, is_boot_unclean,
              [this](const auto&... asked) { return history_.recorded(asked...); }),
       history_(
           io, config.data_dir + "/history.db", std::move(history), config.history,

@@ -36,7 +36,8 @@ class AsioMetrics {
   AsioMetrics(const Config& config, asio::io_context& io, collector::Instruments& instruments,
               const Published<View>& views, const AsioNetwork& network,
               collector::CollectorOptions collectors,
-              std::optional<collector::SqliteHistory> history, Happened happened);
+              std::optional<collector::SqliteHistory> history, bool is_boot_unclean,
+              Happened happened);
 
   void start();
   void stop();  // flushes unwritten data; no query is allowed afterwards

@@ -12,17 +12,20 @@
 #include "agent/runtime/asio_wiring.h"
 #include "agent/runtime/host/posix_abort_record.h"
 #include "agent/runtime/host/posix_held_signals.h"
+#include "agent/runtime/host/posix_run_record.h"
 #include "agent/runtime/host/posix_self_inspection.h"
 #include "agent/runtime/host/posix_urgency.h"
 #include "agent/runtime/host/sd_notify.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
+#include "alerting/config/yaml_alert_excerpt.h"
 #include "alerting/config/yaml_alerts.h"
 #include "alerting/re2_whole_match.h"
 #include "alerting/receivers/mustache_templates.h"
 #include "base/io/absl_zones.h"
 #include "base/wire/protobuf_codec.h"
 #include "configuration/posix_probation_store.h"
+#include "workloads/process/posix_processes.h"
 
 namespace muster::agent {
 namespace {
@@ -51,7 +54,7 @@ Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
       network_(io_, instruments_, [this](const Event& event) { happened(event); }),
       metrics_(config_, io_, instruments_, publisher_.views(), network_,
                std::move(prepared.collectors), std::move(prepared.history),
-               [this](const Event& event) { happened(event); }),
+               prepared.is_boot_unclean, [this](const Event& event) { happened(event); }),
       strain_(io_, metrics_.host(), since_boot,
               [this](const health::Pressure& strain) { happened(Strained{strain}); }),
       services_(config_, io_, instruments_, publisher_.views(),
@@ -312,11 +315,14 @@ int start_and_run(const Config& own, ConfigSource source) {
   prepared->options.master.whole_match = alerting::make_whole_match();
   prepared->options.master.render_annotation = alerting::render_annotation;
   prepared->options.master.read_config = alerting::read_alerting_config;
+  prepared->options.master.excerpt_config = alerting::excerpt_for_alert;
   prepared->options.master.coordinator.read_layers = read_layers;
   prepared->options.master.coordinator.zones = load_zone;
   prepared->recovered.probation = std::move(kept);
   if (prepared->log != nullptr) record_aborts(config, prepared->options.master);
   const std::shared_ptr<void> lock = prepared->lock;
+  const PosixRunRecord run(config.data_dir, workloads::kernel_boot_id());
+  prepared->is_boot_unclean = run.is_boot_unclean();
   Runtime runtime(own, *first, std::move(*prepared), *sealer, std::move(source));
   if (const Status opened = runtime.open(); !opened) {
     say(Level::Error, opened.error().text);

@@ -28,8 +28,9 @@ struct Prepared {
   std::optional<collector::SqliteHistory> history;  // nothing: none is kept
   std::unique_ptr<OwnIdentity> own;                 // null: a plain cluster
   collector::CollectorOptions collectors;
-  WorkloadContext context;     // of workloads
-  std::shared_ptr<void> lock;  // of the data directory, while it is held
+  WorkloadContext context;       // of workloads
+  std::shared_ptr<void> lock;    // of the data directory, while it is held
+  bool is_boot_unclean = false;  // PosixRunRecord::is_boot_unclean()
 };
 
 // Where systemd started this agent, a network that comes later than it is waited for, and systemd

@@ -41,9 +41,11 @@ alerting::EvaluatorOptions evaluator_options(const std::string& cluster, const N
   return options;
 }
 
-PosixRules::PosixRules(const Config& config, const collector::HostFs& files, Recorded recorded)
+PosixRules::PosixRules(const Config& config, const collector::HostFs& files, bool is_boot_unclean,
+                       Recorded recorded)
     : path_(config.data_dir + "/rules.state"),
       files_(files),
+      is_boot_unclean_(is_boot_unclean),
       options_(evaluator_options(config.cluster, config.node.name, config.node.zone,
                                  config.node.labels)),
       interval_(config.history.interval) {
@@ -149,6 +151,7 @@ std::optional<PosixRules::Evaluated> PosixRules::evaluate(WallTime at,
   if (evaluator_->evaluate(at, series, families)) save_due_ = {};
   std::size_t over_limit = 0;
   Evaluated found{evaluator_->firing(&over_limit), evaluator_->due()};
+  if (!is_boot_unclean_) alerting::drop_reboot_alert(nodes_, found.firing);
   if (!nodes_.rules.empty()) found.idle.rules = fnv1a64(text_);
   for (std::uint32_t i = 0; i < evaluator_->idle().size(); ++i) {
     if (const alerting::IdleReason& why = evaluator_->idle()[i]; !why.text.empty())

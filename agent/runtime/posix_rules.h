@@ -31,7 +31,8 @@ class PosixRules {
   using Recorded = decltype(alerting::EvaluatorOptions::recorded);
 
   // Does not touch the disk. `files` outlives this object.
-  PosixRules(const Config& config, const collector::HostFs& files, Recorded recorded);
+  PosixRules(const Config& config, const collector::HostFs& files, bool is_boot_unclean,
+             Recorded recorded);
 
   bool set(const std::string& text);  // handles RunRules; false if the rules are unchanged
   void set_interval(Duration interval) { interval_ = interval; }  // on the control thread
@@ -61,6 +62,7 @@ class PosixRules {
 
   std::string path_;
   const collector::HostFs& files_;
+  bool is_boot_unclean_;  // PosixRunRecord::is_boot_unclean()
   alerting::EvaluatorOptions options_;
   std::atomic<Duration> interval_;
   std::mutex mutex_;

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "agent/api/alerts.h"
-#include "alerting/availability_rules.h"
 #include "base/model/fitness.h"
+#include "base/serving/serving.h"
 #include "failover/placement.h"
 
 namespace muster::agent {
@@ -108,8 +108,7 @@ void measure_fitness(collector::Instruments& to, const MasterView& master, WallT
   Series reverted;
   for (const auto& [name, record] : state.workloads) {
     const Labels labels{{"workload", name}};
-    if (alerting::is_wanted(state, record))
-      served.push_back({labels, alerting::is_served(state, record) ? 1 : 0});
+    if (is_wanted(state, record)) served.push_back({labels, is_down(state, record) ? 0 : 1});
     const Uptime uptime = uptime_of(history_of(state, record, now), now);
     if (uptime.day) uptimes.push_back({{{"workload", name}, {"window", "24h"}}, *uptime.day});
     if (uptime.month) uptimes.push_back({{{"workload", name}, {"window", "30d"}}, *uptime.month});

@@ -28,14 +28,13 @@ void ClientAlerts::resume(const ClusterState& state, Instant now) {
   }
 }
 
-ClientAlerts::Firing& ClientAlerts::fire(const char* name, const char* severity,
-                                         const std::string& workload, WallTime wall, Instant now) {
+ClientAlerts::Firing& ClientAlerts::fire(const char* name, const std::string& workload,
+                                         WallTime wall, Instant now) {
   const auto [entry, is_new] = firing_.try_emplace({name, workload});
   Firing& firing = entry->second;
   firing.until = now;
   if (!is_new) return firing;
-  firing.alert.labels = {
-      {"alertname", name}, {"severity", severity}, {"cluster", cluster_}, {"workload", workload}};
+  firing.alert.labels = alerting::builtin_labels(name, cluster_, workload);
   firing.alert.starts_at = wall;
   return firing;
 }
@@ -62,7 +61,7 @@ void ClientAlerts::find_outliers(const std::string& workload,
     causes.push_back(outlier->which + ": " + outlier->why + " (load balancer on " +
                      alerting::first_of(balancers, kNamedMax, ", ") + ")");
   }
-  Firing& firing = fire(kTakenOut, "warning", workload, wall, now);
+  Firing& firing = fire(kTakenOut, workload, wall, now);
   const std::uint64_t first = by_endpoint.begin()->first;
   firing.instance = (first & kNotAnInstance) == 0 ? first : 0;
   firing.alert.annotations = {
@@ -73,27 +72,16 @@ void ClientAlerts::find_outliers(const std::string& workload,
 
 void ClientAlerts::find_errors(const std::string& workload, const failover::TrafficSummary& summary,
                                WallTime wall, Instant now) {
-  const RequestTally& total = summary.total;
-  const double share = total.failure_share();
-  const double threshold_factor = firing_.contains({kErrors, workload}) ? 0.5 : 1;
-  if (share < threshold_factor * kRules.error_share ||
-      total.failures() < threshold_factor * kRules.errors_per_second_min)
-    return void(failing_since_.erase(workload));
-  const Instant since = failing_since_.try_emplace(workload, now).first->second;
-  if (threshold_factor == 1 && now < since + kRules.failing_for) return;
-  Firing& firing = fire(kErrors, "critical", workload, wall, now);
+  if (!summary.failures.are_lasting) return;
+  const double share = summary.total.failure_share();
+  Firing& firing = fire(kErrors, workload, wall, now);
   // The text does not change while the workload recovers.
   if (firing.failure_share != 0 && share < firing.failure_share + kRules.reworded_at) return;
   firing.failure_share = share;
-  const double most = std::max({total.errors, total.failed_connections, total.abandoned});
-  firing.alert.annotations = {
-      {"summary", "workload " + workload + " fails " + percent_text(share) + " of its requests"},
-      {"description",
-       std::string(most == total.errors ? "its instances answer with 5xx statuses, or not in full"
-                   : most == total.abandoned
-                       ? "its instances do not answer"
-                       : "the load balancers cannot connect to its instances") +
-           "; `muster workloads " + workload + "` has the figures of each"}};
+  firing.alert.annotations = alerting::builtin_texts(
+      "workload " + workload + " fails " + percent_text(share) + " of its requests",
+      std::string(failover::why_requests_fail(summary.total)),
+      "`muster workloads " + workload + "` has the figures of each");
 }
 
 // An instance whose traffic has moved to a sibling is only listed as not ready.
@@ -108,12 +96,11 @@ void ClientAlerts::find_unreachable(const ClusterState& state, const ClientObser
   for (const auto& [workload, all] : causes) {
     const auto record = state.workloads.find(workload);
     if (record == state.workloads.end() || seen.serves_clients(record->second.spec, now)) continue;
-    fire(kUnreachable, "critical", workload, wall, now).alert.annotations = {
-        {"summary", "workload " + workload + ": " + all.front()},
-        {"description", alerting::first_of(all, kNamedMax) +
-                            "; no instance is better, so none is taken out; check the firewall and "
-                            "the link of the node, or set `service.lossThreshold: off` if the "
-                            "firewall admits only clients"}};
+    fire(kUnreachable, workload, wall, now).alert.annotations = alerting::builtin_texts(
+        "workload " + workload + ": " + all.front(), alerting::first_of(all, kNamedMax),
+        "no instance is better, so none is taken out; check the firewall and "
+        "the link of the node, or set `service.lossThreshold: off` if the "
+        "firewall admits only clients");
   }
 }
 
@@ -125,7 +112,6 @@ void ClientAlerts::evaluate(const ClusterState& state, const ClientObservations&
     find_outliers(workload, summary, wall, now);
     find_errors(workload, summary, wall, now);
   }
-  std::erase_if(failing_since_, [&](const auto& one) { return !summaries.contains(one.first); });
   find_unreachable(state, seen, wall, now);
   std::size_t count = 0;
   for (auto entry = firing_.begin(); entry != firing_.end();) {

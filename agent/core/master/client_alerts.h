@@ -32,8 +32,7 @@ class ClientAlerts {
   using Key = std::pair<std::string, std::string>;  // the alert's name, and the workload
 
   void resume(const ClusterState& state, Instant now);
-  Firing& fire(const char* name, const char* severity, const std::string& workload, WallTime wall,
-               Instant now);
+  Firing& fire(const char* name, const std::string& workload, WallTime wall, Instant now);
   void find_outliers(const std::string& workload, const failover::TrafficSummary& summary,
                      WallTime wall, Instant now);
   void find_errors(const std::string& workload, const failover::TrafficSummary& summary,
@@ -44,7 +43,6 @@ class ClientAlerts {
   std::string cluster_;
   bool has_resumed_ = false;
   std::map<Key, Firing> firing_;
-  std::map<std::string, Instant> failing_since_;  // by workload
 };
 
 }  // namespace muster::agent

@@ -60,6 +60,9 @@ class LeaderWatch {
   // true if is_quorum_lost() has changed.
   [[nodiscard]] bool update(bool belongs, Instant now);
   [[nodiscard]] bool is_quorum_lost() const { return quorum_lost_; }
+  [[nodiscard]] bool is_quorum_lost_for(Duration time, Instant now) const {
+    return quorum_lost_ && now - watched_since_ >= time;
+  }
   // For display; kept across restarts. Rounded down to a second, so that the history stores it
   // exactly.
   [[nodiscard]] WallTime leaderless_since() const { return leaderless_at_; }

@@ -45,7 +45,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
       issuing_(options_.issuing, options_.coordinator.vault),
       rotation_(issuing_, coordinator_.sessions(), wall, emitter()),
       upkeep_(options_.coordinator.vault, emitter()),
-      alerts_(options_, self.name, emitter()) {
+      alerts_(options_, self.name, emitter(), self.zone) {
   const bool empty = stored.has_no_log();
   const bool listed = options_.masters.contains(self.name);
   hello.master_id = own_id(stored, empty, listed, self);
@@ -98,7 +98,7 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
   } else if (const auto* readings = get_if<Readings>(&frame)) {
     coordinator_.on_readings(stream, *readings, now);
   } else if (const auto* checks = get_if<CheckReports>(&frame)) {
-    coordinator_.on_check_reports(stream, *checks);
+    coordinator_.on_check_reports(stream, *checks, wall_.wall_at(now));
   } else if (const auto* traffic = get_if<TrafficReport>(&frame)) {
     if (auto* clients = coordinator_.clients()) clients->on_traffic(state(), stream, *traffic, now);
   } else if (const auto* reach = get_if<ReachResults>(&frame)) {
@@ -289,6 +289,7 @@ MasterView Master::view() const {
   view.has_leader = !leader_.name().empty();
   if (leader_.name().empty()) view.leaderless_since = leader_.leaderless_since();
   view.quorum_lost = leader_.is_quorum_lost();
+  view.is_alone = is_alone();
   view.coordinating = active();
   view.disk_failing = disk_.failing();
   if (const AbortHistory* aborts = breaker_.suspension())

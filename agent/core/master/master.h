@@ -89,6 +89,7 @@ class Master {
   void on(const DeliveryEnded& event, Instant now);
   void on(const SettingsChanged& event, Instant now);
   void on_own_rules_evaluated(Instant now);
+  void on_stopping(Instant now);  // this agent was asked to leave or to restart
   void on_sighting(const NodeName& node, const Sighting& sighting);
   // Writes and reads of this node's own clients, whom it has checked. Pre: active(). A write and a
   // change end in one WriteDone, a read in one AnswerRead or one ReadDone.
@@ -163,6 +164,8 @@ class Master {
   bool drain_coordinator(Instant now);
   void follow_alerting();
   void evaluate_alerts(Instant now);
+  [[nodiscard]] bool is_alone() const;  // it has no quorum, and reaches no other master
+  void update_watch(Instant now);
   [[nodiscard]] std::uint32_t alerts_version() const;
   bool step_alerts(Instant now);  // false: nothing was proposed
   void pause_until(Instant until);

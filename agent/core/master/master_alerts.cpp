@@ -10,6 +10,8 @@ namespace muster::agent {
 
 namespace {
 
+// QuorumLost ends when this master has learned which incidents the coordinator opened meanwhile.
+constexpr Duration kCatchesUpWithin = std::chrono::seconds(3);
 constexpr std::size_t kAlertsPerPause = 20;      // alerts per 1 ms of pause between evaluations
 constexpr std::size_t kNodesPerAlertPause = 25;  // nodes per 1 ms of pause between evaluations
 constexpr Duration kEvaluateEvery = std::chrono::seconds(1);
@@ -36,12 +38,13 @@ std::shared_ptr<const alerting::AlertingConfig> with_secrets(
 
 }  // namespace
 
-MasterAlerts::MasterAlerts(const MasterOptions& options, NodeName self, Emit emit)
+MasterAlerts::MasterAlerts(const MasterOptions& options, NodeName self, Emit emit, std::string zone)
     : options_(options),
       self_(std::move(self)),
       emit_(std::move(emit)),
       configured_(options.alerts),
-      in_force_(alerting_of(options)) {}
+      in_force_(alerting_of(options)),
+      watch_(options, in_force_, self_, std::move(zone), emit_) {}
 
 bool MasterAlerts::follow_configuration(const ClusterState& state) {
   const StoredAlertingConfig& kept = state.alerting;
@@ -62,6 +65,7 @@ bool MasterAlerts::follow_configuration(const ClusterState& state) {
       emit_(Notice{Level::Error, warning});
   }
   quorum_lost_.configure(in_force_);
+  watch_.on_config_changed();
   if (role_) {
     role_->dispatcher->configure(in_force_);
     role_->workload_rules->on_rules_changed();
@@ -79,13 +83,17 @@ void MasterAlerts::on_settings(const alerting::DeliveryOptions& configured,
   if (state.alerting.text.empty()) revision_.reset();
 }
 
-void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since,
+void MasterAlerts::evaluate_own(std::optional<WallTime> quorum_lost_since, bool is_alone,
                                 const ClusterState& state, WallTime wall, Instant now) {
   next_evaluation_ = now + kEvaluateEvery;
   std::optional<alerting::Alert> lost;
   if (quorum_lost_since) {
     if (!stopping_) stopping_ = alerting::workloads_needing_quorum(state);
-    lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since, *stopping_);
+    lost = alerting::quorum_lost(options_.rules.cluster, self_, *quorum_lost_since, *stopping_,
+                                 is_alone);
+    lost_until_ = now + kCatchesUpWithin;
+  } else if (now < lost_until_) {
+    return;
   } else {
     stopping_.reset();
   }
@@ -151,7 +159,7 @@ void MasterAlerts::evaluate_cluster(const ClusterState& state, Coordinator& coor
   role_->components.evaluate(state, rules.cluster, *in_force_.config, in_force_.whole_match, wall,
                              alerts);
   evaluate_workloads(state, coordinator, wall, now, alerts);
-  role_->incidents.complete(state, role_->availability, around, wall, alerts);
+  role_->incidents.complete(state, around, wall, alerts);
   not_before_ = now + std::chrono::milliseconds(alerts.size() / kAlertsPerPause +
                                                 state.nodes.size() / kNodesPerAlertPause);
   if (aborts != nullptr) {

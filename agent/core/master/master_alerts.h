@@ -15,6 +15,7 @@
 #include "agent/core/events.h"
 #include "agent/core/master/client_alerts.h"
 #include "agent/core/master/master_options.h"
+#include "agent/core/master/watch_feed.h"
 #include "alerting/availability_rules.h"
 #include "alerting/check_alerts.h"
 #include "alerting/dispatcher.h"
@@ -29,7 +30,7 @@ namespace muster::agent {
 class MasterAlerts {
  public:
   // Pre: `options` outlives this object.
-  MasterAlerts(const MasterOptions& options, NodeName self, Emit emit);
+  MasterAlerts(const MasterOptions& options, NodeName self, Emit emit, std::string zone = {});
 
   // --- the configuration ---
   bool follow_configuration(const ClusterState& state);  // true if it has changed
@@ -52,8 +53,8 @@ class MasterAlerts {
     not_before_ = std::max(not_before_, until);
     next_evaluation_ = std::max(next_evaluation_, until);
   }
-  void evaluate_own(std::optional<WallTime> quorum_lost_since, const ClusterState& state,
-                    WallTime wall, Instant now);
+  void evaluate_own(std::optional<WallTime> quorum_lost_since, bool is_alone,
+                    const ClusterState& state, WallTime wall, Instant now);
   void deliver_own(WallTime wall, Instant now);
   void on_delivery(const DeliveryEnded& event, WallTime wall, Instant now);
   [[nodiscard]] Instant deadline() const;
@@ -61,7 +62,11 @@ class MasterAlerts {
   // --- on the coordinator; `version` is the alert format that all masters can read ---
   void begin(raft::Term term, const ClusterState& state, std::uint32_t version, WallTime wall,
              Instant now);
-  void end() { role_.reset(); }
+  void end() {
+    role_.reset();
+    watch_.end_term();
+  }
+  [[nodiscard]] WatchFeed& watch() { return watch_; }
   // `aborts` is why the planner is suspended, or null if it is not. Pre: begin() was called.
   void evaluate_cluster(const ClusterState& state, Coordinator& coordinator,
                         const alerting::AvailabilityContext& around, const AbortHistory* aborts,
@@ -116,9 +121,11 @@ class MasterAlerts {
   alerting::QuorumAlertSender quorum_lost_{in_force_};
   // The workloads that need a quorum; set while there is none.
   std::optional<std::vector<std::string>> stopping_;
+  Instant lost_until_ = Instant::min();
   Instant next_evaluation_ = kNever;
   Instant not_before_{};  // earliest evaluation for a change of the state
   std::optional<Role> role_;
+  WatchFeed watch_;
 };
 
 }  // namespace muster::agent

@@ -25,6 +25,8 @@ struct MasterOptions {
   // Has the alerting configuration from muster.yaml, which is used until another is applied.
   alerting::DeliveryOptions alerts;
   alerting::ReadConfig read_config{};  // if unset, no configuration can be parsed
+  // alerting::excerpt_for_alert(). If unset, no worker reports the failure of the only master.
+  std::function<Result<std::string>(std::string_view, const alerting::Labels&)> excerpt_config{};
   alerting::RuleOptions rules;
   // The founding masters, including this one. If this master is not listed, it joins an existing
   // cluster that has these masters.

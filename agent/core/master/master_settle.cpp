@@ -10,6 +10,7 @@
 #include "base/overloaded.h"
 #include "failover/consensus/state_validation.h"
 #include "failover/state/interim_versions.h"
+#include "failover/state/workload_index.h"
 
 namespace muster::agent {
 namespace {
@@ -42,8 +43,10 @@ void Master::settle(Instant now) {
   bool proposed = false;
   do {
     drain_links(now);
+    const bool has_new_facts = facts_due_;
     publish_facts();
     follow_alerting();
+    if (has_new_facts) update_watch(now);  // before the stream of a revoked worker is closed
     if (replica_.take_changed()) {
       engine_->tolerate_slowness(is_large_cluster(state(), coordinator_.members()));
       coordinator_.on_state(state());
@@ -88,15 +91,37 @@ void Master::follow_alerting() {
   alerts_.update_rule_warnings(coordinator_.sessions());
 }
 
+void Master::update_watch(Instant now) {
+  if (!coordinating_) return;
+  const auto voters = std::ranges::count(engine_->configuration(), true, &raft::Server::voter);
+  alerts_.watch().update(state(), coordinator_.sessions(), voters == 1, wall_.wall_at(now));
+}
+
+void Master::on_stopping(Instant now) {
+  alerts_.watch().on_stopping();
+  update_watch(now);
+}
+
+bool Master::is_alone() const {
+  if (!leader_.is_quorum_lost()) return false;
+  const std::vector<ServerView> servers = servers_view();
+  const auto is_reached = [&](const ServerView& one) {
+    return one.voter && one.name != self_.name &&
+           seen_alive(coordinator_.sightings(), one.name) != nullptr;
+  };
+  return servers.size() > 1 && std::ranges::none_of(servers, is_reached);
+}
+
 // Once a second at least, which also paces whatever else is looked at again.
 void Master::evaluate_alerts(Instant now) {
   voters_.mark_due();
   rotation_.mark_due();
   const WallTime wall = cluster_time(now);
-  alerts_.evaluate_own(
-      leader_.is_quorum_lost() ? std::optional(leader_.leaderless_since()) : std::nullopt, state(),
-      wall, now);
+  const bool is_lost = leader_.is_quorum_lost_for(alerting::kLeaderlessFor, now);
+  alerts_.evaluate_own(is_lost ? std::optional(leader_.leaderless_since()) : std::nullopt,
+                       is_alone(), state(), wall, now);
   if (!coordinating_) return;
+  update_watch(now);
   rotation_.watch_clocks(now);
   yield_lead(now);
   alerts_.update_rule_warnings(coordinator_.sessions());
@@ -107,7 +132,8 @@ void Master::evaluate_alerts(Instant now) {
   for (Notice& notice : fitness.update_unreachable(state(), wall, now)) emit(std::move(notice));
   alerting::AvailabilityContext around{.waits = coordinator_.waits().get(),
                                        .unreachable = &fitness.unreachable(),
-                                       .own_interface = options_.own_interface};
+                                       .own_interface = options_.own_interface,
+                                       .workloads_of_service = failover::workloads_of_service};
   around.serial_in_use = [&sessions = coordinator_.sessions()](const NodeName& node) {
     const auto agent = sessions.all().find(sessions.stream_of(node));
     const bool known = agent != sessions.all().end() && agent->second.installed;

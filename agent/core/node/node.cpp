@@ -211,7 +211,7 @@ void Node::on(const AgentsConfigUsed& event, Instant now) {
 }
 
 void Node::on(const DrainsInspected& event, Instant /*now*/) {
-  if (std::optional<DrainAnswers> answers = drains_.on_checked(event))
+  if (std::optional<DrainAnswers> answers = traffic_.drains.on_checked(event))
     session_.send(std::move(*answers));
 }
 
@@ -248,12 +248,12 @@ void Node::emit(Effect effect) {
 
 Instant Node::deadline() const {
   // Asked for after every event: it must not cost more where more agents are connected.
-  return std::min({membership_.deadline(), accepted_.deadline(), session_.deadline(),
-                   facts_.deadline(), supervisor_.deadline(), health_.deadline(),
-                   checks_.deadline(can_report_checks()), reach_.deadline(), directory_.deadline(),
-                   probation_.deadline(), reports_.deadline(), requests_.deadline(),
-                   shutdown_.deadline(), own_address_ ? own_address_->deadline() : kNever,
-                   master_ ? master_->deadline() : kNever});
+  return std::min(
+      {membership_.deadline(), accepted_.deadline(), session_.deadline(), facts_.deadline(),
+       supervisor_.deadline(), health_.deadline(), checks_.deadline(can_report_checks()),
+       reach_.deadline(), directory_.deadline(), probation_.deadline(), reports_.deadline(),
+       requests_.deadline(), watcher_.deadline(), shutdown_.deadline(),
+       own_address_ ? own_address_->deadline() : kNever, master_ ? master_->deadline() : kNever});
 }
 
 std::vector<Effect> Node::take_effects() { return effects_.take(); }

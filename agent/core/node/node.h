@@ -28,6 +28,7 @@
 #include "agent/core/node/effect_queue.h"
 #include "agent/core/node/floating_ip_holders.h"
 #include "agent/core/node/known_cluster.h"
+#include "agent/core/node/master_watcher.h"
 #include "agent/core/node/membership.h"
 #include "agent/core/node/own_drains.h"
 #include "agent/core/node/own_health.h"
@@ -57,7 +58,7 @@ struct NodeOptions {
   std::vector<Address> join;  // gossip seeds
   health::SwimOptions swim;
   SessionOptions session;
-  MasterOptions master;                       // used when info.master
+  MasterOptions master;                       // mostly for when info.master
   std::optional<OwnCertificate> certificate;  // none: a plain cluster
   // For which the others wait for this agent when it restarts, before they replace its workloads.
   Duration return_within = std::chrono::seconds(10);
@@ -111,6 +112,11 @@ class Node {
   [[nodiscard]] const Master* master() const { return master_.get(); }  // null: is no master
 
  private:
+  struct Traffic {  // follows where requests go
+    FloatingIpHolders ip_holders;
+    OwnDrains drains{};
+  };
+
   void on(const PacketArrived& event, Instant now);
   void on(const SyncArrived& event, Instant now) { membership_.on(event, now); }
   void on(const SyncEnded& event, Instant now) { membership_.on(event, now); }
@@ -150,9 +156,11 @@ class Node {
   void on(const RulesEvaluated& event, Instant now);
   void on(const SamplesTaken& event, Instant now);
   void on(const LeaveRequested& /*event*/, Instant now) {
+    if (master_) master_->on_stopping(now);
     shutdown_.request_leave(master_.get(), now);
   }
   void on(const RestartRequested& /*event*/, Instant now) {
+    if (master_) master_->on_stopping(now);
     shutdown_.request_restart(options_.return_within, master_.get(), now);
   }
   void on(const Tick& event, Instant now);
@@ -163,7 +171,10 @@ class Node {
   void on(const LogDurable& event, Instant now) { on_master(event, now); }
   void on(const LogHealth& event, Instant now) { on_master(event, now); }
   void on(const SnapshotEncoded& event, Instant now) { on_master(event, now); }
-  void on(const DeliveryEnded& event, Instant now) { on_master(event, now); }
+  void on(const DeliveryEnded& event, Instant now) {
+    watcher_.on(event, now);
+    on_master(event, now);
+  }
   void on(const ProcessChanged& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessKilled& event, Instant now) { supervisor_.on(event, now); }
   void on(const ProcessExited& event, Instant now) { supervisor_.on(event, now); }
@@ -252,14 +263,14 @@ class Node {
   health::CheckRunner checks_{wall_};
   health::ReachProber reach_{options_.seed};
   discovery::Directory directory_;
-  FloatingIpHolders ip_holders_{options_.info.name, effects_};
+  Traffic traffic_{{options_.info.name, effects_}};
   configuration::ConfigProbation probation_;
   std::optional<failover::WorkloadLease> own_address_;  // NodeOptions::coordinator_address
-  OwnDrains drains_;
-  std::unique_ptr<Master> master_;  // null on other agents
+  std::unique_ptr<Master> master_;                      // null on other agents
   OwnReports reports_{options_.info.history_keep > Duration{0}, session_};
   ClientRequests requests_{options_.info.name, wall_, membership_.swim().members(), session_,
                            effects_};
+  MasterWatcher watcher_{options_.master, options_.info, membership_.swim(), wall_, effects_};
   Shutdown shutdown_;
 };
 

@@ -53,6 +53,7 @@ void Node::settle(Instant now) {
   facts_.watch_clock(now);
   if (facts_.renew(now)) facts_.send_request(requests_.next_id(), now);
   drain_session(now);
+  watcher_.tick(now);
   shutdown_.finish_leaving(now);
 }
 
@@ -161,6 +162,7 @@ bool Node::drain_session(Instant now) {
                 if (cluster_.take_tried_announced()) join_masters(now);
                 membership_.on_registered(up.coordinator, now);
                 shutdown_.on_registered();
+                watcher_.on_registered(up.coordinator, now);
                 if (master_) master_->ask_coordinator(up.coordinator, now);
                 requests_.on_registered(up.coordinator);
               },
@@ -171,6 +173,7 @@ bool Node::drain_session(Instant now) {
                 requests_.on_coordinator_lost(down.why);
                 supervisor_.on_coordinator_lost(down.last_heard, now);
                 shutdown_.on_coordinator_lost(now);
+                watcher_.on_coordinator_lost(down.last_heard, now);
                 membership_.witness().on_coordinator_lost();
                 on_drain_questions({});
                 facts_.on_coordinator_lost(now);
@@ -216,7 +219,7 @@ void Node::send_register(Instant now) {
                               std::move(held), probation_.report(),
                               options_.wants_nodes ? discovery::digest_of(list.nodes) : 0,
                               std::move(last_seen), options_.serves_https, supervisor_.running()});
-  drains_.on_registering();
+  traffic_.drains.on_registering();
 }
 
 void Node::on_leases(const LeasesAnswered& answered, Instant now) {
@@ -272,7 +275,7 @@ bool Node::drain_supervisor(Instant now) {
                 if (!changed.quiet) emit(notice_of(changed));
                 const auto instance = supervisor_.instances().find(changed.status.instance);
                 if (instance != supervisor_.instances().end())
-                  ip_holders_.on_own_status(instance->second.spec(), changed.status);
+                  traffic_.ip_holders.on_own_status(instance->second.spec(), changed.status);
               },
               [&](ReadOutput& order) {
                 if (order.is_last) reports_.statuses().hold(order.instance, now);
@@ -357,7 +360,7 @@ void Node::drain_checks(Instant now) {
 
 bool Node::request_drains(Instant now) {
   if (!session_.registered()) return false;
-  std::optional<DrainRequests> requests = drains_.take_requests(supervisor_.drains());
+  std::optional<DrainRequests> requests = traffic_.drains.take_requests(supervisor_.drains());
   if (!requests) return false;
   if (session_.peer_reads() >= kRelease0_11) {
     session_.send(std::move(*requests));
@@ -370,7 +373,8 @@ bool Node::request_drains(Instant now) {
 }
 
 void Node::on_drain_questions(const DrainQuestions& questions) {
-  if (std::optional<InspectDrains> order = drains_.on_questions(questions)) emit(std::move(*order));
+  if (std::optional<InspectDrains> order = traffic_.drains.on_questions(questions))
+    emit(std::move(*order));
 }
 
 bool Node::drain_master(Instant now) {

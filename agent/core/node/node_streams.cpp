@@ -284,11 +284,13 @@ void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
     on_facts(*facts, now);
   } else if (const auto* rules = get_if<rpc::AlertRules>(&frame)) {
     emit(RunRules{rules->text});
+  } else if (const auto* watch = get_if<rpc::MasterWatch>(&frame)) {
+    watcher_.on_orders(session_.coordinator(), *watch);
   } else if (const auto* news = get_if<ServiceUpdate>(&frame)) {
     directory_.on_services(*news, wall_.wall_at(now));
     supervisor_.on_services(directory_.list(), now);
   } else if (const auto* holders = get_if<rpc::AddressHolders>(&frame)) {
-    ip_holders_.on_holders(*holders);
+    traffic_.ip_holders.on_holders(*holders);
   } else if (const auto* nodes = get_if<NodeUpdate>(&frame)) {
     directory_.on_nodes(*nodes, wall_.wall_at(now));
   } else if (const auto* config_items = get_if<ConfigUpdate>(&frame)) {

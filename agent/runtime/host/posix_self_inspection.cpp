@@ -56,8 +56,7 @@ WallTime last_alive_time(const std::string& data_dir) {
   const std::optional<FileStamp> stamp = stamp_of(data_dir + kAliveFile);
   if (!stamp) return {};
   const std::chrono::nanoseconds at(stamp->written_ns);
-  // The agent stopped at some time before the next touch was due, so add half an interval.
-  return WallTime(std::chrono::floor<WallTime::duration>(at + kSelfCheckEvery / 2));
+  return WallTime(std::chrono::floor<WallTime::duration>(at));
 }
 
 WallTime ca_expiry(const ClusterState& state) {

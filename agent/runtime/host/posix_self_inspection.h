@@ -40,7 +40,8 @@ class PosixSelfInspection {
   bool is_system_service_;
 };
 
-// When an agent last ran in this data directory, or 0 if unknown.
+// The last time at which an agent is known to have run in this data directory, or 0 if there is
+// none.
 [[nodiscard]] WallTime last_alive_time(const std::string& data_dir);
 
 // When the certificate of the active CA expires, or 0 if there is none.

@@ -60,9 +60,9 @@ TEST_F(LonelyMaster, SaysThatTheQuorumIsLostOnceItsPatienceIsOver) {
   start(std::nullopt);
   EXPECT_EQ(master->view().leaderless_since, kWall);
   EXPECT_FALSE(master->view().quorum_lost);
-  const Duration took = told(10s);
-  EXPECT_GE(took, 3s);
-  EXPECT_LE(took, 4s);  // others of its group may come along
+  const Duration took = told(30s);
+  EXPECT_GE(took, 15s);
+  EXPECT_LE(took, 16500ms);  // others of its group may come along
   EXPECT_EQ(alert.labels.at("alertname"), "QuorumLost");
   EXPECT_EQ(alert.starts_at, kWall);
   EXPECT_TRUE(master->view().quorum_lost);
@@ -75,10 +75,10 @@ TEST_F(LonelyMaster, GoesOnAfterARestartWithoutItsPatienceAnewAndSinceTheSameTim
 }
 
 TEST_F(LonelyMaster, HasPatienceOnlyForWhatIsLeftOfIt) {
-  start(Leaderless{kWall - 600s, 2s});  // it was away for nearly all of the ten minutes
+  start(Leaderless{kWall - 600s, 14s});  // it was away for nearly all of the ten minutes
   const Duration took = told(10s);
   EXPECT_GE(took, 1s);
-  EXPECT_LE(took, 2s);
+  EXPECT_LE(took, 2500ms);
   EXPECT_EQ(alert.starts_at, kWall - 600s);
 }
 

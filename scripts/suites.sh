@@ -1,11 +1,11 @@
 # shellcheck shell=bash
 # The suites that have their own commands.
 
-# test_heavy WORD: the end-to-end tests that take minutes each.
+# test_heavy [OPTION...] WORD...: the end-to-end tests that take minutes each.
 test_heavy() {
   deps
   build release muster muster-hello
-  as_root env MUSTER_SPEED_LIMITS=1 /usr/bin/python3 tests/e2e/run.py --binaries build/release --heavy "$1"
+  as_root env MUSTER_SPEED_LIMITS=1 /usr/bin/python3 tests/e2e/run.py --binaries build/release --heavy "$@"
 }
 
 # The packages of this tree, and one with a higher version for the tests of upgrades.

@@ -16,7 +16,7 @@ OWN_SETTINGS = {"membership:", "consensus:"}
 # These inject their faults through other modules, or follow the manual to the letter.
 ALWAYS_DEFAULT = ("high_availability.", "replication.test_slow_", "documentation.", "observability.test_incidents_all",
                   "observability.test_hung_mount", "service_discovery.test_client_view",
-                  "agent_process.test_full_disk", "agent_process.test_blocked_output")
+                  "agent_process.test_full_disk", "agent_process.test_blocked_output", "notifications.test_paging")
 FIXTURES = ("setUp", "setUpClass", "tearDown")
 
 settings = ""  # what a cluster that is created now adds to each agent's configuration

@@ -1,5 +1,9 @@
-"""Faults to stage in a cluster. The web UI, status, doctor and a notification must each name the cause."""
+"""Faults to stage in a cluster. The web UI, status, doctor and a notification must each name the cause.
+
+A fault of a workload or check that has clients also gets a client and a repair, for outage_judge.py.
+"""
 import collections
+import contextlib
 import datetime
 import json
 import pathlib
@@ -10,12 +14,17 @@ import unittest
 
 import cluster as harness
 import lan
+import on_call
+import outage_judge
 from browser import Browser
 from configured import Configuring
+from outage_judge import Subject
 from receiver import Receiver
 from web_ui.test_web_ui_incidents import FIRST_SCREEN
 
 Cause = collections.namedtuple("Cause", "subject words")  # each report must contain the subject and all words
+Outage = collections.namedtuple("Outage", "subject client repair")
+FAULT_SECONDS = outage_judge.APPLIES_AFTER + 5  # for which a client fails before the repair
 PHONE = (390, 664)  # the screen size without the browser's bars
 QUICK_ROLLOUT = {"minReady": "100ms", "deadline": "3s", "onFailure": "pause"}
 CA = ("[ca]\ndefault_ca = c\n[c]\ndatabase = index\nnew_certs_dir = .\nrand_serial = yes\ndefault_md = sha256\n"
@@ -43,17 +52,20 @@ class IncidentCase(Configuring, unittest.TestCase):
 
     def setUp(self):
         self.prepare()
-        self.cluster = self.enterContext(lan.Lan(3, 2, "page: {mode: full}\n", "incidents"))
+        self.cluster = self.enterContext(lan.Lan(3, 2, "page: {mode: full}\n" + on_call.STATUS_PAGE, "incidents"))
+        self.on_call, self.outages = self.enterContext(on_call.OnCall(self.cluster, "n1")), []
         self.receiver = self.enterContext(Receiver(lan.OWN))
         self.certificates = self.here / "certificates"
         self.certificates.mkdir()
         self.configure("n5", f'router: {{https: "0.0.0.0:8443", certificates: {self.certificates}}}')
         self.cluster.start().wait_whole()
         # The built-in node rules would fire for problems of the machine that runs the tests.
+        chat = {"receiver": "chat", "group_wait": "1s", "group_interval": "1s", "continue": True}
         self.document = {
-            "builtin_rules": False, "route": {"receiver": "chat", "group_wait": "1s", "group_interval": "1s"},
+            "builtin_rules": False, "route": {"receiver": "on-call", "routes": [chat, {"receiver": "on-call"}]},
             "receivers": [{"name": "chat", "slack_configs": [{"api_url": f"{self.receiver.root}/chat"}],
-                           "webhook_configs": [{"url": self.receiver.url}]}]}
+                           "webhook_configs": [{"url": self.receiver.url}]},
+                          {"name": "on-call", **self.on_call.pager.configs}]}
         self.apply_alerts()
         self.wait(lambda: self.problems() == [], "a healthy cluster")
 
@@ -68,7 +80,7 @@ class IncidentCase(Configuring, unittest.TestCase):
         self.muster("apply", "-f", self.write("spec.json", json.dumps(spec)))
 
     def script(self, name, script, **keys):
-        self.apply(name=name, command=["/bin/sh", "-c", script], **keys)
+        self.apply(name=name, command=shell(script), **keys)
 
     def place(self, name, **keys):
         self.script(name, "exec sleep 1h", **keys)
@@ -76,6 +88,28 @@ class IncidentCase(Configuring, unittest.TestCase):
 
     def check(self, name, **keys):
         self.apply(**{"kind": "Check", "name": name, "periodSeconds": 1, "failureThreshold": 1, **keys})
+
+    def watch(self, subject, ask, repair):
+        """Starts a client of the subject. `ask` returns whether it gets a good answer."""
+        client = self.enterContext(on_call.Client(ask))
+        self.outages.append(Outage(subject, client, repair))
+        return client
+
+    def is_served(self, port):
+        return any(on_call.answers(node.address, port) for node in self.cluster.nodes.values())
+
+    def broken_release(self, name, command, fixed=None, **keys):
+        """Applies a workload that never answers its client. The repair is a release with the keys `fixed`."""
+        port = 8081 + len(self.outages)
+        self.apply(name=name, publicName=name, command=command, **keys)
+        self.watch(Subject(name), lambda: self.is_served(port), lambda: self.apply(
+            name=name, publicName=name, command=[str(self.cluster.hello)], env={"PORT": str(port)}, **(fixed or {})))
+
+    def checked_site(self, name, ask, repair, **keys):
+        """Applies a check of a site that works, and starts a client of the site."""
+        self.check(name, publicName=name, **keys)
+        self.on_call.wait_first_pass(name)
+        self.wait(self.watch(Subject(name, probe_period=1, kind="checks"), ask, repair).is_served, "a first answer")
 
     def problems(self, node="n1"):
         return self.cluster.get("/v1/problems", node)["problems"]
@@ -98,7 +132,10 @@ class IncidentCase(Configuring, unittest.TestCase):
         name each cause.
         """
         browser = Browser(names=f"EXCLUDE {lan.NETWORK}*")
-        self.addCleanup(browser.close)
+        with contextlib.closing(browser):
+            self.stage(browser, faults)
+
+    def stage(self, browser, faults):
         browser.size(*PHONE)
         browser.open(f"http://{self.cluster.nodes['n1'].address}:{harness.HTTP}/")
         browser.live()
@@ -120,29 +157,65 @@ class IncidentCase(Configuring, unittest.TestCase):
             [self.run_muster("status").stdout, self.run_muster("doctor").stdout, *map("\n".join, self.chat())]))
         self.assertEqual(browser.complaints(), [])
 
+    def repair_and_judge(self):
+        """Lets the clients fail for long enough, and repairs their faults. Asserts that each gets one all-clear, and
+        that the rule of outage_judge.py holds. Returns the verdicts.
+        """
+        requests = {one.subject: one.client.requests for one in self.outages}
+
+        def wait(condition, what):
+            harness.wait_for(lambda: all(map(condition, self.outages)), what, 90, 0.25,
+                             lambda: self.run_muster("status").stdout + self.on_call.describe(requests))
+
+        def all_clears(outage):
+            return list(outage_judge.all_clears(outage.subject, self.on_call.pager.events()))
+
+        def has_recovered(outage):
+            names = {outage.subject.name, *outage.subject.causes}
+            return all_clears(outage) and not any(names.intersection(alert["labels"].values())
+                                                  for alert in self.cluster.get("/v1/alerts")["alerts"])
+        wait(lambda one: one.client.failed_s() > FAULT_SECONDS, "the clients to fail for long enough")
+        for one in self.outages:
+            one.repair()
+        wait(lambda one: one.client.is_served(), "the clients to be served")
+        wait(has_recovered, "the all-clear")
+        verdicts = self.on_call.judge(requests)
+        for one in self.outages:
+            self.assertEqual((verdicts[one.subject.name].problems, len(all_clears(one))), ([], 1),
+                             f"\n{self.on_call.describe(requests)}")
+        return verdicts
+
+
+def shell(script):
+    return ["/bin/sh", "-c", script]
+
 
 # --- faults: each returns its Cause ---
 
 def crash_loop(case):
-    case.script("mailer", "echo starting; echo 'FATAL: smtp login refused' >&2; sleep 0.3; exit 1",
-                constraints=["node == n2"])
+    case.broken_release("mailer", shell("echo starting; echo 'FATAL: smtp login refused' >&2; sleep 0.3; exit 1"),
+                        constraints=["node == n2"])
     return Cause("mailer", ["exit 1", "FATAL: smtp login refused"])
 
 
 def killed_by_a_signal(case):
-    case.script("resize", "echo 'reading photo 17'; sleep 0.3; kill -SEGV $$", constraints=["node == n2"])
+    case.broken_release("resize", shell("echo 'reading photo 17'; sleep 0.3; kill -SEGV $$"),
+                        constraints=["node == n2"])
     return Cause("resize", ["signal 11", "reading photo 17"])
 
 
 def probe_answers_503(case):
     case.receiver.answers["/ready"] = lambda asked: asked.answer(503, b"database schema is outdated")
-    case.script("api", "exec sleep 1h", constraints=["node == n2"], readiness={
-        "httpGet": {"host": lan.OWN, "port": case.receiver.server.server_port, "path": "/ready"}, "periodSeconds": 1})
+    port = case.receiver.server.server_port
+    case.script("api", "exec sleep 1h", publicName="api", constraints=["node == n2"], readiness={
+        "httpGet": {"host": lan.OWN, "port": port, "path": "/ready"}, "periodSeconds": 1})
+    case.watch(Subject("api", probe_period=1), lambda: on_call.answers(lan.OWN, port, "/ready"),
+               lambda: case.receiver.answers.pop("/ready"))
     return Cause("api", ["503", "database schema is outdated"])
 
 
 def hangs(case):
-    case.script("queue", "exec sleep 1h", constraints=["node == n2"], stopGracePeriod="1s", liveness={
+    case.broken_release("queue", shell("exec sleep 1h"), constraints=["node == n2"], stopGracePeriod="1s", liveness={
         "exec": {"command": ["/bin/sh", "-c", "echo no heartbeat; exit 1"]}, "periodSeconds": 1, "failureThreshold": 1})
     return Cause("queue", ["no heartbeat"])
 
@@ -161,34 +234,40 @@ def failed_job(case):
 
 def wrong_checksum(case):
     case.receiver.answers["/shop.bin"] = lambda asked: asked.answer(200, b"version 2")
-    case.script("store", "exec sleep 1h", constraints=["node == n4"],
-                artifacts=[{"url": f"{case.receiver.root}/shop.bin", "sha256": "9f" * 32}])
+    case.broken_release("store", shell("exec sleep 1h"), constraints=["node == n4"],
+                        artifacts=[{"url": f"{case.receiver.root}/shop.bin", "sha256": "9f" * 32}])
     return Cause("store", ["sha256"])
 
 
 def missing_program(case):
-    case.apply(name="absent", command=["/opt/none"], constraints=["node == n4"])
+    case.broken_release("absent", ["/opt/none"], constraints=["node == n4"])
     return Cause("absent", ["there is no command /opt/none"])
 
 
 def given_up(case):
-    case.script("import", "echo 'bad line 12'; exit 4", restart={"initialDelay": "100ms", "attempts": 1},
-                constraints=["node == n4"])
+    case.broken_release("import", shell("echo 'bad line 12'; exit 4"), constraints=["node == n4"],
+                        restart={"initialDelay": "100ms", "attempts": 1})
     return Cause("import", ["exit 4", "bad line 12"])
 
 
 def cannot_promote(case):
-    case.script("orders", "exec sleep 1h", group={"promote": ["/bin/false"], "demote": ["/bin/true"]})
+    hooks = {"promote": ["/bin/true"], "demote": ["/bin/true"]}
+    case.broken_release("orders", shell("exec sleep 1h"), group={**hooks, "promote": ["/bin/false"]},
+                        fixed={"group": hooks})
     return Cause("orders", ["promote failed"])
 
 
 def unplaceable(case):
-    case.script("huge", "exec sleep 1h", resources={"memory": "900GiB"})
+    case.broken_release("huge", shell("exec sleep 1h"), resources={"memory": "900GiB"})
     return Cause("huge", ["memory"])
 
 
 def dead_worker(case):
-    case.place("pinned", constraints=["node == n4"])
+    case.apply(name="pinned", publicName="pinned", command=[str(case.cluster.hello)], constraints=["node == n4"])
+    case.wait(lambda: case.cluster.settled("pinned") and case.is_served(8080), "pinned to be ready", 30)
+    client = case.watch(Subject("pinned", frozenset({"n4"})), lambda: case.is_served(8080),
+                        lambda: case.cluster.start("n4"))
+    case.wait(client.is_served, "a first answer")
     case.cluster.kill_node("n4")
     return Cause("n4", ["get no answer"])
 
@@ -225,13 +304,16 @@ def full_disk(case):
 
 
 def site_answers_503(case):
+    case.checked_site("shop", lambda: on_call.answers(lan.OWN, case.receiver.server.server_port, "/shop"),
+                      lambda: case.receiver.answers.pop("/shop"), httpGet={"url": f"{case.receiver.root}/shop"})
     case.receiver.answers["/shop"] = lambda asked: asked.answer(503)
-    case.check("shop", httpGet={"url": f"{case.receiver.root}/shop"})
     return Cause("shop", ["503"])
 
 
 def site_refuses(case):
-    case.check("wiki", tcpSocket={"host": lan.OWN, "port": 1})
+    with Receiver(lan.OWN, 80):
+        case.checked_site("wiki", lambda: on_call.answers(lan.OWN, 80),
+                          lambda: case.enterContext(Receiver(lan.OWN, 80)), tcpSocket={"host": lan.OWN, "port": 80})
     return Cause("wiki", ["refused"])
 
 
@@ -274,7 +356,7 @@ def snapshots_cannot_be_written(case):
 def dead_receiver(case):
     case.receiver.answers["/pager"] = lambda asked: asked.answer(503, b"maintenance")
     case.document["receivers"].append({"name": "pager", "webhook_configs": [{"url": f"{case.receiver.root}/pager"}]})
-    case.document["route"]["routes"] = [{"matchers": ["alertname=Watchdog"], "receiver": "pager"}]
+    case.document["route"]["routes"].insert(0, {"matchers": ["alertname=Watchdog"], "receiver": "pager"})
     case.apply_alerts()
     alert = {"labels": {"alertname": "Watchdog", "severity": "none"}, "endsAt": "2100-01-01T00:00:00Z"}
     harness.request(case.cluster.nodes["n1"].address, "POST", "/alertmanager/api/v2/alerts", json.dumps([alert]))

@@ -6,10 +6,12 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 # These take minutes, so they start first in every order. Otherwise one of them would end long after all others.
 SLOWEST = ("security.test_long_life", "web_ui.test_web_ui", "high_availability.test_torture",
-           "observability.test_problems")
+           "observability.test_problems", "notifications.test_paging")
 # These have their own commands in ./run.
-HEAVY = ("replication.test_slow_links_large", "observability.test_incidents_all",
+HEAVY = ("replication.test_slow_links_large", "notifications.test_paging_all", "observability.test_incidents_all",
          "service_discovery.test_client_view_all", "documentation.test_stack")
+# Each test of these has its own cluster and mostly waits, so it runs as if it were a file.
+SPLIT = ("notifications.test_paging", "notifications.test_paging_all", "observability.test_incidents_all")
 ALONE = "health_checks.test_busy"  # occupies all CPUs, so it runs after the others
 AUDIT = "test_used"  # examines what the others have used
 
@@ -35,7 +37,10 @@ def tests_in(suite):
 
 def load(names, is_chosen):
     """Returns the chosen tests of each of these files that has any."""
-    lists = (list(filter(is_chosen, tests_in(unittest.defaultTestLoader.loadTestsFromName(name)))) for name in names)
+    lists = []
+    for name in names:
+        tests = list(filter(is_chosen, tests_in(unittest.defaultTestLoader.loadTestsFromName(name))))
+        lists += [[test] for test in tests] if name in SPLIT else [tests]
     return [tests for tests in lists if tests]
 
 

@@ -114,5 +114,13 @@ def run_jobs(jobs: list[Job], limit: int, kept: pathlib.Path, on_result: Callabl
             on_result(done.job, done.result())
 
 
+def outage_summary(results: dict[str, Result]) -> str:
+    """Says how often the rule of outage_judge.py applied. A result has that module's verdicts in `outages`."""
+    judged = [[one for one in result.get("outages", {}).values() if one["applies"]] for result in results.values()]
+    clients = [one for cell in judged for one in cell]
+    return (f"The outage rule applied to {sum(map(bool, judged))} of {len(results)} cells, and to {len(clients)} "
+            f"clients in them. It held for {sum(not one['problems'] for one in clients)} of these clients.")
+
+
 def problems(results: dict[str, Result]) -> list[str]:
     return [f"{name}: {'; '.join(result['problems'])}" for name, result in results.items() if result["problems"]]

@@ -26,7 +26,10 @@ def judge(disturbance: str, program: str, played: Result) -> Result:
     runs = played["programs"][program]
     may_be_replaced = DISTURBANCES[disturbance].silences_node and not PROGRAMS[program].is_protected
     problems = harms(Figures(**runs["muster"]), Figures(**runs["control"]), may_be_replaced) + played["problems"]
-    return {"verdict": ("FAILED" if problems else "passed") + " *" * may_be_replaced, **runs, "problems": problems}
+    outage = played["outages"][program]
+    problems += outage["problems"]
+    return {"verdict": ("FAILED" if problems else "passed") + " *" * may_be_replaced, **runs,
+            "outages": {program: outage}, "problems": problems}
 
 
 def row(name: str, result: Result) -> str:
@@ -37,7 +40,8 @@ def row(name: str, result: Result) -> str:
 
 def table(results: dict[str, Result]) -> str:
     return "\n".join([f"{'cell':25}{''.join(f'{title:>16}' for title in COLUMNS.values())}",
-                      *(row(name, result) for name, result in results.items()), LEGEND])
+                      *(row(name, result) for name, result in results.items()), LEGEND,
+                      cells.outage_summary(results)])
 
 
 def torture(options: argparse.Namespace, kept: pathlib.Path, say: Callable[[str], None]) -> tuple[Result, list[str]]:

@@ -14,6 +14,7 @@ from typing import Any
 
 import cluster as harness
 import lan
+import on_call
 from cell_bed import CellBed, with_arguments
 from harm_outside import Client, Outside
 from harm_program import REPLICATION_PORT
@@ -165,10 +166,12 @@ class Bed(CellBed):
                 self.mount_disk(disk)
             (disk / "srv").mkdir()
         config = self.cluster.nodes[f"n{BALANCER}"].config
-        config.write_text(config.read_text() + "router: {http: '0.0.0.0:80'}\n")
+        config.write_text(config.read_text() + "router: {http: '0.0.0.0:80'}\n" + on_call.STATUS_PAGE)
         self.start_nodes()
         self.start_control(self.sites["control"], logs)
         self.cluster.wait_whole(90)
+        self.on_call = self.enter_context(on_call.OnCall(self.cluster, f"n{BALANCER}"))
+        self.on_call.route_everything(builtin_rules=True)
         self.place_workloads(self.sites["muster"])
 
     def start_control(self, site: Site, logs: pathlib.Path) -> None:
@@ -199,7 +202,7 @@ class Bed(CellBed):
                 for program in (one for one in self.programs if one.machines[0] == number + 1):
                     self.cluster.apply(json.dumps({
                         "name": program.name, "command": site.command(program), "port": program.port,
-                        "readiness": {"httpGet": {"path": "/health"}},
+                        "readiness": {"httpGet": {"path": "/health"}}, "publicName": program.name,
                         "service": {"routes": [{"host": f"{program.name}.test"}]}, **program.keys}), 30)
                     self.cluster.wait_for(lambda: placed(program), f"{program.name} to be placed", 60, 0.1)
         self.cluster.wait_for(lambda: all(self.cluster.settled(one.name) for one in self.programs),

@@ -14,10 +14,11 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
 
 import cluster as harness  # noqa: E402
-from harm_bed import PROGRAMS, Bed, Program, Site  # noqa: E402
+from harm_bed import HIT, PROGRAMS, Bed, Program, Site  # noqa: E402
 from harm_disturbances import DISTURBANCES, Disturbance  # noqa: E402
 from harm_outside import FIRST_ROWS, PERIOD, Client, Repeated, together  # noqa: E402
 from harm_verdict import PROBE_PERIOD, Figures, seconds_without_service  # noqa: E402
+from outage_judge import Request, Subject  # noqa: E402
 
 WARM_UP = 2 * PROBE_PERIOD  # seconds without a failed request before the disturbance; the first rollout ends in them
 
@@ -63,6 +64,13 @@ def failed_requests(sites: dict[str, Site], began: float) -> str:
     return "\n".join(lines) + "\n"
 
 
+def requests(site: Site, began: float) -> dict[Subject, list[Request]]:
+    """Returns what each client saw, from its last requests before the disturbance, for outage_judge.py."""
+    return {Subject(name, frozenset({site.name(HIT)})): [
+        Request(one.sent, one.error is not None) for one in client.samples if one.sent >= began - PROBE_PERIOD]
+        for name, client in site.clients.items()}
+
+
 def run(disturbance: Disturbance, programs: list[Program], work: pathlib.Path, logs: pathlib.Path) -> object:
     with Bed(work, programs, disturbance.needs) as bed:
         bed.build(logs)
@@ -71,10 +79,13 @@ def run(disturbance: Disturbance, programs: list[Program], work: pathlib.Path, l
         began = play(disturbance, list(bed.sites.values()))
         found = {one.name: {name: dataclasses.asdict(figures(site, one, originals[site, one.name], began))
                             for name, site in bed.sites.items()} for one in programs}
+        seen = requests(bed.sites["muster"], began)
+        outages = {name: dataclasses.asdict(one) for name, one in bed.on_call.judge(seen).items()}
+        (logs / "outages.txt").write_text(bed.on_call.describe(seen))
         (logs / "requests.txt").write_text(failed_requests(bed.sites, began))
         (logs / "cluster.txt").write_text(bed.describe(list(found)))
         exited = [f"the agent of {node} exited" for node in bed.cluster.nodes.values() if not node.alive()]
-    return {"programs": found, "problems": exited + bed.cluster.findings}
+    return {"programs": found, "outages": outages, "problems": exited + bed.cluster.findings}
 
 
 if __name__ == "__main__":

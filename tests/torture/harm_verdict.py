@@ -2,7 +2,7 @@
 import collections
 import dataclasses
 
-PROBE_PERIOD = 10  # seconds; muster's default
+from outage_judge import PROBE_PERIOD
 
 
 @dataclasses.dataclass(frozen=True)

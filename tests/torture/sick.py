@@ -42,7 +42,7 @@ def table(results: dict[str, Result]) -> str:
     width = 11 * len(KINDS) - 2
     lines = [f"{'':22}{' runs ':-^{width}}  {' arrives ':-^{width}}",
              f"{'cell':20}{''.join(f'{kind:>11}' for kind in KINDS * 2)}",
-             *(row(name, result) for name, result in results.items()), LEGEND]
+             *(row(name, result) for name, result in results.items()), LEGEND, cells.outage_summary(results)]
     return "\n".join(lines)
 
 

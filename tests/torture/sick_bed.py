@@ -19,6 +19,7 @@ from typing import Any
 
 import cluster as harness
 import lan
+import on_call
 from cell_bed import CellBed, run, with_arguments
 from receiver import Receiver
 
@@ -26,11 +27,10 @@ BALANCER, SICK, DYING = "n1", "n4", "n5"
 KINDS = ("replicated", "exclusive", "staying", "floating", "group")
 SERVICE = pathlib.Path(__file__).resolve().with_name("sick_service.pl")
 HOST_NAME = "files.sick.test"
-ALERT_PORT, ARTIFACT_PORT = 9093, 8000
+ARTIFACT_PORT = 8000
 SLOW = 2.0  # seconds that a slow operation takes; probes and clients wait for 1 s
 CHECK = 'exec 3<>/dev/tcp/127.0.0.1/{port}; printf "GET / HTTP/1.0\\n\\n" >&3; read -r line <&3; [[ $line = *200* ]]'
-SETTINGS = ("alerts:\n  builtin_rules: false\n"  # the built-in rules would report on the machine that all nodes share
-            f"  receivers: [{{name: hook, url: 'http://{lan.OWN}:{ALERT_PORT}/alerts'}}]\n")
+SETTINGS = "alerts: {builtin_rules: false}\n"  # the built-in rules would report on the machine that all nodes share
 
 
 @dataclasses.dataclass(frozen=True)
@@ -73,7 +73,7 @@ class Servers(contextlib.ExitStack):
     def start(self) -> None:
         self.modes: dict[tuple[str, str], str] = {}
         self.ended = threading.Event()
-        self.receiver = self.enter_context(Receiver(lan.OWN, ALERT_PORT))
+        self.receiver = self.enter_context(Receiver(lan.OWN))
         self.files = self.enter_context(Receiver(lan.OWN, ARTIFACT_PORT))
         resolve = self.resolve
 
@@ -161,6 +161,8 @@ class Bed(CellBed):
             self.mount_disk(self.disk)
         self.start_nodes()
         self.cluster.wait_whole(90)
+        self.on_call = self.enter_context(on_call.OnCall(self.cluster, BALANCER))
+        self.on_call.route_everything(webhook_configs=[{"url": self.servers.receiver.url}])
 
     def make_cluster(self) -> Any:
         (self.work / "resolv.conf").write_text(f"nameserver {lan.OWN}\n")
@@ -176,7 +178,9 @@ class Bed(CellBed):
         if self.part == "volume":
             (home / "volume").mkdir()
             text = text.replace("node:\n", f"node:\n  volumes: {{data: {home}/volume}}\n", 1)
-        node.config.write_text(text + ("router: {http: '0.0.0.0:80'}\n" if node.name == BALANCER else ""))
+        if node.name == BALANCER:
+            text += "router: {http: '0.0.0.0:80'}\n" + on_call.STATUS_PAGE
+        node.config.write_text(text)
 
     def arguments(self, action: str, workload: Workload) -> list[str]:
         return [action, str(self.shared), workload.name, str(workload.port)]
@@ -191,7 +195,8 @@ class Bed(CellBed):
                 "env": {"PADDING": "x" * 2000}}  # so that an assignment needs more than one packet
 
     def spec(self, workload: Workload, replicas: int) -> str:
-        keys: dict[str, Any] = {"name": workload.name, "port": workload.port, **self.driver_keys(workload)}
+        keys: dict[str, Any] = {"name": workload.name, "publicName": workload.name, "port": workload.port,
+                                **self.driver_keys(workload)}
         if workload.arrives:
             keys["affinity"] = ["role == worker", f"node == {DYING}"]
         else:

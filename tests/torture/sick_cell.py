@@ -13,7 +13,8 @@ import time
 sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / name) for name in ("systemd", "e2e", "bench")]
 
 import cluster as harness  # noqa: E402
-from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed  # noqa: E402
+from outage_judge import PROBE_PERIOD, Request, Subject  # noqa: E402
+from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed, Workload  # noqa: E402
 from sick_clients import Client, Watcher, overlaps  # noqa: E402
 from sick_faults import CELLS, FLAP, NEED_A_RESTART, SEEN_FROM_OUTSIDE, UNPROBED, Cell  # noqa: E402
 from sick_systemd import PodmanBed, UnitBed  # noqa: E402
@@ -51,6 +52,7 @@ class CellRun:
         self.watchers = {one.name: [bed.enter_context(Watcher(one, node.address)) for node in nodes.values()]
                          for one in WORKLOADS if one.is_single or one.kind == "group"}
         self.wait_served()
+        self.served_at = min(client.samples[-1].sent for client in self.clients)
         self.began, self.began_unix = time.monotonic(), time.time()
 
     def wait_served(self) -> None:
@@ -127,6 +129,15 @@ class CellRun:
             if all(one.state for one in outcomes.values()) and time.monotonic() - self.began > STEADY_ON_SICK_NODE:
                 return outcomes
 
+    def requests(self) -> dict[Subject, list[Request]]:
+        """Returns what each client saw, for outage_judge.py. One replica's answer is a good answer there."""
+        def subject(workload: Workload) -> Subject:
+            return Subject(workload.name, frozenset({SICK, workload.first_node}),
+                           1.0 if workload.kind == "group" else PROBE_PERIOD)
+        offset = self.began_unix - self.began
+        return {subject(client.workload): [Request(one.sent + offset, not one.nodes) for one in list(client.samples)
+                                           if one.sent >= self.served_at] for client in self.clients}
+
     def problems(self, outcomes: dict[str, Outcome]) -> list[str]:
         found = [f"{name} answered from {one} and {other} at once"
                  for name, watchers in self.watchers.items() for one, other in overlaps(watchers)]
@@ -148,8 +159,13 @@ def run_cell(cell: Cell, work: pathlib.Path, logs: pathlib.Path) -> dict[str, ob
         with contextlib.ExitStack() as fault:
             outcomes = cell_run.run(fault)
             problems, seconds = cell_run.problems(outcomes), time.monotonic() - cell_run.began
+            requests = cell_run.requests()
+            outages = bed.on_call.judge(requests)
+            problems += [problem for one in outages.values() for problem in one.problems]
+            (logs / "outages.txt").write_text(bed.on_call.describe(requests))
             (logs / "cluster.txt").write_text(bed.describe([one.name for one in WORKLOADS]))
     return {"workloads": {name: dataclasses.asdict(one) for name, one in outcomes.items()},
+            "outages": {name: dataclasses.asdict(one) for name, one in outages.items()},
             "decided_after_s": round(seconds, 1), "problems": problems + bed.cluster.findings}
 
 

@@ -274,6 +274,8 @@ class FloatingIp(Recipe, unittest.TestCase):
     def test_the_floating_ip_moves_away_from_a_failing_nginx_and_a_dead_master(self):
         self.follow("Install nginx")
         self.follow("Create the cluster")
+        self.follow("Get notified")
+        self.wait_for(lambda: "has receivers to notify if web1" in self.nodes["web2"].journal(), "web2 to watch web1")
         self.follow("Add the floating IP", {"sudo muster workloads": " active "})
         self.wait_both_ready()
         first = self.holder()

@@ -214,7 +214,7 @@ class Failovers(AlertingCase):
         last = self.cluster.coordinator()
         since = time.time()
         self.cluster.kill_node(*[node.name for node in self.cluster.masters() if node.name != last])
-        self.wait_alert("QuorumLost", since=since, node=last)
+        self.wait(lambda: self.receiver.alerts("QuorumLost", "firing", since, node=last), "QuorumLost", 35)
         pings = self.receiver.at("/ping")
         harness.pause(2)  # two intervals
         self.assertEqual(len(self.receiver.at("/ping")), len(pings))

@@ -47,7 +47,7 @@ class Receivers(AlertingCase):
         event = self.body("/pd")
         self.assertEqual((event["routing_key"], event["event_action"], event["payload"]["severity"],
                           event["dedup_key"]),
-                         ("R1", "trigger", "error", hashlib.sha256(b'{}:{alertname="A"}').hexdigest()))
+                         ("R1", "trigger", "critical", hashlib.sha256(b'{}:{alertname="A"}').hexdigest()))
         message = self.body("/bot1:T/sendMessage")
         self.assertEqual((message["chat_id"], message.get("parse_mode")), (-100, None))
         ntfy = self.came("/ntfy")

@@ -79,7 +79,7 @@ class Services(AlertingCase):
         self.post(ALERT, summary="look")
         usual = self.body("/v2/alerts", 2)
         self.assertEqual((usual["alias"], usual["message"], usual["details"], usual.get("priority")),
-                         (ALIAS, "[FIRING:1] A", ALERT, None))
+                         (ALIAS, "[FIRING:1] A", ALERT, "P1"))
         self.assertEqual([self.came(path).headers["Authorization"] for path in ("/v2/alerts", "/own/v2/alerts")],
                          ["GenieKey K1", "GenieKey K2"])
         made = self.body("/own/v2/alerts")
@@ -93,6 +93,29 @@ class Services(AlertingCase):
         self.assertEqual((update.method, json.loads(update.body)), ("PUT", {"description": "v"}))
         self.post(ALERT, ends=-1)
         self.assertEqual(self.body(f"/v2/alerts/{ALIAS}/close?identifierType=alias"), {"source": "muster"})
+
+    def test_a_more_severe_alert_raises_the_open_incident(self):
+        root = self.receiver.root
+        self.send_to(opsgenie=[{"api_url": root, "api_key": "K"}],
+                     pagerduty=[{"url": root + "/pd", "routing_key": "R"}])
+        self.post({**ALERT, "severity": "warning"})
+        self.assertEqual((self.body("/pd")["payload"]["severity"], self.body("/v2/alerts")["priority"]),
+                         ("warning", "P3"))
+        self.post(ALERT)
+        raised = self.body("/pd", 2)
+        self.assertEqual((raised["dedup_key"], raised["payload"]["severity"]), (ALIAS, "critical"))
+        update = self.came(f"/v2/alerts/{ALIAS}/priority?identifierType=alias")
+        self.assertEqual((update.method, json.loads(update.body)), ("PUT", {"priority": "P1"}))
+
+    def test_slack_gets_only_the_markup_of_the_template(self):
+        text = "<!here> <{{ .CommonAnnotations.runbook }}|Runbook> " + X
+        self.send_to(slack=[{"api_url": self.receiver.root + "/hook", "text": text, "message_text": text,
+                             "fields": [{"title": "a", "value": text}], "footer": "{{commonLabels.x}}"}])
+        self.post({**ALERT, "x": "<!channel> @here"}, runbook="https://a.test/?b=1&c=2")
+        body, escaped = self.body("/hook"), "&lt;!channel&gt; @\u200bhere"
+        attachment = body["attachments"][0]
+        self.assertEqual([body["text"], attachment["text"], attachment["fields"][0]["value"], attachment["footer"]],
+                         3 * ["<!here> <https://a.test/?b=1&c=2|Runbook> " + escaped] + [escaped])
 
     def test_pushover(self):
         root, path = self.receiver.root, "/1/messages.json"

@@ -2,6 +2,7 @@
 import unittest
 
 import incidents as stage
+import isolation
 
 INCIDENTS = (
     (stage.crash_loop,), (stage.killed_by_a_signal,), (stage.probe_answers_503,), (stage.hangs,),
@@ -16,12 +17,22 @@ INCIDENTS = (
 
 
 class Staged(stage.IncidentCase):
-    pass
+    judged = isolation.FORK.Value("i", 0)  # each test has its own process
+
+    def play(self, faults):
+        self.incident(*faults)
+        if verdicts := self.repair_and_judge():
+            figures = [f"{name} failed for {one.failed_s} s, {one.recorded_s} s recorded"
+                       for name, one in verdicts.items()]
+            with self.judged.get_lock():
+                self.judged.value += 1
+                print(f"the outage rule has applied and held in {self.judged.value} of {len(INCIDENTS)} incidents; "
+                      + "; ".join(figures), flush=True)
 
 
 for faults in INCIDENTS:
     setattr(Staged, "test_" + "_and_".join(fault.__name__ for fault in faults),
-            lambda self, faults=faults: self.incident(*faults))
+            lambda self, faults=faults: self.play(faults))
 
 if __name__ == "__main__":
     unittest.main()

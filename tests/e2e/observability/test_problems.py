@@ -3,7 +3,6 @@ import json
 import pathlib
 import re
 import signal
-import time
 import unittest
 
 import cluster as harness
@@ -47,15 +46,11 @@ class Problems(stage.IncidentCase):
         self.place("web", constraints=["node == n4"])
         self.wait(lambda: self.cluster.get("/v1/workloads/web")["uptime_24h"] == 1, "its uptime")
         cut = self.cluster.kill_node(*self.cluster.nodes)[1]
-        # A master touches `alive` every 2 s, and later assumes that it ran for one more second. The power stays off
-        # beyond that moment, so that an outage that is dated from the restart fails the test.
         touched = [(node.data / "alive").stat().st_mtime for node in self.cluster.masters()]
-        latest = max(time.time(), max(touched) + 1) + 0.05  # a margin for conversions between clocks
-        self.wait(lambda: time.time() > latest, "the latest possible start of the outage to pass")
         self.cluster.start().wait_whole()
         outage, = self.wait(lambda: [one for one in self.cluster.get("/v1/workloads/web")["outages"] if one["end"]],
                             "its record")
-        self.assertTrue(min(cut, *touched) - 1 < outage["start_ms"] / 1000 <= latest, (cut, touched, latest, outage))
+        self.assertTrue(min(cut, *touched) - 1 < outage["start_ms"] / 1000 <= cut, (cut, touched, outage))
         speed.below(self, cut - outage["start_ms"] / 1000, 3, "seconds by which the outage is dated too early")
 
         def haproxies():
@@ -67,7 +62,7 @@ class Problems(stage.IncidentCase):
             harness.send(pid, signal.SIGSTOP)
         self.wait(lambda: len(haproxies() - hung) == 2, "another one", 60)
 
-    def test_an_outage_opens_a_second_incident_and_unmanage_resolves_neither(self):
+    def test_an_outage_joins_the_incident_of_its_workload_and_unmanage_does_not_resolve_it(self):
         self.document["receivers"][0]["pagerduty_configs"] = [{"routing_key": "k", "url": f"{self.receiver.root}/pd"}]
         self.apply_alerts()
 
@@ -79,11 +74,11 @@ class Problems(stage.IncidentCase):
             "exec": {"command": ["/bin/ls", str(ok)]}, "periodSeconds": 1, "failureThreshold": 1})
         self.wait(lambda: self.cluster.workload("web")["ready"] == 1 and events(), "a page for the missing instance")
         ok.unlink()
-        self.wait(lambda: self.receiver.alerts("WorkloadDown") and len(set(events())) == 2, "a second incident", 60)
+        self.wait(lambda: any(b"WorkloadDown" in one.body for one in self.receiver.at("/pd")), "the outage's page", 60)
         self.muster("unmanage", "web")
         self.wait(lambda: any("held" in one["annotations"] for one in self.cluster.get("/v1/alerts")["alerts"]
                               if one["labels"]["alertname"] == "WorkloadDown"), "the alert to be held")
-        self.assertEqual({action for action, _ in events()}, {"trigger"})
+        self.assertEqual([action for action, _ in set(events())], ["trigger"])
 
     def test_an_instance_that_moves_during_a_failed_rollout_is_a_failover(self):
         stage.failed_rollout(self)

@@ -53,7 +53,7 @@ class QuorumLoss(ClusterCase):
         self.assertEqual(shown.stderr.count("\n"), 1, shown.stderr)
         self.assertEqual(harness.request(node.address, "GET", "/v1/sd/prometheus").status, 503)
         cluster.wait_for(lambda: self.receiver.alerts("QuorumLost", "firing", since),
-                         "the receiver to get QuorumLost", 20, 0.02)
+                         "the receiver to get QuorumLost", 35, 0.02)
         self.assertEqual(sorted(cluster.processes("web")), before)
 
         cluster.start(coordinator, *others)
@@ -77,7 +77,7 @@ class QuorumLoss(ClusterCase):
         def told(status, begin):
             return cluster.wait_for(
                 lambda: self.receiver.alerts("QuorumLost", status, begin, node=survivor),
-                f"the receiver to get QuorumLost {status}", 20, 0.02)[-1]
+                f"the receiver to get QuorumLost {status}", 35, 0.02)[-1]
 
         _, first = told("firing", since)
         for end in (cluster.stop, cluster.kill_agent):

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kIdlePatience = std::chrono::seconds(60);  // between two requests
 constexpr std::size_t kPieceMax = std::size_t{32} << 10;      // carried at a time
 constexpr std::size_t kGatheredMax = std::size_t{64} << 10;   // of a body, before its turn
-// Each byte of a body extends its deadline, so a body of any size can arrive at 1 Mbit/s.
+// Each byte of a body extends its deadline, so a large body can arrive at 1 Mbit/s.
 constexpr Duration kTimePerByte = std::chrono::microseconds(8);
 
 }  // namespace

@@ -13,7 +13,8 @@
 namespace muster::agent {
 namespace {
 
-constexpr std::size_t kDrainBytesMax = std::size_t{16} << 20;  // of a body that is not wanted
+constexpr std::size_t kDrainBytesMax = std::size_t{16} << 20;    // of a body that is not wanted
+constexpr std::size_t kSkippedBytesMax = std::size_t{64} << 20;  // to reach the end of a body
 constexpr std::size_t kJoinedBytesMax = std::size_t{64} << 10;
 constexpr std::size_t kWriteBytesMax = std::size_t{1} << 20;
 
@@ -121,6 +122,9 @@ tl::expected<std::string, HttpRefusal> Exchange::body(std::size_t bytes_max, boo
     if (body.size() <= bytes_max) continue;
     if (!keeps_end) return refuse(413, "too large");
     body.erase(0, body.size() - bytes_max);
+    if (total <= kSkippedBytesMax) continue;
+    last_ = true;
+    break;
   }
   return body;
 }

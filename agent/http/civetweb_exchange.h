@@ -48,7 +48,7 @@ class Exchange {
 
   // The whole body. Fails with 413 when it is larger than `bytes_max`, and when it ended or stopped
   // before its end (RFC 9112, 8): what is there of it then means nothing. With `keeps_end`, a
-  // larger body is read to its end, and its last `bytes_max` bytes are returned.
+  // larger body is read up to 64 MiB, and the last `bytes_max` bytes that were read are returned.
   [[nodiscard]] tl::expected<std::string, HttpRefusal> body(std::size_t bytes_max,
                                                             bool keeps_end = false);
   // `close`: the connection ends with this answer. So it does when not all of it could be written.

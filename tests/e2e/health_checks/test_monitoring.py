@@ -103,6 +103,11 @@ class Monitoring(Checking, unittest.TestCase):
                             f"http://{self.server.address}:{HTTP}/v1/checks/backup/ping?event={event}"],
                            input=("é" * 10**7 + f"\n{end}\n").encode(), stdout=subprocess.DEVNULL, check=True)
             self.assertNotIn("?", self.wait_state("backup", state, f"éé {end}")["message"])
+        with open("/dev/zero", "rb") as endless:  # curl may see the connection close before the answer
+            subprocess.run(["curl", "-s", "--noproxy", "*", "-X", "POST", "-T", "-",
+                            f"http://{self.server.address}:{HTTP}/v1/checks/backup/ping"],
+                           stdin=endless, stdout=subprocess.DEVNULL, check=False, timeout=60 * harness.SCALE)
+        self.wait_state("backup", "passing")
 
     def test_a_site_that_fails_every_second_request_is_failing(self):
         site, turns = self.enterContext(Receiver()), itertools.cycle((200, 500))

@@ -54,7 +54,9 @@ bool has_underscore_or_final_dot(const std::string& host) {
 
 std::uint32_t probe_settings_since(const ProbeSpec& probe) {
   const ProbeOptions& options = options_of(probe);
-  if (has_underscore_or_final_dot(probe.host) || has_underscore_or_final_dot(options.server_name))
+  const std::string proxy_without_port = options.proxy.substr(0, options.proxy.rfind(':'));
+  if (has_underscore_or_final_dot(probe.host) || has_underscore_or_final_dot(options.server_name) ||
+      has_underscore_or_final_dot(proxy_without_port))
     return kRelease0_12;
   if (!options.json_assertions.empty() || !options.header_assertions.empty() ||
       !options.client_certificate.empty() || !options.proxy.empty() ||

@@ -39,12 +39,14 @@ TEST(YamlCheck, IsReadBackFromItsJson) {
 
 TEST(YamlCheck, AHostMayHaveUnderscoresAndAFinalDot) {
   const auto probes_of = [](const std::string& host) {
-    return std::vector<std::string>{"httpGet: {url: 'https://" + host + ":8443/'}",
-                                    "tcpSocket: {port: 1, host: " + host + "}",
-                                    "grpc: {port: 1, host: " + host + "}",
-                                    "tls: {host: a, serverName: " + host + "}",
-                                    "icmp: {host: " + host + "}",
-                                    "dns: {name: a, server: " + host + "}"};
+    return std::vector<std::string>{
+        "httpGet: {url: 'https://" + host + ":8443/'}",
+        "tcpSocket: {port: 1, host: " + host + "}",
+        "grpc: {port: 1, host: " + host + "}",
+        "tls: {host: a, serverName: " + host + "}",
+        "icmp: {host: " + host + "}",
+        "httpGet: {url: 'http://a/', proxy: 'http://" + host + ":3128'}",
+        "dns: {name: a, server: " + host + "}"};
   };
   for (const char* host : {"shop_db_1", "_a.example", "shop.example."}) {
     for (const std::string& probe : probes_of(host)) {

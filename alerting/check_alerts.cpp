@@ -4,6 +4,7 @@
 
 #include "alerting/availability_rules.h"
 #include "alerting/check_dependencies.h"
+#include "alerting/outage_series.h"
 #include "alerting/rules.h"
 
 namespace muster::alerting {
@@ -35,8 +36,12 @@ Alert alert_of_check(const ClusterState& state, const std::string& cluster,
   const CheckSpec& spec = record.spec;
   const CheckCondition condition = condition_of(record, now, vote);
   const CheckState level = condition.state;
-  // An alert that is already firing keeps its original start time.
-  Alert alert = check_alert_of(level, cluster, spec.severity, condition.since);
+  // Earlier outages of the series count towards a person's wait. An alert that is already firing
+  // keeps its original start time.
+  const bool adds_up = level == CheckState::Failing && !is_per_node(spec);
+  const WallTime since =
+      adds_up ? std::min(condition.since, now - series_of(record, now).down_for) : condition.since;
+  Alert alert = check_alert_of(level, cluster, spec.severity, since);
   for (const auto& [name, value] : spec.labels) alert.labels.set(name, value);
   alert.labels.set("check", spec.name);
   if (!spec.workload.empty()) alert.labels.set("workload", spec.workload);

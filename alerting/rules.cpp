@@ -199,8 +199,8 @@ void Evaluation::no_active_copy() {
     if (now_ < since && !firing.contains(name)) continue;
     Alert& alert =
         add("NoActiveCopy", std::min(since, now_), "no instance of " + name + " is active",
-            "none has been for " + duration_text(options_.inactive_for) +
-                " or more; `muster workloads " + name + "` says what each waits for");
+            "none has been for " + duration_text(options_.inactive_for) + " or more",
+            "`muster workloads " + name + "` says what each waits for");
     alert.labels.set("workload", name);
   }
 }

@@ -180,7 +180,8 @@ void add_others(Rules& rules) {
       {{.of = metric("node_time_seconds"), .below = 900, .less = boot},
        exceeds(boot, metric("node_boot_time_seconds", Aggregation::Min, 24h), 30)},
       {"s", "{{node}} has rebooted without an orderly shutdown",
-       "`journalctl -b -1 -e` shows how it went down. This alert ends 15 minutes after the boot."});
+       "The agent was not stopped before the last boot. This alert ends 15 minutes after the boot.",
+       "`journalctl -b -1 -e` on {{node}} shows how it went down"});
   add(rules, "NodeRAIDDegraded", "critical", 15min,
       {exceeds(metric("node_md_disks_required"), where(metric("node_md_disks"), "state", "active"),
                0)},

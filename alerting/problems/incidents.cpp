@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "alerting/outage_series.h"
 #include "alerting/problems/causes.h"
 #include "alerting/problems/incident_names.h"
 #include "alerting/rules.h"
@@ -26,7 +27,7 @@ const auto* subject_in(const Map& all, const Labels& labels, std::string_view la
 }
 
 // A warning counts as recovery from a failure. An unknown result does not.
-bool has_check_recovered(const ClusterState& state, const Labels& labels) {
+bool has_check_recovered(const ClusterState& state, const Labels& labels, WallTime now) {
   const CheckRecord* check = subject_in(state.checks, labels, "check");
   if (check == nullptr || is_in_maintenance(state, check->spec)) return true;
   CheckState level = check->state;
@@ -37,13 +38,13 @@ bool has_check_recovered(const ClusterState& state, const Labels& labels) {
     if (vote == check->votes.end() && !(has_no_checker && state.nodes.contains(node))) return true;
     if (vote != check->votes.end()) level = vote->state;
   }
-  return level <= (text_in(labels, "alertname") == "CheckFailed" ? CheckState::Warning
-                                                                 : CheckState::Passing);
+  if (text_in(labels, "alertname") != "CheckFailed") return level == CheckState::Passing;
+  return level <= CheckState::Warning && (is_per_node(check->spec) || !may_fail_again(*check, now));
 }
 
 bool is_unrecovered(const ClusterState& state, const AlertRecord& record, WallTime now) {
   const Labels& labels = record.labels;
-  if (waits_for(labels, BuiltinAlert::kCheck)) return !has_check_recovered(state, labels);
+  if (waits_for(labels, BuiltinAlert::kCheck)) return !has_check_recovered(state, labels, now);
   if (waits_for(labels, BuiltinAlert::kNode)) {
     const NodeRecord* node = subject_in(state.nodes, labels, "node");
     return node != nullptr && node->state != NodeState::Alive;
@@ -123,6 +124,7 @@ void explain(const ClusterState& state, const AvailabilityContext& context, Wall
     const CheckRecord* check = subject_in(state.checks, alert.labels, "check");
     const NodeName node(text_in(alert.labels, "node"));
     if (check != nullptr) {
+      if (check->state == CheckState::Passing && keep_explanation(state, alert)) continue;
       alert.annotations.set("cause", find_cause(*check, is_per_node(check->spec) ? node : ""));
     } else if (builtin == nullptr) {
       continue;

@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "alerting/builtin_alerts.h"
+#include "alerting/check_alerts.h"
+#include "base/model/check_commands.h"
 #include "base/model/instance_index.h"
 
 namespace muster::alerting {
@@ -153,6 +155,32 @@ TEST_F(IncidentsTest, ServiceErrorsKeepsFiringUntilTheOutageHasEnded) {
   now += 5s;
   evaluate();
   EXPECT_EQ(state.alerts.size(), 0U);
+}
+
+TEST_F(IncidentsTest, ShortOutagesOfACheckAddUpAndThenShareOneAlert) {
+  CheckAlerts checks;
+  const auto spend = [&](CheckState level, std::chrono::seconds time) {
+    CheckChange change;
+    change.state = level;
+    apply_change(state.checks["site"], change, now);
+    now += time;
+    matching.clear();
+    checks.evaluate(state, "c", now, matching);
+    evaluate();
+  };
+  spend(CheckState::Passing, 1h);
+  spend(CheckState::Failing, 10s);
+  EXPECT_EQ(matching.at(0).starts_at, now - 10s);
+  spend(CheckState::Passing, 20s);
+  EXPECT_EQ(state.alerts.size(), 0U);
+  spend(CheckState::Failing, 6s);
+  EXPECT_EQ(matching.at(0).starts_at, now - 16s);
+  spend(CheckState::Passing, 39s);
+  EXPECT_EQ(state.alerts.size(), 1U);
+  spend(CheckState::Passing, 1s);
+  EXPECT_EQ(state.alerts.size(), 0U);
+  spend(CheckState::Failing, 2s);
+  EXPECT_EQ(matching.at(0).starts_at, now - 2s) << "the all-clear starts a new sum";
 }
 
 TEST_F(IncidentsTest, TheTracesOfPlannedDowntimeRaiseNoAlertAtItsEnd) {

@@ -12,7 +12,7 @@ struct QuorumAlertSenderTest : PipelineTest {
     Integration& to = config.receivers.at(0).integrations.at(0);
     to.channel = Channel::PagerDuty;
     to.is_pager = true;
-    begin_anew();
+    configure();
     sender.emplace(options);
   }
   // Returns the group keys of what the sender delivers in 10 minutes.

@@ -40,8 +40,9 @@ TEST(SlackTemplates, FunctionsSeeTheValueAsItIs) {
   EXPECT_EQ(for_slack(R"({{ $x | printf "%q" }})", "a > 5s"), R"("a &gt; 5s")");
   EXPECT_EQ(for_slack("<http://a?q={{ $x | urlquery }}|{{ $x | html }}>", "a>5"),
             "<http://a?q=a%3E5|a&gt;5>");
-  EXPECT_EQ(for_slack(R"(<http://a|{{ $x | reReplaceAll " > .*" "" }}>)", "a > 5s"),
-            "<http://a|a>");
+  EXPECT_EQ(
+      for_slack(R"(<http://a|{{ if eq $x "a > 5s" }}a{{ else }}{{ $x }}{{ end }}>)", "a > 5s"),
+      "<http://a|a>");
 }
 
 }  // namespace

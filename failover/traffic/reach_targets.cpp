@@ -4,6 +4,7 @@
 
 #include "base/hosts.h"
 #include "base/model/instance_index.h"
+#include "base/serving/serving.h"
 #include "base/traffic_rules.h"
 #include "failover/state/revisions.h"
 #include "workloads/spec/container.h"
@@ -154,7 +155,9 @@ void ReachTargets::update(const ClusterState& state, const NodeName& node, Chang
       if (auto target = reach_target(state, {instance->instance, is_floating}))
         now.targets.push_back(std::move(*target));
     }
-    if (instance->status.excluded != Excluded::No) changes.workloads.insert(instance->workload);
+    if (instance->status.excluded != Excluded::No ||
+        open_outage(state, instance->workload) != nullptr)
+      changes.workloads.insert(instance->workload);
   }
   if (now.targets.empty()) now.observers.clear();
   const Observed before = std::move(observed_[node]);

@@ -24,9 +24,9 @@ Alert planner_suspended(const std::string& cluster, const std::string& workload,
 Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime since,
                   const std::vector<std::string>& stopping, bool is_alone) {
   constexpr std::size_t kNamedMax = 20;
-  const std::string stop = stopping.empty() ? ""
-                                            : "these workloads need a quorum, and stop: " +
-                                                  first_of(stopping, kNamedMax, ", ") + "; ";
+  const std::string names = first_of(stopping, kNamedMax, ", ");
+  const std::string stop =
+      stopping.empty() ? "" : "these workloads need a quorum, and stop: " + names + "; ";
   Alert alert;
   alert.labels = builtin_labels("QuorumLost", cluster);
   alert.labels.set("node", master);
@@ -36,14 +36,16 @@ Alert quorum_lost(const std::string& cluster, const NodeName& master, WallTime s
       is_alone ? node_incident(master)
                : "no quorum at " + utc_text(std::chrono::floor<std::chrono::minutes>(since));
   const std::string finding = is_alone ? " reaches no other master" : " reaches no quorum";
-  alert.annotations = {{"summary", "master " + master + finding},
-                       {"cause", "it" + finding},
-                       {kIncident, incident},
-                       {"description",
-                        "unless the masters that it misses have a quorum among themselves, no "
-                        "coordinator can act: " +
-                            stop + (stop.empty() ? "" : "other ") +
-                            "workloads run on as they are, and nothing is moved or changed"}};
+  alert.annotations = {
+      {"summary", "master " + master + finding},
+      {"cause",
+       "it" + finding + (stopping.empty() ? "" : "; without a quorum, these stop: " + names)},
+      {kIncident, incident},
+      {"description",
+       "unless the masters that it misses have a quorum among themselves, no "
+       "coordinator can act: " +
+           stop + (stop.empty() ? "" : "other ") +
+           "workloads run on as they are, and nothing is moved or changed"}};
   alert.starts_at = since;
   return alert;
 }

@@ -100,8 +100,11 @@ alerting::Alert MasterWatcher::alert_of(const Watch& watch) const {
                                 : master.name + " or the network to it has failed";
   alerting::Alert alert;
   alert.labels = alerting::node_failed_labels(options_.rules.cluster, master);
+  const std::string finding =
+      self_.name + " gets no answer from " + master.name + ", the only master";
   alert.annotations = {
-      {"summary", self_.name + " gets no answer from " + master.name + ", the only master"},
+      {"summary", finding},
+      {"cause", finding},
       {"description",
        cause + "; without a master, no workload is replaced and no other alert is sent"},
       // An earlier incident is still open if this agent was restarted before it could resolve it.

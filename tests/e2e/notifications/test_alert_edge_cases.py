@@ -350,7 +350,7 @@ class Texts(ReportCase):
              "description": "{{commonAnnotations.summary}}"}]}])
         self.post({"alertname": "A", "severity": "warning"}, {"alertname": "A", "severity": "page"})
         payload = self.body("/pd")["payload"]
-        self.assertEqual((payload["severity"], payload["summary"]), ("error", "[FIRING:2] A"))
+        self.assertEqual((payload["severity"], payload["summary"]), ("critical", "[FIRING:2] A"))
 
     def test_a_mail_with_a_long_unicode_subject_and_long_lines_is_sent_as_short_ascii_lines(self):
         box = Mailbox()

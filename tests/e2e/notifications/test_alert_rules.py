@@ -149,7 +149,7 @@ class Rules(RuleCase):
         self.show(failed)
         self.apply(builtin_rules=True)
         fired = self.wait_alert("NodeRAIDDiskFailure", node="n2", severity="warning", device="md0")
-        self.assertIn("mdadm --detail /dev/md0", fired["annotations"]["description"])
+        self.assertIn("mdadm --detail /dev/md0", fired["annotations"]["remedy"])
         self.assertIn("NodeRAIDDiskFailure fires", self.muster("why", "alert", "NodeRAIDDiskFailure"))
         self.apply(builtin_rules=False)
         self.wait_alert("NodeRAIDDiskFailure", "resolved")

@@ -70,9 +70,9 @@ std::string rewrite_text(const HttpRoute& route) {
          "\\1'";
 }
 
-std::string options_text(const HttpRoute& route, const std::string& id, const std::string& entry) {
+std::string options_text(const HttpRoute& route, const std::string& id) {
   const RouteOptions& options = route.options;
-  std::string text = "  acl route_" + id + " var(txn.to) -m str " + entry + "\n";
+  std::string text = "  acl route_" + id + " var(txn.to) -m end /" + id + "\n";
   const auto rule = [&](const std::string& action, const std::string& condition = "") {
     text += "  " + action + " if route_" + id + condition + "\n";
   };
@@ -114,7 +114,7 @@ Pool http_pool(const std::string& service, const std::string& port, HttpVersion 
   std::string suffix = port.empty() ? service : service + "_" + port;
   if (protocol != terms.protocol) suffix.append("__").append(to_text(protocol));
   Pool pool{"service_" + suffix, port, false, "", protocol_server_options(terms, protocol)};
-  pool.text = "backend " + pool.name + "\n" + balance_text(terms.balance, "hash var(txn.client)") +
+  pool.text = balance_text(terms.balance, "hash var(txn.client)") +
               "  use-server %[var(sess.server)] if { var(sess.server) -m found }\n";
   pool.anonymous = terms.sticky == Sticky::Cookie;
   if (pool.anonymous) pool.text += sticky_text("muster_" + suffix);
@@ -159,19 +159,19 @@ ServiceLayout layout_of(const std::string& service, const ServiceSettings& terms
     const RouteOptions without_rules{
         .port = options.port, .protocol = options.protocol, .certificate = options.certificate};
     if (options == without_rules) continue;
-    const std::string id = std::to_string(fnv1a64(key));
+    // The ID depends only on the rules, so services with the same settings have the same text.
+    const std::string id = std::to_string(fnv1a64(options_text(route, "")));
     entry += "/" + id;
-    pool.text += options_text(route, id, entry);
+    const std::string rules = options_text(route, id);
+    if (pool.text.find(rules) == std::string::npos) pool.text += rules;
   }
   for (auto& [port, pool] : by_port) layout.pools.push_back(std::move(pool));
   if (!layout.pools.empty() && terms.tls) layout.ca = terms.tls->ca;
   layout.listen = terms.listen;
   if (layout.listen != 0) {
-    const std::string name = "tcp_" + service;
-    layout.pools.push_back({name, "", true,
-                            "backend " + name + "\n  mode tcp\n  no option abortonclose\n" +
-                                balance_text(terms.balance, "source"),
-                            ""});
+    layout.pools.push_back(
+        {"tcp_" + service, "", true,
+         "  mode tcp\n  no option abortonclose\n" + balance_text(terms.balance, "source"), ""});
   }
   for (Pool& pool : layout.pools) {
     pool.numbered = terms.balance == Balance::IpHash;

@@ -26,7 +26,7 @@ struct Pool {
   std::string name;
   std::string port;  // the name of the instances' port; empty for the main port
   bool tcp = false;
-  std::string text;            // the backend's section, without servers
+  std::string text;            // the backend's section, without its name and its servers
   std::string server_options;  // follows the weight on each server line
   bool numbered = false;       // servers need IDs, for a consistent hash
   bool anonymous = false;      // server names appear in cookies, so they must not reveal addresses
@@ -40,7 +40,9 @@ struct ServiceLayout {
   std::vector<Pool> pools;
   std::uint16_t listen = 0;  // the TCP port of the last pool; 0 if there is none
   std::string ca;            // the contents of the file ca_file_name(); may be empty
-  std::map<std::string, std::string> routes;  // the entries of kRoutesFile
+  // The entries of kRoutesFile. Each value is the name of a pool, followed by "/ID" if the route
+  // has rules.
+  std::map<std::string, std::string> routes;
 };
 [[nodiscard]] ServiceLayout layout_of(const std::string& service, const ServiceSettings& terms);
 [[nodiscard]] std::string ca_file_name(const std::string& pem);

@@ -41,8 +41,8 @@ std::string log_text(const RouterOptions& options, const char* format) {
          format + "'\n";
 }
 constexpr const char* kHttpLog =
-    "%[var(txn.client)] [%tr] %{+Q,+E}[var(txn.host)] %{+Q,+E}HM %{+Q,+E}HPO %ST %B %Ta %b %si:%sp "
-    "%ts";
+    "%[var(txn.client)] [%tr] %{+Q,+E}[var(txn.host)] %{+Q,+E}HM %{+Q,+E}HPO %ST %B %Ta "
+    "%[var(txn.to),field(1,/),field(-1,:)] %si:%sp %ts";
 constexpr const char* kTcpLog = "%ci [%t] %fp TCP - - %B %Tt %b %si:%sp %ts";
 
 // After a reload, an idle connection is closed only with its next response. Otherwise the client's
@@ -125,7 +125,7 @@ std::string matching_text() {
          "  http-request set-var(txn.to) str(*.),concat(,req.domain)" + find + otherwise +
          "  http-request set-var(txn.to) str(*)" + find + otherwise +
          "  http-request return status 404" + otherwise +
-         "  use_backend %[var(txn.to),field(1,/)]\n";
+         "  use_backend %[var(txn.to),field(1,:/)]\n";
 }
 
 // Passes some requests through a second, internal connection. If an instance's connection breaks

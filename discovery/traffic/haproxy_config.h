@@ -12,6 +12,8 @@
 
 namespace muster::discovery {
 
+// Its values have the form [SPARE:]POOL[/ID]. A request goes to the spare backend, if there is one,
+// and is logged with the name of the pool.
 inline constexpr const char* kRoutesFile = "routes.map";
 inline constexpr const char* kCertificateList = "certificates.list";
 // Retries of a connection to an instance. Each retry avoids only the previous server, and all

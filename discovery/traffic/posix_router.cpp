@@ -209,6 +209,8 @@ PosixRouter::Bindable PosixRouter::bindable() {
 Status PosixRouter::load(const ServiceList& list) {
   Routing next;
   Routing::Files files = next.load(list, are_readable_certificates);
+  // HAProxy's exporter labels its metrics with the backend's name, which must be the service's.
+  if (options_.metrics.port == 0) files.backends += next.add_spares();
   listeners_ = std::move(files.listeners);
   service_trouble_ = files.trouble;
   Bindable usable = bindable();
@@ -248,8 +250,10 @@ bool PosixRouter::follow_services(const ServiceList& list) {
   const Routing::RuntimeChanges changes = routing_.follow(list);
   std::erase_if(retired_at_,
                 [&](const auto& one) { return !routing_.retired().contains(one.first); });
-  return (changes.commands.empty() || all_succeeded(haproxy_.send_commands(changes.commands))) &&
-         !changes.reload;
+  const bool applied =
+      changes.commands.empty() || all_succeeded(haproxy_.send_commands(changes.commands));
+  if (!applied) routing_.stop_using_spares();
+  return applied && !changes.reload;
 }
 
 bool PosixRouter::follow_certificates() {

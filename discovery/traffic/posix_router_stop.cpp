@@ -8,6 +8,7 @@
 #include "base/model/workload.h"
 #include "discovery/traffic/haproxy_config.h"
 #include "discovery/traffic/haproxy_counters.h"
+#include "discovery/traffic/spare_backends.h"
 
 namespace muster::discovery {
 namespace {
@@ -36,6 +37,21 @@ bool has_unsent_bytes(const std::set<std::uint32_t>& ports) {
   return false;
 }
 
+// Returns the grace period of each backend. Only HAProxy knows for certain which pool a spare
+// serves.
+std::map<std::string, Duration> graces_of_backends(PosixHaproxy& haproxy, const ServiceList& list) {
+  std::map<std::string, Duration> graces;
+  for (const auto& [name, service] : list.services) {
+    for (const Pool& pool : layout_of(name, service.terms).pools)
+      graces[pool.name] = stop_grace_of(service.terms);
+  }
+  const auto routes = haproxy.send_to_all_workers({std::string("show map ") + kRoutesFile});
+  for (const auto& [spare, pool] : pools_of_spares(routes.value_or(""))) {
+    if (graces.contains(pool)) graces[spare] = std::max(graces[spare], graces.at(pool));
+  }
+  return graces;
+}
+
 }  // namespace
 
 Duration longest_stop_grace(const ServiceList& list) {
@@ -54,15 +70,11 @@ void stop_after_requests(PosixHaproxy& haproxy, const RouterOptions& options,
   constexpr auto kQuietFor = std::chrono::seconds(1);
   const auto began = std::chrono::steady_clock::now();
   const auto until = began + longest_stop_grace(list);
-  std::map<std::string, Duration> graces;  // by backend
   std::set<std::uint32_t> ports{options.http.port, options.https.port};
-  for (const auto& [name, service] : list.services) {
-    ports.insert(service.terms.listen);
-    for (const Pool& pool : layout_of(name, service.terms).pools)
-      graces[pool.name] = stop_grace_of(service.terms);
-  }
+  for (const auto& [name, service] : list.services) ports.insert(service.terms.listen);
   if (!haproxy.runs() || !haproxy.send_to_all_workers(commands_before_stop()))
     return haproxy.stop();
+  const std::map<std::string, Duration> graces = graces_of_backends(haproxy, list);
   haproxy.stop_gracefully();
   for (auto busy_at = began; haproxy.runs(); std::this_thread::sleep_for(kStopPollInterval)) {
     const auto now = std::chrono::steady_clock::now();

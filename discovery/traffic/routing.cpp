@@ -1,6 +1,7 @@
 #include "discovery/traffic/routing.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "discovery/traffic/haproxy_config.h"
 
@@ -34,6 +35,13 @@ bool needs_reload(const ServiceLayout& loaded, const ServiceLayout& wanted) {
          });
 }
 
+std::map<std::string, std::string> routes_only_in(const ServiceLayout& one,
+                                                  const ServiceLayout& other) {
+  std::map<std::string, std::string> routes;
+  std::ranges::set_difference(one.routes, other.routes, std::inserter(routes, routes.end()));
+  return routes;
+}
+
 }  // namespace
 
 ServiceLayout Routing::usable_layout(const std::string& name, const Service* service) const {
@@ -59,9 +67,7 @@ Routing::Files Routing::load(const ServiceList& list,
     ServiceLayout layout = usable_layout(name, &service);
     if (layout.pools.empty()) continue;
     for (const Pool& pool : layout.pools) {
-      files.backends += pool.text;
-      services_[pool.name] = name;
-      if (pool.tls) tls_pools_.insert(pool.name);
+      files.backends += "backend " + pool.name + "\n" + pool.text;
       // Make the IDs unique. At runtime HAProxy refuses a duplicate ID, which causes a reload and
       // so leads here.
       std::set<std::uint64_t> numbers;
@@ -76,37 +82,87 @@ Routing::Files Routing::load(const ServiceList& list,
       files.routes.append(key).append(" ").append(entry).append("\n");
     if (layout.listen != 0) files.listeners[layout.listen] = layout.pools.back().name;
     if (!layout.ca.empty()) files.cas[ca_file_name(layout.ca)] = layout.ca;
+    add_backends(name, layout);
     loaded_[name] = std::move(layout);
   }
   return files;
+}
+
+void Routing::add_backends(const std::string& name, const ServiceLayout& layout) {
+  for (const Pool& pool : layout.pools) {
+    services_[spares_.backend_of(pool)] = name;
+    if (pool.tls) tls_pools_.insert(spares_.backend_of(pool));
+  }
+}
+
+std::string Routing::add_spares() {
+  std::vector<const Pool*> pools;
+  for (const auto& [name, layout] : loaded_) {
+    for (const Pool& pool : layout.pools) pools.push_back(&pool);
+  }
+  return spares_.create(pools);
+}
+
+bool Routing::borrow_spares(const std::string& name, ServiceLayout layout) {
+  if (!spares_.lend(layout.pools)) return false;
+  add_backends(name, layout);
+  layout.routes.clear();
+  loaded_[name] = std::move(layout);
+  return true;
+}
+
+bool Routing::has_servers(const std::string& name, const Pool& pool) const {
+  const std::string prefix = spares_.backend_of(pool) + "/";
+  const auto retired = retired_.lower_bound(prefix);
+  return (retired != retired_.end() && retired->starts_with(prefix)) ||
+         !servers_of(applied_, name, pool).empty();
+}
+
+// A spare is free again only after HAProxy has deleted its routes and its last server. So the next
+// service gets neither the requests nor the counts of the previous one.
+void Routing::return_spares() {
+  for (const std::string& name : std::set(leaving_)) {
+    const std::vector<Pool>& pools = loaded_.at(name).pools;
+    if (std::ranges::any_of(pools, [&](const Pool& pool) { return has_servers(name, pool); }))
+      continue;
+    for (const Pool& pool : pools) {
+      services_.erase(spares_.backend_of(pool));
+      tls_pools_.erase(spares_.backend_of(pool));
+      spares_.take_back(pool);
+    }
+    loaded_.erase(name);
+    leaving_.erase(name);
+  }
 }
 
 Routing::RuntimeChanges Routing::follow(const ServiceList& list) {
   RuntimeChanges changes;
   std::set<std::string> removed_routes;
   std::map<std::string, std::string> added_routes;
+  const ServiceList nothing;
+  return_spares();
   list.changes_since(applied_, [&](const std::string& name) {
     ServiceLayout wanted = usable_layout(name, list.find(name));
-    const auto found = loaded_.find(name);
-    if (found == loaded_.end()) {
-      changes.reload = changes.reload || !wanted.pools.empty();
+    const bool is_new = !loaded_.contains(name);
+    if (is_new && wanted.pools.empty()) return;
+    if (is_new && !borrow_spares(name, wanted)) {
+      changes.reload = true;
       return;
     }
-    ServiceLayout& loaded = found->second;
-    for (const Pool& pool : loaded.pools) follow_servers(name, pool, list, changes.commands);
+    ServiceLayout& loaded = loaded_.at(name);
+    for (const Pool& pool : loaded.pools)
+      follow_servers(name, pool, is_new ? nothing : applied_, list, changes.commands);
     // A route must not become active before its rules are loaded.
     if (needs_reload(loaded, wanted)) {
       changes.reload = true;
       return;
     }
-    for (const auto& [key, entry] : loaded.routes) {
-      if (!wanted.routes.contains(key) || wanted.routes.at(key) != entry)
-        removed_routes.insert(key);
-    }
-    for (const auto& [key, entry] : wanted.routes) {
-      if (!loaded.routes.contains(key) || loaded.routes.at(key) != entry) added_routes[key] = entry;
-    }
+    for (const auto& [key, entry] : routes_only_in(loaded, wanted)) removed_routes.insert(key);
+    for (const auto& [key, entry] : routes_only_in(wanted, loaded))
+      added_routes[key] = spares_.route_value(entry);
     loaded.routes = std::move(wanted.routes);
+    leaving_.erase(name);
+    if (loaded.routes.empty() && spares_.has_spare(loaded.pools.front())) leaving_.insert(name);
   });
   const std::string map = std::string(" map ") + kRoutesFile + " ";
   for (const auto& [key, backend] : added_routes) {
@@ -129,7 +185,8 @@ std::map<std::string, EndpointId> Routing::endpoints_of(const std::string& backe
   const std::string* name = service_of(backend);
   const Service* service = name != nullptr ? list.find(*name) : nullptr;
   if (service == nullptr) return {};
-  const Pool& pool = *std::ranges::find(loaded_.at(*name).pools, backend, &Pool::name);
+  const Pool& pool = *std::ranges::find_if(
+      loaded_.at(*name).pools, [&](const Pool& one) { return spares_.backend_of(one) == backend; });
   std::map<std::string, EndpointId> endpoints;
   for (const auto& [id, endpoint] : service->endpoints) {
     const std::optional<IpAddress> ip = parse_ip(endpoint.address.host);
@@ -142,12 +199,12 @@ std::map<std::string, EndpointId> Routing::endpoints_of(const std::string& backe
 }
 
 // Adds servers before it disables any, so that the service is never left without servers.
-void Routing::follow_servers(const std::string& name, const Pool& pool, const ServiceList& list,
-                             std::vector<std::string>& commands) {
+void Routing::follow_servers(const std::string& name, const Pool& pool, const ServiceList& previous,
+                             const ServiceList& list, std::vector<std::string>& commands) {
   std::map<std::string, std::uint32_t> before;
-  for (const Backend& one : servers_of(applied_, name, pool))
+  for (const Backend& one : servers_of(previous, name, pool))
     before[pool.server_name(one)] = one.weight;
-  const std::string backend = pool.name + "/";
+  const std::string backend = spares_.backend_of(pool) + "/";
   for (const Backend& one : servers_of(list, name, pool)) {
     const std::string server = backend + pool.server_name(one);
     const auto had = before.extract(pool.server_name(one));

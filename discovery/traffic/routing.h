@@ -1,7 +1,8 @@
 // Translates the service list into HAProxy's configuration and runtime commands.
 //
 // Core. It remembers the state of the running HAProxy, so the cost of an update is proportional to
-// the services that have changed. Only adding or changing a backend needs a reload.
+// the services that have changed. Only changing a backend, or adding one for which there is no
+// spare, needs a reload.
 #pragma once
 
 #include <cstdint>
@@ -13,6 +14,7 @@
 
 #include "discovery/service_list.h"
 #include "discovery/traffic/haproxy_backends.h"
+#include "discovery/traffic/spare_backends.h"
 
 namespace muster::discovery {
 
@@ -29,6 +31,13 @@ class Routing {
   // service whose CA fails `is_readable` gets no routes, because HAProxy would not start.
   [[nodiscard]] Files load(const ServiceList& list,
                            const std::function<bool(const std::string& pem)>& is_readable = {});
+
+  // Returns more backends for the end of the configuration, which follow() gives to new services.
+  // Call it at most once after load().
+  [[nodiscard]] std::string add_spares();
+  // Call this if HAProxy has not applied some commands, because a spare may then keep the routes or
+  // servers of its last service.
+  void stop_using_spares() { spares_.stop_lending(); }
 
   struct RuntimeChanges {
     std::vector<std::string> commands;  // for the runtime API, in this order
@@ -53,15 +62,22 @@ class Routing {
 
  private:
   [[nodiscard]] ServiceLayout usable_layout(const std::string& name, const Service* service) const;
-  void follow_servers(const std::string& name, const Pool& pool, const ServiceList& list,
-                      std::vector<std::string>& commands);
+  void add_backends(const std::string& name, const ServiceLayout& layout);
+  // Returns false if there are not enough spares.
+  [[nodiscard]] bool borrow_spares(const std::string& name, ServiceLayout layout);
+  void return_spares();
+  [[nodiscard]] bool has_servers(const std::string& name, const Pool& pool) const;
+  void follow_servers(const std::string& name, const Pool& pool, const ServiceList& previous,
+                      const ServiceList& list, std::vector<std::string>& commands);
 
   ServiceList applied_;                          // backends_of() this list are the enabled servers
   std::map<std::string, ServiceLayout> loaded_;  // by service
   std::set<std::string> unreadable_;             // CAs that cannot be read
   std::map<std::string, std::string, std::less<>> services_;  // by backend
   std::set<std::string> retired_;
-  std::set<std::string> tls_pools_;
+  std::set<std::string> tls_pools_;  // by backend
+  SpareBackends spares_;
+  std::set<std::string> leaving_;  // services that have spares, but no routes any more
 };
 
 }  // namespace muster::discovery

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import pathlib
+import re
 import shutil
 import signal
 import socket
@@ -59,6 +60,27 @@ class Routes(Case):
         harness.request(self.lan.nodes["n4"].address, "GET", "/ready", port=8080)
         self.wait(lambda: self.get("/").status == 200, "one to be back")
         self.assertEqual(self.reloads(), before)
+
+    def test_new_services_need_no_reload_without_the_exporter(self):
+        def publish(name, **route):
+            self.place(name, 1, {"routes": [{"host": f"{name}.example", **route}], "drain": "0s"}, port="auto")
+            return self.wait(lambda: self.get_json("/a", f"{name}.example", at="n2"), "the route")
+
+        def reloads():
+            return metric(self.lan, "n2", "muster_router_reloads_total")
+        before = reloads()
+        publish("first", rewrite="/new/")
+        self.wait(lambda: reloads() > before, "a reload for settings that are new")
+        before = reloads()
+        answers = [publish("plain"), publish("second", rewrite="/new/")]
+        self.assertEqual([(one["workload"], one["path"]) for one in answers], [("plain", "/a"), ("second", "/new/a")])
+        self.assertEqual(reloads(), before)
+        log = self.lan.nodes["n2"].data / "router/access.log"
+        for name in ("first", "plain", "second"):
+            self.wait(lambda name=name: re.search(rf'"{name}.example" .* 200 \d+ \d+ service_{name} ', log.read_text()),
+                      f"{name} in the access log")
+        self.wait(lambda: b'proxy="service_plain"' in harness.request(self.router, "GET", "/metrics", port=8405).body,
+                  "the exporter of n1 to name the service")
 
     def test_connections_to_an_instance_that_was_added_without_a_reload_are_reused(self):
         self.place(replicas=0)
@@ -148,7 +170,7 @@ class Routes(Case):
         self.place("canary", 1, {"name": "web", "drain": "0s"}, constraints=["node == n3"])
         before = self.wait(lambda: "n3" in (first := chosen()) and first == chosen() and first, "a share for all three")
         reloads = metric(self.lan, "n2", "muster_router_reloads_total")
-        self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}]))
+        self.lan.apply(external("other", ["10.80.0.77:80"], routes=[{"host": "other.example"}], sticky="cookie"))
         self.wait(lambda: metric(self.lan, "n2", "muster_router_reloads_total") > reloads, "a reload")
         self.assertEqual(chosen(), before, "a reload moves no client")
 

@@ -72,6 +72,87 @@ TEST_F(TrafficOfTwo, HaproxyIsReloadedOnlyForABackend) {
   EXPECT_TRUE(routing.follow(send_list()).reload);
 }
 
+struct TrafficWithSpares : TrafficOfTwo {
+  void load() {
+    std::ignore = routing.load(send_list());
+    EXPECT_TRUE(routing.add_spares().starts_with("backend spare_1\n  balance roundrobin\n"));
+  }
+  Routing::RuntimeChanges publish(const std::string& name, const RouteOptions& options = {}) {
+    add_instance(services, name, 3);
+    services[name].terms.routes = {{name, "/", options}};
+    return routing.follow(send_list());
+  }
+  void publish_many(int count) {
+    for (int i = 0; i < count; ++i) ASSERT_FALSE(publish("s" + std::to_string(i)).reload) << i;
+  }
+  Routing routing;
+};
+
+TEST_F(TrafficWithSpares, ANewServiceGetsASpareAndItsCounts) {
+  load();
+  add_instance(services, "db", 3);
+  EXPECT_EQ(routing.follow(send_list()).commands, Commands{});
+  EXPECT_EQ(routing.service_of("spare_1"), nullptr);
+  const Routing::RuntimeChanges changes = publish("db");
+  EXPECT_FALSE(changes.reload);
+  EXPECT_EQ(
+      changes.commands,
+      (Commands{"add server spare_1/10.0.0.3_80 10.0.0.3:80 weight 10 pool-max-conn -1 "
+                "pool-purge-delay 5s",
+                "enable server spare_1/10.0.0.3_80", "add map routes.map db/ spare_1:service_db"}));
+  ASSERT_NE(routing.service_of("spare_1"), nullptr);
+  EXPECT_EQ(*routing.service_of("spare_1"), "db");
+  EXPECT_EQ(routing.endpoints_of("spare_1", directory.list()),
+            (std::map<std::string, EndpointId>{{"10.0.0.3_80", 3}}));
+}
+
+TEST_F(TrafficWithSpares, ASpareIsLentAgainOnlyAfterItsLastServerIsDeleted) {
+  load();
+  publish_many(64);
+  services.erase("s0");
+  EXPECT_EQ(routing.follow(send_list()).commands,
+            (Commands{"disable server spare_1/10.0.0.3_80", "del map routes.map s0/"}));
+  EXPECT_TRUE(publish("early").reload);
+  services.erase("early");
+  routing.deleted("spare_1/10.0.0.3_80");
+  const Routing::RuntimeChanges changes = publish("late");
+  ASSERT_FALSE(changes.reload);
+  EXPECT_EQ(changes.commands.back(), "add map routes.map late/ spare_1:service_late");
+  EXPECT_EQ(*routing.service_of("spare_1"), "late");
+}
+
+TEST_F(TrafficWithSpares, AServiceThatReturnsKeepsItsSpare) {
+  load();
+  std::ignore = publish("db");
+  services.erase("db");
+  std::ignore = routing.follow(send_list());
+  EXPECT_EQ(publish("db").commands.back(), "add map routes.map db/ spare_1:service_db");
+  EXPECT_EQ(routing.follow(send_list()).commands, Commands{});
+  EXPECT_NE(routing.service_of("spare_1"), nullptr);
+}
+
+TEST_F(TrafficWithSpares, ASpareHasExactlyTheRulesOfItsService) {
+  const RouteOptions inside{.allow = {"10.0.0.0/8"}};
+  services["web"].terms.routes = {{"a.example", "/", inside}, {"b.example", "/", inside}};
+  load();
+  const Routing::RuntimeChanges changes = publish("same", inside);
+  ASSERT_FALSE(changes.reload);
+  EXPECT_TRUE(
+      changes.commands.back().starts_with("add map routes.map same/ spare_65:service_same/"));
+  EXPECT_TRUE(publish("other", {.allow = {"10.0.0.0/9"}}).reload);
+}
+
+TEST_F(TrafficWithSpares, NoSpareIsLentAfterAFailedCommand) {
+  load();
+  routing.stop_using_spares();
+  EXPECT_TRUE(publish("db").reload);
+}
+
+TEST(SpareBackends, AreFoundInTheRoutesOfHaproxy) {
+  EXPECT_EQ(pools_of_spares("0x1 a/ service_a\n0x2 b/x:y/ spare_2:service_b/17\n\n"),
+            (std::multimap<std::string, std::string>{{"spare_2", "service_b"}}));
+}
+
 TEST_F(TrafficOfTwo, EndpointsThatOnlyTimedOutAreUsedWhileNoneIsReady) {
   const auto make_unready = [&](EndpointId id, bool timed_out) {
     services["web"].endpoints[id].state = EndpointState::NotReady;

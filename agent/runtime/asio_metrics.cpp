@@ -124,6 +124,10 @@ void AsioMetrics::published(const View& view) {
   history_.hurry();
 }
 
+void AsioMetrics::remove_stale_series(const View& view) {
+  stale_series_.sweep_if_due(view, control_now());
+}
+
 Families AsioMetrics::measured() {
   const AsioNetwork::Traffic traffic = network_.traffic();
   measures_.measure(*views_.read(), traffic.streams);

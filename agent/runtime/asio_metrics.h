@@ -17,6 +17,7 @@
 #include "agent/http/prometheus_scrapes.h"
 #include "agent/runtime/asio_history.h"
 #include "agent/runtime/asio_network.h"
+#include "agent/runtime/host/prometheus_stale_series.h"
 #include "agent/runtime/posix_rules.h"
 #include "agent/runtime/prometheus_measures.h"
 #include "base/published.h"
@@ -43,6 +44,7 @@ class AsioMetrics {
   void stop();  // flushes unwritten data; no query is allowed afterwards
   void act(RunRules& effect);
   void published(const View& view);
+  void remove_stale_series(const View& view);
   // Replaces the collectors and their options. A collection in progress finishes with the old
   // collectors. Returns the old collectors; releasing the last reference to them may block briefly.
   [[nodiscard]] std::shared_ptr<const void> exchange(const MetricsConfig& metrics,
@@ -84,6 +86,7 @@ class AsioMetrics {
       std::make_shared<const collector::PosixWatchedHost>(host_fs_);
   Published<Collecting> collecting_;
   Measures measures_{instruments_};  // updated when a scrape needs it
+  StaleSeries stale_series_{instruments_};
   // Reads the agent's own /proc and files, even if the collectors are configured with other root
   // paths. Used by scrapes and by the history thread.
   std::shared_ptr<const collector::PosixHostFs> own_fs_ =

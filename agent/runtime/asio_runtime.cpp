@@ -68,8 +68,9 @@ Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
       checks_(io_, prepared.context, [this](const Event& event) { happened(event); }),
       workloads_(
           io_, prepared.context, [this](const Event& event) { happened(event); },
-          [this](const IpAddress& gateway, const IpPrefix& subnet, bool is_needed) {
-            return services_.serve_containers(gateway, subnet, is_needed);
+          [this](const workloads::ContainerNetwork& network, bool is_needed) {
+            return services_.serve_containers(network.bridge, network.gateway, network.subnet,
+                                              is_needed);
           }),
       exec_(io_, prepared.context, workloads_,
             [this](InstanceId instance) {
@@ -185,6 +186,7 @@ void Runtime::chores() {
   storage_.look_after(view);
   identity_.look_after(view->master ? view->master->state : nullptr);
   workloads_.look_after(*view);
+  metrics_.remove_stale_series(*view);
   chores_.expires_after(kChores);
   chores_.async_wait([this](const asio::error_code& error) {
     if (!error) chores();

@@ -174,7 +174,7 @@ void PosixDirectTraffic::follow(const View& view) {
 void PosixDirectTraffic::count_requests(const discovery::ServiceList& list) {
   std::optional<TrafficReport> report = router_->count_requests(list, control_now());
   if (!report) return;
-  metrics_.add(*report, control_now());
+  metrics_.add(*report);
   const bool had_outliers = std::exchange(had_outliers_, !report->outliers.empty());
   for (auto& rows = report->counts; rows.size() > kTrafficRowsMax;
        rows.resize(rows.size() - kTrafficRowsMax))

@@ -200,13 +200,21 @@ void Instruments::count(std::string_view name, const Labels& labels, double by) 
   }
 }
 
-void Instruments::remove_counter(std::string_view name, const Labels& labels) {
+void Instruments::remove_if(std::string_view label,
+                            const std::function<bool(const Labels&)>& is_stale) {
+  const auto sweep = [&](auto& known) {
+    state_->changes += std::erase_if(known.by_labels, [&](const auto& entry) {
+      if (!is_stale(entry.first)) return false;
+      known.family->Remove(entry.second);
+      return true;
+    });
+  };
   const std::lock_guard lock(state_->mutex);
-  auto& known = state_->series_of<prometheus::Counter>(name);
-  const auto series = known.by_labels.extract(labels);
-  if (!series) return;
-  known.family->Remove(series.mapped());
-  ++state_->changes;
+  for (auto& [name, instrument] : state_->by_name) {
+    const Declaration& declared = *instrument.declared;
+    if (declared.type != Type::Gauge && std::ranges::count(declared.labels, label) != 0)
+      std::visit(sweep, instrument.series);
+  }
 }
 
 void Instruments::set(std::string_view name, const Labels& labels, double value) {

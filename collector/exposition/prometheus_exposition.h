@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -60,8 +61,10 @@ class Instruments {
 
   // Counter += by. Pre: by >= 0 and finite.
   void count(std::string_view name, const Labels& labels = {}, double by = 1);
-  // Its series disappears. Pre: counter() was never called for it.
-  void remove_counter(std::string_view name, const Labels& labels);
+  // Removes the stale series of all counters and histograms that have this label. Pre: neither
+  // counter() nor histogram() was called for such a series, and `is_stale` does not use this
+  // object.
+  void remove_if(std::string_view label, const std::function<bool(const Labels&)>& is_stale);
   // Gauge = value.
   void set(std::string_view name, const Labels& labels, double value);
   // The gauge family becomes exactly `series`: what is not in it disappears. Atomic for read().

@@ -11,9 +11,6 @@
 namespace muster::agent {
 namespace {
 
-constexpr Duration kSeriesKept = std::chrono::hours(1);
-constexpr Duration kSweepEvery = std::chrono::minutes(1);
-
 struct Counter {
   const char* name;
   std::uint64_t RequestCounts::*count;
@@ -27,18 +24,19 @@ constexpr std::array kCounters{
     Counter{"muster_router_response_seconds_total", &RequestCounts::response_ms, 0.001},
 };
 
-// An external or registered endpoint has no instance number, so it gets its id in hexadecimal.
 collector::Labels labels_of(const std::string& workload, EndpointId id) {
-  return {{"workload", workload},
-          {"copy", (id & kNotAnInstance) != 0 ? hex16(id) : std::to_string(id)}};
+  return {{"workload", workload}, {"copy", endpoint_label(id)}};
 }
 
 }  // namespace
 
-void RequestMetrics::add(const TrafficReport& report, Instant now) {
+std::string endpoint_label(EndpointId id) {
+  return (id & kNotAnInstance) != 0 ? hex16(id) : std::to_string(id);
+}
+
+void RequestMetrics::add(const TrafficReport& report) {
   for (const EndpointCounts& row : report.counts) {
     const collector::Labels labels = labels_of(row.workload, row.endpoint);
-    counted_at_[labels] = now;
     for (const Counter& counter : kCounters)
       instruments_.count(counter.name, labels,
                          counter.scale * static_cast<double>(row.counts.*counter.count));
@@ -48,13 +46,6 @@ void RequestMetrics::add(const TrafficReport& report, Instant now) {
   for (const Outlier& one : report.outliers)
     taken_out.emplace_back(labels_of(one.workload, one.endpoint), 1);
   instruments_.replace("muster_router_taken_out", taken_out);
-  if (now < sweep_at_) return;
-  sweep_at_ = now + kSweepEvery;
-  std::erase_if(counted_at_, [&](const auto& entry) {
-    if (now < entry.second + kSeriesKept) return false;
-    for (const Counter& counter : kCounters) instruments_.remove_counter(counter.name, entry.first);
-    return true;
-  });
 }
 
 }  // namespace muster::agent

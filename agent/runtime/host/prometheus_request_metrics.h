@@ -3,26 +3,27 @@
 // A driver (Instruments). Used by one thread.
 #pragma once
 
-#include <map>
+#include <string>
 
-#include "base/time.h"
+#include "base/model/service.h"
 #include "base/traffic.h"
 #include "collector/exposition/prometheus_exposition.h"
 
 namespace muster::agent {
+
+// The value of the label `copy`. An external or registered endpoint has no instance number, so it
+// gets its id in hexadecimal.
+[[nodiscard]] std::string endpoint_label(EndpointId id);
 
 class RequestMetrics {
  public:
   // Pre: `instruments` outlives this object.
   explicit RequestMetrics(collector::Instruments& instruments) : instruments_(instruments) {}
 
-  // The series of an endpoint are removed after an hour without requests.
-  void add(const TrafficReport& report, Instant now);
+  void add(const TrafficReport& report);
 
  private:
   collector::Instruments& instruments_;
-  std::map<collector::Labels, Instant> counted_at_;
-  Instant sweep_at_{};
 };
 
 }  // namespace muster::agent

@@ -21,6 +21,9 @@ namespace muster::workloads {
 namespace {
 
 constexpr std::size_t kNameBytesMax = 4096;
+constexpr Duration kExpiresAtLeastEvery = std::chrono::hours(1);  // the clock may have been set
+constexpr Duration kPausePerInstance = std::chrono::milliseconds(20);
+constexpr Duration kPauseMax = std::chrono::minutes(5);
 
 struct File {
   std::string path;
@@ -131,11 +134,12 @@ std::string unit_of_output(const std::string& directory, InstanceId instance) {
   return unit.empty() ? line_of(stem + ".ended", 2) : unit;
 }
 
-void expire_outputs(const std::string& directory, const std::set<InstanceId>& running,
-                    const OutputLimits& limits, WallTime now) {
+NextExpiry expire_outputs(const std::string& directory, const std::set<InstanceId>& running,
+                          const OutputLimits& limits, WallTime now) {
   std::vector<std::tuple<WallTime, WallTime, File>>
       kept;  // sorted by the instance's end, then by last write
   std::uint64_t bytes = 0;
+  Duration due_in = kExpiresAtLeastEvery;
   std::map<InstanceId, OutputFileSet> by_instance = output_files_in(directory, running);
   for (auto& [id, files] : by_instance) {
     if (running.contains(id)) {
@@ -149,6 +153,7 @@ void expire_outputs(const std::string& directory, const std::set<InstanceId>& ru
       remove_files(files);
       continue;
     }
+    due_in = std::min<Duration>(due_in, limits.keep_ended - (now - files.ended_at));
     for (const File& log : files.logs) {
       kept.emplace_back(files.ended_at, log.written, log);
       bytes += log.bytes;
@@ -163,6 +168,8 @@ void expire_outputs(const std::string& directory, const std::set<InstanceId>& ru
     ::unlink(log.path.c_str());
     bytes -= log.bytes;
   }
+  return {due_in,
+          std::min(kPauseMax, kPausePerInstance * static_cast<Duration::rep>(by_instance.size()))};
 }
 
 }  // namespace muster::workloads

@@ -36,10 +36,15 @@ struct OutputLimits {
   std::uint64_t ended_bytes_max = 0;  // total size for all ended instances
 };
 
+struct NextExpiry {
+  Duration due_in{};  // if no instance starts or ends, and the limits stay
+  Duration pause{};   // in any case: a call examines every file, so many files mean few calls
+};
+
 // Marks the instances that have ended since the last call, and removes the files whose retention
 // has expired. Then removes the oldest files until the rest fit the size limit. The logs of
 // `running` instances are not touched.
-void expire_outputs(const std::string& directory, const std::set<InstanceId>& running,
-                    const OutputLimits& limits, WallTime now);
+NextExpiry expire_outputs(const std::string& directory, const std::set<InstanceId>& running,
+                          const OutputLimits& limits, WallTime now);
 
 }  // namespace muster::workloads

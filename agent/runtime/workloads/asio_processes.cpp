@@ -90,6 +90,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   void set_cluster_id(const std::string& id) { context_.cluster_id = id; }
 
   void start(const StartProcess& order, const Permit& permit) {
+    expire_at_ = {};
     ProcessStart what;
     what.instance = order.instance;
     what.command = order.spec.command;
@@ -118,6 +119,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   }
 
   void refer_output(const StartProcess& order, const std::string& unit) {
+    expire_at_ = {};
     launches_.with_outputs([instance = order.instance, workload = order.spec.name,
                             unit](workloads::PosixOutputs* outputs) {
       const Status noted =
@@ -140,9 +142,13 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     const bool kill = order.signal == Signal::Kill;
     const int number = kill ? SIGKILL : workloads::signal_number(order.spec.stop_signal);
     const bool only_leader = !kill && order.spec.kill_mode == KillMode::Mixed;
+    // A suspended process must run to handle the signal, unless the lease keeper may have stopped
+    // it.
+    const bool resumes = !kill && lease_of(order.spec) == Duration{0};
     const auto copy = copies_.find(process);
     if (copy != copies_.end()) {
       copy->second.asked_to_end = true;
+      copy->second.resumes_rest = resumes;
       if (!kill) copy->second.signal_of_rest = only_leader ? SIGKILL : number;
       if (kill) copy->second.killed = true;
       if (copy->second.leader_ended) return;  // what is left is seen to already
@@ -153,8 +159,9 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
         });
       }
     }
-    const Status sent = only_leader ? workloads::signal_process(order.pid, order.start_time, number)
-                                    : workloads::signal_group(order.pid, order.start_time, number);
+    const auto send = only_leader ? workloads::signal_process : workloads::signal_group;
+    const Status sent = send(order.pid, order.start_time, number);
+    if (sent && resumes) (void)send(order.pid, order.start_time, SIGCONT);  // it may have exited
     if (!sent && sent.error().code == Code::PermissionDenied && copy != copies_.end() &&
         !std::exchange(copy->second.beyond_reach, true)) {
       say(Level::Warning,
@@ -187,6 +194,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   }
 
   void open_output(InstanceId instance, const std::string& workload, Opened then) {
+    expire_at_ = {};
     launches_.with_outputs(
         [this, instance, workload, then = std::move(then)](workloads::PosixOutputs* outputs) {
           Result<Descriptor> output =
@@ -204,6 +212,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
 
   void set_output_limits(const LogsConfig& logs) {
     context_.ended_outputs = {logs.keep_ended, logs.max_ended_bytes};
+    expire_at_ = expire_not_before_ = {};
     launches_.with_outputs([logs](workloads::PosixOutputs* outputs) {
       if (outputs != nullptr) outputs->set_bounds(logs.max_bytes, static_cast<int>(logs.keep));
       return Finish();
@@ -213,20 +222,32 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   void look_after(std::vector<InstanceId> running) {
     if (std::exchange(looks_, true)) return;  // the last look hangs
     const Instant now = control_now();
-    const bool sweeps = std::exchange(looked_after_, running) != running || now >= sweep_at_;
+    const bool has_changed = std::exchange(looked_after_, running) != running;
+    const bool sweeps = has_changed || now >= sweep_at_;
     if (sweeps) sweep_at_ = now + kSweepEvery;
+    if (has_changed) expire_at_ = {};
+    const bool expires = now >= std::max(expire_at_, expire_not_before_);
+    if (expires) expire_at_ = kNever;
     for (const InstanceId instance : launches_.under_way()) running.push_back(instance);
-    launches_.clean_up([this, context = context_, running = std::move(running),
-                        sweeps](workloads::PosixOutputs* outputs) {
+    launches_.clean_up([this, context = context_, running = std::move(running), sweeps, expires,
+                        now](workloads::PosixOutputs* outputs) {
+      workloads::NextExpiry next;
       if (outputs != nullptr) {
         if (sweeps) remove_empty_groups(context, running);
         outputs->reconnect_pipes(running);
         const std::set<InstanceId> all(running.begin(), running.end());
         context.launcher->forget_prepared_except(all);
-        workloads::expire_outputs(context.outputs.directory, all, context.ended_outputs,
-                                  wall_now());
+        if (expires) {
+          next = workloads::expire_outputs(context.outputs.directory, all, context.ended_outputs,
+                                           wall_now());
+        }
       }
-      return on_control_thread(this, [this] { looks_ = false; });
+      return on_control_thread(this, [this, expires, next, now] {
+        looks_ = false;
+        if (!expires) return;
+        expire_at_ = std::min(expire_at_, now + next.due_in);
+        expire_not_before_ = now + next.pause;
+      });
     });
   }
 
@@ -251,6 +272,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     bool asked_to_end = false;  // what is left when the leader has ended may end by itself
     bool killed = false;
     int signal_of_rest = SIGTERM;  // when the leader has ended, as it was asked to
+    bool resumes_rest = false;     // with SIGCONT after that signal
     bool leader_ended = false;
     bool left_some = false;     // the leader, when it ended
     bool beyond_reach = false;  // it was started as root, and this agent is another user
@@ -329,8 +351,9 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
     if (copy == copies_.end()) return;
     const int number = copy->second.signal_of_rest;
     const bool gently = copy->second.asked_to_end && !copy->second.killed && number != SIGKILL;
-    ending_.run([this, process, first, gently, number, lineage = copy->second.lineage,
-                 groups = copy->second.groups, log = log_of(copy->second.instance)] {
+    ending_.run([this, process, first, gently, number, resumes = copy->second.resumes_rest,
+                 lineage = copy->second.lineage, groups = copy->second.groups,
+                 log = log_of(copy->second.instance)] {
       std::vector<ProcStat> rest = workloads::members_of(lineage);
       const bool left = !rest.empty();
       if (!left) workloads::await_last_output(log);  // whoever hears of the end may want to read it
@@ -338,6 +361,7 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
       if (left && gently && first) {
         std::erase_if(rest, [&](const ProcStat& one) { return one.group == process.pid; });
         workloads::signal_each(rest, number);
+        if (resumes) workloads::signal_each(rest, SIGCONT);
       }
       const std::string memory = first ? workloads::out_of_memory(groups) : "";
       return on_control_thread(this, [this, process, first, gently, left, memory] {
@@ -418,6 +442,8 @@ class AsioProcesses::Impl : public std::enable_shared_from_this<AsioProcesses::I
   std::map<Process, Copy> copies_;
   std::vector<InstanceId> looked_after_;  // last time
   Instant sweep_at_{};
+  Instant expire_at_{};  // for log files; reset when an instance may have new ones
+  Instant expire_not_before_{};
   bool looks_ = false;
   bool said_no_pipes_ = false;
   AsioLaunches launches_;

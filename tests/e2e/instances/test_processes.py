@@ -90,6 +90,15 @@ class Exits(OneNode):
         self.assertEqual(self.sleepers("helped"), [])
         self.assertEqual(last.read_text(), "done\n")
 
+    def test_suspended_processes_are_continued_to_handle_the_stop_signal(self):
+        notes = self.cluster.directory / "continued"
+        script = f"trap 'echo $0 >>{notes}; exit' TERM; kill -STOP $$; exec sleep 3600"
+        self.run_instance("suspended", ["/bin/sh", "-c", f'setsid sh -c "$1" child & {script}', "first", script])
+        self.cluster.wait_for(lambda: ["T (stopped)" in pathlib.Path(f"/proc/{pid}/status").read_text()
+                                       for pid in self.sleepers("suspended")] == [True, True], "both to be suspended")
+        self.cluster.remove("suspended")
+        self.assertEqual(sorted(notes.read_text().split()), ["child", "first"])
+
     def test_the_stop_signal_and_its_receivers_can_be_chosen(self):
         notes = self.cluster.directory / "signals"
         loop = f"trap 'echo $0 >>{notes}; sleep 0.3; exit' USR1; echo >>{notes}; while :; do sleep 0.1; done"

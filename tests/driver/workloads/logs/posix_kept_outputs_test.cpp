@@ -38,6 +38,16 @@ TEST_F(KeptOutputs, AreListedWithTheirWorkload) {
   EXPECT_FALSE(all[1].ended);
 }
 
+TEST_F(KeptOutputs, AreExaminedAgainWhenTheFirstExpiresAndLessOftenIfTheyAreMany) {
+  write_file(dir_.file("1.log"), "x");
+  expire({});
+  now_ += 23h + 50min;
+  for (int id = 2; id <= 500; ++id) write_file(dir_.file(std::to_string(id) + ".log"), "x");
+  const NextExpiry next = expire_outputs(dir_.path(), {}, {24h, 1000}, now_);
+  EXPECT_EQ(next.due_in, 10min);
+  EXPECT_EQ(next.pause, 10s);
+}
+
 TEST_F(KeptOutputs, ExpireADayAfterTheInstanceEndedRegardlessOfTheirAge) {
   write_file(dir_.file("7.name"), "web\n");
   for (const char* name : {"7.log", "7.log.1", "8.log"}) write_file(dir_.file(name), "x");

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <bitset>
+#include <charconv>
 #include <cstdint>
 #include <cstring>
 #include <set>
+#include <utility>
 #include <vector>
 
 namespace muster {
@@ -54,13 +56,14 @@ class PrefixFilter {
   std::bitset<std::size_t{1} << 16U> seen_;
 };
 
-// A way in which muster itself may change a secret, in a template or in a line of output, before
-// the text is quoted.
+// A way in which a secret may be changed, in a template or in a line of output, before the text is
+// quoted.
 struct Rewrite {
   char sign;  // a text without this byte cannot contain the rewritten secret
   void (*rewrite)(char c, std::string& into);
 };
-constexpr std::array<Rewrite, 4> kRewrites{{
+constexpr std::array<Rewrite, 5> kRewrites{{
+    {'+', [](char c, std::string& into) { into += c == ' ' ? '+' : c; }},  // a form or a query
     {' ', [](char c, std::string& into) { into += c == '\t' ? ' ' : c; }},
     {'?',
      [](char c, std::string& into) {
@@ -104,14 +107,7 @@ class SecretMarks {
     }
   }
 
-  [[nodiscard]] std::string hidden() const {
-    std::string out;
-    for (std::size_t i = 0; i < text_.size(); ++i) {
-      if (!is_secret_[i]) out += text_[i];
-      if (is_secret_[i] && (i == 0 || !is_secret_[i - 1])) out += "<secret>";
-    }
-    return out;
-  }
+  [[nodiscard]] const std::vector<bool>& is_secret() const { return is_secret_; }
 
  private:
   void mark(std::size_t at, std::size_t size) {
@@ -137,10 +133,70 @@ class SecretMarks {
   std::set<std::string_view> unmarked_runs_;  // views into text_
 };
 
-}  // namespace
+struct Escape {
+  char byte = 0;
+  std::size_t size = 0;  // in the input; 0: there is no such escape
+};
 
-std::string hide_secrets(const std::string& text, std::span<const std::string_view> secrets) {
-  if (text.empty() || secrets.empty()) return text;
+struct NumberForm {
+  std::string_view prefix;
+  int base;
+  std::size_t digits;  // 0: any number of them, and then a semicolon
+};
+constexpr std::array<NumberForm, 5> kNumberForms{
+    {{"%", 16, 2}, {"\\u", 16, 4}, {"\\x", 16, 2}, {"&#x", 16, 0}, {"&#", 10, 0}}};
+constexpr std::array<std::pair<std::string_view, char>, 6> kNamedForms{{{"&amp;", '&'},
+                                                                        {"&lt;", '<'},
+                                                                        {"&gt;", '>'},
+                                                                        {"&quot;", '"'},
+                                                                        {"&apos;", '\''},
+                                                                        {"\\/", '/'}}};
+
+Escape number_at(std::string_view text, const NumberForm& form) {
+  constexpr std::size_t kDigitsMax = 8;
+  if (!text.starts_with(form.prefix)) return {};
+  const std::string_view rest =
+      text.substr(form.prefix.size(), form.digits != 0 ? form.digits : kDigitsMax);
+  unsigned char byte = 0;
+  const auto [end, error] =
+      std::from_chars(rest.data(), rest.data() + rest.size(), byte, form.base);
+  const auto digits = static_cast<std::size_t>(end - rest.data());
+  const bool is_whole =
+      form.digits != 0 ? digits == form.digits : rest.substr(digits).starts_with(';');
+  if (error != std::errc() || !is_whole) return {};
+  return {static_cast<char>(byte), form.prefix.size() + digits + (form.digits == 0 ? 1 : 0)};
+}
+
+Escape first_byte_of(std::string_view text) {
+  for (const NumberForm& form : kNumberForms) {
+    if (const Escape escape = number_at(text, form); escape.size != 0) return escape;
+  }
+  for (const auto& [name, byte] : kNamedForms) {
+    if (text.starts_with(name)) return {byte, name.size()};
+  }
+  return {text.front(), 1};
+}
+
+struct Unescaped {
+  std::string text;
+  std::vector<std::size_t> index_of;  // for each byte of the input, its place in `text`
+};
+
+// Decodes each escape of URLs, HTML and JSON that stands for one byte, once.
+Unescaped unescaped(std::string_view text) {
+  Unescaped plain;
+  plain.index_of.reserve(text.size());
+  while (!text.empty()) {
+    const Escape next = first_byte_of(text);
+    plain.index_of.insert(plain.index_of.end(), next.size, plain.text.size());
+    plain.text += next.byte;
+    text.remove_prefix(next.size);
+  }
+  return plain;
+}
+
+std::vector<bool> secret_bytes_of(std::string_view text,
+                                  std::span<const std::string_view> secrets) {
   SecretMarks marks(text);
   for (const std::string_view secret : secrets) {
     marks.add(secret);
@@ -151,7 +207,26 @@ std::string hide_secrets(const std::string& text, std::span<const std::string_vi
       if (form != secret) marks.add(form);
     }
   }
-  return marks.hidden();
+  return marks.is_secret();
+}
+
+}  // namespace
+
+std::string hide_secrets(const std::string& text, std::span<const std::string_view> secrets) {
+  if (text.empty() || secrets.empty()) return text;
+  std::vector<bool> is_secret = secret_bytes_of(text, secrets);
+  // Encoders disagree on which bytes they escape, so the text is decoded instead.
+  if (const Unescaped plain = unescaped(text); plain.text != text) {
+    const std::vector<bool> found = secret_bytes_of(plain.text, secrets);
+    for (std::size_t i = 0; i < text.size(); ++i)
+      is_secret[i] = is_secret[i] || found[plain.index_of[i]];
+  }
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (!is_secret[i]) out += text[i];
+    if (is_secret[i] && (i == 0 || !is_secret[i - 1])) out += "<secret>";
+  }
+  return out;
 }
 
 }  // namespace muster

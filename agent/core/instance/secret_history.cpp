@@ -1,10 +1,8 @@
 #include "agent/core/instance/secret_history.h"
 
 #include <algorithm>
-#include <iterator>
 #include <string_view>
 
-#include "base/percent.h"
 #include "base/secret_filter.h"
 #include "failover/state/pins.h"
 
@@ -62,10 +60,6 @@ std::string SecretHistory::filter(const std::string& output) {
     for (const Blob& value : values) all.emplace_back(*value);
   }
   for (const Blob& value : earlier_secrets_) all.emplace_back(*value);
-  std::vector<std::string> encoded;  // URL-encoded, because a program may print its database URL
-  if (!spec().template_env.empty())
-    std::ranges::transform(all, std::back_inserter(encoded), url_component);
-  all.insert(all.end(), encoded.begin(), encoded.end());
   return hide_secrets(output, all);
 }
 

@@ -35,5 +35,14 @@ TEST(SecretFilter, HidesASecretThatWasEscapedOrLostItsTabs) {
   EXPECT_EQ(without("password=[hunter2]", "not hunter2."), "not <secret>.");
 }
 
+TEST(SecretFilter, HidesASecretWhicheverBytesAnEncoderHasEscaped) {
+  for (const char* form :
+       {"a%2Bb%2Fc%20d%26e", "a%2bb/c+d%26e", "a&#43;b&#x2F;c d&amp;e", R"(a\u002Bb\/c d\u0026e)"})
+    EXPECT_EQ(without("a+b/c d&e", "see /x/" + std::string(form) + "!"), "see /x/<secret>!")
+        << form;
+  EXPECT_EQ(without("50%25off", "is 50%25off or 50%2525off"), "is <secret> or <secret>");
+  EXPECT_EQ(without("tulip", "100% %4 &#999; &#; \\u00"), "100% %4 &#999; &#; \\u00");
+}
+
 }  // namespace
 }  // namespace muster

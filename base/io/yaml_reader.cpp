@@ -1,6 +1,7 @@
 #include "base/io/yaml_reader.h"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <charconv>
 #include <cstring>
@@ -420,10 +421,12 @@ Result<std::string> read_yaml_text(const std::string& path) {
   errno = 0;
   std::ifstream in(path, std::ios::binary);
   if (!in) return refused(errno);
-  std::string text(kYamlBytesMax + 1, '\0');
-  in.read(text.data(), static_cast<std::streamsize>(text.size()));
+  std::string text;
+  for (std::array<char, 4096> piece{}; in && text.size() <= kYamlBytesMax;) {
+    in.read(piece.data(), piece.size());
+    text.append(piece.data(), static_cast<std::size_t>(in.gcount()));
+  }
   if (in.bad()) return refused(errno != 0 ? errno : EIO);  // a directory opens but does not read
-  text.resize(static_cast<std::size_t>(in.gcount()));
   if (text.size() > kYamlBytesMax) {
     return fail(Code::Exhausted, "cannot read " + path + ": it is larger than " +
                                      std::to_string(kYamlBytesMax) + " bytes");

@@ -334,6 +334,8 @@ TEST(YamlReader, FilesThatCannotBeReadAreNamed) {
             (Error{Code::NotFound, "cannot read " + path + ": No such file or directory"}));
   EXPECT_EQ(read_yaml_text(dir.path()).error().text,
             "cannot read " + dir.path() + ": Is a directory");
+  write_file(path, "a: b\n");
+  EXPECT_LT(read_yaml_text(path).value().capacity(), 8192U) << "a directory has many such files";
   write_file(path, std::string(kYamlBytesMax, '#'));
   EXPECT_EQ(read_yaml_text(path).value().size(), kYamlBytesMax);
   write_file(path, std::string(kYamlBytesMax + 1, '#'));

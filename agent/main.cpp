@@ -4,6 +4,8 @@
 #include <string_view>
 
 #include "agent/cli/cli_commands.h"
+#include "discovery/containers/posix_dns_relay.h"
+#include "workloads/addresses/posix_dead_connections.h"
 #include "workloads/fencing/posix_lease_keeper.h"
 #include "workloads/logs/posix_output_relay.h"
 #include "workloads/process/posix_keeper.h"
@@ -18,6 +20,12 @@ int main(int argc, char** argv) {
   }
   if (argc > 1 && std::string_view(argv[1]) == muster::workloads::kLeaseKeeperCommand) {
     return muster::workloads::lease_keeper_main(argc - 2, argv + 2);
+  }
+  if (argc > 1 && std::string_view(argv[1]) == muster::discovery::kDnsRelayCommand) {
+    return muster::discovery::dns_relay_main(argc - 2, argv + 2);
+  }
+  if (argc > 1 && std::string_view(argv[1]) == muster::workloads::kEndConnectionsCommand) {
+    return muster::workloads::end_connections_main(argc - 2, argv + 2);
   }
   try {
     return muster::agent::run_cli(argc, argv);

@@ -87,45 +87,63 @@ std::shared_ptr<PosixDnsAnswers> AsioServices::dns_answers() const {
       std::random_device{}(), config_.services.dns.allow);
 }
 
-// Only queries from containers are forwarded to the node's resolvers. A query from the gateway's
-// address comes from the node itself, so it is not forwarded.
-discovery::PosixDnsServer::Ports AsioServices::dns_ports(bool for_containers_only) {
+// Containers may ask dns.listen too. Only their queries are forwarded to the node's resolvers. A
+// query from the gateway's address comes from the node itself, so it is not forwarded.
+discovery::PosixDnsServer::Ports AsioServices::dns_ports() {
   const auto answers = dns_answers();
   const auto is_on_bridge = [this](const IpAddress& from) {
     const auto bridge = containers_.read();
     return bridge && network_has(bridge->subnet, from);
   };
   return {
-      .admits =
-          [=](const IpAddress& from) {
-            return is_on_bridge(from) || (!for_containers_only && answers->admits(from));
-          },
+      .admits = [=](const IpAddress& from) { return is_on_bridge(from) || answers->admits(from); },
       .answer = [=](std::string_view message, bool tcp) { return answers->answer(message, tcp); },
       .forwards =
-          [=, this](const IpAddress& from, std::string_view message) {
-            return is_on_bridge(from) && from != containers_.read()->gateway &&
-                   answers->is_foreign(message);
+          [=, this](const IpAddress& from, std::string_view message, bool /*tcp*/) {
+            const bool forwards = is_on_bridge(from) && from != containers_.read()->gateway &&
+                                  answers->is_foreign(message);
+            return forwards ? discovery::PosixDnsServer::to_resolvers() : std::nullopt;
           }};
 }
 
-Status AsioServices::serve_containers(const IpAddress& gateway, const IpPrefix& subnet,
-                                      bool is_needed) {
-  const Address at{gateway.text(), 53};
-  const Address& listen = config_.services.dns.listen;
+Status AsioServices::serve_containers(const std::string& bridge, const IpAddress& gateway,
+                                      const IpPrefix& subnet, bool is_needed) {
   containers_.publish(std::make_shared<const Bridge>(Bridge{gateway, subnet}));
-  if (listen == at || (listen.port == at.port && is_wildcard_host(listen.host))) return {};
   Status works =
-      discovery::PosixDnsServer::open(at, dns_ports(true), true).map([this](auto server) {
-        container_dns_ = std::move(server);
-      });
-  if (works || is_needed) reporter()("dns.containers", works);
+      keep_relay_running({bridge, gateway.text(), subnet.text(), naming_of(config_).domain});
+  // If the kernel cannot redirect port 53, the relay needs that port, which this agent may hold.
+  const Address& listen = config_.services.dns.listen;
+  const bool is_on_gateway = listen.host == gateway.text() || is_wildcard_host(listen.host);
+  if (is_on_gateway && listen.port == discovery::kDnsPort) works = {};
+  if (!report_relay_ && (works || is_needed)) report_relay_ = reporter();
+  if (report_relay_) report_relay_("dns.containers", works);
   return works;
+}
+
+Status AsioServices::keep_relay_running(const std::vector<std::string>& arguments) {
+  if (!relayed_dns_) {
+    const auto answer = [answers = dns_answers()](std::string_view message, bool tcp) {
+      return answers->answer(message, tcp);
+    };
+    auto server = discovery::PosixDnsServer::open(
+        {"127.0.0.1", 0},
+        {.admits = [](const IpAddress& /*from*/) { return true; }, .answer = answer});
+    if (!server) return tl::unexpected(server.error());
+    relayed_dns_ = std::move(*server);
+  }
+  if (!relay_) relay_.emplace(config_.data_dir + "/dns", host_.agent_id, host_.launcher);
+  return relay_->keep_running(arguments, relayed_dns_->ports()).map([this](const auto& forwarded) {
+    for (const auto& [type, count] : forwarded) {
+      instruments_.count("muster_dns_queries_total", {{"type", type}, {"rcode", "forwarded"}},
+                         static_cast<double>(count));
+    }
+  });
 }
 
 Status AsioServices::open_dns() {
   const discovery::DnsOptions& dns = config_.services.dns;
   if (dns.listen.port == 0) return {};
-  auto server = discovery::PosixDnsServer::open(dns.listen, dns_ports(false));
+  auto server = discovery::PosixDnsServer::open(dns.listen, dns_ports());
   if (!server) return tl::unexpected(server.error());
   dns_ = std::move(*server);
   reporter()("dns", {});
@@ -246,7 +264,7 @@ void AsioServices::published(const std::shared_ptr<const View>& view) {
 void AsioServices::stop(bool left) {
   followers_.clear();
   dns_.reset();
-  container_dns_.reset();
+  if (left) discovery::stop_dns_relay(host_.agent_id);
   consul_.reset();
   status_page_.reset();
   std::ignore = store(*views_.read());

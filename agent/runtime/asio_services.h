@@ -22,6 +22,7 @@
 #include "agent/runtime/posix_traffic.h"
 #include "base/published.h"
 #include "collector/exposition/prometheus_exposition.h"
+#include "discovery/containers/posix_dns_relay_client.h"
 #include "discovery/names/posix_dns_server.h"
 
 namespace muster::agent {
@@ -39,10 +40,12 @@ class AsioServices {
   [[nodiscard]] std::uint64_t index() const { return seen_.first; }  // of the published list
   // Traffic keeps flowing after the stop, unless this node has `left` the cluster.
   void stop(bool left);
-  // Answers the DNS queries of containers, on port 53 of their gateway. A failure counts as a fault
-  // of this node only if `is_needed`, which means that a container's workload names services in its
-  // `uses` key.
-  Status serve_containers(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed);
+  // Keeps the name server of containers running, on port 53 of their gateway. Until it has worked
+  // once, a failure counts as a fault of this node only if `is_needed`, which means that a
+  // container's workload names services in its `uses` key. Blocks: call it every few seconds,
+  // always on the same thread, and not on the control thread.
+  Status serve_containers(const std::string& bridge, const IpAddress& gateway,
+                          const IpPrefix& subnet, bool is_needed);
   void act(InspectDrains& effect);
   void act(SetCertificates& effect);
 
@@ -51,7 +54,8 @@ class AsioServices {
   [[nodiscard]] std::shared_ptr<PosixDnsAnswers> dns_answers() const;
   void follow_traffic();
   [[nodiscard]] DrainWatch watch_drains(bool Drain::*path);
-  [[nodiscard]] discovery::PosixDnsServer::Ports dns_ports(bool for_containers_only);
+  [[nodiscard]] discovery::PosixDnsServer::Ports dns_ports();
+  [[nodiscard]] Status keep_relay_running(const std::vector<std::string>& arguments);
   void wake_followers();
   void follow_resolved();
   void follow_avahi();
@@ -77,7 +81,10 @@ class AsioServices {
   std::vector<DrainsInspected> drains_checked_;  // the last report of each DrainWatch
   Published<RouteCertificates> certificates_{nullptr};
   std::unique_ptr<discovery::PosixDnsServer> dns_;
-  std::unique_ptr<discovery::PosixDnsServer> container_dns_;
+  // These three belong to the thread that calls serve_containers().
+  std::unique_ptr<discovery::PosixDnsServer> relayed_dns_;  // answers the relay
+  std::optional<discovery::PosixDnsRelayClient> relay_;
+  ReportPart report_relay_;  // empty until there is something to report
   std::unique_ptr<ConsulServer> consul_;
   std::unique_ptr<StatusServer> status_page_;
   std::vector<std::unique_ptr<PosixFollower>> followers_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "discovery/names/forwarding.h"
 #include "discovery/names/ldns_question.h"
 
 namespace muster::agent {
@@ -70,10 +71,7 @@ std::string PosixDnsAnswers::answer(std::string_view message, bool tcp) {
 
 bool PosixDnsAnswers::is_foreign(std::string_view message) {
   const auto question = discovery::read_question(message);
-  if (!question || question->fault != discovery::Rcode::NoError ||
-      question->type == discovery::record::kAxfr || question->type == discovery::record::kIxfr)
-    return false;
-  if (("." + question->name()).ends_with("." + options_.naming.domain)) return false;
+  if (!question || !discovery::is_for_resolvers(*question, options_.naming.domain)) return false;
   count(discovery::type_text(question->type), "forwarded");
   return true;
 }

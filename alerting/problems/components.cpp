@@ -21,7 +21,7 @@ constexpr std::array kComponents{
     Component{"dns.resolved", "programs cannot resolve service names", Severity::Critical,
               "see `systemctl status systemd-resolved` there, or unset dns.resolved"},
     Component{"dns.containers", "containers cannot resolve service names", Severity::Critical,
-              "free port 53 of the containers' gateway", false},
+              "see dns/relay.log in data_dir there", false},
     Component{"services.range", "service IPs do not work", Severity::Critical, kSeeJournal},
     Component{"podman", "the ports of containers cannot be reached", Severity::Critical,
               kSeeJournal},

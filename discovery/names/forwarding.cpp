@@ -53,4 +53,9 @@ std::vector<NameServer> name_servers_in(std::string_view resolv_conf) {
   return servers;
 }
 
+bool is_for_resolvers(const DnsQuestion& question, const std::string& domain) {
+  return question.fault == Rcode::NoError && question.type != record::kAxfr &&
+         question.type != record::kIxfr && !("." + question.name()).ends_with("." + domain);
+}
+
 }  // namespace muster::discovery

@@ -20,17 +20,15 @@ namespace {
 constexpr auto kNextResolverAfter = std::chrono::seconds(1);
 constexpr auto kForwardTimeout = std::chrono::milliseconds(4500);  // glibc waits for 5 s
 constexpr std::size_t kResolvConfBytesMax = 65536;
-constexpr std::uint16_t kDnsPort = 53;
 
 // Does not wait for a TCP connection to be established. Returns an invalid descriptor if connecting
 // fails at once.
 Descriptor connect_to_resolver(const NameServer& server, bool tcp) {
-  const auto& [ip, interface] = server;
-  sockaddr_in four{
-      .sin_family = AF_INET, .sin_port = htons(kDnsPort), .sin_addr = {}, .sin_zero = {}};
+  const auto& [ip, interface, port] = server;
+  sockaddr_in four{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {}, .sin_zero = {}};
   sockaddr_in6 six{};
   six.sin6_family = AF_INET6;
-  six.sin6_port = htons(kDnsPort);
+  six.sin6_port = htons(port);
   if (!interface.empty()) {  // a name or an index
     six.sin6_scope_id = ::if_nametoindex(interface.c_str());
     if (six.sin6_scope_id == 0)
@@ -59,13 +57,15 @@ const std::vector<NameServer>& PosixDnsForwarder::resolvers() {
   return resolvers_;
 }
 
-void PosixDnsForwarder::forward(std::string query, bool tcp, Done done) {
+void PosixDnsForwarder::forward(std::string query, bool tcp, const std::vector<NameServer>& servers,
+                                Done done) {
   if (queries_.size() >= kQueriesMax) {
     finish(queries_.front());
     queries_.pop_front();
   }
   const Clock::time_point now = Clock::now();
-  queries_.push_back({std::move(query), tcp, std::move(done), resolvers(), now + kForwardTimeout});
+  queries_.push_back({std::move(query), tcp, std::move(done),
+                      servers.empty() ? resolvers() : servers, now + kForwardTimeout});
   try_next(queries_.back(), now);
 }
 

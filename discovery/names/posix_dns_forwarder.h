@@ -1,4 +1,4 @@
-// Passes DNS queries on to the node's own resolvers, which /etc/resolv.conf names.
+// Passes DNS queries on to other servers, by default to the node's resolvers in /etc/resolv.conf.
 //
 // A driver (UDP and TCP), for the thread of PosixDnsServer, which it never blocks. Each attempt has
 // its own socket, and so a random source port. If a resolver fails, refuses or is silent for a
@@ -25,8 +25,8 @@ class PosixDnsForwarder {
   using Done = std::function<void(std::string response)>;
 
   // `done` is called once, by a later serve() or forward(). It gets SERVFAIL if no resolver
-  // answers.
-  void forward(std::string query, bool tcp, Done done);
+  // answers. If `servers` is empty, the node's resolvers are asked.
+  void forward(std::string query, bool tcp, const std::vector<NameServer>& servers, Done done);
 
   [[nodiscard]] bool is_idle() const { return queries_.empty(); }
   void add_descriptors(std::vector<pollfd>& all) const;

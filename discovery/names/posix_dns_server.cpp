@@ -90,6 +90,16 @@ PosixDnsServer::~PosixDnsServer() {
   thread_.join();
 }
 
+DnsPorts PosixDnsServer::ports() const {
+  const auto port_of = [](const Descriptor& socket) -> std::uint16_t {
+    sockaddr_in6 at{};  // sockaddr_in has its port at the same offset
+    socklen_t size = sizeof at;
+    CHECK(::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&at), &size) == 0);
+    return ntohs(at.sin6_port);
+  };
+  return {port_of(datagrams_), port_of(listener_)};
+}
+
 void PosixDnsServer::run() {
   ::pthread_setname_np(::pthread_self(), "muster-dns");
   std::vector<pollfd> all;
@@ -138,8 +148,8 @@ void PosixDnsServer::serve_datagrams() {
     if (!ports_.admits(from)) continue;
     const std::string_view query(one.bytes.data(), messages[i].msg_len);
     keep_source_only(messages[i].msg_hdr);
-    if (forwards(from, query)) {
-      forwarder_.forward(std::string(query), false,
+    if (const Forwarding to = forwarding(from, query, false)) {
+      forwarder_.forward(std::string(query), false, *to,
                          reply_later(datagrams_.get(), messages[i].msg_hdr));
       continue;
     }
@@ -197,11 +207,11 @@ bool PosixDnsServer::serve(Stream& stream) {
     std::string query(*whole);
     stream.in.erase(0, 2 + query.size());
     stream.until = Clock::now() + kIdleMax;
-    if (forwards(stream.from, query)) {
+    if (const Forwarding to = forwarding(stream.from, query, true)) {
       stream.forwarded = std::make_shared<std::optional<std::string>>();
-      forwarder_.forward(std::move(query), true, [into = stream.forwarded](std::string response) {
-        *into = std::move(response);
-      });
+      forwarder_.forward(
+          std::move(query), true, *to,
+          [into = stream.forwarded](std::string response) { *into = std::move(response); });
       return true;
     }
     const std::string answer = ports_.answer(query, true);

@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <list>
 #include <memory>
@@ -12,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 #include "base/error.h"
 #include "base/ids.h"
@@ -21,18 +23,27 @@
 
 namespace muster::discovery {
 
+struct DnsPorts {
+  std::uint16_t udp = 0;
+  std::uint16_t tcp = 0;
+};
+
 class PosixDnsServer {
  public:
   // Above this limit, the TCP connection that has gone longest without a query is closed.
   static constexpr std::size_t kStreamsMax = 256;
   static constexpr std::chrono::seconds kIdleMax{10};  // between two complete queries
 
+  // The servers to which a query is forwarded, or nothing if this server answers it.
+  using Forwarding = std::optional<std::vector<NameServer>>;
+  [[nodiscard]] static Forwarding to_resolvers() { return std::vector<NameServer>(); }
+
   struct Ports {  // all are called on the server's thread
     std::function<bool(const IpAddress& from)> admits;
     // An empty result means that no reply is sent.
     std::function<std::string(std::string_view message, bool tcp)> answer;
-    // Returns true to forward the query to the node's resolvers instead. Optional.
-    std::function<bool(const IpAddress& from, std::string_view message)> forwards{};
+    // Called before `answer`. Optional.
+    std::function<Forwarding(const IpAddress& from, std::string_view message, bool tcp)> forwards{};
   };
   // Fails with Unavailable if the port is in use, or the address is not this machine's. Set
   // `may_be_absent` for the address of a bridge, which does not always exist. Pre: `at` is numeric.
@@ -41,6 +52,9 @@ class PosixDnsServer {
   ~PosixDnsServer();
   PosixDnsServer(const PosixDnsServer&) = delete;
   PosixDnsServer& operator=(const PosixDnsServer&) = delete;
+
+  // The ports that the server listens on. The kernel chooses them if open() was given port 0.
+  [[nodiscard]] DnsPorts ports() const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -56,8 +70,9 @@ class PosixDnsServer {
   };
   PosixDnsServer() = default;
   void serve_datagrams();
-  [[nodiscard]] bool forwards(const IpAddress& from, std::string_view message) const {
-    return ports_.forwards && ports_.forwards(from, message);
+  [[nodiscard]] Forwarding forwarding(const IpAddress& from, std::string_view message,
+                                      bool tcp) const {
+    return ports_.forwards ? ports_.forwards(from, message, tcp) : std::nullopt;
   }
   void run();
   void accept_stream();

@@ -41,7 +41,8 @@ class AsioAddresses::Impl {
   // These and all functions below run on thread().
   void hold(const HoldAddress& order);
   void drop(const DropAddress& order);
-  void end_connections(const EndConnections& order);
+  void end_connections(const EndConnections& order,
+                       const workloads::ContainerProcesses& containers);
 
  private:
   using State = AddressChanged::State;
@@ -130,19 +131,17 @@ void AsioAddresses::Impl::drop(const DropAddress& order) {
   }
 }
 
-void AsioAddresses::Impl::end_connections(const EndConnections& order) {
-  closing_.run([order, requested_at = control_now()] {
-    // The new holder probed for the address before it took it, so the old holder had already been
-    // silent for the duration of those probes.
-    const Duration probing = workloads::DuplicateDetection::kProbes * kProbeEvery - Ms{10};
-    const auto is_dead = [&](const workloads::TcpConnection& one) {
-      return one.remote_ip == order.ip && !one.is_connecting &&
-             one.silent_for - probing - (control_now() - requested_at) >= order.moved_ago;
-    };
-    if (const auto ended = workloads::end_tcp_connections(is_dead, std::chrono::seconds(10));
-        !ended)
+void AsioAddresses::Impl::end_connections(const EndConnections& order,
+                                          const workloads::ContainerProcesses& containers) {
+  // The new holder probed for the address before it took it, so the old holder had already been
+  // silent for the duration of those probes.
+  const Duration probing = workloads::DuplicateDetection::kProbes * kProbeEvery - Ms{10};
+  const workloads::DeadConnections dead{
+      order.ip, std::chrono::steady_clock::now() - order.moved_ago - probing};
+  closing_.run([dead, containers] {
+    if (const Status ended = workloads::end_dead_connections(dead, containers); !ended)
       say(Level::Warning,
-          order.ip.text() + " has moved, and its clients here may hang: " + ended.error().text);
+          dead.ip.text() + " has moved, and its clients here may hang: " + ended.error().text);
   });
 }
 
@@ -313,8 +312,11 @@ void AsioAddresses::hold(const HoldAddress& order) {
   asio::post(impl_->thread(), [impl = impl_.get(), order] { impl->hold(order); });
 }
 
-void AsioAddresses::end_connections(const EndConnections& order) {
-  asio::post(impl_->thread(), [impl = impl_.get(), order] { impl->end_connections(order); });
+void AsioAddresses::end_connections(const EndConnections& order,
+                                    workloads::ContainerProcesses containers) {
+  asio::post(impl_->thread(), [impl = impl_.get(), order, all = std::move(containers)] {
+    impl->end_connections(order, all);
+  });
 }
 
 void AsioAddresses::drop(const DropAddress& order) {

@@ -11,6 +11,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "failover/leases/workload_lease.h"
+#include "workloads/addresses/posix_dead_connections.h"
 
 namespace asio {
 class io_context;
@@ -26,7 +27,7 @@ class AsioAddresses {
   void hold(const failover::HoldAddress& order);
   // Waits until the address is removed, because its lease is released next.
   void drop(const failover::DropAddress& order);
-  void end_connections(const EndConnections& order);
+  void end_connections(const EndConnections& order, workloads::ContainerProcesses containers);
 
  private:
   class Impl;

@@ -62,16 +62,21 @@ void AsioContainerNetwork::with_network(std::function<void()> then) {
 }
 
 void AsioContainerNetwork::serve_names(bool uses, std::function<void(bool)> then) {
-  if (serves_names_ || !serve_names_) return then(serves_names_);
-  with_network([this, uses, then = std::move(then)] {
-    const Status serving = serves_names_ ? Status()
-                           : network_    ? serve_names_(network_->gateway, network_->subnet, uses)
-                                         : fail(Code::NotFound, "podman has no network podman");
-    serves_names_ = serving.has_value();
+  if (!serve_names_) return then(false);
+  const auto report = [this, uses, then = std::move(then)](const Status& serving) {
     if (!serving && uses && !std::exchange(has_warned_, true))
       say(Level::Warning, "containers cannot resolve service names: " + serving.error().text);
-    then(serves_names_);
+    then(serving.has_value());
+  };
+  with_network([this, uses, report] {
+    if (!network_) return report(fail(Code::NotFound, "podman has no network podman"));
+    thread_.run([this, uses, network = *network_] { return serve_names_(network, uses); }, report);
   });
+}
+
+void AsioContainerNetwork::keep_serving_names(bool uses) {
+  if (std::exchange(is_checking_names_, true)) return;
+  serve_names(uses, [this](bool /*works*/) { is_checking_names_ = false; });
 }
 
 void AsioContainerNetwork::prepare(bool uses,

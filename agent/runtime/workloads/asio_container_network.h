@@ -24,22 +24,23 @@
 
 namespace muster::agent {
 
-// Answers DNS queries from this subnet on port 53 of its gateway. `is_needed` is set if a
-// container's workload names services in its `uses` key.
-using ServeNames =
-    std::function<Status(const IpAddress& gateway, const IpPrefix& subnet, bool is_needed)>;
+// Starts the name server on port 53 of the network's gateway, or checks that it runs. `is_needed`
+// is set if a container's workload names services in its `uses` key. Blocks, and is always called
+// on the same thread.
+using ServeNames = std::function<Status(const workloads::ContainerNetwork&, bool is_needed)>;
 
 class AsioContainerNetwork {
  public:
   AsioContainerNetwork(asio::io_context& io, AsioPodman& podman, ServeNames serve_names)
       : podman_(podman), serve_names_(std::move(serve_names)), thread_(io) {}
 
-  // Provides what a new container needs to know about this node. The agent is the container's only
+  // Provides what a new container needs to know about this node. muster's is the container's only
   // name server. A container without `uses` keeps podman's default if a firewall may drop its
-  // queries to the agent.
+  // queries to the node.
   void prepare(bool uses, std::function<void(const workloads::ContainerHost&)> then);
-  // Starts the DNS server for containers, unless it runs already. `then` gets whether it runs.
-  void serve_names(bool uses, std::function<void(bool)> then);
+  // Keeps that name server running. Call this every few seconds while there are containers. A call
+  // during another one is ignored.
+  void keep_serving_names(bool uses);
 
   struct Findings {
     std::set<InstanceId> unreachable;  // their firewall rules are gone
@@ -54,11 +55,12 @@ class AsioContainerNetwork {
 
  private:
   void with_network(std::function<void()> then);
+  void serve_names(bool uses, std::function<void(bool works)> then);
 
   AsioPodman& podman_;
   const ServeNames serve_names_;
   std::optional<workloads::ContainerNetwork> network_;
-  bool serves_names_ = false;
+  bool is_checking_names_ = false;
   bool has_warned_ = false;  // about the name resolution of containers
   bool is_inspecting_ = false;
   // Used only on thread_:

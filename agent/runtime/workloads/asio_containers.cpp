@@ -63,6 +63,7 @@ AsioContainers::AsioContainers(asio::io_context& io, const WorkloadContext& cont
       http_address_(context.container_http_address),
       podman_(io, context.podman),
       images_(podman_, [this](const std::string& image) { report_pull(image); }),
+      launcher_(context.launcher),
       network_(io, podman_, std::move(serve_names)),
       address_(context.address),
       outputs_(outputs),
@@ -106,6 +107,14 @@ AsioContainers::Entry& AsioContainers::add(InstanceId id, const WorkloadSpec& sp
 std::string AsioContainers::group_of(InstanceId instance) const {
   const auto found = entries_.find(instance);
   return found == entries_.end() ? "" : found->second.memory_group;
+}
+
+workloads::ContainerProcesses AsioContainers::processes() const {
+  workloads::ContainerProcesses all{{}, launcher_, "muster-" + agent_ + "-connections"};
+  for (const auto& [id, entry] : entries_) {
+    if (entry.process.pid != 0 && !entry.ended) all.processes.push_back(entry.process);
+  }
+  return all;
 }
 
 void AsioContainers::start(const Permitted<StartProcess>& permitted) {
@@ -258,7 +267,7 @@ void AsioContainers::watch(const WatchProcess& order) {
   entry.started = true;
   entry.process = {order.pid, order.start_time};
   await_end(entry);
-  network_.serve_names(!order.spec.uses.empty(), [](bool /*serves*/) {});
+  network_.keep_serving_names(!order.spec.uses.empty());
 }
 
 void AsioContainers::await_end(Entry& entry) {
@@ -382,11 +391,8 @@ void AsioContainers::remove(const std::string& container) {
 }
 
 void AsioContainers::inspect_network() {
-  // Retry the start of the DNS server: podman may not have been answering when the containers were
-  // adopted.
   const auto uses = [](const auto& one) { return !one.second.spec.uses.empty(); };
-  if (!entries_.empty())
-    network_.serve_names(std::ranges::any_of(entries_, uses), [](bool /*serves*/) {});
+  if (!entries_.empty()) network_.keep_serving_names(std::ranges::any_of(entries_, uses));
   std::map<InstanceId, Address> ports;
   for (const auto& [id, entry] : entries_) {
     if (!entry.started || entry.ended) continue;

@@ -26,6 +26,7 @@
 #include "agent/runtime/workloads/asio_processes.h"
 #include "agent/runtime/workloads/instance_driver.h"
 #include "agent/runtime/workloads/posix_workload_context.h"
+#include "workloads/addresses/posix_dead_connections.h"
 #include "workloads/podman/podman_api.h"
 #include "workloads/process/posix_processes.h"
 
@@ -60,6 +61,7 @@ class AsioContainers : public InstanceDriver {
   }
   // The directory of the instance's control group, or empty if unknown.
   [[nodiscard]] std::string group_of(InstanceId instance) const;
+  [[nodiscard]] workloads::ContainerProcesses processes() const;  // of the running containers
 
  private:
   struct Entry {
@@ -131,6 +133,7 @@ class AsioContainers : public InstanceDriver {
   const std::string http_address_;
   AsioPodman podman_;
   AsioImages images_;
+  const std::shared_ptr<workloads::Launcher> launcher_;
   AsioContainerNetwork network_;
   const std::string address_;  // of this node
   std::string forwarding_;     // as last reported

@@ -53,7 +53,7 @@ class AsioWorkloads {
   void act(SetDownloads& effect);
   void act(WatchUnits& effect);
   void act(DropAddress& effect) { addresses_.drop(effect); }
-  void act(EndConnections& effect) { addresses_.end_connections(effect); }
+  void act(EndConnections& effect) { addresses_.end_connections(effect, containers_.processes()); }
 
   // AsioPreflights::validate_files(), with the secrets of the last SetDownloads.
   void validate_files(WriteFiles order, const std::map<std::string, std::string>& node,

@@ -1,59 +1,116 @@
-"""Tests with a real podman that containers resolve service names and stay reachable when the firewall changes."""
+"""Tests with a real podman that containers resolve names, stay reachable when the firewall changes, and notice a
+moved floating IP.
+"""
 import json
+import os
+import signal
+import socket
 import subprocess
 import unittest
 
 import cluster as harness
 import lan
-from configured import Configuring
-from real_podman import IMAGE, RealPodman
-from services import dig, running
+from container_node import DATABASE, ContainerNode
+from services import dig, metric, running, within
+
+HTTPD = ["/bin/busybox", "httpd", "-f", "-h", "/bin", "-p"]
+# The rules of the installation page that matter for DNS.
+FIREWALL = """table inet filter {
+  chain input {
+    type filter hook input priority filter; policy drop;
+    ct state established,related accept
+    ct state invalid drop
+    iif lo accept
+    ip saddr 10.80.0.0/24 accept
+    ip saddr 10.88.0.0/16 meta l4proto { tcp, udp } th dport 53 accept
+  }
+}
+"""
 
 
-@unittest.skipUnless(lan.possible(), "network namespaces take root")
-class Network(Configuring, unittest.TestCase):
-    def setUp(self):
-        self.cluster = self.enterContext(lan.Lan(1, 0))
-        self.host = self.cluster.hosts["n1"]
-        podman = RealPodman(self.host.inside)
-        self.addCleanup(podman.close)
-        if trouble := podman.trouble():
-            self.skipTest(trouble)
-        podman.start(self.cluster.nodes["n1"].directory / "podman.sock")
-        self.serve_outside_names()
-        self.cluster.start().wait_whole()
-        self.cluster.apply(json.dumps({"name": "db", "external": ["10.80.0.50:5432"]}))
+class Network(ContainerNode):
+    def serves(self, port=8080):
+        return harness.request(self.host.address, "HEAD", "/busybox", port=port, timeout=0.5).status == 200
+
+    def nft(self, *words, **options):
+        return subprocess.run([*self.host.inside, "nft", *words], check=True, text=True, stdout=subprocess.PIPE,
+                              **options).stdout
+
+    def look_up_over_tcp(self, name):
+        """Asks from the network namespace of the container web. Returns the addresses."""
+        pid = self.podman.run("ps", "--filter", "label=muster.workload=web", "--format", "{{.Pid}}", text=True).stdout
+        found = dig("10.88.0.1", name, "+tcp", "+time=15", port=53, inside=["nsenter", "-n", "-t", pid.strip()])
+        return [record.data for record in found.answer]
+
+    def assert_names_resolve(self):
+        for name, address in (("db.service.muster", DATABASE), ("outside.example", lan.OWN)):
+            self.assertIn(address, self.look_up(name))
+            self.assertEqual(self.look_up_over_tcp(name), [address])
+
+    def test_port_53_is_free_for_processes_and_containers(self):
+        self.begin()
+        self.run_container()
+        self.wait_for_service_names()
+        for kind in (socket.SOCK_DGRAM, socket.SOCK_STREAM):
+            with within(self.host), socket.socket(socket.AF_INET, kind) as server:
+                server.bind(("0.0.0.0", 53))
+        self.run_container("resolver", [*HTTPD, "53"], ports=["53:53", "53:53/udp"])
+        self.wait(lambda: self.serves(53), "an answer on port 53", 60)
+        self.assert_names_resolve()
+        self.nft("-f", "-", input=FIREWALL)
+        self.assert_names_resolve()
+        forwarded = 'muster_dns_queries_total{rcode="forwarded",type="A"}'
+        self.wait(lambda: metric(self.cluster, "n1", forwarded) >= 4, "the forwarded queries to be counted", 30)
+
+    def test_the_dns_relay_is_replaced_if_it_fails_and_leaves_nothing_behind(self):
+        self.begin()
+        self.run_container()
+        for number in (signal.SIGKILL, signal.SIGSTOP):
+            relay, = self.relays()
+            os.kill(relay, number)
+            self.wait(lambda relay=relay: set(self.relays()) - {relay}, "another relay", 60)
+            self.wait_for_service_names()
+            self.assertFalse(os.path.exists(f"/proc/{relay}"))
+        self.assertEqual(self.nft("list", "table", "ip", "muster-dns").count("dnat"), 2)
+        self.cluster.kill_agent("n1")
+        self.podman.run("rm", "--all", "--force", "--time", "0", check=True)
+        self.wait(lambda: not self.relays() and "muster" not in self.nft("list", "tables"), "the relay to exit", 30)
+
+    def test_a_connection_ends_when_its_floating_ip_moves(self):
+        self.begin(workers=2)
+        address = f"{lan.NETWORK}60"
+        greets = ("import socket; server, clients = socket.create_server(('', 5432)), []\n"
+                  "while True: clients.append(server.accept()[0]); clients[-1].send(b'hello\\n')")
         self.cluster.apply(json.dumps({
-            "name": "web", "driver": "podman", "image": IMAGE, "port": 8080, "uses": ["db"], "stopGracePeriod": "1s",
-            "readiness": {"tcpSocket": {"port": 8080}, "periodSeconds": 1},
-            "command": ["/bin/busybox", "httpd", "-f", "-p", "8080", "-h", "/bin"]}))
-        self.wait(self.serves, "an answer", 60)
-
-    def serve_outside_names(self):
-        """Runs the node's DNS resolver on its loopback interface, which containers cannot reach."""
-        settings = self.cluster.directory / "resolv.conf"
-        settings.write_text("nameserver 127.0.0.53\n")
-        self.enterContext(running(*self.host.inside, "dnsmasq", "-k", "-C", "/dev/null", "--no-resolv", "--pid-file=",
-                                  "--bind-interfaces", "-a", "127.0.0.53", "--address=/outside.example/192.0.2.7"))
-        usual = self.cluster.command
-        self.cluster.command = lambda node: ["unshare", "--mount", "sh", "-ec",
-                                             'mount --bind "$0" /etc/resolv.conf; exec "$@"', settings, *usual(node)]
-
-    def in_container(self, *words):
-        return self.run_muster("exec", "web", "--", "/bin/busybox", *words).stdout
-
-    def serves(self):
-        return harness.request(self.host.address, "HEAD", "/busybox", port=8080, timeout=0.5).status == 200
+            "name": "store", "exclusive": True, "lease": "10s", "constraints": ["node != n1"], "port": 5432,
+            "command": ["/usr/bin/python3", "-c", greets], "readiness": {"tcpSocket": {}, "periodSeconds": 1},
+            "floatingAddress": {"ip": f"{address}/24", "interface": "eth0"}}))
+        self.enterContext(running("/usr/bin/python3", "-c", greets))
+        self.wait(lambda: socket.create_connection((address, 5432), 1).close() is None, "the store", 60)
+        client = "sleep 1d | { /bin/busybox nc $ip 5432; echo ended; } >$0/$ip"
+        self.run_container(command=["/bin/sh", "-c", f"for ip; do {client} & done; wait", str(self.here), address,
+                                    lan.OWN], volumes=[f"{self.here}:{self.here}"])
+        moved, other = self.here / address, self.here / lan.OWN
+        self.wait(lambda: moved.read_text() == other.read_text() == "hello\n", "both connections", 60)
+        holder, = (name for name, host in self.cluster.hosts.items() if address in host.addresses())
+        self.cluster.cut(holder)
+        self.cluster.kill_node(holder)
+        self.wait(lambda: "ended" in moved.read_text(), "the client to notice", 90)
+        self.assertEqual(other.read_text(), "hello\n")
 
     def test_names_resolve_a_reload_is_repaired_and_a_policy_that_drops_is_reported(self):
-        self.wait(lambda: "10.80.0.50" in self.in_container("nslookup", "-type=a", "db.service.muster"), "the name", 30)
+        self.begin(resolver="127.0.0.53")  # which containers cannot reach
+        self.run_container("web", [*HTTPD, "8080"], port=8080, uses=["db"],
+                           readiness={"tcpSocket": {"port": 8080}, "periodSeconds": 1})
+        self.wait(self.serves, "an answer", 60)
+        self.wait_for_service_names()
         self.assertEqual(self.in_container("grep", "nameserver", "/etc/resolv.conf"), "nameserver 10.88.0.1\n")
-        self.assertIn("192.0.2.7", self.in_container("nslookup", "-type=a", "outside.example"))
-        from_node = dig("10.88.0.1", "outside.example", "+time=15", port=53, inside=self.host.inside)
-        self.assertEqual(from_node.status, "REFUSED")
+        self.assert_names_resolve()
+        self.assertIsNone(dig("10.88.0.1", "outside.example", port=53, inside=self.host.inside).status)
 
-        subprocess.run([*self.host.inside, "nft", "flush", "ruleset"], check=True)
+        self.nft("flush", "ruleset")
         self.wait(self.serves, "an answer after the reload", 60)
+        self.assert_names_resolve()
 
         subprocess.run([*self.host.inside, "iptables", "-P", "FORWARD", "DROP"], check=True)
         reported = "other nodes cannot reach containers: the forward policy of iptables is drop"

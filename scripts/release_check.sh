@@ -11,6 +11,7 @@ release_suites() {
   echo "limits bench limits"
   echo "torture torture"
   echo "fleet fleet --nodes 200 --minutes 11"
+  echo "churn fleet --only churn"
   echo "property property 1000000 1 --views 10"
   echo "sim sim"
   for name in consensus leases operations healing alerts services config rollouts everything; do

@@ -25,6 +25,7 @@ class Node(Machine):
         self.config, self.log = self.directory / "muster.yaml", self.directory / "agent.log"
         self.identity = self.disk / "muster/identity"
         self.environment: dict[str, str] = {}
+        self.more_settings: dict[str, dict[str, Any]] = {}  # by section of the configuration
         self.agent: Optional[subprocess.Popen[bytes]] = None  # None while no agent is expected to run
         self.powered = self.cut_off = False
         self.starts = 0
@@ -59,6 +60,8 @@ class Node(Machine):
             settings.update(allow_workloads=False, failover={"moves_per_minute": 0})
         if self.edge:
             settings.update(router={"http": "0.0.0.0:80"}, services={"range": "10.96.0.0/16"})
+        for section, keys in self.more_settings.items():
+            settings.setdefault(section, {}).update(keys)
         self.config.write_text(yaml.safe_dump(settings))
         return ""
 

@@ -52,7 +52,11 @@ class Api:
 
     def ask(self, node: Node, method: str, path: str, body: Json = None,
             headers: Optional[dict[str, str]] = None) -> Json:
-        """Returns the JSON body of a successful response. Raises HttpError for any other status, and OSError if
+        return json.loads(self.fetch(node, method, path, body, headers) or "null")
+
+    def fetch(self, node: Node, method: str, path: str, body: Json = None,
+              headers: Optional[dict[str, str]] = None) -> bytes:
+        """Returns the body of a successful response. Raises HttpError for any other status, and OSError if
         there is no response.
         """
         sent = {"Authorization": f"Bearer {self.token}", **(headers or {})}
@@ -69,7 +73,7 @@ class Api:
         self.kept[node.name] = node.starts, connection
         if answer.status >= 300:
             raise HttpError(answer.status, f"{node}: {method} {path}: {answer.status} {text[:400]!r}")
-        return json.loads(text or "null")
+        return text
 
     def get(self, node: Node, path: str) -> Json:
         return self.ask(node, "GET", path)

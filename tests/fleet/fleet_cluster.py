@@ -11,7 +11,7 @@ import uuid
 from typing import Callable, Iterable, Sequence
 
 import machines
-from agents import MASTERS, Node
+from agents import Node
 from api import HttpError, Api, Json
 from confinement import kill_group
 from reused import HTTP, Failure, pause
@@ -32,17 +32,18 @@ def for_each(nodes: Iterable[Node], do: Callable[[Node], object]) -> None:
 
 
 class Fleet:
-    def __init__(self, count: int, directory: pathlib.Path, binary: pathlib.Path) -> None:
+    def __init__(self, numbers: Sequence[int], directory: pathlib.Path, binary: pathlib.Path) -> None:
         self.directory = directory
-        self.nodes = [Node(number, directory, binary) for number in range(1, count + 1)]
+        self.nodes = [Node(number, directory, binary) for number in numbers]
         self.named = {node.name: node for node in self.nodes}
-        self.masters, self.workers = self.nodes[:MASTERS], self.nodes[MASTERS:]
+        self.masters = [node for node in self.nodes if node.master]
+        self.workers = [node for node in self.nodes if not node.master]
         self.edges = [node for node in self.nodes if node.edge]
         self.lines = machines.wire(self.nodes)
         self.severed: set[str] = set()  # the bridge ports that drop all frames
         self.api, self.token_file = Api(""), directory / "admin.token"
         self.leader = self.masters[0]  # the last known coordinator
-        self.timeout = 45 + count / 2  # seconds; the timeout of every wait
+        self.timeout = 45 + len(numbers) / 2  # seconds; the timeout of every wait
 
     def until(self, what: str, complaint: Callable[[], object], every: float = 0.2, longer: float = 0) -> None:
         """Waits until `complaint` returns a false value. An agent that does not answer counts as a complaint. Raises

@@ -10,6 +10,7 @@ import time
 import unittest
 from typing import Any
 
+import levels
 import plan
 import settled
 import traffic
@@ -17,7 +18,7 @@ import usage
 import week
 import writes
 from agents import Node
-from reused import HERE, Figures
+from reused import HERE, ROOT, Figures
 from alert_log import Notification, AlertLog
 from split_brain import Holders, Witnesses
 from verdicts import Violated
@@ -176,6 +177,20 @@ class Growth(unittest.TestCase):
         usage.add_growth(figures, [usage.Sample(("n3", 1), False, 0, 60 * minute, 0, memory, 9, 20, 0)
                                    for minute, memory in ((16, 112), (31, 100), (120, 111))])
         self.assertEqual(figures.missed(), ["growth: memory after 30 minutes"])
+
+
+class Levels(unittest.TestCase):
+    def test_a_value_may_grow_by_a_fifth_or_up_to_its_bound(self) -> None:
+        first = {"n1": {"series": 100.0, "logs MiB": 1.0}}
+        self.assertEqual(list(levels.grown(first, {"n1": {"series": 119, "logs MiB": 256, "snapshots": 1}})), [])
+        self.assertEqual(list(levels.grown(first, {"n1": {"series": 121, "logs MiB": 257, "reloads": 1}})),
+                         ["n1: series grew from 100 to 121", "n1: logs MiB grew from 1 to 257",
+                          "n1: reloads grew from 0 to 1"])
+
+    def test_the_manual_states_every_bound(self) -> None:
+        for bound, row in levels.BOUNDS.values():
+            self.assertIn(f"| {row} |", (ROOT / "docs/reference/limits.md").read_text())
+            self.assertEqual(row.split(" | ")[1].split()[0], str(bound))
 
 
 class Plan(unittest.TestCase):

@@ -15,6 +15,7 @@ import time
 import confinement
 import plan
 import report
+import soak
 from reused import ROOT
 from week import Programs, Week
 
@@ -25,10 +26,11 @@ INTERRUPTED = 130
 def parse_options() -> tuple[argparse.Namespace, Programs]:
     parser = argparse.ArgumentParser(prog="./run fleet", description=__doc__)
     parser.add_argument("--nodes", type=int, default=200, help="20 to 750, five of them masters (200)")
-    parser.add_argument("--minutes", type=float, default=120, help="start no act after this time (120)")
+    parser.add_argument("--minutes", type=float, help=f"start no act after this time (120; {soak.MINUTES} for churn)")
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10 ** 6))
     parser.add_argument("--only", metavar="ACT,...", type=lambda text: text.split(","), default=[],
-                        help=f"repeat only these acts, in turn: {', '.join(plan.ACTS)}")
+                        help=f"repeat only these acts, in turn: {', '.join(plan.ACTS)}; "
+                        "or run the soak test: churn")
     parser.add_argument("--before", metavar="BINARY", type=pathlib.Path,
                         help="the last release's binary, with which the fleet starts")
     parser.add_argument("--json", metavar="FILE", type=pathlib.Path, help="also write the report there")
@@ -37,22 +39,42 @@ def parse_options() -> tuple[argparse.Namespace, Programs]:
     options = parser.parse_args()
     if not 20 <= options.nodes <= 750:
         parser.error("--nodes: 20 to 750")
-    if unknown := [name for name in options.only if name not in plan.ACTS]:
+    options.soak = "churn" in options.only
+    if options.soak and (len(options.only) > 1 or options.before):
+        parser.error("--only churn: the soak test takes no other act, and no --before")
+    if options.minutes is None:
+        options.minutes = soak.MINUTES if options.soak else 120
+    if unknown := [name for name in options.only if name not in (*plan.ACTS, "churn")]:
         parser.error(f"--only: no such act: {', '.join(unknown)}; there are: {', '.join(plan.ACTS)}")
     if options.json and not options.json.parent.is_dir():
         parser.error(f"--json: {options.json.parent} is no directory")
     built = options.binaries.resolve()
     programs = Programs(built / "muster", options.before and options.before.resolve(), built / "muster-hello",
                         built / "libother-clock.so")
-    if absent := [str(path) for path in vars(programs).values() if path and not path.is_file()]:
+    needed = [programs.muster, programs.hello] if options.soak else vars(programs).values()
+    if absent := [str(path) for path in needed if path and not path.is_file()]:
         parser.error(f"not there: {', '.join(absent)}")
     return options, programs
 
 
 def command_of(options: argparse.Namespace) -> str:
+    if options.soak:
+        return f"./run fleet --only churn --minutes {options.minutes:g}"
     return f"./run fleet --nodes {options.nodes} --minutes {options.minutes:g} --seed {options.seed}" + \
         (f" --only {','.join(options.only)}" if options.only else "") + \
         (f" --before {options.before}" if options.before else "")
+
+
+def run_soak(options: argparse.Namespace, programs: Programs, directory: pathlib.Path) -> int:
+    try:
+        status = 0 if soak.run(directory, programs, options.minutes, options.json) else 1
+    except KeyboardInterrupt:
+        status = INTERRUPTED
+    if status or options.keep:
+        print(f"\nthe agents' logs are in {directory}")
+    else:
+        shutil.rmtree(directory)
+    return status
 
 
 def main() -> int:
@@ -63,6 +85,8 @@ def main() -> int:
     directory = pathlib.Path(tempfile.mkdtemp(prefix=time.strftime(f"%m%d-%H%M-seed-{options.seed}-"), dir=LOG_ROOT))
     tempfile.tempdir = "/run"  # the run's private tmpfs
     print(f"{command_of(options)}\nlogs: {directory}", flush=True)
+    if options.soak:
+        return run_soak(options, programs, directory)
     week, status = Week(options.nodes, directory, programs), 0
     played: list[plan.Played] = []
     try:

@@ -39,7 +39,7 @@ class Week:
 
     def __init__(self, nodes: int, directory: pathlib.Path, programs: Programs) -> None:
         self.programs, self.verdicts, self.figures = programs, Verdicts(), Figures()
-        self.fleet = Fleet(nodes, directory, programs.before or programs.muster)
+        self.fleet = Fleet(range(1, nodes + 1), directory, programs.before or programs.muster)
         self.random = random.Random()
         self.receiver = Receiver(machines.OPERATOR)
         self.alert_log = AlertLog(self.receiver.notifications)

@@ -101,7 +101,9 @@ class Dashboards(ClusterCase):
     def steer(self):
         """A roll-out that is done, an autoscaler, and a job with a schedule that has run."""
         for number in (1, 2):
+            probed = self.cluster.directory / f"probed-{number}"  # the first probe fails
             self.cluster.apply(json.dumps({
+                "readiness": {"exec": {"command": ["/bin/sh", "-c", f"test -e {probed} || ! touch {probed}"]}},
                 "name": "scaled", "command": ["/bin/sleep", f"60{number}"], "resources": {"cpu": "50m"},
                 "update": harness.AT_ONCE, "scale": {"max": 2, "metrics": [{"cpu": "80%"}]}}))
             self.cluster.wait_for(lambda: self.cluster.settled("scaled"), "its copy to be ready", 20, 0.02)

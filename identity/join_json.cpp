@@ -58,6 +58,7 @@ std::string text_of(const JoinRequest& request) {
             {"csr", request.request},
             {"clock", milliseconds_of(request.clock)}};
   if (!request.dns_names.empty()) text["dns_names"] = request.dns_names;
+  if (!request.address.empty()) text["address"] = request.address;
   return write_ascii_json(text);
 }
 
@@ -72,6 +73,7 @@ Result<JoinRequest> parse_join_request(std::string_view text) {
   request.request = fields.text("csr", kJoinRequestBytesMax);
   request.clock = fields.time("clock");
   request.dns_names = fields.optional_texts("dns_names", kDnsNamesMax);
+  if (parsed.contains("address")) request.address = fields.text("address", kNameBytesMax);
   if (!wrong.empty()) return malformed("the request to join", wrong);
   return request;
 }

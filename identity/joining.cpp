@@ -94,6 +94,15 @@ Status check_unclaimed(const ClusterState& state, const JoinRequest& request, No
   return {};
 }
 
+// `muster join` connects from another address than the advertised one only if that one gets no
+// answer, or is translated on the way.
+Status check_source(const JoinRequest& request, const std::string& from) {
+  if (request.address.empty() || request.address == from) return {};
+  return fail(Code::InvalidArgument, "the masters cannot reach this machine at " +
+                                         in_quotes(request.address) + ", and see it at " + from +
+                                         ": give --advertise " + from + ", or omit --advertise");
+}
+
 // The same words for every reason that a guesser could learn from.
 tl::unexpected<Error> unknown_token() {
   return fail(Code::PermissionDenied,
@@ -179,6 +188,7 @@ Result<Issue> admit(const ClusterState& state, const JoinRequest& request, const
     return tl::unexpected<Error>(name.error());
   }
   if (!clock) return tl::unexpected<Error>(clock.error());
+  if (Status source = check_source(request, from); !source) return tl::unexpected(source.error());
   auto authority = signing(state);
   if (!authority) return tl::unexpected<Error>(authority.error());
   const CertificateName name{issuer.cluster, request.name, token->role};

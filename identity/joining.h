@@ -27,6 +27,7 @@ struct JoinRequest {
   std::string request;                   // for a certificate, PEM
   WallTime clock{};                      // of the node that asks
   std::vector<std::string> dns_names{};  // further ones for its certificate
+  std::string address{};                 // that the request must come from; empty: any
 };
 
 struct JoinAnswer {

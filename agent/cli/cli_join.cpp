@@ -10,6 +10,7 @@
 #include "agent/config/identity_config.h"
 #include "agent/config/yaml_config.h"
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/host/posix_address.h"
 #include "base/io/posix_route.h"
 #include "discovery/names/sdbus_avahi.h"
 #include "health/membership/keyring_file.h"
@@ -120,14 +121,19 @@ Result<std::string> address_towards(const Address& master) {
 // Who does not prove to be a master of the token's cluster is not shown the token, and what a true
 // one has said counts for more than that. With an answer, `from` has an address.
 Result<std::string> ask_in_turn(const std::vector<Address>& masters, JoinArguments& from,
-                                const identity::JoinToken& token, const std::string& request) {
+                                const identity::JoinToken& token, const std::string& request,
+                                bool checks_address) {
   std::signal(SIGPIPE, SIG_IGN);  // who hangs up must not keep the next from being asked
   Result<std::string> last = fail(Code::Unavailable, "no master was asked");
   bool heard_one = false;
   for (const Address& master : masters) {
     bool proved = false;
-    const identity::JoinRequest join{identity::text_of(token), from.name, request, wall_now(),
-                                     from.dns_names};
+    const identity::JoinRequest join{identity::text_of(token),
+                                     from.name,
+                                     request,
+                                     wall_now(),
+                                     from.dns_names,
+                                     checks_address ? from.advertise : ""};
     const auto own = from.advertise.empty() ? address_towards(master) : from.advertise;
     auto answer = own.and_then([&](const std::string& source) {
       return identity::post_pinned(
@@ -147,11 +153,11 @@ struct Admission {
 };
 
 Result<Admission> ask_for_admission(const std::vector<Address>& masters, JoinArguments& from,
-                                    const identity::JoinToken& token,
-                                    const std::string& directory) {
+                                    const identity::JoinToken& token, const std::string& directory,
+                                    bool checks_address) {
   auto made = request_of(directory, from.name, token);
   if (!made) return tl::unexpected<Error>(made.error());
-  const auto body = ask_in_turn(masters, from, token, made->request);
+  const auto body = ask_in_turn(masters, from, token, made->request, checks_address);
   if (!body) return unheard(body.error());
   auto answer = identity::parse_join_answer(*body);
   if (!answer) return tl::unexpected<Error>(answer.error());
@@ -252,7 +258,7 @@ Status join_again(const Target& target, JoinArguments from, const identity::Join
   std::erase_if(from.dns_names,
                 [](const std::string& name) { return !identity::check_dns_names({name}); });
   const Status done =
-      ask_for_admission(named->empty() ? own : *named, from, token, config.identity.dir)
+      ask_for_admission(named->empty() ? own : *named, from, token, config.identity.dir, false)
           .and_then(
               [&](const Admission& admission) { return replace_identity(config, admission); });
   if (!done) return done;
@@ -280,7 +286,9 @@ Status join_as_node(const Target& target, JoinArguments from) {
                                     " is there already: nothing is overwritten; move it away "
                                     "if this machine shall join as a new node");
   }
-  const auto made = ask_for_admission(*masters, from, *token, directory);
+  // An address that this machine gets only later cannot be checked.
+  const bool checks_address = !from.advertise.empty() && has_address(from.advertise);
+  const auto made = ask_for_admission(*masters, from, *token, directory, checks_address);
   if (!made) return tl::unexpected(made.error());
   const identity::JoinAnswer* const answer = &made->answer;
   const NewNode node{answer->cluster, from.name,       answer->role,  from.data_dir,

@@ -100,6 +100,16 @@ TEST(Joining, AgainstGuessersEveryUnknownTokenIsRefusedInTheSameWords) {
   EXPECT_EQ(words.size(), 1U);
 }
 
+TEST(Joining, ARequestMustComeFromTheAddressThatItNames) {
+  JoinRequest asked = request();
+  asked.address = "172.17.0.1";
+  asked = parse_join_request(text_of(asked)).value();
+  EXPECT_TRUE(admit(state(), asked, "172.17.0.1", issuer(), kNow));
+  const auto refused = admit(state(), asked, "10.0.0.9", issuer(), kNow);
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().text.find("--advertise 10.0.0.9"), std::string::npos);
+}
+
 TEST(Joining, ATokenForAgentsDoesNotMakeAMaster) {
   const auto refused =
       admit(state(NodeRole::Agent), request(NodeRole::Master), "10.0.0.9", issuer(), kNow);

@@ -129,6 +129,7 @@ class AvailabilityRules::Evaluation {
   void nodes();
   void renewals();
   void masters();
+  [[nodiscard]] bool is_unheard(const NodeName& master) const;
   void unreachable();
   void down(std::map<std::string, WallTime>& troubled, WallTime began);
   void blind(const std::set<InstanceId>& instances);
@@ -214,14 +215,30 @@ void AvailabilityRules::Evaluation::renewals() {
   }
 }
 
+// Whether a voter that is alive counts as missing. A new coordinator has not heard any master yet,
+// so an alert that fires continues until its master answers.
+bool AvailabilityRules::Evaluation::is_unheard(const NodeName& master) const {
+  const auto unheard = context_.unheard_since.find(master);
+  if (unheard == context_.unheard_since.end()) return false;
+  if (now_ >= unheard->second + kMasterMissingFor) return true;
+  const auto known = state_.alerts.find(fingerprint(labels_of("MasterRedundancyLost", master)));
+  return known != state_.alerts.end() && !known->second.over;
+}
+
 void AvailabilityRules::Evaluation::masters() {
   const std::size_t voters = context_.voters.size();
   std::vector<const NodeRecord*> missing;
   WallTime since{};
   for (const NodeName& name : context_.voters) {
     const auto node = state_.nodes.find(name);
-    if (node == state_.nodes.end() || node->second.state == NodeState::Alive) continue;
+    if (node == state_.nodes.end()) continue;
+    const bool is_alive = node->second.state == NodeState::Alive;
+    if (is_alive && !is_unheard(name)) continue;
     missing.push_back(&node->second);
+    if (is_alive) {
+      since = std::max(since, std::min(now_, context_.unheard_since.at(name) + kMasterMissingFor));
+      continue;
+    }
     const bool has_left = node->second.state == NodeState::Left;  // it may only be rebooting
     since = std::max(since, node->second.since + (has_left ? kLeftFor : kMasterMissingFor));
   }
@@ -232,7 +249,9 @@ void AvailabilityRules::Evaluation::masters() {
         "master " + name + " is missing, and no other may be lost",
         std::to_string(voters - missing.size()) + " of " + std::to_string(voters) +
             " masters are left: one more loss ends the quorum",
-        "start " + name + ", or replace it");
+        node->state == NodeState::Alive
+            ? name + " runs, but does not answer the coordinator: see `muster masters`"
+            : "start " + name + ", or replace it");
   }
 }
 

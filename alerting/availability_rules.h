@@ -29,6 +29,7 @@ struct AvailabilityContext {  // Facts that only the coordinator knows. The poin
   std::function<std::string_view(const NodeName&)> serial_in_use{};
   std::function<const std::vector<std::string>&(const ClusterState&, std::string_view service)>
       workloads_of_service{};
+  std::map<NodeName, WallTime> unheard_since{};  // the voters that do not answer Raft's messages
 };
 
 // Whether the workload stops serving without a coordinator, because its leases expire.

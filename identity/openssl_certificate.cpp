@@ -126,6 +126,13 @@ bool has_dns_name(std::string_view certificate, const std::string& name) {
   return has;
 }
 
+bool lacks_address(std::string_view certificate, const std::string& host) {
+  const Certificate parsed = certificate_in(certificate);
+  const bool lacks = parsed && X509_check_ip_asc(parsed.get(), host.c_str(), 0) == 0;
+  ERR_clear_error();
+  return lacks;
+}
+
 bool signed_by_first(std::string_view certificate, std::string_view bundle) {
   const Certificate parsed = certificate_in(certificate);
   const Certificate authority = certificate_in(bundle);

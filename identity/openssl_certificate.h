@@ -42,6 +42,8 @@ struct CertificateFacts {
 [[nodiscard]] bool belongs(std::string_view certificate, std::string_view key);
 
 [[nodiscard]] bool has_dns_name(std::string_view certificate, const std::string& name);
+// Whether `host` is an IP address for which the certificate is not valid.
+[[nodiscard]] bool lacks_address(std::string_view certificate, const std::string& host);
 
 // The first authority of the bundle signed the certificate: it needs no renewal for that.
 [[nodiscard]] bool signed_by_first(std::string_view certificate, std::string_view bundle);

@@ -17,6 +17,7 @@ using nlohmann::json;
 
 constexpr std::chrono::seconds kIsolatedAfter{3};
 constexpr std::chrono::seconds kRegisteredWithin{10};
+constexpr std::chrono::seconds kUnheardAfter{10};
 constexpr std::size_t kProblemsShownMax = 500;
 constexpr std::size_t kAffectedShownMax = 50;
 constexpr std::size_t kAlertsShownOfProblem = 50;
@@ -84,12 +85,27 @@ ClusterState own_state(const View& view) {
   return state;
 }
 
+// Only the coordinator hears the other masters, and a new one has not heard them yet.
+bool is_unheard(const View& view, const MasterView& master, const ServerView& server) {
+  if (!master.coordinating || server.name == view.self.name) return false;
+  const WallTime limit = view.now - kUnheardAfter;
+  if (server.last_contact != kNever) return view.clock.wall_at(server.last_contact) < limit;
+  const ClusterState& state = *master.state;
+  const auto election =
+      std::find_if(state.events.rbegin(), state.events.rend(),
+                   [](const EventRecord& one) { return one.kind == "coordinator-elected"; });
+  return state.term == master.term && (election == state.events.rend() || election->at < limit);
+}
+
 std::vector<Situation::Voter> voters_of(const View& view) {
   std::vector<Situation::Voter> voters;
   if (view.master) {
     for (const ServerView& server : view.master->servers) {
-      if (server.voter)
-        voters.push_back({server.name, is_seen_alive(view, server.name), server.disk_failing});
+      if (!server.voter) continue;
+      const auto member = view.members->find(server.name);
+      voters.push_back({server.name, is_seen_alive(view, server.name), server.disk_failing,
+                        is_unheard(view, *view.master, server), server.rpc,
+                        member == view.members->end() ? server.rpc : member->second.meta.rpc});
     }
     return voters;
   }

@@ -5,11 +5,15 @@
 namespace muster::agent {
 
 Electorate::Electorate(std::map<NodeName, Address> configured, NodeName self)
-    : configured_(std::move(configured)), self_(std::move(self)), masters_(configured_) {
+    : addresses_(configured),
+      configured_(std::move(configured)),
+      self_(std::move(self)),
+      masters_(configured_) {
   for (const auto& [name, address] : configured_) names_[master_id(name)] = name;
 }
 
-bool Electorate::update(const ClusterState& state, const std::vector<raft::Server>& servers) {
+bool Electorate::update(const ClusterState& state, const std::vector<raft::Server>& servers,
+                        MasterId own_id, const Address& own_rpc) {
   // Names come from the state, and from the configuration for those that it does not name yet.
   std::map<MasterId, NodeName> known;
   for (const auto& [name, address] : configured_) known[master_id(name)] = name;
@@ -31,13 +35,31 @@ bool Electorate::update(const ClusterState& state, const std::vector<raft::Serve
     masters = configured_;
     names = std::move(known);
   }
+  changed_ = changed_ || (!servers.empty() && masters != configured_);
+  note_own_record(servers, own_id, own_rpc);
+  const bool searches = searching_ && has_moved();
+  // With one or two voters, every quorum has all of them, so a clone cannot make a second one.
+  addresses_.apply(masters,
+                   searches || std::ranges::count(servers, true, &raft::Server::voter) <= 2);
+  if (searches) masters[names.at(own_id)] = own_rpc;
   const bool same = masters == masters_ && servers == servers_;
   masters_ = std::move(masters);
   names_ = std::move(names);
   servers_ = servers;
   met_.clear();
-  changed_ = changed_ || (!servers_.empty() && masters_ != configured_);
   return !same;
+}
+
+void Electorate::note_own_record(const std::vector<raft::Server>& servers, MasterId id,
+                                 const Address& rpc) {
+  own_record_ = {};
+  const auto own = std::ranges::find(servers, id, &raft::Server::id);
+  if (own == servers.end()) return;
+  const Address recorded = parse_address(own->address).value_or(rpc);
+  // A founder may be listed with the address that it listens on, and advertise another one.
+  const auto listed = configured_.find(self_);
+  if (recorded != rpc && (listed == configured_.end() || listed->second != recorded))
+    own_record_ = recorded;
 }
 
 NodeName Electorate::name_of(MasterId id) const {
@@ -75,6 +97,7 @@ bool Electorate::meet(const NodeName& name, MasterId id, const Address& rpc) {
 std::map<NodeName, Address> Electorate::others() const {
   std::map<NodeName, Address> out = masters_;
   out.insert(met_.begin(), met_.end());
+  if (searching_) out.insert(addresses_.gossiped().begin(), addresses_.gossiped().end());
   out.erase(self_);
   return out;
 }
@@ -129,7 +152,7 @@ std::optional<ElectorateStep> Electorate::next_step(const ClusterState& state,
     const NodeName name = name_of(server.id);
     if (name.empty() || is_unnamed(name)) continue;
     if (name != self_ && !heard.contains(server.id)) continue;
-    const MasterRecord record{masters_.at(name), server.id};
+    const MasterRecord record{parse_address(server.address).value_or(Address{}), server.id};
     const auto known = state.masters.find(name);
     if (known != state.masters.end() && known->second == record) continue;
     return CommandBody(SetMaster{name, record.rpc, record.id});
@@ -159,6 +182,29 @@ std::optional<ElectorateStep> Electorate::next_step(const ClusterState& state,
   for (const auto& [name, record] : state.masters) {
     if (server_of(name) != nullptr || candidates.contains(name)) continue;
     return CommandBody(ForgetMaster{name});
+  }
+  return std::nullopt;
+}
+
+std::optional<ServerStep> Electorate::next_move(const ClusterState& state,
+                                                const std::map<NodeName, Candidate>& candidates,
+                                                const std::set<MasterId>& silent) const {
+  for (const auto& entry : candidates) {
+    const NodeName& name = entry.first;
+    const Address& rpc = entry.second.rpc;
+    const raft::Server* server = server_of(name);
+    if (server == nullptr || server->id != entry.second.id) continue;
+    // A node is admitted at a new address only when gossip has given up the old one.
+    const auto node = state.nodes.find(name);
+    if (node == state.nodes.end() || node->second.info.rpc != rpc) continue;
+    if (address_of(name) != rpc && !silent.contains(server->id)) continue;
+    const bool is_recorded =
+        std::ranges::count(servers_, rpc.text(), &raft::Server::address) != 0 ||
+        std::any_of(state.masters.begin(), state.masters.end(), [&](const auto& other) {
+          return other.first != name && other.second.rpc == rpc;
+        });
+    if (!is_recorded)
+      return ServerStep{name, {raft::ChangeKind::Add, {server->id, rpc.text(), server->voter}}};
   }
   return std::nullopt;
 }

@@ -14,6 +14,7 @@
 #include <variant>
 #include <vector>
 
+#include "agent/core/master_addresses.h"
 #include "base/ids.h"
 #include "base/model/cluster_state.h"
 #include "base/model/command.h"
@@ -56,8 +57,28 @@ class Electorate {
  public:
   Electorate(std::map<NodeName, Address> configured, NodeName self);
 
-  // What is replicated, and what consensus goes by. False: nothing changed.
-  bool update(const ClusterState& state, const std::vector<raft::Server>& servers);
+  // What is replicated, and what consensus goes by. False: nothing changed. `own_id` and `own_rpc`
+  // are this master's log and the address that it advertises.
+  bool update(const ClusterState& state, const std::vector<raft::Server>& servers,
+              MasterId own_id = 0, const Address& own_rpc = {});
+
+  // --- new addresses; a change takes effect with the next update() ---
+  [[nodiscard]] MasterAddresses& addresses() { return addresses_; }
+  // Whether Raft's configuration has this master at an address that it no longer has.
+  [[nodiscard]] bool has_moved() const { return own_record_ != Address{}; }
+  [[nodiscard]] const Address& own_record() const { return own_record_; }  // that address
+  // A searching master has moved, and expects that the others may have moved too.
+  void set_searching(bool searching) { searching_ = searching; }
+  [[nodiscard]] bool is_searching() const { return searching_; }
+  void postpone_search(Instant until) { next_search_ = until; }
+  [[nodiscard]] Instant search_deadline() const {
+    return has_moved() || searching_ ? next_search_ : kNever;
+  }
+  // The coordinator asks: which master has registered from a new address that Raft should record?
+  // `silent`: the masters that do not answer at the address that is in use.
+  [[nodiscard]] std::optional<ServerStep> next_move(const ClusterState& state,
+                                                    const std::map<NodeName, Candidate>& candidates,
+                                                    const std::set<MasterId>& silent) const;
 
   [[nodiscard]] NodeName name_of(MasterId id) const;         // empty: nobody's; may be is_unnamed()
   [[nodiscard]] MasterId id_of(const NodeName& name) const;  // 0: is no master
@@ -103,6 +124,12 @@ class Electorate {
   [[nodiscard]] bool is_spare(const NodeName& name, const ClusterState& state,
                               const std::set<NodeName>& dead) const;
 
+  void note_own_record(const std::vector<raft::Server>& servers, MasterId id, const Address& rpc);
+
+  MasterAddresses addresses_;
+  Address own_record_;  // empty unless has_moved()
+  bool searching_ = false;
+  Instant next_search_ = kNever;
   std::set<NodeName> asked_for_;
   std::map<NodeName, Address> configured_;
   NodeName self_;

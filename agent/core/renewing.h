@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "base/error.h"
 #include "base/ids.h"
@@ -18,6 +19,7 @@ struct OwnCertificate {
   std::string serial;
   WallTime begins{};
   WallTime ends{};
+  bool lacks_address = false;  // it is not valid for the address that the node advertises
 };
 
 class Renewing {
@@ -30,6 +32,12 @@ class Renewing {
 
   // Its authority is not the one that signs any more: it is due now.
   void demand() { demanded_ = own_.has_value(); }
+
+  // The cluster has this node's address on record, so it would put it into a new certificate. A
+  // certificate without it is renewed once: the coordinator may have a reason to leave it out.
+  void on_admitted() {
+    if (!std::exchange(was_admitted_, true) && own_ && own_->lacks_address) demand();
+  }
 
   // `connected`: to a coordinator. A Send is asked for until sent() is said.
   [[nodiscard]] Step next(bool connected, WallTime wall, Instant now);
@@ -64,6 +72,7 @@ class Renewing {
   std::string text_;
   std::uint64_t asked_ = 0;
   bool demanded_ = false;
+  bool was_admitted_ = false;
   unsigned failures_ = 0;
   std::string failure_;
   Duration pause_{};

@@ -53,6 +53,7 @@ OwnIdentity::OwnIdentity(const Config& config, identity::Credentials credentials
       keyring_(config.gossip.keyring),
       cluster_(config.cluster),
       node_(config.node.name),
+      host_(config.advertised_host()),
       life_(config.identity.certificate_life),
       credentials_(std::move(credentials)),
       tls_(std::move(tls)) {}
@@ -81,7 +82,8 @@ Result<std::unique_ptr<OwnIdentity>> OwnIdentity::open(const Config& config) {
 
 OwnCertificate OwnIdentity::certificate() const {
   const identity::CertificateFacts own = tls_->own();
-  return {own.serial, own.begins, own.ends};
+  return {own.serial, own.begins, own.ends,
+          identity::lacks_address(credentials_.certificate, host_)};
 }
 
 Result<IssuingOptions> OwnIdentity::issuing() const {

@@ -10,6 +10,19 @@
 namespace muster::alerting {
 namespace {
 
+constexpr const char* kCorrectMasters =
+    "list the current addresses under `masters` in muster.yaml, and restart the agent";
+
+void explain_moves(const Situation& situation, ClusterProblem& problem) {
+  for (const Situation::Voter& voter : situation.voters) {
+    if (!voter.is_alive || voter.name == situation.self || voter.gossiped_rpc == voter.rpc)
+      continue;
+    problem.cause = "master " + voter.name + " has moved from " + voter.rpc.text() + " to " +
+                    voter.gossiped_rpc.text() + ", and no quorum has recorded that";
+    problem.remedy = kCorrectMasters;
+  }
+}
+
 void add_isolation(const Situation& situation, const Situation::Isolation& isolation,
                    ProblemList& list) {
   const std::string& self = situation.self;
@@ -41,6 +54,8 @@ void add_isolation(const Situation& situation, const Situation::Isolation& isola
     problem.remedy = "the masters may be down, or " + self + " may be cut off from them: ask " +
                      "another node, or run `muster doctor` here";
   }
+  problem.remedy.append(". If masters have moved, ").append(kCorrectMasters);
+  explain_moves(situation, problem);
   list.explain("quorum", "", problem);
 }
 

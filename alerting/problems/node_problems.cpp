@@ -22,6 +22,7 @@ class NodeProblems {
 
   void add_down();
   void add_unreachable();
+  void add_unheard();
   void add_alive(const NodeName& name, const NodeRecord& node);
   void add_disconnected(const NodeName& name);
   void add_versions();
@@ -54,7 +55,9 @@ ClusterProblem& NodeProblems::add(const NodeName& name, ClusterProblem problem,
 }
 
 std::string NodeProblems::masters_left() const {
-  const auto alive = std::ranges::count(situation_.voters, true, &Situation::Voter::is_alive);
+  const auto alive = std::ranges::count_if(situation_.voters, [](const Situation::Voter& voter) {
+    return voter.is_alive && !voter.is_unheard;
+  });
   const std::size_t voters = situation_.voters.size();
   return std::to_string(alive) + " of " + counted(voters, "master") + " alive, and a quorum is " +
          std::to_string(voters / 2 + 1);
@@ -140,6 +143,27 @@ void NodeProblems::add_unreachable() {
                        .cause = why,
                        .remedy = "check the firewall; `muster doctor` tests each port"},
                       "has a blocked port", "have a blocked port", why));
+  }
+}
+
+void NodeProblems::add_unheard() {
+  for (const Situation::Voter& voter : situation_.voters) {
+    const auto node = state_.nodes.find(voter.name);
+    if (!voter.is_alive || !voter.is_unheard || node == state_.nodes.end() ||
+        node->second.shutdown_notice || list_.explaining("node", voter.name) != nullptr)
+      continue;
+    const bool has_moved = voter.gossiped_rpc != voter.rpc;
+    list_.explain(
+        "node", voter.name,
+        list_.add({.kind = "quorum-unheard",
+                   .subject = {"node", voter.name},
+                   .severity = Severity::Critical,
+                   .title = "master " + voter.name + " does not count towards the quorum",
+                   .impact = masters_left(),
+                   .cause = "it answers gossip, but not the coordinator at " + voter.rpc.text(),
+                   .remedy = has_moved ? "it has moved to " + voter.gossiped_rpc.text() +
+                                             ": remove a master that has that address on record"
+                                       : "check the firewall, and `journalctl -u muster` there"}));
   }
 }
 
@@ -238,6 +262,7 @@ void add_nodes(const Situation& situation, ProblemList& list) {
   NodeProblems problems(situation, list);
   problems.add_down();
   problems.add_unreachable();
+  problems.add_unheard();
   for (const NodeName& name : situation.unregistered) problems.add_disconnected(name);
   for (const auto& [name, node] : situation.state.nodes) {
     if (node.state == NodeState::Alive) problems.add_alive(name, node);

@@ -51,6 +51,9 @@ struct Situation {
     NodeName name;
     bool is_alive = false;
     bool disk_failing = false;
+    bool is_unheard = false;  // it does not answer the coordinator's Raft messages
+    Address rpc{};            // where those messages go; empty if unknown
+    Address gossiped_rpc{};   // where gossip sees it; empty if unknown
   };
   struct Firing {
     std::string id;

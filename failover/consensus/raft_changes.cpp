@@ -24,12 +24,16 @@ Result<std::vector<raft::Server>> next_configuration(std::vector<raft::Server> s
     return server.id == change.server.id;
   });
   if (change.kind == raft::ChangeKind::Add) {
-    if (found != servers.end()) return fail(Code::Conflict, what + "it is a master already");
-    if (servers.size() >= kServersMax) {
+    if (found != servers.end()) {
+      if (found->address == change.server.address)
+        return fail(Code::Conflict, what + "it is a master already");
+      found->address = change.server.address;
+    } else if (servers.size() >= kServersMax) {
       return fail(Code::Exhausted,
                   what + "there are " + std::to_string(kServersMax) + " masters already");
+    } else {
+      servers.push_back({change.server.id, change.server.address, false});
     }
-    servers.push_back({change.server.id, change.server.address, false});
     if (!is_configuration(servers)) {
       return fail(Code::InvalidArgument, what + "it needs a name and an address of its own");
     }

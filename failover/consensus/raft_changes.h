@@ -15,7 +15,8 @@ namespace muster::failover {
 
 inline constexpr std::size_t kServersMax = 64;
 
-// Promoting keeps the order: the library knows servers by their place. Fails with NotFound (no
+// Adding a known server with another address changes only its address. That and promoting keep the
+// order: the library knows servers by their place. Fails with NotFound (no
 // such master), Conflict (is one already, has a vote already, is the last one with a vote),
 // InvalidArgument or Exhausted. Pre: is_configuration(servers).
 [[nodiscard]] Result<std::vector<raft::Server>> next_configuration(

@@ -74,7 +74,7 @@ Status RaftEngine::check_quorum_of(const std::vector<raft::Server>& servers,
     // this change known to some and not agreed on, nobody might ever be elected again. That goes
     // for the promoted one as well, but for the second master, who knows before the first has it on
     // its disk (rule 10).
-    const bool promoted = server.id == change.server.id;
+    const bool promoted = change.kind == raft::ChangeKind::Promote && server.id == change.server.id;
     const bool second = promoted && is_only_voter();
     const bool informed =
         library_.match_index(server.id) >= library_.committed_configuration_index();

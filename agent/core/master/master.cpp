@@ -9,6 +9,9 @@
 namespace muster::agent {
 namespace {
 
+// A clone must not act as a master that has moved before gossip has found the original.
+constexpr Duration kSearchAfter = std::chrono::seconds(3);
+
 std::vector<raft::Server> servers(const std::map<NodeName, Address>& masters) {
   std::vector<raft::Server> list;
   list.reserve(masters.size());
@@ -60,6 +63,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
 }
 
 void Master::start(Instant now) {
+  electorate_.postpone_search(now + kSearchAfter);
   if (formation_) {
     follow(formation_->tick(now), now);
   } else {
@@ -231,6 +235,7 @@ void Master::tick(Instant now) {
   engine_->tick(now);
   if (leader_.take_reconnect(now)) links_.knock(leader_.name(), now);
   if (formation_ && now >= formation_->deadline()) follow(formation_->tick(now), now);
+  if (now >= electorate_.search_deadline()) search(now);
   watch_disk(now);
   if (breaker_.tick(now)) resume_planner();
   if (coordinating_ && disks_.is_due(now)) disks_.update(servers_view(), now);
@@ -271,7 +276,8 @@ void Master::watch_leader(Instant now) {
 Instant Master::deadline() const {
   return std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(),
                    alerts_.deadline(), proposals_.deadline(), leader_.deadline(), reads_.deadline(),
-                   breaker_.deadline(), formation_ ? formation_->deadline() : kNever,
+                   breaker_.deadline(), electorate_.search_deadline(),
+                   formation_ ? formation_->deadline() : kNever,
                    coordinating_ ? coordinating_->disks.deadline(disk_.waiting_since()) : kNever,
                    coordinating_ ? coordinating_->leases.deadline() : kNever,
                    coordinating_ ? coordinating_->sessions.deadline() : kNever});

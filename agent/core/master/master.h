@@ -47,7 +47,8 @@ struct MasterHint {  // the stream of this node broke
 struct Leading {  // this master became the coordinator
   std::uint64_t term = 0;
 };
-using MasterEffect = std::variant<Effect, LeaderKnown, MasterHint, Leading>;
+struct MasterMoved {};  // this master has a leader, and an address that other nodes may not know
+using MasterEffect = std::variant<Effect, LeaderKnown, MasterHint, Leading, MasterMoved>;
 
 class Master {
  public:
@@ -76,6 +77,7 @@ class Master {
   // `id`: of the sender's log. `rpc`: where membership says that `from` listens; may be empty.
   void on_consensus(const NodeName& from, MasterId id, const Address& rpc,
                     const raft::Message& message, Instant now);
+  void on_master_hello(const NodeName& from, MasterId log);
   // The answer to the Hello of another master.
   [[nodiscard]] rpc::HelloReply reply_to_master(const NodeName& from) const;
   void tell_masters(rpc::HelloReply& reply) const;  // who they are, in which cluster
@@ -91,6 +93,8 @@ class Master {
   void on_own_rules_evaluated(Instant now);
   void on_stopping(Instant now);  // this agent was asked to leave or to restart
   void on_sighting(const NodeName& node, const Sighting& sighting);
+  void on_masters_gossiped(const std::vector<rpc::MasterAddress>& masters);
+  void on_masters_reported(const std::vector<rpc::MasterAddress>& masters);  // by the coordinator
   // Writes and reads of this node's own clients, whom it has checked. Pre: active(). A write and a
   // change end in one WriteDone, a read in one AnswerRead or one ReadDone.
   void write(std::uint64_t request, Command command, Instant now);
@@ -155,6 +159,7 @@ class Master {
     Instant yield_not_before{};
     bool alerts_await_clocks = false;  // an evaluation was left out for that
     alerting::RecurringSilences silences{};
+    Instant since{};
   };
 
   // master_settle.cpp
@@ -164,6 +169,7 @@ class Master {
   bool drain_coordinator(Instant now);
   void follow_alerting();
   void evaluate_alerts(Instant now);
+  void add_voters(alerting::AvailabilityContext& context, WallTime wall, Instant now) const;
   [[nodiscard]] bool is_alone() const;  // it has no quorum, and reaches no other master
   void update_watch(Instant now);
   [[nodiscard]] std::uint32_t alerts_version() const;
@@ -225,6 +231,9 @@ class Master {
   void yield_lead(Instant now);
   void watch_workers(Instant now);
   void follow_holder(Instant now);
+
+  // master_moves.cpp
+  void search(Instant now);
 
   [[nodiscard]] WallTime cluster_time(Instant now) {
     return coordinator_.time(state(), wall_.wall_at(now), now);

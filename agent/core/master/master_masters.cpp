@@ -80,7 +80,7 @@ bool Master::belongs() const { return forming() || engine_->is_server(id()); }
 // --- which masters there are ---
 
 void Master::refresh_electorate() {
-  if (!electorate_.update(state(), engine_->configuration())) return;
+  if (!electorate_.update(state(), engine_->configuration(), id(), self_.rpc)) return;
   if (const NodeName whose = electorate_.name_of(id());
       !whose.empty() && !is_unnamed(whose) && whose != self_.name) {
     // Two that answer with one log would be one master with two minds.

@@ -139,13 +139,23 @@ void Master::evaluate_alerts(Instant now) {
     const bool known = agent != sessions.all().end() && agent->second.installed;
     return known ? std::string_view(agent->second.installed->serial) : std::string_view();
   };
-  for (const ServerView& server : servers_view()) {
-    if (server.voter) around.voters.push_back(server.name);
-  }
+  add_voters(around, wall, now);
   alerts_.evaluate_cluster(state(), coordinator_, around, breaker_.suspension(), wall, now);
   const Instant until = work_pauses_.after_work(now);
   coordinator_.pause_until(until);
   alerts_.pause_until(until + kPlanningTurnWithin);
+}
+
+void Master::add_voters(alerting::AvailabilityContext& context, WallTime wall, Instant now) const {
+  if (!coordinating_) return;
+  for (const ServerView& server : servers_view()) {
+    if (!server.voter) continue;
+    context.voters.push_back(server.name);
+    const bool was_heard = server.last_contact != kNever;
+    const Duration silence = now - (was_heard ? server.last_contact : coordinating_->since);
+    if (server.name != self_.name && (!was_heard || silence > kStalledAfter))
+      context.unheard_since[server.name] = wall - std::chrono::floor<WallTime::duration>(silence);
+  }
 }
 
 // A master that is new to the record counts as an old one for a moment. But none that is too old
@@ -321,6 +331,7 @@ void Master::on(const failover::WantSnapshot& want) {
 
 void Master::on(const failover::RoleChanged& role, Instant now) {
   refresh_electorate();
+  if (role.leader != 0) electorate_.addresses().on_leader();
   const NodeName leader = electorate_.name_of(role.leader);
   if (leader_.on_leader(role.leader, leader, wall_.wall_at(now), now))
     effects_.emplace_back(LeaderKnown{leader_.known_name()});
@@ -376,6 +387,7 @@ void Master::take_over(raft::Term term, Instant now) {
   coordinating_.emplace(Coordinating{failover::NamedLeases(state(), now),
                                      failover::SessionTimers(state(), now),
                                      DiskComparison(id(), options_.raft.election_timeout / 2)});
+  coordinating_->since = now;
   alerts_.begin(term, state(), alerts_version(), wall_.wall_at(now), now);
   if (state().id.empty()) {
     char id[33];

@@ -8,6 +8,8 @@ namespace muster::agent {
 
 namespace {
 
+constexpr Duration kSilentAfter = std::chrono::seconds(2);
+
 Notice change_notice(const NodeName& master, const raft::Change& step) {
   switch (step.kind) {
     case raft::ChangeKind::Add:
@@ -116,6 +118,7 @@ std::optional<CommandBody> VoterChanges::step(const Context& context, WallTime w
   }
   if (!std::exchange(due_, false) || changing_ || !context.coordinator.active())
     return std::nullopt;
+  if (record_move(context, now)) return std::nullopt;
   std::set<MasterId> heard;
   std::set<MasterId> caught_up;
   for (const failover::Progress& peer : context.engine.progress()) {
@@ -133,6 +136,20 @@ std::optional<CommandBody> VoterChanges::step(const Context& context, WallTime w
   emit_(change_notice(name, change));
   if (!context.engine.change(change, now)) changing_.reset();  // retried at the next step
   return std::nullopt;
+}
+
+bool VoterChanges::record_move(const Context& context, Instant now) {
+  std::set<MasterId> silent;
+  for (const failover::Progress& peer : context.engine.progress()) {
+    if (!peer.last_contact || now - *peer.last_contact >= kSilentAfter) silent.insert(peer.id);
+  }
+  const auto move = electorate_.next_move(context.state, context.coordinator.candidates(), silent);
+  if (!move || !context.engine.change(move->change, now)) return false;
+  changing_ = OwnStep{};
+  emit_(Notice{Level::Info,
+               "master " + move->name + " has moved to " + move->change.server.address,
+               {.node = move->name}});
+  return true;
 }
 
 void VoterChanges::on_own_step_done(bool applied) {

@@ -53,6 +53,8 @@ class VoterChanges {
   void hand_over(failover::RaftEngine& engine, const Origin& origin, const NodeName& name,
                  Instant now);
 
+  [[nodiscard]] bool record_move(const Context& context, Instant now);  // false: none is due
+
   NodeName self_;
   Electorate& electorate_;
   Emit emit_;

@@ -17,7 +17,7 @@ std::vector<MasterList::Entry> master_entries(const std::vector<rpc::MasterAddre
 }  // namespace
 
 MasterList::MasterList(std::vector<Entry> configured, Rng& rng)
-    : configured_(std::move(configured)), all_(configured_) {
+    : configured_(std::move(configured)), all_(configured_), names_(all_.size()) {
   CHECK(!all_.empty());
   next_ = static_cast<std::size_t>(rng.below(all_.size()));
 }
@@ -28,7 +28,9 @@ void MasterList::set_reported(const std::vector<rpc::MasterAddress>& masters) {
   merge();
 }
 
-void MasterList::set_gossiped(const std::vector<rpc::MasterAddress>& masters) {
+void MasterList::set_gossiped(const std::vector<rpc::MasterAddress>& masters,
+                              const std::vector<rpc::MasterAddress>& ours) {
+  ours_ = master_entries(ours);
   gossiped_ = master_entries(masters);
   merge();
 }
@@ -39,6 +41,10 @@ void MasterList::merge() {
     for (const Entry& entry : *source) {
       if (!address_of(entry.first)) all_.push_back(entry);
     }
+  }
+  names_ = all_.size();
+  for (const Entry& entry : ours_) {
+    if (address_of(entry.first) != entry.second) all_.push_back(entry);
   }
   next_ %= all_.size();
 }
@@ -72,7 +78,7 @@ std::optional<MasterList::Entry> MasterList::take_candidate() {
 void MasterList::avoid(const NodeName& name, Instant until) {
   avoided_ = name;
   avoided_until_ = until;
-  if (all_[next_].first == name) next_ = (next_ + 1) % all_.size();
+  if (next_ < names_ && all_[next_].first == name) next_ = (next_ + 1) % all_.size();
 }
 
 void MasterList::on_unreached(const NodeName& name, const std::string& why, Instant now) {

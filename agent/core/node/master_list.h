@@ -30,10 +30,12 @@ class MasterList {
   // The first master to ask is chosen at random. Pre: `configured` is not empty.
   MasterList(std::vector<Entry> configured, Rng& rng);
 
-  // The list has each name once. An address that the cluster reports wins over a configured one,
-  // which wins over a gossiped one.
+  // An address that the cluster reports wins over a configured one, which wins over a gossiped one.
+  // A gossiped address that loses still gets its turn if it is among `ours`, the masters that name
+  // this agent's cluster: that master may have moved there.
   void set_reported(const std::vector<rpc::MasterAddress>& masters);  // ignores an empty list
-  void set_gossiped(const std::vector<rpc::MasterAddress>& masters);
+  void set_gossiped(const std::vector<rpc::MasterAddress>& masters,
+                    const std::vector<rpc::MasterAddress>& ours = {});
   [[nodiscard]] std::optional<Address> address_of(const NodeName& name) const;
   [[nodiscard]] std::size_t size() const { return all_.size(); }
   [[nodiscard]] Entry take_next();  // round robin
@@ -56,7 +58,7 @@ class MasterList {
   void on_accepted();  // a master has accepted the agent's Hello, so earlier refusals are forgotten
   // Returns false if this master's refusal was already recorded.
   [[nodiscard]] bool on_refused(const NodeName& name) { return refused_by_.insert(name).second; }
-  [[nodiscard]] bool all_refuse() const { return refused_by_.size() >= all_.size(); }
+  [[nodiscard]] bool all_refuse() const { return refused_by_.size() >= names_; }
   [[nodiscard]] bool was_ever_accepted() const { return accepted_; }
 
   void on_registered();  // the search for the coordinator is over
@@ -67,7 +69,9 @@ class MasterList {
   std::vector<Entry> reported_;
   std::vector<Entry> configured_;
   std::vector<Entry> gossiped_;
-  std::vector<Entry> all_;  // these three, merged
+  std::vector<Entry> ours_;
+  std::vector<Entry> all_;  // these four, merged
+  std::size_t names_;       // the number of masters in `all_`
   std::size_t next_ = 0;    // an index into `all_`
   std::vector<Entry> candidates_;
   NodeName avoided_;

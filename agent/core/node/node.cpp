@@ -225,6 +225,20 @@ void Node::join_masters(Instant now) {
   membership_.swim().join(cluster_.seeds(options_.join, options_.info.gossip.port), now);
 }
 
+// The other nodes may know no master's current address, so this master contacts some of them.
+void Node::announce_move(Instant now) {
+  constexpr std::size_t kWorkersMax = 8;
+  std::vector<Address> seeds;
+  for (const auto& [name, node] : master_->state().nodes) {
+    if (name == options_.info.name || node.state == NodeState::Left) continue;
+    if (node.info.master || seeds.size() < kWorkersMax) seeds.push_back(node.info.gossip);
+  }
+  membership_.swim().join(seeds, now);
+  if (!master_->active() || session_.registered()) return;
+  session_.on_masters({{options_.info.name, options_.info.rpc}});
+  session_.on_coordinator(options_.info.name, now);
+}
+
 void Node::on(const Tick& /*event*/, Instant now) {
   membership_.tick(now);
   if (master_) session_.set_vitals(master_->applied(), master_->disk_failing());

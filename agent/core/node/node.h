@@ -205,7 +205,9 @@ class Node {
   void on(const AgentsConfigUsed& event, Instant now);
 
   void register_again(Instant now);  // NodeInfo has changed
-  void join_masters(Instant now);    // in gossip: those that were last known
+  void follow_gossiped_masters();
+  void announce_move(Instant now);  // of this master
+  void join_masters(Instant now);   // in gossip: those that were last known
   void emit(Effect effect);
   // An older coordinator would cut the stream.
   [[nodiscard]] bool can_report_checks() const {

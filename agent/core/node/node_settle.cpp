@@ -108,6 +108,18 @@ void Node::log_outsider(const health::Outsider& outsider) {
               {.node = outsider.name}});
 }
 
+// Another cluster may have a master of the same name, which must not look like a move.
+void Node::follow_gossiped_masters() {
+  const std::vector<rpc::MasterAddress> masters = membership_.claimed_masters();
+  std::vector<rpc::MasterAddress> ours = masters;
+  std::erase_if(ours, [&](const rpc::MasterAddress& one) {
+    const std::uint64_t whose = membership_.swim().members().find(one.name)->meta().cluster_id;
+    return whose == 0 || whose != gossip::cluster_number(cluster_id());
+  });
+  session_.on_masters_heard(masters, ours);
+  if (master_) master_->on_masters_gossiped(ours);
+}
+
 void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   const health::Member& member = change.now;
   membership_.record(change, now);
@@ -122,9 +134,8 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
       emit(Measured{"muster_detection_seconds", seconds(now - change.evidence.last_heard)});
     }
   }
-  if (member.meta().master || (change.before && change.before->meta().master)) {
-    session_.on_masters_heard(membership_.claimed_masters());
-  }
+  if (member.meta().master || (change.before && change.before->meta().master))
+    follow_gossiped_masters();
   // Whoever turned out to be of another cluster says nothing about the node of its name in this
   // one.
   const std::uint64_t whose = member.meta().cluster_id;
@@ -389,6 +400,7 @@ bool Node::drain_master(Instant now) {
                 session_.on_coordinator(known.leader, now);
               },
               [&](Leading& leading) { membership_.swim().announce_leading(leading.term, now); },
+              [&](MasterMoved&) { announce_move(now); },
               [&](MasterHint& hint) { membership_.swim().hint_unreachable(hint.node, now); },
               [&](Effect& other) {
                 // Nothing more is heard of a stream that is closed from here.

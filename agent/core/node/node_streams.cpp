@@ -143,8 +143,10 @@ std::string Node::objection(StreamId stream, const rpc::Hello& hello) const {
   if (peer && identity::was_revoked_unseen(master_->state(), *peer))
     return "node " + peer->name +
            " was revoked: move its configuration file and data directory away, and join it again";
-  // Two lists could make two clusters. Once the masters were changed the lists mean nothing more.
-  const bool listed_once = hello.masters != 0 && options_.masters_digest != 0;
+  // Two lists could make two clusters. Once the masters were changed the lists mean nothing more,
+  // nor do they between nodes that already belong to the same cluster.
+  const bool listed_once =
+      hello.masters != 0 && options_.masters_digest != 0 && (id.empty() || hello.cluster_id != id);
   if (listed_once && hello.masters != options_.masters_digest && !master_->electorate().changed()) {
     std::string mine;
     for (const auto& [name, address] : options_.masters) {
@@ -171,6 +173,7 @@ void Node::on_hello(StreamId stream, const rpc::Hello& hello, Instant now) {
   if (!no.why.empty()) return accepted_.refuse(stream, hello.from, std::move(no), now);
   accepted_.identify(stream, hello);
   if (hello.purpose == rpc::Purpose::Agent) return master_->on_agent(stream, hello.from, now);
+  master_->on_master_hello(hello.from, master_id_of(hello));
   rpc::HelloReply reply = master_->reply_to_master(hello.from);
   reply.cluster_id = cluster_id();  // a master without a log may still know it
   emit(SendFrame{stream, std::move(reply)});
@@ -232,6 +235,7 @@ void Node::end_expired(Instant now) {
 // it added this one.
 void Node::heed_masters(const rpc::Facts& facts, Instant now) {
   cluster_.learn_masters(facts.masters);
+  if (master_) master_->on_masters_reported(facts.masters);
   if (!master_ || facts.masters.empty() || master_->forming() || master_->active()) return;
   const bool among = std::any_of(
       facts.masters.begin(), facts.masters.end(),
@@ -260,6 +264,7 @@ void Node::on_facts(const rpc::Facts& facts, Instant now) {
 
 void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
   if (const auto* assignments = get_if<rpc::Assignments>(&frame)) {
+    facts_.on_admitted();
     assignments_.on_assignments(*assignments, shutdown_.leaving(), now);
     health_.conditions().follow(supervisor_.instances(), now);
   } else if (const auto* request = get_if<rpc::WitnessRequest>(&frame)) {

@@ -100,8 +100,9 @@ class Session {
   [[nodiscard]] bool knows(const NodeName& master) const {
     return masters_.address_of(master).has_value();
   }
-  void on_masters_heard(const std::vector<rpc::MasterAddress>& masters) {
-    masters_.set_gossiped(masters);
+  void on_masters_heard(const std::vector<rpc::MasterAddress>& masters,
+                        const std::vector<rpc::MasterAddress>& ours = {}) {
+    masters_.set_gossiped(masters, ours);
   }
   // It may be a master: asked once, in turn with the others, unless a coordinator is found first.
   // Its refusal counts for nothing.

@@ -144,6 +144,17 @@ TEST_F(AvailabilityRulesTest, AFailedMasterIsMissedAfterAMinuteAndAStoppedOneAft
   EXPECT_EQ(firing_after(1s), "");
 }
 
+TEST_F(AvailabilityRulesTest, AMasterThatIsAliveIsMissingWhileRaftDoesNotHearIt) {
+  state.nodes["n2"].state = NodeState::Alive;
+  context.unheard_since["n2"] = now;
+  EXPECT_EQ(firing_after(59s), "");
+  EXPECT_EQ(firing_after(1s), "MasterRedundancyLost");
+  context.unheard_since["n2"] = now;
+  EXPECT_EQ(firing_after(1s), "MasterRedundancyLost") << "a new coordinator continues the alert";
+  context.unheard_since.clear();
+  EXPECT_EQ(firing_after(1s), "");
+}
+
 TEST_F(AvailabilityRulesTest, AProbeThatCannotRunAndARollbackRaiseAlerts) {
   web(Phase::Ready);
   state.placements[1].status.blind = "readiness probe: no such file";

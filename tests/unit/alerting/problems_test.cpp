@@ -62,6 +62,28 @@ TEST_F(ProblemsTest, FailuresLongApartAreSeparateAndTheLatestComesFirst) {
   EXPECT_EQ(titles(), "2 nodes failed; node n1 failed; ");
 }
 
+TEST_F(ProblemsTest, AMasterThatRaftDoesNotHearIsAProblemAndAMoveNamesTheCure) {
+  Situation situation{state, kNow, "c", "n1"};
+  for (const char* name : {"n1", "n2", "n3"}) {
+    node(name);
+    situation.voters.push_back({name, true});
+  }
+  Situation::Voter& n3 = situation.voters.back();
+  n3.rpc = n3.gossiped_rpc = {"10.0.0.3", 7947};
+  EXPECT_TRUE(find_problems(situation).empty());
+  n3.is_unheard = true;
+  const ClusterProblem unheard = find_problems(situation).at(0);
+  EXPECT_EQ(unheard.title, "master n3 does not count towards the quorum");
+  EXPECT_EQ(unheard.impact, "2 of 3 masters alive, and a quorum is 2");
+
+  n3.is_unheard = false;
+  n3.gossiped_rpc.host = "10.0.0.33";
+  situation.isolation = {kNow, true};
+  const ClusterProblem lost = find_problems(situation).at(0);
+  EXPECT_TRUE(lost.cause.starts_with("master n3 has moved from 10.0.0.3:7947 to 10.0.0.33:7947"));
+  EXPECT_NE(lost.remedy.find("`masters` in muster.yaml"), std::string::npos);
+}
+
 TEST_F(ProblemsTest, OutagesComeFirstAndSilencedProblemsFollowOthersOfTheirRank) {
   fail("n9", 1s);
   place("half", "n1", Phase::Ready);

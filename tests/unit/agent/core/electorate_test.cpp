@@ -148,5 +148,58 @@ TEST_F(Electorates, WhoJoinsKnowsTheConfiguredOnesAndLearnsOthersFromMembership)
   EXPECT_FALSE(joining.changed());
 }
 
+struct ElectorateMoves : Electorates {
+  ElectorateMoves() {
+    (void)step();
+    name_all();
+    electorate.addresses().set_gossiped({{"n2", at("n2")}, {"n3", moved}});
+  }
+  Address address_of_n3() {
+    (void)step();
+    return electorate.address_of("n3");
+  }
+
+  Address moved = at("n33");
+};
+
+TEST_F(ElectorateMoves, GossipNeedsTheSupportOfTheCoordinator) {
+  EXPECT_EQ(address_of_n3(), at("n3"));
+  electorate.addresses().set_reported({{"n3", moved}});
+  EXPECT_EQ(address_of_n3(), moved);
+  electorate.addresses().set_gossiped({});
+  EXPECT_EQ(address_of_n3(), moved);
+  electorate.addresses().set_gossiped({{"n3", at("n3")}});
+  EXPECT_EQ(address_of_n3(), at("n3"));
+}
+
+TEST_F(ElectorateMoves, GossipIsEnoughIfEveryQuorumHasAllVoters) {
+  servers[1].voter = false;
+  EXPECT_EQ(address_of_n3(), moved);
+}
+
+TEST_F(ElectorateMoves, TheConfigurationSupportsGossipOnlyUntilThereWasALeader) {
+  configured["n3"] = moved;
+  for (const bool was_led : {false, true}) {
+    electorate = Electorate(configured, "n1");
+    if (was_led) electorate.addresses().on_leader();
+    electorate.addresses().set_gossiped({{"n3", moved}});
+    EXPECT_EQ(address_of_n3(), was_led ? at("n3") : moved);
+  }
+}
+
+TEST_F(ElectorateMoves, AMoveIsRecordedForTheSameLogOnceTheOldAddressIsSilent) {
+  const MasterId id = master_id("n3");
+  const std::map<NodeName, Candidate> same{{"n3", {moved, "b", id}}};
+  EXPECT_FALSE(electorate.next_move(state, same, {id})) << "the node is not admitted there";
+  state.nodes["n3"].info.rpc = moved;
+  EXPECT_FALSE(electorate.next_move(state, same, {})) << "the original still answers";
+  EXPECT_FALSE(electorate.next_move(state, {{"n3", {moved, "b", id + 1}}}, {id}));
+  const ServerStep move = electorate.next_move(state, same, {id}).value_or(ServerStep{});
+  EXPECT_EQ(move.change.server, (raft::Server{id, moved.text(), true}));
+  servers[1].address = moved.text();
+  (void)step();
+  EXPECT_FALSE(electorate.next_move(state, same, {id})) << "n2 has that address on record";
+}
+
 }  // namespace
 }  // namespace muster::agent

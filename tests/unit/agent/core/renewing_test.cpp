@@ -23,6 +23,18 @@ TEST(Renewing, APlainClusterRenewsNothing) {
   EXPECT_EQ(none.deadline(), kNever);
 }
 
+TEST(Renewing, ACertificateWithoutTheNodesAddressIsRenewedOnceAfterAdmission) {
+  OwnCertificate own = certificate("1", kIssued);
+  own.lacks_address = true;
+  Renewing renewing("n1", own);
+  EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::None);
+  renewing.on_admitted();
+  EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::MakeRequest);
+  renewing.on_stored(own, kStart);
+  renewing.on_admitted();
+  EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::None);
+}
+
 TEST(Renewing, AfterTwoThirdsAKeyIsMadeSentAndItsCertificateKept) {
   Renewing renewing = young();
   EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::None);

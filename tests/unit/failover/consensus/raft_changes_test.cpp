@@ -24,6 +24,8 @@ TEST(RaftNextConfiguration, ChangesOneServerAndKeepsTheOrder) {
             (std::vector<raft::Server>{{7, "g:1", true}, {3, "c:1", false}, {5, "e:1", false}}));
   const auto promoted = next_configuration(two, {ChangeKind::Promote, {3, "", false}});
   EXPECT_EQ(promoted.value(), (std::vector<raft::Server>{{7, "g:1", true}, {3, "c:1", true}}));
+  const auto moved = next_configuration(two, {ChangeKind::Add, {7, "x:1", false}});
+  EXPECT_EQ(moved.value(), (std::vector<raft::Server>{{7, "x:1", true}, {3, "c:1", false}}));
   const auto removed = next_configuration(two, {ChangeKind::Remove, {3, "", false}});
   EXPECT_EQ(removed.value(), (std::vector<raft::Server>{{7, "g:1", true}}));
 }
@@ -33,7 +35,8 @@ TEST(RaftNextConfiguration, RefusesWhatLeadsNowhere) {
   const auto code = [&](ChangeKind kind, const raft::Server& server) {
     return next_configuration(two, {kind, server}).error().code;
   };
-  EXPECT_EQ(code(ChangeKind::Add, {7, "x:1", true}), Code::Conflict);
+  EXPECT_EQ(code(ChangeKind::Add, {7, "g:1", true}), Code::Conflict);
+  EXPECT_EQ(code(ChangeKind::Add, {7, "c:1", true}), Code::InvalidArgument) << "address taken";
   EXPECT_EQ(code(ChangeKind::Add, {8, "g:1", true}), Code::InvalidArgument) << "address taken";
   EXPECT_EQ(code(ChangeKind::Add, {8, "", true}), Code::InvalidArgument);
   EXPECT_EQ(code(ChangeKind::Add, {0, "x:1", true}), Code::InvalidArgument);

@@ -29,6 +29,14 @@ TEST_F(MasterListTest, AReportedAddressWinsOverAConfiguredOneWhichWinsOverGossip
   EXPECT_FALSE(masters.address_of("m3"));
 }
 
+TEST_F(MasterListTest, AMasterOfThisClusterIsAlsoAskedAtItsGossipedAddress) {
+  masters.set_gossiped({{"m2", at("moved")}}, {{"m2", at("moved")}});
+  std::set<Address> asked;
+  for (int i = 0; i < 3; ++i) asked.insert(masters.take_next().second);
+  EXPECT_EQ(asked, (std::set{at("a"), at("b"), at("moved")}));
+  EXPECT_TRUE(masters.on_refused("m1") && masters.on_refused("m2") && masters.all_refuse());
+}
+
 TEST_F(MasterListTest, MastersAreAskedInTurnAndALostCoordinatorIsSkipped) {
   const NodeName first = masters.take_next().first;
   const NodeName second = masters.take_next().first;

@@ -81,7 +81,7 @@ Error refusal(const Target& target, const Asked& asked, const HttpOutcome& outco
     return {code_of_status(outcome.status), "the agent at " + target.address + " answers HTTP " +
                                                 std::to_string(outcome.status) + ": is it muster?"};
   }
-  if (outcome.status == 401 && !asked.proved) {
+  if (outcome.status == 401 && (!asked.proved || !target.own_node.empty())) {
     return {Code::PermissionDenied, "the agent at " + target.address +
                                         " requires authentication: give a token with --token-file "
                                         "FILE or MUSTER_TOKEN_FILE, or a "

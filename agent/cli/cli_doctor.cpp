@@ -61,7 +61,11 @@ void collect_cluster(const Target& target, bool for_bundle, json& report) {
     json answer = read_into(client, "/v1/" + name, report);
     report[name] = std::move(answer);
   };
-  for (const char* name : {"members", "masters", "problems"}) read(name);
+  const bool reads_cluster = target.own_node.empty();
+  if (reads_cluster) {
+    for (const char* name : {"members", "masters"}) read(name);
+  }
+  read("problems");
   const bool has_quorum = report["masters"].is_object() && !yes(report["masters"], "stale");
   std::set<NodeName> nodes{text(report["status"], "node")};
   if (has_quorum) {
@@ -84,7 +88,9 @@ void collect_cluster(const Target& target, bool for_bundle, json& report) {
           read_json(client.get("/v1/alerts/" + text(alert, "fingerprint")).value_or("{}")));
     }
   }
-  for (const char* name : {"failovers", "services"}) read(name);
+  if (reads_cluster) {
+    for (const char* name : {"failovers", "services"}) read(name);
+  }
   for (const auto& [node, answer] : ask_nodes(target, nodes, "settings", kNodeTimeout))
     report["settings"][node] = answer ? read_json(*answer) : json(answer.error().text);
 }
@@ -137,7 +143,8 @@ std::vector<Finding> examine_all(const Target& target, const DoctorArguments& ty
   return found;
 }
 
-Exit run_doctor(const Target& target, const DoctorArguments& typed) {
+Exit run_doctor(const Target& given, const DoctorArguments& typed) {
+  const Target target = for_own_agent(given);
   json report{{"version", MUSTER_VERSION}};
   const std::vector<Finding> found = examine_all(target, typed, report);
   json list = json::array();
@@ -150,6 +157,9 @@ Exit run_doctor(const Target& target, const DoctorArguments& typed) {
   for (const json& one : objects(field(report, "problems"), "notes")) {
     if (text(one, "severity") == "note") out += "note: " + problem_line(one) + "\n";
   }
+  if (!target.own_node.empty() && report.contains("status"))
+    out +=
+        "note: only " + target.own_node + " is examined; other nodes need a token and a quorum\n";
   out += found.empty()
              ? "no problems found\n"
              : std::to_string(found.size()) + (found.size() == 1 ? " problem\n" : " problems\n");

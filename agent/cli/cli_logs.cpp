@@ -21,6 +21,7 @@
 #include "agent/cli/cli_agent.h"
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_log_sources.h"
 #include "agent/cli/cli_output.h"
 #include "agent/cli/cli_series.h"
 #include "base/base64.h"
@@ -57,30 +58,14 @@ struct Copy {
   bool over = false;  // it has ended and is not started again
 };
 
-std::string raw(const json& object, const char* key) {
-  const json& value = field(object, key);
-  return value.is_string() ? value.get<std::string>() : "";
-}
-
-// The list under `key` of what `path` answers.
-Result<std::vector<json>> list_of(const AgentClient& client, const std::string& path,
-                                  const char* key) {
-  const auto answer = client.get(path);
-  if (!answer) return tl::unexpected<Error>(answer.error());
-  const json body = read_json(*answer);
-  if (!field(body, key).is_array()) {
-    return fail(Code::Internal, "the answer to " + path + " holds no " + key);
-  }
-  return objects(body, key);
-}
-
 std::vector<Copy> copies_in(const std::vector<json>& workloads) {
   std::vector<Copy> copies;
   for (const json& workload : workloads) {
     for (const json& one : objects(workload, "instances")) {
       const json& id = field(one, "instance");
-      copies.push_back({id.is_number_unsigned() ? id.get<InstanceId>() : 0, raw(workload, "name"),
-                        raw(one, "node"), yes(one, "lost"), raw(one, "phase") == "done"});
+      copies.push_back({id.is_number_unsigned() ? id.get<InstanceId>() : 0,
+                        raw_text(workload, "name"), raw_text(one, "node"), yes(one, "lost"),
+                        raw_text(one, "phase") == "done"});
     }
   }
   return copies;
@@ -113,46 +98,30 @@ bool is_over(const std::vector<json>& workloads, const std::string& what) {
   const std::vector<Copy> copies = wanted_copies(copies_in(workloads), what);
   const bool all = std::all_of(copies.begin(), copies.end(), [](const Copy& c) { return c.over; });
   for (const json& workload : workloads) {
-    if (raw(workload, "name") != what) continue;
+    if (raw_text(workload, "name") != what) continue;
     const bool runs = yes(workload, "job") && !copies.empty();
     return (number(workload, "wanted") == 0 && !runs) || (all && !copies.empty());
   }
   return all;
 }
 
-struct Node {
-  std::string address;  // HTTP
-  std::string state;
-};
-using Nodes = std::map<std::string, Node>;
-
-Result<Nodes> nodes_of(const AgentClient& client) {
-  const auto list = list_of(client, "/v1/nodes", "nodes");
-  if (!list) return tl::unexpected<Error>(list.error());
-  Nodes nodes;
-  for (const json& node : *list) {
-    if (!parse_address(raw(node, "http"))) continue;
-    nodes[raw(node, "name")] = {raw(node, "http"), raw(node, "state")};
-  }
-  return nodes;
-}
-
-Meant meant_node(const Target& target, const std::string& name, const Node& node) {
+Meant meant_node(const Target& target, const std::string& name, const LogNode& node) {
   return {name, target.at(node.address), node.state, target};
 }
 
 // What the masters have forgotten: of each node the last copy of `what` whose output is still
 // there. `unread` gets the living nodes that cannot say, and why.
-std::vector<Copy> ended_copies(const Target& target, const Nodes& nodes, const std::string& what,
+std::vector<Copy> ended_copies(const Target& target, const LogNodes& nodes, const std::string& what,
                                std::map<std::string, Error>& unread) {
   const auto id = instance_of(what);
-  const auto ask = [&](const std::string& name, const Node& node) -> Result<std::optional<Copy>> {
+  const auto ask = [&](const std::string& name,
+                       const LogNode& node) -> Result<std::optional<Copy>> {
     const auto answer = ask_agent(meant_node(target, name, node), "/v1/logs");
     if (!answer) return tl::unexpected<Error>(answer.error());
     std::optional<Copy> last;
     for (const json& log : objects(read_json(*answer), "logs")) {
-      const Copy copy{static_cast<InstanceId>(number(log, "instance")), raw(log, "workload"), name,
-                      false, true};
+      const Copy copy{static_cast<InstanceId>(number(log, "instance")), raw_text(log, "workload"),
+                      name, false, true};
       const bool meant = copy.workload == what || (id && copy.instance == *id);
       if (meant && (!last || copy.instance > last->instance)) last = copy;
     }
@@ -183,7 +152,7 @@ Exit name_unread(const std::map<std::string, Error>& unread) {
   return unread.empty() ? Exit::Done : Exit::Unavailable;
 }
 
-Result<Meant> agent_of(const Target& target, const Copy& copy, const Nodes& nodes) {
+Result<Meant> agent_of(const Target& target, const Copy& copy, const LogNodes& nodes) {
   const auto node = nodes.find(copy.node);
   if (node != nodes.end()) return meant_node(target, node->first, node->second);
   return fail(Code::NotFound, "node " + in_quotes(copy.node) + " of instance " +
@@ -219,9 +188,9 @@ Result<Piece> read_piece(const Meant& agent, const Copy& copy, const std::string
                                     answer.error().text + ")");
   }
   const json piece = read_json(*answer);
-  auto printed = from_base64(raw(piece, "text_base64"));
+  auto printed = from_base64(raw_text(piece, "text_base64"));
   if (!printed) return fail(Code::Internal, "the answer to " + path + " holds no output");
-  return Piece{std::move(*printed), raw(piece, "position"), yes(piece, "skipped")};
+  return Piece{std::move(*printed), raw_text(piece, "position"), yes(piece, "skipped")};
 }
 
 std::string path_after(const Copy& copy, const std::string& position) {
@@ -258,7 +227,7 @@ void print_title(const Copy& copy) {
 
 // If JSON is wanted, it appends to `logs` and prints nothing.
 Exit print_once(const Target& target, const LogArguments& from, const std::vector<Copy>& copies,
-                const Nodes& nodes, json& logs) {
+                const LogNodes& nodes, json& logs) {
   Exit exit = Exit::Done;
   for (const Copy& copy : copies) {
     const auto agent = agent_of(target, copy, nodes);
@@ -287,7 +256,7 @@ class Follower {
   Follower(const Target& target, const LogArguments& from) : target_(target), from_(from) {}
 
   // `over_with_these`: no copy will follow these.
-  Exit run(std::vector<Copy> copies, Nodes nodes, bool over_with_these) {
+  Exit run(std::vector<Copy> copies, LogNodes nodes, bool over_with_these) {
     nodes_ = std::move(nodes);
     over_ = over_with_these;
     take(std::move(copies), from_);
@@ -328,15 +297,16 @@ class Follower {
       auto& source = sources_[copy.instance];
       if (source.path.empty()) source.path = path_of(copy, first);
       source.copy = copy;
+      if (!copy.over) source.read_since_over = 0;
+      source.ended = source.ended && copy.over;
     }
   }
 
   std::optional<Exit> look_for_copies() {
     const auto now = Clock::now();
     if (now - looked_ < kLookEvery) return std::nullopt;
-    const AgentClient client(target_);
-    const auto workloads = list_of(client, "/v1/workloads", "workloads");
-    const auto nodes = workloads ? nodes_of(client) : Result<Nodes>(nodes_);
+    const auto workloads = log_workloads(target_);
+    const auto nodes = workloads ? log_nodes(target_) : Result<LogNodes>(nodes_);
     if (!workloads || !nodes) {
       const Error& error = workloads ? nodes.error() : workloads.error();
       const bool may_pass = exit_of(error.code) == Exit::Unavailable;
@@ -387,7 +357,7 @@ class Follower {
 
   const Target& target_;
   const LogArguments& from_;
-  Nodes nodes_;
+  LogNodes nodes_;
   std::map<InstanceId, Source> sources_;
   PieceWriter writer_;
   InstanceId last_ = 0;  // whose output was printed last
@@ -395,16 +365,24 @@ class Follower {
   Clock::time_point looked_ = Clock::now();
 };
 
+Error no_output(const Target& target, const std::string& what) {
+  if (!target.own_node.empty()) {
+    return {Code::NotFound, target.own_node + " has no output of " + in_quotes(what) +
+                                "; other nodes need a token and a quorum"};
+  }
+  return {Code::NotFound, "no workload and no instance is called " + in_quotes(what) +
+                              ", or nothing of it runs: see \"muster workloads\""};
+}
+
 Exit show_logs(const Target& target, const LogArguments& from) {
   if (!from.since.empty()) {
     if (const auto ago = parse_duration(from.since); !ago) {
       return complain({Code::InvalidArgument, "--since: " + ago.error().text}, Exit::Usage);
     }
   }
-  const AgentClient client(target);
-  const auto workloads = list_of(client, "/v1/workloads", "workloads");
+  const auto workloads = log_workloads(target);
   if (!workloads) return complain(workloads.error(), exit_of(workloads.error().code));
-  const auto nodes = nodes_of(client);
+  const auto nodes = log_nodes(target);
   if (!nodes) return complain(nodes.error(), exit_of(nodes.error().code));
   std::vector<Copy> copies = wanted_copies(copies_in(*workloads), from.what);
   const bool over = is_over(*workloads, from.what);
@@ -417,7 +395,7 @@ Exit show_logs(const Target& target, const LogArguments& from) {
   const Exit missing = name_unread(unread);
   if (copies.empty() && missing != Exit::Done && !from.follow) return missing;
   const bool known = std::any_of(workloads->begin(), workloads->end(), [&](const json& workload) {
-    return raw(workload, "name") == from.what;
+    return raw_text(workload, "name") == from.what;
   });
   if (copies.empty() && known && !from.follow) {
     return complain(
@@ -426,12 +404,11 @@ Exit show_logs(const Target& target, const LogArguments& from) {
                              from.what + "\""},
         Exit::NotFound);
   }
-  if (copies.empty() && !known) {
-    return complain(
-        {Code::NotFound, "no workload and no instance is called " + in_quotes(from.what) +
-                             ", or nothing of it runs: see \"muster workloads\""},
-        Exit::NotFound);
-  }
+  if (copies.empty() && !known) return complain(no_output(target, from.what), Exit::NotFound);
+  if (!target.own_node.empty())
+    std::fprintf(stderr,
+                 "muster: only the output on %s is shown; other nodes need a token and a quorum\n",
+                 target.own_node.c_str());
   if (from.follow) return Follower(target, from).run(std::move(copies), *nodes, over);
   json logs = json::array();
   const Exit printed = print_once(target, from, copies, *nodes, logs);
@@ -446,7 +423,7 @@ Exit print_output_of(const Target& target, const std::string& workload, std::siz
   LogArguments all;
   all.what = workload;
   all.lines = kAllLines;
-  const auto nodes = nodes_of(AgentClient(target));
+  const auto nodes = log_nodes(target);
   if (!nodes) return complain(nodes.error(), exit_of(nodes.error().code));
   std::map<std::string, Error> unread;
   const std::vector<Copy> copies = ended_copies(target, *nodes, workload, unread);
@@ -461,8 +438,9 @@ Exit print_output_of(const Target& target, const std::string& workload, std::siz
 
 void add_logs(CLI::App& app, Chosen& chosen) {
   const auto from = std::make_shared<LogArguments>();
-  CLI::App* logs = add_command(app, chosen, "logs", "Print the output of a workload's instances",
-                               [from](const Target& target) { return show_logs(target, *from); });
+  CLI::App* logs =
+      add_command(app, chosen, "logs", "Print the output of a workload's instances",
+                  [from](const Target& target) { return show_logs(for_own_agent(target), *from); });
   logs->add_option("workload-or-instance", from->what, "a workload or an instance")
       ->type_name(kWorkloadName)
       ->required();

@@ -42,6 +42,7 @@ std::string or_dash(const std::string& value) { return value.empty() ? "-" : val
 // An agent that is no master does not know; the status does not wait long for the coordinator.
 bool brake_is_engaged(const Target& target, const json& status) {
   if (yes(status, "master") || !yes(status, "registered")) return yes(status, "brake_engaged");
+  if (!target.own_node.empty()) return false;
   const auto answer =
       AgentClient(target).download("/v1/brake", std::size_t{1} << 20, std::chrono::seconds(1));
   return answer && yes(read_json(*answer), "engaged");
@@ -219,7 +220,8 @@ std::string nodes_text(const json& body) {
 
 void add_reads(CLI::App& app, Chosen& chosen) {
   add_command(app, chosen, "status", "Show the state of this agent and its cluster",
-              [](const Target& target) {
+              [](const Target& given) {
+                const Target target = for_own_agent(given);
                 return show(target, "/v1/status",
                             [&](const json& body) { return status_text(target, body); });
               });

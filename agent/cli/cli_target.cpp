@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 #include <utility>
 
 #include "agent/config/yaml_config.h"
@@ -92,7 +93,51 @@ bool listens(const std::string& address) {
 
 // Returns the address at which the agent with this configuration is reached from its own machine.
 std::string address_here(const Config& config) {
-  return Address{local_connect_host(config.listen.address), config.listen.http_port}.text();
+  std::string host = local_connect_host(config.listen.address);
+  // After a change of address, the certificate is valid only for loopback until it is renewed.
+  std::string pem;
+  if (config.secured() && !is_loopback(host) &&
+      read_file(config.identity.dir + "/node.pem", identity::kPemBytesMax, pem) &&
+      identity::lacks_address(pem, host))
+    host = "127.0.0.1";
+  return Address{host, config.listen.http_port}.text();
+}
+
+Target with_node_certificate(Target target) {
+  target.certificate = target.identity_dir + "/node.pem";
+  target.key = target.identity_dir + "/node.key";
+  return target;
+}
+
+// The name in this node's certificate. Empty if the user has given a credential, if the node's key
+// is unreadable, or if the node has another role.
+std::string own_node_name(const Target& target, NodeRole wanted) {
+  const bool has_credential = !target.token_file.empty() || !target.certificate.empty() ||
+                              !variable("MUSTER_TOKEN_FILE").empty() ||
+                              variable("MUSTER_TOKEN").starts_with(kTokenBegin);
+  if (has_credential || target.plain) return "";
+  const Target node = with_node_certificate(target);
+  std::string pem;
+  if (!std::ifstream(node.key).good() || !read_file(node.certificate, identity::kPemBytesMax, pem))
+    return "";
+  const auto own = identity::read_certificate(pem);
+  if (!own || !own->name) return "";
+  const auto* role = std::get_if<NodeRole>(&own->name->role);
+  return role != nullptr && *role == wanted ? own->name->name : "";
+}
+
+// An agent that has heard no coordinator since its start can check no credentials. That usually
+// ends within seconds, but lasts while there is no quorum.
+bool cannot_authenticate(const Target& target) {
+  constexpr int kAttemptsMax = 4;
+  auto request = request_to(target, "GET", "/v1/self");
+  if (!request) return false;
+  request->timeout = kAgentConnectTimeout;
+  for (int attempt = 1; run(*request).status == 503; ++attempt) {
+    if (attempt == kAttemptsMax) return true;
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+  }
+  return false;
 }
 
 }  // namespace
@@ -137,20 +182,16 @@ Status resolve(Target& target) {
 }
 
 std::optional<Target> as_this_master(const Target& target) {
-  const bool has_credential = !target.token_file.empty() || !target.certificate.empty() ||
-                              !variable("MUSTER_TOKEN_FILE").empty() ||
-                              variable("MUSTER_TOKEN").starts_with(kTokenBegin);
-  if (has_credential || target.plain) return std::nullopt;
-  Target master = target;
-  master.certificate = target.identity_dir + "/node.pem";
-  master.key = target.identity_dir + "/node.key";
-  std::string pem;
-  if (!std::ifstream(master.key).good() ||
-      !read_file(master.certificate, identity::kPemBytesMax, pem))
-    return std::nullopt;
-  const auto own = identity::read_certificate(pem);
-  const auto* role = own && own->name ? std::get_if<NodeRole>(&own->name->role) : nullptr;
-  return role != nullptr && *role == NodeRole::Master ? std::optional(master) : std::nullopt;
+  if (own_node_name(target, NodeRole::Master).empty()) return std::nullopt;
+  return with_node_certificate(target);
+}
+
+Target for_own_agent(const Target& target) {
+  Target own = with_node_certificate(target);
+  own.own_node = own_node_name(target, NodeRole::Master);
+  if (!own.own_node.empty()) return cannot_authenticate(own) ? own : target;
+  own.own_node = own_node_name(target, NodeRole::Agent);
+  return own.own_node.empty() || is_file(target.identity_dir + "/admin.token") ? target : own;
 }
 
 Result<HttpRequest> request_to(const Target& target, const char* method, const std::string& path) {

@@ -18,7 +18,8 @@ struct Target {
   std::string token_file;  // empty: MUSTER_TOKEN_FILE, MUSTER_TOKEN, or admin.token in identity_dir
   // PEM files of a user's certificate and key. Ignored if token_file is given.
   std::string certificate;
-  std::string key;  // empty: the key is in the certificate's file
+  std::string key;       // empty: the key is in the certificate's file
+  std::string own_node;  // set by for_own_agent(): only this node's own data can be read
   std::string identity_dir = "/var/lib/muster/identity";
   std::string config = "/etc/muster/muster.yaml";  // configuration of this machine's agent
   std::string unread;            // why `config` cannot be read; empty if there was no error
@@ -46,6 +47,11 @@ void apply_local_config(Target& target);
 // token. Returns nullopt if the user has given a credential, if the node's key is unreadable, or if
 // this node is not a master.
 [[nodiscard]] std::optional<Target> as_this_master(const Target& target);
+
+// For root without another credential, returns the target with the node's own certificate, to read
+// the status, diagnosis and logs of that node alone. That applies on a worker, and on a master that
+// has had no quorum since its start. Returns any other target unchanged. May block for seconds.
+[[nodiscard]] Target for_own_agent(const Target& target);
 
 // Builds a request that carries the user's credentials. Fails with PermissionDenied if they cannot
 // be read, or must not be sent to this address.

@@ -86,6 +86,8 @@ class Examination {
       for (const json& one : part(diagnosis, "connections")) {
         if (string_at(one, "failure").empty()) continue;
         const std::string workload = string_at(one, "workload");
+        // Only the workload's own node can test whether the program accepts TCP at all.
+        if (!workload.empty() && !diagnoses_.contains(string_at(one, "node"))) continue;
         auto& [nodes, why] =
             closed[{string_at(one, "node"), integer_at(one, "port"), string_at(one, "protocol"),
                     workload.empty() ? string_at(one, "purpose") : "workload " + workload}];

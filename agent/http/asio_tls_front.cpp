@@ -106,6 +106,14 @@ class AsioTlsFront::Impl {
                       });
   }
 
+  // Whether the client has shown a certificate of this very node, in its present role.
+  [[nodiscard]] bool is_this_node(const ssl_st* session) const {
+    const auto peer = identity::peer_of(session);
+    if (!peer || !tls_->trusts(session)) return false;
+    const NodeRole role = peer->master ? NodeRole::Master : NodeRole::Agent;
+    return tls_->own().name == identity::CertificateName{peer->cluster, peer->name, role};
+  }
+
   void serve(const ConnectionPtr& connection, const Address& from) {
     std::vector<std::pair<std::string, std::string>> claims{
         {"X-Muster-Front", options_.server.secret}, {"X-Muster-Peer-Address", from.host}};
@@ -125,6 +133,8 @@ class AsioTlsFront::Impl {
       claims.emplace_back("X-Muster-Peer-Expires",
                           std::to_string(user->expires.time_since_epoch().count()));
     }
+    if (session != nullptr && is_this_node(session))
+      claims.emplace_back("X-Muster-Peer-Own-Node", "true");
     server_.serve(std::make_shared<FrontClient>(house_, connection, std::move(claims)));
   }
 

@@ -64,6 +64,7 @@ void Exchange::read_front(std::string_view front) {
   bypassed_front_ = !same_secret(header("X-Muster-Front"), front);
   if (bypassed_front_) return;
   address_ = header("X-Muster-Peer-Address");
+  is_own_node_ = has_header("X-Muster-Peer-Own-Node") && !has_header("Authorization");
   const auto role = parse_role(header("X-Muster-Peer-Role"));
   if (!role || header("X-Muster-Peer-Name").empty()) return;
   UserIdentity user;

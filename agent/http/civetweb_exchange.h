@@ -41,6 +41,8 @@ class Exchange {
   [[nodiscard]] std::uint16_t port() const { return port_; }
   // That the client proved to have, in front of this server.
   [[nodiscard]] const std::optional<UserIdentity>& certificate() const { return certificate_; }
+  // The client has shown this node's own certificate, and no token.
+  [[nodiscard]] bool is_own_node() const { return is_own_node_; }
   // It came around the TLS front and must not be answered.
   [[nodiscard]] bool bypassed_front() const { return bypassed_front_; }
   // Its head can be read in two ways: it must be refused, with this.
@@ -78,6 +80,7 @@ class Exchange {
   std::string address_;
   std::uint16_t port_ = 0;
   std::optional<UserIdentity> certificate_;
+  bool is_own_node_ = false;
   bool bypassed_front_ = false;
   std::optional<HttpRefusal> unclear_;
   bool streams_ = false;

@@ -231,8 +231,10 @@ ApiResponse Handlers::read(OpenRequest& request) {
 }
 
 // It is needed most when no coordinator answers. Then this agent lists what it knows itself.
+// Root on a worker gets only that list.
 ApiResponse Handlers::problems_read(const OpenRequest& request) {
-  if (!is_isolated(*ports_.view())) {
+  const bool is_worker_itself = request.exchange.is_own_node() && !request.exchange.certificate();
+  if (!is_worker_itself && !is_isolated(*ports_.view())) {
     ApiResponse answer = cluster_read(request);
     const bool is_too_old = answer.status == 404;
     if (!is_too_old && (answer.status < 500 || !is_isolated(*ports_.view()))) return answer;

@@ -1,10 +1,12 @@
 // The part of Handlers that finds out who asks, and keeps the others out.
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <utility>
 
 #include "agent/api/alertmanager.h"
 #include "agent/api/exec.h"
+#include "agent/api/problems.h"
 #include "agent/api/redaction.h"
 #include "agent/http/handlers.h"
 #include "base/problem.h"
@@ -61,6 +63,16 @@ std::string who_joins(const std::string& body) {
   return text;
 }
 
+// What root on any node may read without a token: what `status`, `doctor` and `logs` need. The
+// agent can answer all of it by itself.
+bool is_open_to_own_node(const Route& route, std::string_view path, const NodeName& self) {
+  constexpr auto kPaths = std::to_array<std::string_view>(
+      {"/v1/status", kProblemsPath, "/v1/logs", "/v1/logs/{instance}", "/v1/nodes/{name}/logs",
+       "/v1/nodes/{name}/diagnosis", "/v1/nodes/{name}/settings"});
+  if (writes(route) || std::ranges::count(kPaths, route.path) == 0) return false;
+  return route.source != Source::Node || node_asked(path) == self;
+}
+
 }  // namespace
 
 // A browser believes that a page's host is this one when its name is made to mean this address. A
@@ -113,6 +125,16 @@ std::optional<ApiResponse> Handlers::authorize(const Exchange& exchange, const R
                                                AuditTrail& trail) {
   if (!route.role) return std::nullopt;
   auto admitted = authenticate(exchange);
+  // A worker's certificate has no role. That of a master has none while it cannot be checked.
+  if (!admitted && exchange.is_own_node() &&
+      (!exchange.certificate() || admitted.error().code == Code::Unavailable)) {
+    const NodeName self = ports_.view()->self.name;
+    if (is_open_to_own_node(route, exchange.path(), self)) {
+      trail.caller.role = Role::Viewer;
+      trail.caller.actor = {"root@" + self, std::string(to_text(Role::Viewer)), exchange.address()};
+      return std::nullopt;
+    }
+  }
   if (!admitted) {
     if (admitted.error().code == Code::PermissionDenied && !trail.tentative) {
       if (auto refused = failed(exchange, trail)) return refused;

@@ -263,6 +263,21 @@ TEST_F(AsioTlsFrontTest, AUsersCertificateSaysWhoAsks) {
       << server_->requests()[0];
 }
 
+TEST_F(AsioTlsFrontTest, OnlyANodesOwnCertificateCountsAsItsOwnNode) {
+  open([](const std::string&) { return ok("hi"); });
+  const auto is_own_node = [&](const identity::CertificateName& name) {
+    Person client(port_, town_.issue(name));
+    EXPECT_EQ(client.ask(), "H");
+    return server_->requests().back().find("X-Muster-Peer-Own-Node") != std::string::npos;
+  };
+  EXPECT_TRUE(is_own_node(node("n1")));
+  EXPECT_FALSE(is_own_node(node("n2")));
+  EXPECT_FALSE(is_own_node(user("n1", Role::Viewer)));
+  ASSERT_TRUE(tls_->renew(town_.issue(node("n1", NodeRole::Master))));
+  EXPECT_FALSE(is_own_node(node("n1"))) << "a master knows more than its own node";
+  EXPECT_TRUE(is_own_node(node("n1", NodeRole::Master)));
+}
+
 TEST_F(AsioTlsFrontTest, BodiesOfEitherFormPassWholeAndTheNextRequestBehindThemToo) {
   open([](const std::string& target) {
     if (target == "/chunks") {

@@ -337,6 +337,39 @@ TEST_F(CivetwebServerTest, AUsersCertificateAtAWorkerIsToldWhereToGo) {
   EXPECT_EQ(ask("GET", "/v1/workloads", "", ada).status, 200);
 }
 
+TEST_F(CivetwebServerTest, RootOnAWorkerReadsItsOwnAgentAndNothingElse) {
+  front_ = "secret-of-this-process";
+  ports_.authenticate = root_only;
+  view_.self.name = "n4";
+  open();
+  const Headers own = from("192.0.2.1", {{"X-Muster-Peer-Own-Node", "true"}});
+  for (const char* path : {"/v1/status", "/v1/problems"})
+    EXPECT_EQ(ask("GET", path, "", own).status, 200) << path;
+  for (const char* path : {"/v1/members", "/v1/workloads", "/v1/kv/a", "/v1/nodes/n5/logs"})
+    EXPECT_EQ(ask("GET", path, "", own).status, 401) << path;
+  EXPECT_EQ(ask("DELETE", "/v1/workloads/web", "", own).status, 401);
+  Headers with_token = own;
+  with_token.emplace_back("Authorization", "Bearer wrong");
+  EXPECT_EQ(ask("GET", "/v1/status", "", with_token).status, 401);
+  const std::lock_guard lock(mutex_);
+  EXPECT_TRUE(writes_.empty());
+}
+
+TEST_F(CivetwebServerTest, RootOnAMasterReadsItsOwnAgentWhileNothingCanBeCheckedUnlessRevoked) {
+  front_ = "secret-of-this-process";
+  ports_.authenticate = [](const Credentials& shown) -> Result<Caller> {
+    const bool is_revoked = shown.address == "192.0.2.2";
+    return fail(is_revoked ? Code::PermissionDenied : Code::Unavailable, "refused");
+  };
+  open();
+  Headers master{{"X-Muster-Peer-Name", "root@n1"}, {"X-Muster-Peer-Role", "admin"}};
+  EXPECT_EQ(ask("GET", "/v1/status", "", from("192.0.2.1", master)).status, 503);
+  master.emplace_back("X-Muster-Peer-Own-Node", "true");
+  EXPECT_EQ(ask("GET", "/v1/status", "", from("192.0.2.1", master)).status, 200);
+  EXPECT_EQ(ask("GET", "/v1/members", "", from("192.0.2.1", master)).status, 503);
+  EXPECT_EQ(ask("GET", "/v1/status", "", from("192.0.2.2", master)).status, 401);
+}
+
 TEST_F(CivetwebServerTest, AStreamEndsWhenWhatItShowedIsTakenBack) {
   std::atomic<bool> taken_back = false;
   ports_.authenticate = [&](const Credentials&) -> Result<Caller> {

@@ -66,7 +66,7 @@ def entries(section: str) -> Entries:
 
 @functools.cache
 def help_of(binary: str, *words: str) -> Help:
-    description, usage, rest = output_of(binary, *words, "--help").split("\n", 2)
+    description, usage, rest = output_of(binary, *((*words, "--help") if words else ("help", "all"))).split("\n", 2)
     rest = OPTION_GROUP.sub(lambda group: f"{textwrap.dedent(group[2])}{group[1].replace('following ', '')}.\n", rest)
     tables: dict[str, Entries] = {}
     example = ""

@@ -43,6 +43,8 @@ def problem_of(binary, said):
     while len(tokens) > 1 and tokens[0] in ("--address", "--ca", "--token-file", "--certificate", "--key", "-o",
                                             "--output"):
         tokens = tokens[2:]
+    if tokens == ["help", "all"]:
+        return None
     if tokens[:1] == ["help"]:
         tokens = [*tokens[1:], "--help"]
     tokens = without_alias(binary, tokens)

@@ -124,15 +124,21 @@ ApiResponse deregister_service(Request& request) {
   }
   if (!results.empty()) return {200, std::string(kJsonType), results_json(results, true)};
   return problem(Error{Code::NotFound, "service " + in_quotes(request.name) +
-                                           " has no such registered instance: `muster stop` "
+                                           " has no such registered instance: `muster delete` "
                                            "removes the instances of a workload"});
 }
 
 ApiResponse stop_workload(Request& request) {
   if (!valid_name(request.name)) return name_not_found("workload", request.name);
-  const auto outcome = request.propose(StopWorkload{request.name, request.query.has("keep")});
+  const bool keep = request.query.has("keep");
+  const auto outcome = request.propose(StopWorkload{request.name, keep});
   if (!outcome) return problem(outcome.error());
-  return {200, std::string(kJsonType), results_json({outcome->text}, outcome->changed)};
+  // The outcome's own text is part of the replicated state, and so cannot be reworded.
+  const std::string deleted = "workload " + request.name +
+                              " is deleted, with its revisions; to stop a workload and keep it, "
+                              "use `muster scale NAME 0`";
+  return {200, std::string(kJsonType),
+          results_json({keep ? outcome->text : deleted}, outcome->changed)};
 }
 
 ApiResponse restart_workload(Request& request) {

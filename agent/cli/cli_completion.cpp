@@ -10,6 +10,7 @@
 
 #include "agent/cli/cli_answers.h"
 #include "agent/cli/cli_groups.h"
+#include "agent/cli/cli_help.h"
 #include "agent/cli/cli_subcommands.h"
 #include "base/json_text.h"
 
@@ -182,7 +183,11 @@ std::vector<Candidate> candidates(const CursorContext& at, const std::string& la
 
 Exit complete(const CLI::App& app, Target target, const std::vector<std::string>& typed) {
   const std::string last = typed.empty() || typed.back() == "=" ? "" : typed.back();
-  for (const Candidate& one : candidates(cursor_context_of(app, typed), last, target)) {
+  // The last word is incomplete, and so is no alias yet.
+  std::vector<std::string> words =
+      without_alias(app, {typed.begin(), typed.end() - (typed.empty() ? 0 : 1)});
+  words.push_back(last);
+  for (const Candidate& one : candidates(cursor_context_of(app, words), last, target)) {
     if (one.word == ":files" || one.word.starts_with(last)) {
       std::printf("%s%s%s\n", one.word.c_str(), one.description.empty() ? "" : "\t",
                   one.description.c_str());

@@ -18,7 +18,7 @@ using HelpPair = std::pair<std::string_view, std::string_view>;
 
 constexpr auto kCommandGroups = std::to_array<HelpPair>(
     {{"Workload",
-      "apply validate workloads logs exec restart scale stop rollout job run services deregister "
+      "apply validate workloads logs exec restart scale delete rollout job run services deregister "
       "dns group "
       "plan "
       "unmanage manage"},
@@ -29,16 +29,21 @@ constexpr auto kCommandGroups = std::to_array<HelpPair>(
      {"Master", "masters snapshot recover"},
      {"Other", "version completion help"}});
 
+// `muster --help` lists only these commands. `muster help all` lists all.
+constexpr std::string_view kDailyCommands =
+    "apply validate workloads logs exec restart scale delete rollout services status doctor nodes "
+    "node checks alerts events why config secret";
+
 constexpr auto kCommandAliases = std::to_array<HelpPair>({{"backup", "snapshot save"},
                                                           {"config rollback", "config revert"},
                                                           {"cordon", "node cordon"},
-                                                          {"delete", "stop"},
                                                           {"drain", "node drain"},
                                                           {"ps", "workloads"},
                                                           {"restore", "snapshot restore"},
                                                           {"rollback", "rollout revert"},
                                                           {"rollout rollback", "rollout revert"},
                                                           {"rollout undo", "rollout revert"},
+                                                          {"stop", "delete"},
                                                           {"ui", "page"},
                                                           {"uncordon", "node uncordon"}});
 
@@ -68,7 +73,7 @@ constexpr auto kCommandExamples = std::to_array<std::string_view>(
      "muster check ping backup",
      "muster check delete shop",
      "muster apply -f web.yaml --wait",
-     "muster stop web",
+     "muster delete web",
      "muster restart web",
      "muster rollout status web --wait",
      "muster rollout history web",
@@ -194,20 +199,37 @@ std::vector<std::string> split_words(std::string_view text) {
   return CLI::detail::split(std::string(text), ' ');
 }
 
+std::string aliases_text() {
+  constexpr std::size_t kColumn = 28;  // where CLI11 starts its descriptions
+  std::string aliases = "Aliases:\n";
+  const auto add = [&](std::string alias, std::string_view meaning) {
+    alias.resize(kColumn, ' ');
+    aliases += "  " + alias + std::string(meaning) + "\n";
+  };
+  for (const auto& [alias, meaning] : kCommandAliases) add(std::string(alias), meaning);
+  add("get NAME", "nodes, members, services, events; otherwise workloads NAME");
+  return aliases;
+}
+
 class GroupedHelp : public CLI::Formatter {
  public:
-  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode /*mode*/) const override {
+  std::string make_subcommands(const CLI::App* app, CLI::AppFormatMode mode) const override {
+    const bool shows_all = mode == CLI::AppFormatMode::All;
+    const std::vector<std::string> daily = split_words(kDailyCommands);
     std::string text;
     std::size_t listed = 0;
     for (const auto& [group, names] : kCommandGroups) {
-      text += "\n" + std::string(group) + " commands:\n";
+      std::string lines;
       for (const std::string& name : split_words(names)) {
-        text += make_subcommand(app->get_subcommand(name));
+        if (shows_all || std::ranges::count(daily, name) != 0)
+          lines += make_subcommand(app->get_subcommand(name));
         ++listed;
       }
+      if (!lines.empty()) text += "\n" + std::string(group) + " commands:\n" + lines;
     }
     CHECK(listed == subcommands_of(*app).size());
-    return text;
+    if (shows_all) return text + "\n" + aliases_text();
+    return text + "\n`muster help all` lists the other commands, such as init, join and job.\n";
   }
 };
 
@@ -244,15 +266,7 @@ std::size_t command_position(const CLI::App& app, const std::vector<std::string>
 void complete_help(CLI::App& app) {
   add_examples(app, "");
   app.formatter(std::make_shared<GroupedHelp>());
-  constexpr std::size_t kColumn = 28;  // where CLI11 starts its descriptions
-  std::string aliases = "Aliases:\n";
-  const auto add = [&](std::string alias, std::string_view meaning) {
-    alias.resize(kColumn, ' ');
-    aliases += "  " + alias + std::string(meaning) + "\n";
-  };
-  for (const auto& [alias, meaning] : kCommandAliases) add(std::string(alias), meaning);
-  add("get NAME", "nodes, members, services, events; otherwise workloads NAME");
-  app.footer(aliases + "\n" + kExitStatuses);
+  app.footer(kExitStatuses);
 }
 
 std::vector<std::string> without_alias(const CLI::App& app, std::vector<std::string> arguments) {

@@ -1,4 +1,4 @@
-// The layout of `muster --help`: groups of commands, an example for each, and aliases.
+// The layout of `muster --help` and `muster help all`: groups of commands, examples and aliases.
 //
 // A driver (CLI11).
 #pragma once

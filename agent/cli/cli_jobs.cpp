@@ -151,7 +151,7 @@ Exit run_once(const Target& target, const JobArguments& from) {
   if (!typed.wait) {
     return say_change(target, true, {{"name", typed.name}},
                       typed.name + " has started: see `muster job runs " + typed.name +
-                          "` and `muster logs`; `muster stop` deletes it\n");
+                          "` and `muster logs`; `muster delete` deletes it\n");
   }
   bool ended = false;
   const Exit exit = wait_for_run(target, typed, ended);

@@ -150,6 +150,12 @@ Exit help(const CLI::App& app, const std::vector<std::string>& names) {
       is_value = option != nullptr && option->get_items_expected_max() > 0;
       continue;
     }
+    if (command == &app && name == "all") {
+      const auto all =
+          app.get_formatter()->make_help(&app, app.get_name(), CLI::AppFormatMode::All);
+      std::fputs(all.c_str(), stdout);
+      return Exit::Done;
+    }
     const std::vector<std::string> known = subcommands_of(*command);
     if (std::find(known.begin(), known.end(), name) == known.end()) {
       return complain({Code::InvalidArgument, unknown_subcommand(*command, name)}, Exit::Usage);

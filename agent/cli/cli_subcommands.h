@@ -30,7 +30,7 @@ namespace muster::agent {
 [[nodiscard]] std::string complaint(const CLI::App& app, const CLI::ParseError& error,
                                     const std::vector<std::string>& arguments);
 
-// Implements `muster help COMMAND...`.
+// Implements `muster help COMMAND...` and `muster help all`.
 Exit help(const CLI::App& app, const std::vector<std::string>& names);
 
 }  // namespace muster::agent

@@ -1,4 +1,4 @@
-// muster stop, restart: what is done with a workload that there is.
+// `muster delete` and `muster restart`.
 #include <memory>
 #include <string>
 
@@ -30,10 +30,11 @@ void add_writes(CLI::App& app, Chosen& chosen) {
     return word;
   };
   const auto keep = std::make_shared<bool>();
-  on_workload("stop", "Stop a workload and delete it",
+  on_workload("delete", "Delete a workload and its revisions, and stop its instances",
               [keep](const AgentClient& client, const std::string& path) {
                 return client.remove(path + (*keep ? "?keep" : ""));
               })
+      ->footer("To stop a workload and keep it, use `muster scale NAME 0`.")
       ->add_flag("--keep", *keep, "delete the workload, and leave its systemd unit running");
   on_workload("restart", "Restart a workload's instances in batches, or run a finished job again",
               [](const AgentClient& client, const std::string& path) {

@@ -51,7 +51,7 @@ constexpr EventMessage kMessages[] = {
      "workload {workload} has new versions of its files, revision {revision}{actor}"},
     {"workload-restarted",
      "workload {workload} is being restarted one instance at a time, revision {revision}{actor}"},
-    {"workload-stopped", "workload {workload} stopped by request{actor}"},
+    {"workload-stopped", "workload {workload} was deleted{actor}"},
     {"workload-stopped.kept", "{workload} was deleted, and its unit keeps running{actor}"},
     {"workload-managed", "workload {workload} is managed{actor}"},
     {"workload-unmanaged", "workload {workload} is neither probed, restarted nor moved{actor}"},

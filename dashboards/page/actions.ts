@@ -58,7 +58,7 @@ export function deleteWorkload(workload: string): Action {
   return {
     verb: "Delete", of: workload, role: "operator", mustType: workload,
     effect: "All instances stop, and the workload is deleted. To run it again, apply its file.",
-    command: () => ["stop", workload],
+    command: () => ["delete", workload],
     request: () => ["DELETE", path("workloads", workload)],
   };
 }

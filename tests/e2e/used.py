@@ -207,7 +207,7 @@ def commands():
     found = {}
 
     def look(words):
-        text = said(*words, "--help")
+        text = said(*words, "--help") if words else said("help", "all")
         options = {}
         for names, value in OPTION.findall(text):
             for name in names.split(","):

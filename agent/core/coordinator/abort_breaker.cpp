@@ -84,7 +84,7 @@ std::string suspension_text(const NodeName& master, const AbortHistory& history)
          ". It places, moves and fails over nothing; running instances keep their leases. Planning "
          "resumes after " +
          duration_text(retry_delay(history)) +
-         ", or after an operator's next change, such as `muster stop " +
+         ", or after an operator's next change, such as `muster delete " +
          (named ? history.workload : "NAME") +
          "`. Run `muster snapshot save` first, for a bug report";
 }

@@ -45,9 +45,9 @@ class WithoutAgent(unittest.TestCase):
     def test_missing_and_extra_arguments_are_reported(self):
         self.assertIn("get, put, delete, list or watch", self.refused("kv"))
         self.assertIn("--holder NAME", self.refused("lease", "take", "a"))
-        self.assertIn("muster stop name", self.refused("stop"))
+        self.assertIn("muster delete name", self.refused("delete"))
         self.assertIn("status", self.refused())
-        self.assertIn("one argument too many: muster stop name", self.refused("stop", "a", "b"))
+        self.assertIn("one argument too many: muster delete name", self.refused("delete", "a", "b"))
 
     def test_help_subcommand_prints_the_same_as_the_help_flag(self):
         self.assertEqual(run("help", "kv", "put").stdout, run("kv", "put", "--help").stdout)
@@ -57,8 +57,21 @@ class WithoutAgent(unittest.TestCase):
         self.assertEqual(wrong.returncode, 2)
         self.assertIn("did you mean put?", wrong.stderr)
 
+    def test_help_lists_the_daily_commands_and_help_all_every_command(self):
+        def listed(text):
+            return re.findall(r"(?m)^  (\w+) ", "".join(re.findall(r"commands:\n((?:  .*\n)+)", text)))
+        short, full = run("--help").stdout, run("help", "all").stdout
+        self.assertEqual(len(listed(short)), 20)
+        self.assertIn("delete", listed(short))
+        self.assertNotRegex(short, r"brake|keyring|taint|mDNS|\bstop  ")
+        self.assertIn("`muster help all`", short)
+        completed = [line.split()[0] for line in run("completion", "words", "").stdout.splitlines()]
+        self.assertCountEqual(listed(full), completed)
+        self.assertLessEqual({*listed(short), "brake", "init"}, set(completed))
+        self.assertEqual(run("-o", "json", "help", "all").stdout, full)
+
     def test_help_has_groups_and_every_command_a_verb_and_an_example(self):
-        groups = re.findall(r"^(\w+) commands:$", run("--help").stdout, re.M)
+        groups = re.findall(r"^(\w+) commands:$", run("help", "all").stdout, re.M)
         self.assertEqual(groups, ["Workload", "Node", "Monitoring", "Configuration", "Security", "Master", "Other"])
         for command in set(used.commands()) - {"muster", "muster help"}:
             text = used.said(*command.split()[1:], "--help")
@@ -66,9 +79,9 @@ class WithoutAgent(unittest.TestCase):
             self.assertIn(f"\nExample:\n  {command}", text)
 
     def test_an_alias_is_the_command_that_it_stands_for(self):
-        listed = run("--help").stdout.split("Aliases:\n")[1].split("\n\n")[0]
+        listed = run("help", "all").stdout.split("Aliases:\n")[1].split("\n\n")[0]
         aliases = dict(re.findall(r"^  ([a-z ]+?)  +([a-z ]+)$", listed, re.M))
-        self.assertLessEqual({"delete", "rollback", "backup", "ui", "drain", "ps"}, set(aliases))
+        self.assertLessEqual({"stop", "rollback", "backup", "ui", "drain", "ps"}, set(aliases))
         for alias, command in {**aliases, "get": "workloads", "get nodes": "nodes", "get web": "workloads"}.items():
             wanted = used.said(*command.split(), "--help")
             self.assertEqual(used.said(*alias.split(), "--help"), wanted)
@@ -290,6 +303,16 @@ class Commands(ClusterCase):
                   "two new instances", 30)
         self.assertIn("no workload", self.muster("restart", "nobody", status=3))
 
+    def test_delete_and_its_alias_stop_say_that_they_delete(self):
+        for command in ("delete", "stop"):
+            self.run_web(replicas=1)
+            self.muster("scale", "web", "0")
+            self.wait(lambda: not self.cluster.processes("web"), "web to end")
+            self.assertIn("web", self.cluster.workloads())
+            self.assertRegex(self.muster(command, "web"), r"^workload web is deleted.*`muster scale NAME 0`\n$")
+            self.assertIn("workload web was deleted", self.muster("events", "web"))
+            self.wait(lambda: "web" not in self.cluster.workloads(), "web to be gone")
+
     def test_a_dead_node_is_forgotten_by_its_name(self):
         self.assertIn("alive", self.muster("node", "forget", "n5", status=1))
         self.cluster.kill_node("n5")
@@ -355,7 +378,7 @@ class Commands(ClusterCase):
             self.assertEqual(self.muster("logs", every, "talk"), "early\nlate\n")
         self.assertEqual(self.muster("logs", "--since", "3s", "talk"), "late\n")
         self.assertEqual(self.muster("logs", "--since", "1h", "talk"), "early\nlate\n")
-        self.muster("stop", "talk")
+        self.muster("delete", "talk")
         self.wait(lambda: "talk" not in self.muster("workloads"), "it to end", 30)
         self.assertEqual(self.muster("logs", "--since", "1ms", "talk"), "")
         self.assertEqual(self.muster("logs", "--since", "1h", "talk"), "early\nlate\n")
@@ -400,7 +423,8 @@ class Commands(ClusterCase):
         self.assertEqual(completed("muster wor"), ["workloads"])
         self.assertEqual(completed("muster kv ''"), ["get", "put", "delete", "list", "watch"])
         self.assertIn("--follow", completed("muster logs --f"))
-        self.assertEqual(completed("muster logs w"), ["web"])
+        for command in ("logs", "delete", "stop"):
+            self.assertEqual(completed(f"muster {command} w"), ["web"])
         self.assertEqual(completed("muster why node n"), ["n1", "n2", "n3", "n4", "n5"])
         self.assertEqual(completed("muster -o ''"), ["table", "json"])
 

@@ -199,7 +199,7 @@ class EveryCommand(JsonCase):
             "name": "db", "command": SLEEP, "lease": "4s", "group": {"standbys": 1, "promote": hook, "demote": hook}}))
         standby, = (one["node"] for one in self.read("workloads db")["instances"] if one["standing"] == "standby")
         self.change(NO_OP, "group switch db", standby)
-        self.change(NO_CHANGE, "stop db")
+        self.change(NO_CHANGE, "delete db")
         service = self.file("api.json", {"service": {"name": "api", "port": 80}})
         self.assertEqual(self.read("validate -f", service)["services"], 1)
         self.expect(True, "apply --dry-run -f", service)
@@ -332,7 +332,7 @@ class EveryCommand(JsonCase):
         self.change(NO_OP, "node cordon n3")
         self.change(NO_OP, "node uncordon n3")
         self.expect(False, "acknowledge node n3")
-        self.change(ONCE, "stop web")
+        self.change(ONCE, "delete web")
         self.expect(False, "rebalance --dry-run")
         self.assertIn("changed", self.read("rebalance --wait"))
         self.expect_no_change("brake release")  # test_brake.py tests its JSON, with the brake engaged

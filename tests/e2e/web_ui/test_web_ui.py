@@ -405,7 +405,7 @@ class Actions(PageCase):
         browser.press(Keys.ESCAPE)
         browser.lacks("dialog")
         self.assertTrue(self.cluster.settled("web"))
-        self.assertEqual(self.do("Delete web", name="web"), ["stop", "web"])
+        self.assertEqual(self.do("Delete web", name="web"), ["delete", "web"])
         browser.shows("No workload with this name")
         self.assertEqual(self.cluster.processes("web"), [])
 

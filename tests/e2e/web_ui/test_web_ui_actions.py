@@ -94,7 +94,7 @@ class ActionsByRole(SecuredCase):
         self.wait(lambda: [one for one in self.instances("web") if one["pid"] != old["pid"]], "a new process", 30)
         self.assertEqual(self.do("workloads/web", "Spec", "Scale web", count="3"), "muster scale web 3")
         self.assertEqual(self.workload("web")["wanted"], 3)
-        self.assertEqual(self.do("workloads/web", "Spec", "Delete web", name="web"), "muster stop web")
+        self.assertEqual(self.do("workloads/web", "Spec", "Delete web", name="web"), "muster delete web")
         self.wait(lambda: not self.workload("web"), "web to end")
 
     def test_promote_and_roll_back(self):

@@ -90,7 +90,7 @@ export function check(name: string): Child {
     facts(["Kind", one.kind], ["Target", one.target], ["Since", time(one.since_ms)], ["Severity", one.severity],
       ["Quorum", more?.quorum && `${more.quorum} of ${count(more.nodes.length, "node")}`],
       ["Last ping", more?.pinged_at && time(Date.parse(more.pinged_at))], ["Labels", tags(pairs(more?.labels))],
-      ["Depends on", more?.spec.dependsOn?.map((other) => [(rows.checks.has(other) ? checkLink : workloadLink)(other), " "])], ["Planned downtime", more?.in_downtime && "now"],
+      ["Depends on", more?.spec.dependsOn?.map((other) => [(rows.checks.get(other) ? checkLink : workloadLink)(other), " "])], ["Planned downtime", more?.in_downtime && "now"],
       ["Good runs, 24 hours", typeof more?.good_runs_24h === "number" && percent(more.good_runs_24h)]),
     // Both figures come from one answer, because the row may be older.
     section("Uptime", uptimeDetails({ days: one.days, uptime_30d: (more ?? one).uptime_30d }, more?.uptime_24h)),

@@ -221,9 +221,9 @@ class Cluster:
         self.start(*names)
 
     def processes(self, workload=None, node=None):
-        """Live workload processes, one for each process group."""
+        """Live workload processes, one for each process group: its leader, if that still runs."""
         found = {}
-        for process in processes(self.name):
+        for process in sorted(processes(self.name), key=lambda one: one.pid != one.group):  # pids wrap around
             if workload in (None, process.workload) and node in (None, process.node):
                 found.setdefault(process.group, process)
         return list(found.values())

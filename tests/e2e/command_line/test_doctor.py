@@ -106,7 +106,8 @@ class Cluster(Examining, unittest.TestCase):
         self.cluster.kill_node("n3")
         self.names(r"node: node n3 failed \(2 of 3 masters alive, and a quorum is 2\)")
         self.cluster.kill_node("n2")
-        self.wait(lambda: any("quorum: no quorum" in one for one in self.findings()), "the lost quorum", 30)
+        self.wait(lambda: any("quorum: n1 reaches no other master" in one for one in self.findings()),
+                  "the lost quorum", 30)
         self.cluster.start()
 
     def test_a_workload_with_one_possible_node_or_none_is_reported(self):

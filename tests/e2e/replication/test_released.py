@@ -78,8 +78,12 @@ def fields(document, node, open_references=()):
 def kernel_has(family):
     """Returns whether this kernel provides a metric family.
 
-    Some families are named after a protocol that the kernel lists, and newer kernels have dropped UDP-Lite.
+    Some families are named after a protocol that the kernel lists, and newer kernels have dropped UDP-Lite. Others
+    are named after the lines of /proc/meminfo, which differ between kernels too.
     """
+    if named := re.search(r" node_memory_(\w+)_bytes ", family):
+        lines = pathlib.Path("/proc/meminfo").read_text().replace("(", "_").replace(")", "")
+        return named[1] in re.findall(r"(?m)^(\w+):", lines)
     named = re.search(r" node_(?:netstat|sockstat)_([A-Za-z]+)", family)
     files = ("snmp", "netstat", "sockstat")
     return not named or any(named[1] in pathlib.Path("/proc/net", file).read_text() for file in files)

@@ -255,7 +255,7 @@ class Trouble(PageCase):
         browser.go("#/nodes/n4")  # a node that is cut off still shows its own data
         browser.shows("CPU usage")
         browser.open(self.url("n1"))
-        browser.shows("No quorum", "#wrong", 30)
+        browser.shows("n1 reaches no other master", "#wrong", 30)
         browser.go("#/workloads/web")
         browser.shows("placed", "#steps")
         self.cluster.start()

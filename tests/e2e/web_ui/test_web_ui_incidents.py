@@ -127,14 +127,14 @@ class Incidents(PageCase):
         browser.shows("web ready", "#workloads")
         self.cluster.wait_for(lambda: self.cluster.get("/v1/services/web", "n4")["ready"] == 1, "n4 to list it")
         self.cluster.kill_node("n2", "n3")
-        assert_first_screen(self, "lost-quorum", "No quorum", "n4 reaches 1 of 3 masters", "n2: no answer")
-        browser.shows("No quorum", "#wrong > .loud:first-child")
+        assert_first_screen(self, "lost-quorum", "n4 reaches no quorum", "n4 reaches 1 of 3 masters", "n2: no answer")
+        browser.shows("reaches no quorum", "#wrong > .loud:first-child")
         browser.wait(lambda: browser.texts("main .state.good") == ["alive"], "only n1, which n4 itself reaches")
         browser.shows("Coordinator none", "main dl")
         self.assertEqual(browser.run("return document.querySelector('section .scrolls').clientTop"), 0)  # no border
         for view in ("nodes", "workloads", "services"):
             browser.go(f"#/{view}")
-            browser.shows("No quorum", "#notices .loud")
+            browser.shows("reaches no quorum", "#notices .loud")
             browser.shows("was ")
             self.assertEqual(browser.texts("main .state.good"), browser.texts("#masters .state.good"))
         browser.picture(self.cluster.binary, "stale-390")

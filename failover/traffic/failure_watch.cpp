@@ -29,6 +29,7 @@ RequestFailures FailureWatch::conclude(const RequestTally& rates, Instant now) {
     first_success_ = kNever;
   } else if (interval.requests() > 0) {
     first_success_ = std::min(first_success_, began);
+    if (!most_fail(rates)) served_at_ = began;
   }
   const double threshold_factor = are_lasting_ ? 0.5 : 1;
   const bool has_errors = rates.failure_share() >= threshold_factor * kRules.error_share &&
@@ -42,7 +43,7 @@ RequestFailures FailureWatch::conclude(const RequestTally& rates, Instant now) {
   // The rates also outlast a short burst of failures, which is no evidence of an outage.
   const bool is_outage = fails && are_lasting_ && failed_at_ >= errors_since_ + kRules.failing_for;
   return {are_lasting_, is_outage ? first_failure_ : kNever, failed_at_,
-          fails ? kNever : first_success_};
+          fails ? kNever : first_success_, served_at_};
 }
 
 const char* why_requests_fail(const RequestTally& requests) {

@@ -13,6 +13,7 @@ struct RequestFailures {
   Instant most_fail_since = kNever;    // kNever unless they are lasting, and most requests fail
   Instant failed_at = Instant::min();  // the last interval in which most requests failed
   Instant served_since = kNever;       // the first success after that, once most requests succeed
+  Instant served_at = Instant::min();  // the last report with which most requests succeeded
 };
 
 class FailureWatch {
@@ -29,6 +30,7 @@ class FailureWatch {
   Instant first_failure_ = kNever;
   Instant failed_at_ = Instant::min();
   Instant first_success_ = kNever;
+  Instant served_at_ = Instant::min();
 };
 
 [[nodiscard]] const char* why_requests_fail(const RequestTally& requests);

@@ -178,6 +178,9 @@ class IncidentCase(Configuring, unittest.TestCase):
         for one in self.outages:
             one.repair()
         wait(lambda one: one.client.is_served(), "the clients to be served")
+        for alert in self.cluster.get("/v1/alerts")["alerts"]:  # it fires until somebody has looked at the member
+            if alert["labels"]["alertname"] == "GroupFailedOver":
+                self.muster("acknowledge", "workload", alert["labels"]["workload"])
         wait(has_recovered, "the all-clear")
         verdicts = self.on_call.judge(requests)
         for one in self.outages:

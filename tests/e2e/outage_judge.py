@@ -8,6 +8,7 @@ If the client failed for more than 30 s in all, then:
 
 on_call.py collects the evidence. All times are Unix seconds.
 """
+import bisect
 import dataclasses
 from collections.abc import Iterable, Iterator, Sequence
 
@@ -62,10 +63,16 @@ class Verdict:
 
 
 def failures(requests: Iterable[Request]) -> list[Span]:
-    """Returns the periods from a failed request to the next good one, or to the last request."""
+    """Returns the periods from a failed request to the next good one, or to the last request.
+
+    An outage is a time in which most requests fail. So a failure does not count if most requests within half a second
+    of it succeeded.
+    """
     ordered, spans = sorted(requests), list[Span]()
+    times = [one.sent for one in ordered]
     for one, following in zip(ordered, ordered[1:]):
-        if one.failed:
+        near = ordered[bisect.bisect_left(times, one.sent - 0.5):bisect.bisect_right(times, one.sent + 0.5)]
+        if one.failed and 2 * sum(other.failed for other in near) >= len(near):
             begin = spans.pop()[0] if spans and spans[-1][1] == one.sent else one.sent
             spans.append((begin, following.sent))
     return spans

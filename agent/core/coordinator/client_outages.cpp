@@ -14,7 +14,8 @@ namespace {
 using Evidence = ClientOutages::Evidence;
 
 constexpr const TrafficRules::Alerts& kRules = kTrafficRules.alerts;
-constexpr std::chrono::minutes kEndedKept{1};  // until the record has certainly been written
+constexpr std::chrono::minutes kEndedKept{1};       // until the record has certainly been written
+constexpr std::chrono::seconds kReportedWithin{2};  // a request, by its load balancer
 
 // Returns the verdict on one serving instance if none of them can be reached, and otherwise null.
 const failover::Unreachable* why_unreachable(const ClusterState& state, const WorkloadSpec& spec,
@@ -83,6 +84,20 @@ const std::vector<Outage>& ClientOutages::of(const std::string& workload) const 
   return found == periods_.end() ? none : found->second;
 }
 
+WallTime ClientOutages::served_until(const std::string& workload) const {
+  const auto found = served_until_.find(workload);
+  return found == served_until_.end() ? WallTime{} : found->second;
+}
+
+void ClientOutages::follow_successes(const Evidence& evidence) {
+  std::erase_if(served_until_,
+                [&](const auto& one) { return !evidence.traffic.contains(one.first); });
+  for (const auto& [name, summary] : evidence.traffic) {
+    if (summary.failures.served_at != Instant::min())
+      served_until_[name] = evidence.clock.wall_at(summary.failures.served_at) - kReportedWithin;
+  }
+}
+
 void ClientOutages::resume(const ClusterState& state) {
   for (const auto& [name, log] : state.outages) {
     if (log.open() != nullptr && log.open()->is_seen_by_clients()) periods_[name] = {*log.open()};
@@ -102,6 +117,7 @@ void ClientOutages::open(const ClusterState& state, const std::string& workload,
 
 void ClientOutages::follow(const ClusterState& state, const Evidence& evidence) {
   if (!std::exchange(has_resumed_, true)) resume(state);
+  follow_successes(evidence);
   const WallAnchor& clock = evidence.clock;
   for (auto& [name, periods] : periods_) {
     Outage& last = periods.back();

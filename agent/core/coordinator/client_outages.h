@@ -32,17 +32,21 @@ class ClientOutages {
   // Oldest first; only the last may be open. Empty once they are all on record.
   [[nodiscard]] const std::vector<Outage>& of(const std::string& workload) const;
   [[nodiscard]] const std::map<std::string, std::vector<Outage>>& all() const { return periods_; }
+  // A time until which load balancers saw the workload serve; 0 if they know none.
+  [[nodiscard]] WallTime served_until(const std::string& workload) const;
   // The workloads of which a period has begun or ended since the last call.
   [[nodiscard]] std::set<std::string> take_changed() { return std::exchange(changed_, {}); }
   [[nodiscard]] bool has_changed() const { return !changed_.empty(); }
 
  private:
   void resume(const ClusterState& state);
+  void follow_successes(const Evidence& evidence);
   void open(const ClusterState& state, const std::string& workload, Outage period);
 
   bool has_resumed_ = false;
   std::map<std::string, std::vector<Outage>> periods_;
   std::map<std::string, WallTime> failed_at_;  // the last failed request of an open period
+  std::map<std::string, WallTime> served_until_;
   std::set<std::string> changed_;
 };
 

@@ -243,9 +243,10 @@ void OutageFinder::follow(const ClusterState& state, const Evidence& evidence) {
 
 std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
                                              const WorkloadRecord& record, Pending pending,
-                                             const std::vector<Outage>& seen_by_clients,
+                                             const ClientOutages& clients,
                                              const Evidence& evidence) {
   const std::string& name = record.spec.name;
+  const std::vector<Outage>& seen_by_clients = clients.of(name);
   const Outage* open = open_outage(state, name);
   const WallTime open_from = open != nullptr ? open->from : kOngoing;
   const auto covered = covered_until_.find(name);
@@ -280,7 +281,13 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
     next.reason = period.reason;
     if (!period.ended_by.empty()) next.cause = std::move(period.ended_by);
   }
-  if (next.from != kOngoing) outages.push_back(std::move(next));
+  if (next.from != kOngoing) {
+    // An instance may answer its clients from its first failed probe until it is unready.
+    const WallTime served_until = clients.served_until(name);
+    if (open == nullptr && next.reason == OutageReason::Failure && served_until > next.from)
+      covered_until_[name] = next.from = served_until;
+    outages.push_back(std::move(next));
+  }
   const bool clients_fail = !seen_by_clients.empty() && seen_by_clients.back().is_open();
   for (Outage& one : outages) {
     // A failed instance is stopped in order too when it is replaced.
@@ -325,8 +332,8 @@ std::vector<CommandBody> OutageFinder::take_changes(const ClusterState& applied,
     const auto record = next.workloads.find(entry.key());
     if (record == next.workloads.end()) continue;
     read += kCostOfWorkload + placements_of(next, entry.key()).size();
-    std::vector<Outage> found = outages_of(next, record->second, std::move(entry.mapped()),
-                                           clients.of(entry.key()), evidence);
+    std::vector<Outage> found =
+        outages_of(next, record->second, std::move(entry.mapped()), clients, evidence);
     for (Outage& one : found) {
       if (version < kRelease0_12) one.reason = OutageReason::Failure;
     }

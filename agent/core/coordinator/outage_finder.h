@@ -61,12 +61,13 @@ class OutageFinder {
                        const Evidence& evidence);
   [[nodiscard]] std::vector<Outage> outages_of(const ClusterState& state,
                                                const WorkloadRecord& record, Pending pending,
-                                               const std::vector<Outage>& seen_by_clients,
+                                               const ClientOutages& clients,
                                                const Evidence& evidence);
 
   std::optional<ClusterState> before_;  // the previous state: only nodes, workloads and placements
   std::map<std::string, Pending> pending_;
-  // For each workload, the time until which instances served that are no longer in the state.
+  // For each workload, a time until which it served although the state does not show that: by
+  // instances that are gone, or while its probes failed.
   std::map<std::string, WallTime> covered_until_;
 };
 

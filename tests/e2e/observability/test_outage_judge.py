@@ -38,6 +38,11 @@ class Judge(unittest.TestCase):
             self.assertEqual((verdict.applies, verdict.failed_s, len(verdict.problems)),
                              (bool(problems), 20 + last, problems))
 
+    def test_the_rule_applies_only_while_most_requests_fail(self):
+        for failing, applies in ((1, False), (2, True)):  # of three requests
+            seen = [Request(at / 10, at % 3 < failing) for at in range(3000)]
+            self.assertEqual(judge(SHOP, Evidence(seen, [], [], [])).applies, applies)
+
     def test_a_person_must_hear_of_the_subject_or_its_cause(self):
         self.assertEqual(self.problems(pager=[trigger(130, "n4")]), [])
         for pager in ([], [trigger(130, "blog")], [trigger(20, "shop"), resolve(30)]):

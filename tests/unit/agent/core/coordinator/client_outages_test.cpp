@@ -129,6 +129,15 @@ TEST_F(ClientOutagesTest, ARestartDoesNotEndAnOutageWhileRequestsFail) {
   EXPECT_EQ(lengths(), Lengths{-1});
 }
 
+TEST_F(ClientOutagesTest, FailedProbesAreNoOutageWhileClientsAreStillServed) {
+  set_ready(false);
+  state.placements[1].status.failures->gaps.back().from -= 20s;
+  run(60s, 0, 0);
+  set_ready(true);
+  run(5s, 10, 0);
+  EXPECT_EQ(lengths(), Lengths{63});
+}
+
 TEST_F(ClientOutagesTest, OnlyAStopThatWasOrderedWhileItServedIsPlanned) {
   set_ready(false);
   run(1s, 0, 0);

@@ -44,6 +44,7 @@ class Subject:
     causes: frozenset[str] = frozenset()  # the nodes, workloads and checks whose failure may explain its own
     probe_period: float = PROBE_PERIOD
     kind: str = "workloads"  # or "checks", as in the API's paths
+    is_observable: bool = True  # False: muster can only notify a person that it does not know the state
 
 
 @dataclasses.dataclass(frozen=True)
@@ -108,14 +109,14 @@ def judge(subject: Subject, evidence: Evidence) -> Verdict:
     began, found = spans[0][0], []
     if not any(one.action == "trigger" and one.at >= began and is_about(one, subject) for one in evidence.pager):
         found.append("nobody was notified")
+    notified = found.copy()
     found += [f"an all-clear came {one.at - began:.1f} s after the first failure, while it still failed"
               for one in all_clears(subject, evidence.pager)
               if any(begin + ALL_CLEAR_UNDER_WAY <= one.at < end for begin, end in spans)]
     if "Outage" not in (states := {state for at, state in evidence.shown if at >= began + PAGE_AGE}):
         found.append(f"the status page showed {' and '.join(sorted(states)) or 'nothing'}")
-    # The time before a workload has first served is no outage.
-    is_unrecorded_start = subject.kind == "workloads" and spans == spans[:1] and requests[0].failed and not recorded
-    if not is_unrecorded_start and abs(recorded - failed) > max(TOLERANCE * failed, subject.probe_period):
+    if abs(recorded - failed) > max(TOLERANCE * failed, subject.probe_period):
         found.append(f"{recorded:.1f} s are recorded")
     return Verdict(True, round(failed, 1), round(recorded, 1),
-                   [f"the client of {subject.name} failed for {failed:.1f} s, but {one}" for one in found])
+                   [f"the client of {subject.name} failed for {failed:.1f} s, but {one}"
+                    for one in (found if subject.is_observable else notified)])

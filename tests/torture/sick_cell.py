@@ -16,7 +16,7 @@ import cluster as harness  # noqa: E402
 from outage_judge import PROBE_PERIOD, Request, Subject  # noqa: E402
 from sick_bed import BALANCER, DYING, SICK, WORKLOADS, Bed, Workload  # noqa: E402
 from sick_clients import Client, Watcher, overlaps  # noqa: E402
-from sick_faults import CELLS, FLAP, NEED_A_RESTART, SEEN_FROM_OUTSIDE, UNPROBED, Cell  # noqa: E402
+from sick_faults import CELLS, FLAP, NEED_A_RESTART, SEEN_FROM_OUTSIDE, UNOBSERVABLE, UNPROBED, Cell  # noqa: E402
 from sick_systemd import PodmanBed, UnitBed  # noqa: E402
 
 BEDS = {"process": Bed, "unit": UnitBed, "podman": PodmanBed}
@@ -133,7 +133,8 @@ class CellRun:
         """Returns what each client saw, for outage_judge.py. One replica's answer is a good answer there."""
         def subject(workload: Workload) -> Subject:
             return Subject(workload.name, frozenset({SICK, workload.first_node}),
-                           1.0 if workload.kind == "group" else PROBE_PERIOD)
+                           1.0 if workload.kind == "group" else PROBE_PERIOD,
+                           is_observable=(self.cell.name, workload.name) not in UNOBSERVABLE)
         offset = self.began_unix - self.began
         return {subject(client.workload): [Request(one.sent + offset, not one.nodes) for one in list(client.samples)
                                            if one.sent >= self.served_at] for client in self.clients}

@@ -24,6 +24,7 @@ SEEN_FROM_OUTSIDE = ("port-hangs",)
 # Pairs of (cell, workload) that may stay on the sick node, but must cause an alert. The node cannot run the group's
 # `check` hook, its only probe, so only a client sees the fault.
 UNPROBED = {("pids-hangs", "group-runs")}
+UNOBSERVABLE = UNPROBED | {("pids-slow", "group-runs")}  # there the hook runs only now and then
 FLAP = (20.0, 5.0)  # seconds with the fault, and without it
 STARVE = (5.0, 0.25)  # the same, for the mode "slow" of pids and memory
 PORTS = f"{WORKLOADS[0].port}-{WORKLOADS[-1].port}"

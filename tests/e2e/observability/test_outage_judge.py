@@ -69,10 +69,9 @@ class Judge(unittest.TestCase):
         self.assertEqual(self.problems(recorded=[]), ["0.0 s are recorded"])
         self.assertEqual(self.problems(dataclasses.replace(SHOP, probe_period=10), recorded=[(110, 160)]), [])
 
-    def test_only_a_workload_that_had_never_served_needs_no_record(self):
-        self.assertEqual(self.problems(requests=requests((0, 160)), recorded=[]), [])
-        self.assertEqual(self.problems(requests=requests((0, 160))), ["61.0 s are recorded"])
-        self.assertEqual(self.problems(requests=requests((0, 10), (100, 160)), recorded=[]), ["0.0 s are recorded"])
+    def test_what_muster_cannot_observe_must_still_reach_a_person(self):
+        unseen = dataclasses.replace(SHOP, is_observable=False)
+        self.assertEqual(self.problems(unseen, pager=[], shown=[], recorded=[]), ["nobody was notified"])
 
     def test_an_alert_about_another_workload_does_not_name_its_node_as_a_cause(self):
         text = ("FIRING: blog is down\nalertname=WorkloadFailing node=n4 workload=blog \nid 1, since 2\n\n"

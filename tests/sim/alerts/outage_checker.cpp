@@ -57,6 +57,7 @@ void OutageChecker::observe() {
     const bool was_down = !client.outages.empty() && client.outages.back().is_open();
     if (is_served(client.spec)) {
       if (was_down) client.outages.back().until = wall;
+      if (client.last_served == kNever) client.first_served = wall;
       client.last_served = world_.now();
     } else if (!was_down && client.last_served != kNever) {
       client.outages.push_back({wall});
@@ -125,9 +126,9 @@ void OutageChecker::compare_records() {
       return is_near(outage.from, outage.until) ||
              std::ranges::any_of(recorded, [&](const Outage& one) { return fits(one, outage); });
     };
-    const auto is_true = [&](const Outage& record) {
+    const auto is_true = [&, first_served = client.first_served](const Outage& record) {
       return !record.cause.empty() &&
-             (is_near(record.from, record.until) ||
+             (is_near(record.from, record.until) || is_near(record.until, first_served) ||
               std::ranges::any_of(seen, [&](const Outage& one) { return fits(record, one); }));
     };
     if (std::ranges::all_of(seen, is_on_record) && std::ranges::all_of(recorded, is_true)) continue;

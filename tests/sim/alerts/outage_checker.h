@@ -29,6 +29,7 @@ class OutageChecker {
   struct Client {  // the client of one workload
     WorkloadSpec spec;
     Instant last_served = kNever;  // kNever if it has not been served yet
+    WallTime first_served{};
     std::vector<Outage> outages;
   };
   struct Firing {

@@ -92,6 +92,9 @@ TEST_F(MovedMasters, NodesThatStayFindTheMastersThatMove) {
     SCOPED_TRACE(std::to_string(moved) + " of " + std::to_string(masters));
     form(masters, 7);
     for (std::size_t i = 0; i < moved; ++i) renumber(world->names()[i]);
+    if (moved == 3) {  // no master is left at an address that the others know
+      for (const char* name : {"n2", "n3"}) correct(name, "n1");
+    }
     for (std::size_t i = 0; i < moved; ++i) world->start(world->names()[i]);
     expect_followed();
   }

@@ -40,6 +40,7 @@ struct Survivor {
   ClusterState state;
   bool voter = false;
   std::vector<Other> others;
+  bool has_moved = false;  // its log has another address for it
 
   [[nodiscard]] std::size_t voters() const {
     return static_cast<std::size_t>(std::count_if(others.begin(), others.end(),
@@ -96,6 +97,7 @@ Result<Survivor> read_survivor(const Config& config) {
   for (const raft::Server& server : failover::newest_configuration(survivor.stored)) {
     if (server.id == self) {
       survivor.voter = server.voter;
+      survivor.has_moved = server.address != config.advertised_rpc().text();
     } else {
       const Result<Address> rpc = parse_address(server.address);
       if (!rpc) return fail(Code::DataLoss, path + " cannot be used: " + rpc.error().text);
@@ -153,6 +155,7 @@ Status check_survivor(const Config& config, const Survivor& survivor) {
                                     "restore a snapshot");
   }
   if (survivor.others.empty()) {
+    if (survivor.has_moved) return {};
     return fail(Code::Conflict, config.node.name +
                                     " is the only master already: nothing was changed; start its "
                                     "agent");

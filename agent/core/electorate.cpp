@@ -38,9 +38,13 @@ bool Electorate::update(const ClusterState& state, const std::vector<raft::Serve
   changed_ = changed_ || (!servers.empty() && masters != configured_);
   note_own_record(servers, own_id, own_rpc);
   const bool searches = searching_ && has_moved();
-  // With one or two voters, every quorum has all of them, so a clone cannot make a second one.
-  addresses_.apply(masters,
-                   searches || std::ranges::count(servers, true, &raft::Server::voter) <= 2);
+  const auto voters = std::ranges::count(servers, true, &raft::Server::voter);
+  is_only_voter_ = voters == 1 && std::ranges::any_of(servers, [&](const raft::Server& one) {
+                     return one.voter && one.id == own_id;
+                   });
+  // With one or two voters, every quorum has all of them, so a clone of another master cannot make
+  // a second one.
+  if (!is_only_voter_ || !has_moved()) addresses_.apply(masters, searches || voters <= 2);
   if (searches) masters[names.at(own_id)] = own_rpc;
   const bool same = masters == masters_ && servers == servers_;
   masters_ = std::move(masters);
@@ -194,6 +198,7 @@ std::optional<ServerStep> Electorate::next_move(const ClusterState& state,
     const Address& rpc = entry.second.rpc;
     const raft::Server* server = server_of(name);
     if (server == nullptr || server->id != entry.second.id) continue;
+    if (is_only_voter_ && name == self_) continue;
     // A node is admitted at a new address only when gossip has given up the old one.
     const auto node = state.nodes.find(name);
     if (node == state.nodes.end() || node->second.info.rpc != rpc) continue;

@@ -67,6 +67,8 @@ class Electorate {
   // Whether Raft's configuration has this master at an address that it no longer has.
   [[nodiscard]] bool has_moved() const { return own_record_ != Address{}; }
   [[nodiscard]] const Address& own_record() const { return own_record_; }  // that address
+  // Such a master never moves by itself. Nobody could tell it from a clone, which has a quorum too.
+  [[nodiscard]] bool is_only_voter() const { return is_only_voter_; }
   // A searching master has moved, and expects that the others may have moved too.
   void set_searching(bool searching) { searching_ = searching; }
   [[nodiscard]] bool is_searching() const { return searching_; }
@@ -128,6 +130,7 @@ class Electorate {
 
   MasterAddresses addresses_;
   Address own_record_;  // empty unless has_moved()
+  bool is_only_voter_ = false;
   bool searching_ = false;
   Instant next_search_ = kNever;
   std::set<NodeName> asked_for_;

@@ -27,11 +27,19 @@ void Master::on_master_hello(const NodeName& from, MasterId log) {
 
 // Runs once a second, until this master's new address is recorded.
 void Master::search(Instant now) {
+  const std::string move =
+      "this master has moved from " + electorate_.own_record().text() + " to " + self_.rpc.text();
+  if (electorate_.is_only_voter() && !electorate_.is_searching()) {
+    electorate_.postpone_search(kNever);
+    return emit(
+        Notice{Level::Error,
+               move + ", or is a copy of the only master. If the original will never run again, "
+                      "stop the agent, and run `muster recover --from-surviving-master`"});
+  }
   electorate_.postpone_search(now + kSearchEvery);
   if (!electorate_.is_searching()) {
     emit(Notice{Level::Warning,
-                "this master has moved from " + electorate_.own_record().text() + " to " +
-                    self_.rpc.text() +
+                move +
                     ". If the cluster does not follow, list the current addresses under `masters` "
                     "in muster.yaml on each node, and restart the agents"});
   }

@@ -116,8 +116,10 @@ void Node::follow_gossiped_masters() {
     const std::uint64_t whose = membership_.swim().members().find(one.name)->meta().cluster_id;
     return whose == 0 || whose != gossip::cluster_number(cluster_id());
   });
-  session_.on_masters_heard(masters, ours);
   if (master_) master_->on_masters_gossiped(ours);
+  std::erase_if(ours,
+                [&](const rpc::MasterAddress& one) { return one.name == options_.info.name; });
+  session_.on_masters_heard(masters, ours);
 }
 
 void Node::on_member_changed(const health::MemberChanged& change, Instant now) {

@@ -106,6 +106,21 @@ class Moves(unittest.TestCase):
             self.start(name)
         self.await_cluster()
 
+    def test_the_only_master_moves_when_an_operator_confirms_it(self):
+        self.add("n2", "agent")
+        self.wait(lambda: len(self.read("n1", "nodes")["nodes"]) == 2, "the worker")
+        for name in ("n1", "n2"):
+            self.stop(name)
+        self.move("n1", f"{lan.NETWORK}11", ["n1", "n2"])
+        self.start("n1")
+        self.wait(lambda: "`muster recover --from-surviving-master`" in (self.lan.directory / "n1.log").read_text(),
+                  "the step to be named")
+        self.stop("n1")
+        self.on("n1", "recover", "--from-surviving-master", "--yes", "-c", self.config("n1"))
+        for name in ("n1", "n2"):
+            self.start(name)
+        self.wait(lambda: self.read("n2", "status")["registered"], "the worker to follow")
+
     def test_join_refuses_an_address_that_the_masters_cannot_reach(self):
         host, token = self.lan.add_host("n2"), self.token("agent")
         host.ip("address add 172.17.0.1/32 dev lo")

@@ -75,7 +75,7 @@ TEST_F(MovedMasters, AMovedMasterCountsTowardsTheQuorumEvenAfterARestartOfAll) {
 }
 
 TEST_F(MovedMasters, ARenumberedClusterComesBack) {
-  for (const std::size_t masters : {1U, 3U, 5U}) {
+  for (const std::size_t masters : {3U, 5U}) {
     SCOPED_TRACE(masters);
     form(masters, masters);
     for (const NodeName& name : world->names()) {
@@ -88,7 +88,7 @@ TEST_F(MovedMasters, ARenumberedClusterComesBack) {
 }
 
 TEST_F(MovedMasters, NodesThatStayFindTheMastersThatMove) {
-  for (const auto& [masters, moved] : {std::pair(1U, 1U), {3U, 3U}, {3U, 2U}}) {
+  for (const auto& [masters, moved] : {std::pair(3U, 3U), {3U, 2U}}) {
     SCOPED_TRACE(std::to_string(moved) + " of " + std::to_string(masters));
     form(masters, 7);
     for (std::size_t i = 0; i < moved; ++i) renumber(world->names()[i]);
@@ -98,6 +98,16 @@ TEST_F(MovedMasters, NodesThatStayFindTheMastersThatMove) {
     for (std::size_t i = 0; i < moved; ++i) world->start(world->names()[i]);
     expect_followed();
   }
+}
+
+TEST_F(MovedMasters, TheOnlyMasterDoesNotMoveByItself) {
+  form(1, 1);
+  const Address recorded = world->state()->masters.at("n1").rpc;
+  renumber("n1");
+  world->start("n1");
+  world->run_for(30s);
+  EXPECT_EQ(world->node("n1").master()->state().masters.at("n1").rpc, recorded);
+  EXPECT_EQ(world->view("n2")->coordinator, "");
 }
 
 // To n1, n3 could be a clone whose original has a quorum with n2 behind a partition.

@@ -220,7 +220,9 @@ void AvailabilityRules::Evaluation::renewals() {
 bool AvailabilityRules::Evaluation::is_unheard(const NodeName& master) const {
   const auto unheard = context_.unheard_since.find(master);
   if (unheard == context_.unheard_since.end()) return false;
-  if (now_ >= unheard->second + kMasterMissingFor) return true;
+  // A master that returns is alive a moment before it is heard.
+  if (now_ >= std::max(unheard->second, state_.nodes.at(master).since) + kMasterMissingFor)
+    return true;
   const auto known = state_.alerts.find(fingerprint(labels_of("MasterRedundancyLost", master)));
   return known != state_.alerts.end() && !known->second.over;
 }

@@ -89,8 +89,11 @@ ClusterState own_state(const View& view) {
 bool is_unheard(const View& view, const MasterView& master, const ServerView& server) {
   if (!master.coordinating || server.name == view.self.name) return false;
   const WallTime limit = view.now - kUnheardAfter;
-  if (server.last_contact != kNever) return view.clock.wall_at(server.last_contact) < limit;
   const ClusterState& state = *master.state;
+  const auto node = state.nodes.find(server.name);
+  if (node != state.nodes.end() && node->second.since >= limit)
+    return false;  // it has just returned
+  if (server.last_contact != kNever) return view.clock.wall_at(server.last_contact) < limit;
   const auto election =
       std::find_if(state.events.rbegin(), state.events.rend(),
                    [](const EventRecord& one) { return one.kind == "coordinator-elected"; });

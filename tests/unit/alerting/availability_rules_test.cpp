@@ -146,7 +146,8 @@ TEST_F(AvailabilityRulesTest, AFailedMasterIsMissedAfterAMinuteAndAStoppedOneAft
 
 TEST_F(AvailabilityRulesTest, AMasterThatIsAliveIsMissingWhileRaftDoesNotHearIt) {
   state.nodes["n2"].state = NodeState::Alive;
-  context.unheard_since["n2"] = now;
+  state.nodes["n2"].since = now;
+  context.unheard_since["n2"] = now - 5min;  // it was rebooting
   EXPECT_EQ(firing_after(59s), "");
   EXPECT_EQ(firing_after(1s), "MasterRedundancyLost");
   context.unheard_since["n2"] = now;

@@ -94,8 +94,7 @@ Status check_unclaimed(const ClusterState& state, const JoinRequest& request, No
   return {};
 }
 
-// `muster join` connects from another address than the advertised one only if that one gets no
-// answer, or is translated on the way.
+// `muster join` names the advertised address only if a connection from it has got no answer.
 Status check_source(const JoinRequest& request, const std::string& from) {
   if (request.address.empty() || request.address == from) return {};
   return fail(Code::InvalidArgument, "the masters cannot reach this machine at " +

@@ -178,9 +178,11 @@ Result<std::string> post_pinned(const PinnedPost& post, bool* proved) {
   if (parse_ip(post.from)) sources.push_back(post.from);
   sources.emplace_back();  // if there is no route from that address, the kernel chooses one
   std::string why;
+  PinnedPost sent = post;
   for (const std::string& source : sources) {
+    if (source.empty() && !post.fallback_body.empty()) sent.body = post.fallback_body;
     for (const HostAddress& address : *addresses) {
-      const PinnedAttempt attempt = attempt_post(post, address, source);
+      const PinnedAttempt attempt = attempt_post(sent, address, source);
       if (attempt.proved && proved != nullptr) *proved = true;
       if (attempt.connected) return answer_body(attempt, post.to);
       why = attempt.timed_out ? "Connection timed out" : attempt.outcome.error;

@@ -21,6 +21,7 @@ struct PinnedPost {
   // The numeric address of this machine that the other side shall see, if there is a way from it;
   // empty: any.
   std::string from{};
+  std::string fallback_body{};  // if not empty, it is sent when there is no way from `from`
 };
 
 // The body of a 200 answer. Fails with PermissionDenied when the other side is not who the pin

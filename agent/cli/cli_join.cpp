@@ -128,16 +128,16 @@ Result<std::string> ask_in_turn(const std::vector<Address>& masters, JoinArgumen
   bool heard_one = false;
   for (const Address& master : masters) {
     bool proved = false;
-    const identity::JoinRequest join{identity::text_of(token),
-                                     from.name,
-                                     request,
-                                     wall_now(),
-                                     from.dns_names,
-                                     checks_address ? from.advertise : ""};
+    identity::JoinRequest join{identity::text_of(token), from.name, request, wall_now(),
+                               from.dns_names};
+    const std::string body = identity::text_of(join);
+    // The masters check the address only if it gets no answer, because a router may translate it.
+    if (checks_address) join.address = from.advertise;
     const auto own = from.advertise.empty() ? address_towards(master) : from.advertise;
     auto answer = own.and_then([&](const std::string& source) {
       return identity::post_pinned(
-          {master, token.pin, "/v1/join", identity::text_of(join), wall_now(), source}, &proved);
+          {master, token.pin, "/v1/join", body, wall_now(), source, identity::text_of(join)},
+          &proved);
     });
     if (proved && answer) from.advertise = *own;
     if (proved && (answer || answer.error().code != Code::Unavailable)) return answer;

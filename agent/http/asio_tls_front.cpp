@@ -114,6 +114,16 @@ class AsioTlsFront::Impl {
     return tls_->own().name == identity::CertificateName{peer->cluster, peer->name, role};
   }
 
+  // A worker may never learn that its certificate was revoked, so a copy of its key must be useless
+  // on other machines.
+  static bool is_from_this_machine(const ConnectionPtr& connection, const Address& from) {
+    asio::error_code unknown;
+    const auto own = connection->socket.local_endpoint(unknown).address();
+    if (unknown) return false;
+    const auto peer = connection->socket.remote_endpoint(unknown).address();
+    return !unknown && (own == peer || is_loopback(from.host));
+  }
+
   void serve(const ConnectionPtr& connection, const Address& from) {
     std::vector<std::pair<std::string, std::string>> claims{
         {"X-Muster-Front", options_.server.secret}, {"X-Muster-Peer-Address", from.host}};
@@ -133,7 +143,7 @@ class AsioTlsFront::Impl {
       claims.emplace_back("X-Muster-Peer-Expires",
                           std::to_string(user->expires.time_since_epoch().count()));
     }
-    if (session != nullptr && is_this_node(session))
+    if (session != nullptr && is_this_node(session) && is_from_this_machine(connection, from))
       claims.emplace_back("X-Muster-Peer-Own-Node", "true");
     server_.serve(std::make_shared<FrontClient>(house_, connection, std::move(claims)));
   }

@@ -62,11 +62,12 @@ class NodeCase(SecuredCase):
 class Worker(NodeCase):
     joining = (("n2", "agent"), ("n3", "agent"))
 
-    def status_of(self, method, path, node="n2", certificate="n2"):
+    def status_of(self, method, path, node="n2", certificate="n2", source=""):
         context = ssl.create_default_context(cadata=self.authorities("n1"))
         identity = self.directory / certificate / "identity"
         context.load_cert_chain(identity / "node.pem", identity / "node.key")
-        connection = http.client.HTTPSConnection(self.address(node), harness.HTTP, context=context, timeout=20)
+        connection = http.client.HTTPSConnection(self.address(node), harness.HTTP, context=context, timeout=20,
+                                                 source_address=(source, 0))
         self.addCleanup(connection.close)
         connection.request(method, path)
         return connection.getresponse().status
@@ -117,6 +118,12 @@ class Worker(NodeCase):
         for node in ("n1", "n3"):
             for path in ("/v1/status", "/v1/nodes/n2/logs"):
                 self.assertIn(self.status_of("GET", path, node=node), refused, (node, path))
+
+    def test_a_copy_of_the_key_opens_nothing_from_another_address(self):
+        subprocess.run(["ip", "address", "add", "192.0.2.7/32", "dev", "lo"], check=True)
+        self.addCleanup(subprocess.run, ["ip", "address", "delete", "192.0.2.7/32", "dev", "lo"], check=True)
+        self.assertEqual(self.status_of("GET", "/v1/status"), 200)
+        self.assertEqual(self.status_of("GET", "/v1/status", source="192.0.2.7"), 401)
 
     def test_a_user_who_cannot_read_the_key_is_refused(self):
         with open(self.binary, "rb") as binary:  # the user may be unable to reach its directory

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdio>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -63,7 +64,7 @@ class DnsRelay {
   [[nodiscard]] bool answer_agent();  // false if the agent needs another relay
   void set_agent(Descriptor connection);
   [[nodiscard]] bool has_containers() const;
-  [[nodiscard]] bool has_socket_file() const;
+  [[nodiscard]] std::string socket_path() const;
 
   const DnsRelayOptions options_;
   Descriptor listener_;
@@ -175,14 +176,17 @@ bool DnsRelay::has_containers() const {
   return bridge ? bridge->up : bridge.error().code != Code::NotFound;
 }
 
-// Without the file, no agent can reach this relay, and the next agent needs to start another.
-bool DnsRelay::has_socket_file() const {
-  struct stat file {};
-  return ::fstat(socket_file_.get(), &file) != 0 || file.st_nlink != 0;
+// Changes when the file is deleted or moved. No agent can reach this relay then, and the next agent
+// needs to start another.
+std::string DnsRelay::socket_path() const {
+  std::error_code ignored;  // without /proc the path stays empty
+  return std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(socket_file_.get()),
+                                       ignored);
 }
 
 void DnsRelay::run() {
-  for (int idle = 0; idle < kIdleChecksMax && has_socket_file();) {
+  const std::string path = socket_path();
+  for (int idle = 0; idle < kIdleChecksMax && socket_path() == path;) {
     std::array<pollfd, 2> both{{{agent_.get(), POLLIN, 0}, {listener_.get(), POLLIN, 0}}};
     if (::poll(both.data(), both.size(), kIdleCheckMs) < 0) continue;
     if (both[0].revents != 0 && !answer_agent()) return;

@@ -76,6 +76,15 @@ class Network(ContainerNode):
         self.podman.run("rm", "--all", "--force", "--time", "0", check=True)
         self.wait(lambda: not self.relays() and "muster" not in self.nft("list", "tables"), "the relay to exit", 30)
 
+    def test_the_dns_relay_makes_way_when_the_data_directory_is_moved(self):
+        self.begin()
+        self.run_container()
+        self.assertTrue(self.relays())
+        self.cluster.kill_agent("n1")
+        data = self.cluster.nodes["n1"].data
+        self.addCleanup(data.rename(data.with_name("moved")).rename, data)
+        self.wait(lambda: not self.relays(), "the relay to exit", 30)
+
     def test_a_connection_ends_when_its_floating_ip_moves(self):
         self.begin(workers=2)
         address = f"{lan.NETWORK}60"

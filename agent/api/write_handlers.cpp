@@ -134,9 +134,10 @@ ApiResponse stop_workload(Request& request) {
   const auto outcome = request.propose(StopWorkload{request.name, keep});
   if (!outcome) return problem(outcome.error());
   // The outcome's own text is part of the replicated state, and so cannot be reworded.
-  const std::string deleted = "workload " + request.name +
-                              " is deleted, with its revisions; to stop a workload and keep it, "
-                              "use `muster scale NAME 0`";
+  const std::string deleted =
+      "workload " + request.name +
+      " is deleted, with its revisions; to stop replicas and keep their workload, "
+      "use `muster scale NAME 0`";
   return {200, std::string(kJsonType),
           results_json({keep ? outcome->text : deleted}, outcome->changed)};
 }

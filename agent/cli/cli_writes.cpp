@@ -34,7 +34,7 @@ void add_writes(CLI::App& app, Chosen& chosen) {
               [keep](const AgentClient& client, const std::string& path) {
                 return client.remove(path + (*keep ? "?keep" : ""));
               })
-      ->footer("To stop a workload and keep it, use `muster scale NAME 0`.")
+      ->footer("To stop replicas and keep their workload, use `muster scale NAME 0`.")
       ->add_flag("--keep", *keep, "delete the workload, and leave its systemd unit running");
   on_workload("restart", "Restart a workload's instances in batches, or run a finished job again",
               [](const AgentClient& client, const std::string& path) {

@@ -285,7 +285,8 @@ def size(figures, trials, _):
             figures.add(what, "MiB", mebibytes(cluster.nodes[name].agent.pid) - before[name], max=4)
         figures.add("HAProxy's worker, 10,000 servers", "MiB", worker())
         change_address(figures, trials, cluster)
-        fill(cluster, 0, 1001, 3, routed=True)
+        fill(cluster, 0, 1000, 3, routed=True)
+        fill(cluster, 1000, 1001, 3, routed=True, sticky="cookie")  # such a service needs a reload
         cluster.wait_for(lambda: harness.request(cluster.nodes["n3"].address, "GET", "/", port=80, timeout=5,
                                                  headers={"Host": "s1000.example"}).status == 503, "a reload", 60, 0.5)
         figures.add("HAProxy's worker, 3,000 servers", "MiB", worker())

@@ -181,7 +181,7 @@ std::vector<Candidate> candidates(const CursorContext& at, const std::string& la
 
 }  // namespace
 
-Exit complete(const CLI::App& app, Target target, const std::vector<std::string>& typed) {
+Exit complete(const CLI::App& app, const Target& target, const std::vector<std::string>& typed) {
   const std::string last = typed.empty() || typed.back() == "=" ? "" : typed.back();
   // The last word is incomplete, and so is no alias yet.
   std::vector<std::string> words =

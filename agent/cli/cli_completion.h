@@ -18,6 +18,6 @@ namespace muster::agent {
 // Prints the completions of the last element of `typed`, which may be empty. Each line has a
 // completion and, after a tab, its description. The line ":files" makes the shell complete file
 // names. Errors are not reported.
-Exit complete(const CLI::App& app, Target target, const std::vector<std::string>& typed);
+Exit complete(const CLI::App& app, const Target& target, const std::vector<std::string>& typed);
 
 }  // namespace muster::agent

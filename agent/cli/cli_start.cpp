@@ -8,7 +8,6 @@
 #include <system_error>
 
 #include <CLI/CLI.hpp>
-#include <malloc.h>
 #include <nlohmann/json.hpp>
 #include <stdlib.h>
 
@@ -23,6 +22,7 @@
 #include "agent/config/yaml_web_config.h"
 #include "agent/runtime/asio_runtime.h"
 #include "agent/runtime/asio_start.h"
+#include "agent/runtime/host/posix_heap_trim.h"
 #include "agent/runtime/host/sd_journal.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "agent/runtime/node_options.h"
@@ -126,13 +126,6 @@ int run_dev_agent(const AgentArguments& arguments) {
   return run();
 }
 
-// By default, glibc retains more free memory after each large allocation, up to 64 MiB per thread.
-// An agent runs for months, so the memory that one request needed should return to the system.
-void limit_retained_memory() {
-  constexpr int kKeptBytesMax = 256 << 10;   // per thread
-  mallopt(M_TRIM_THRESHOLD, kKeptBytesMax);  // NOLINT(concurrency-mt-unsafe): it has one thread
-}
-
 // Reports why the agent cannot start. Under systemd, logs it to the journal with error priority,
 // like the agent's other errors.
 int refuse_to_start(const Error& error) {
@@ -169,7 +162,7 @@ Result<Config> reload_agent_config(const AgentArguments& arguments) {
 
 // Runs the agent until it is asked to stop. Returns the exit status.
 int run_configured(const AgentArguments& arguments) {
-  limit_retained_memory();
+  limit_retained_memory(false);
   if (arguments.dev != arguments.config.empty()) {
     return static_cast<int>(complain(
         {Code::InvalidArgument, arguments.dev ? "--config and --dev exclude each other"

@@ -68,6 +68,8 @@ void AsioStorage::set(const SnapshotsConfig& snapshots, const LogsConfig& logs) 
 
 void AsioStorage::look_after(const std::shared_ptr<const View>& view) {
   may_trim_ = view->master == nullptr || !is_large_with_alerts(*view->master->state);
+  const bool is_large = view->master != nullptr && is_large_cluster(*view->master->state, 0);
+  if (std::exchange(is_large_master_, is_large) != is_large) limit_retained_memory(is_large);
   const Instant now = control_now();
   snapshots_.look(*view, now);
   if (test_started_at_ != kNever) {

@@ -63,8 +63,9 @@ class AsioStorage {
   // False while the cluster state is large: a trim locks the heap, and the control thread would
   // then wait for 0.1 s.
   std::atomic<bool> may_trim_ = false;
-  PosixHeapTrim regular_trim_;  // on disk_
-  PosixHeapTrim encoder_trim_;  // on encoder_
+  bool is_large_master_ = false;  // as last passed to limit_retained_memory()
+  PosixHeapTrim regular_trim_;    // on disk_
+  PosixHeapTrim encoder_trim_;    // on encoder_
   AsioWorker disk_{io_};
   AsioWorker encoder_{io_};
   AsioSnapshots snapshots_;  // declared after encoder_, on which it runs

@@ -1,7 +1,10 @@
 #include "base/model/instance_index.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+
+#include "base/error.h"
 
 namespace muster {
 namespace {
@@ -11,8 +14,15 @@ std::vector<const Placement*> listed(const ClusterState& state,
                                      std::string Placement::*by, const std::string& name) {
   std::vector<const Placement*> placements;
   if (const auto known = index.find(name); known != index.end()) {
-    for (const InstanceId instance : known->second)
-      placements.push_back(&state.placements.at(instance));
+    placements.reserve(known->second.size());
+    auto found = state.placements.end();
+    for (const InstanceId instance : known->second) {
+      // Instances that were placed together have consecutive numbers.
+      const bool is_next = found != state.placements.end() && found->first + 1 == instance;
+      found = is_next ? std::next(found) : state.placements.find(instance);
+      CHECK(found != state.placements.end() && found->first == instance);
+      placements.push_back(&found->second);
+    }
   }
   for (auto it = state.placements.lower_bound(state.instance_index.next);
        it != state.placements.end(); ++it) {

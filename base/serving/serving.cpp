@@ -26,14 +26,14 @@ bool is_wanted(const ClusterState& state, const WorkloadRecord& record) {
   if (!has_instances(spec) || spec.job || record.unmanaged ||
       spec.restart.when == RestartWhen::Never)
     return false;
-  const Placements placements = placements_of(state, spec.name);
   const auto has_succeeded = [](const Placement* placement) {
     return placement->status.phase == Phase::Done && !placement->status.failed;
   };
-  if (spec.restart.when != RestartWhen::Always && std::ranges::any_of(placements, has_succeeded))
+  if (spec.restart.when != RestartWhen::Always &&
+      std::ranges::any_of(placements_of(state, spec.name), has_succeeded))
     return false;
   if (!spec.on_every_node) return record.replicas() != 0;
-  return !placements.empty() || state.unplaceable.contains(spec.name);
+  return !placements_of(state, spec.name).empty() || state.unplaceable.contains(spec.name);
 }
 
 bool has_serving_instance(const ClusterState& state, const WorkloadSpec& spec) {

@@ -12,9 +12,8 @@ namespace {
 // A follower that gets a snapshot needs the entries behind it: for so many bytes of them the next
 // snapshot waits.
 constexpr std::size_t kHeldBytesMax = std::size_t{256} << 20;
-// A snapshot is due when the log since the last one is a quarter of its size, so that writing them
-// costs no more than five times what is written anyway; or when the log has so many thresholds.
-constexpr std::uint64_t kShare = 4;
+// A snapshot is due when the log since the last one has reached its size, so that writing them
+// costs no more than twice what is written anyway; or when the log has so many thresholds.
 constexpr std::uint64_t kThresholdsMax = 64;
 // Snapshots that average this rate cost next to nothing, so a log that grows slowly stays short.
 constexpr std::uint64_t kCheapBytesPerMs = 100;
@@ -85,7 +84,7 @@ void RaftEngine::want_snapshot() {
   const raft::Index fresh = applied_ - snapshot_.index;
   const std::uint64_t bytes = applied_bytes_ - snapshot_bytes_;
   const bool reached = fresh >= options_.snapshot_threshold || bytes >= kThresholdBytes;
-  const bool worthwhile = bytes * kShare >= snapshot_size_ ||
+  const bool worthwhile = bytes >= snapshot_size_ ||
                           (now_ms_ - snapshot_ms_) * kCheapBytesPerMs >= snapshot_size_ ||
                           fresh >= kThresholdsMax * options_.snapshot_threshold;
   const bool awaited = leading_ && !leading_->awaiting_snapshot.empty();

@@ -12,6 +12,18 @@
 
 namespace muster::agent {
 
+// By default, glibc retains more free memory after each large allocation, up to 64 MiB per thread.
+// An agent runs for months, so the memory that one request needed should return to the system. But
+// the master of a large cluster needs megabytes for each batch, and would spend a tenth of its CPU
+// time on page faults.
+inline void limit_retained_memory(bool is_large_master) {
+  const int kept = is_large_master ? 32 << 20 : 256 << 10;  // bytes per thread
+  // NOLINTBEGIN(concurrency-mt-unsafe): free() itself changes these two in any thread
+  mallopt(M_TRIM_THRESHOLD, kept);
+  mallopt(M_MMAP_THRESHOLD, kept / 2);
+  // NOLINTEND(concurrency-mt-unsafe)
+}
+
 class PosixHeapTrim {
  public:
   void run_if_due() {

@@ -53,6 +53,16 @@ void retransmit_promptly(tcp::socket& socket) {
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, name, &value, sizeof value);
 }
 
+void probe_when_idle(tcp::socket& socket) {
+  constexpr int kIdleSeconds = 60;
+  constexpr int kRepeatSeconds = 10;
+  asio::error_code ignored;
+  socket.set_option(asio::socket_base::keep_alive(true), ignored);
+  for (const auto& [name, value] :
+       {std::pair(TCP_KEEPIDLE, kIdleSeconds), std::pair(TCP_KEEPINTVL, kRepeatSeconds)})
+    ::setsockopt(socket.native_handle(), IPPROTO_TCP, name, &value, sizeof value);
+}
+
 // --- a connection ---
 Connection::Connection(tcp::socket accepted)
     : socket(std::move(accepted)), timer(socket.get_executor()) {}

@@ -37,6 +37,9 @@ void set_options(asio::ip::tcp::socket& socket,
 
 // After a short silence of the network, what was lost is sent again without exponential backoff.
 void retransmit_promptly(asio::ip::tcp::socket& socket);
+// Turns on TCP keepalives, so that an idle stream ends when its peer has lost power, and stays in
+// the tables of firewalls.
+void probe_when_idle(asio::ip::tcp::socket& socket);
 
 struct Connection {
   explicit Connection(asio::ip::tcp::socket accepted);

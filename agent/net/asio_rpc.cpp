@@ -263,6 +263,7 @@ class AsioRpc::Impl {
   void prepare(Stream& stream, identity::TlsEnd end) {
     set_options(stream.socket);
     retransmit_promptly(stream.socket);
+    probe_when_idle(stream.socket);
     const int descriptor = stream.socket.native_handle();
     keep_little_unsent(descriptor);
     if (tls_ == nullptr) {

@@ -106,6 +106,8 @@ class Agents {
     input_.async_read_some(asio::buffer(ignored_),
                            [this](const asio::error_code&, std::size_t) { io.stop(); });
     io.run();
+    // The kernel needs a while to close thousands of streams. No witness may get through meanwhile.
+    members_.reset();
   }
   void count(int change) {
     registered_ += change;
@@ -206,7 +208,8 @@ void Agent::sleep() {
 void Agent::carry_out(agent::SessionEffect effect) {
   if (const auto* order = get_if<agent::OpenStream>(&effect)) {
     return all_.when_in_turn([this, wanted = *order](Agents::Permit permit) {
-      if (!all_.take_work || session_.owns(wanted.stream)) open(wanted, std::move(permit));
+      if (!all_.take_work || !session_.master_on(wanted.stream).empty())
+        open(wanted, std::move(permit));
     });
   }
   if (const auto* order = get_if<agent::SendFrame>(&effect)) {

@@ -50,11 +50,13 @@ void Coordinator::on_stream_closed(StreamId stream, const NodeName& node) {
   if (!term_) return;
   if (term_->granting) term_->granting->on_closed(stream);
   term_->updates.on_closed(stream);
+  const AgentSession& agent = sessions_.all().at(stream);
+  // The node may have died before it could register on its standby stream.
+  if (sessions_.of_node(agent.node) == nullptr) term_->witnesses.on_closed(stream, agent.node);
   if (node.empty()) return;
-  evidence_.on_silent_since(node, sessions_.all().at(stream).last_heard);
+  evidence_.on_silent_since(node, agent.last_heard);
   verdicts_.on_closed(node);
   term_->drains.forget(node);
-  term_->witnesses.on_closed(stream, node);
 }
 
 void Coordinator::on_witness_report(StreamId stream, const rpc::WitnessReport& report,

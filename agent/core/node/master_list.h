@@ -37,6 +37,10 @@ class MasterList {
   void set_gossiped(const std::vector<rpc::MasterAddress>& masters,
                     const std::vector<rpc::MasterAddress>& ours = {});
   [[nodiscard]] std::optional<Address> address_of(const NodeName& name) const;
+  // The masters that the cluster reports, or else the configured ones.
+  [[nodiscard]] const std::vector<Entry>& current() const {
+    return reported_.empty() ? configured_ : reported_;
+  }
   [[nodiscard]] std::size_t size() const { return all_.size(); }
   [[nodiscard]] Entry take_next();  // round robin
 

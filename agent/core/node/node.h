@@ -218,6 +218,7 @@ class Node {
   void on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer, const rpc::Frame& frame,
                      Instant now);
   void on_hello(StreamId stream, const rpc::Hello& hello, Instant now);
+  [[nodiscard]] std::string why_revoked(StreamId stream) const;  // empty if it is not
   [[nodiscard]] std::string objection(StreamId stream, const rpc::Hello& hello) const;
   [[nodiscard]] const std::string& cluster_id() const;
   void on_coordinator_frame(const rpc::Frame& frame, Instant now);

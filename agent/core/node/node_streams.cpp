@@ -14,10 +14,9 @@ void Node::on(const StreamReached& event, Instant now) {
 }
 
 void Node::on(const StreamOpened& event, Instant now) {
-  const bool own = session_.owns(event.stream);
-  const NodeName expected = own       ? session_.peer()
-                            : master_ ? master_->peer_of(event.stream)
-                                      : NodeName();
+  NodeName expected = session_.master_on(event.stream);
+  const bool own = !expected.empty();
+  if (!own && master_) expected = master_->peer_of(event.stream);
   const std::string why = trust_.admit_master(event.stream, event.peer, expected);
   if (!why.empty()) {
     emit(Notice{Level::Error,
@@ -53,6 +52,8 @@ void Node::on(const StreamClosed& event, Instant now) {
     if (!coordinator.empty()) membership_.swim().hint_unreachable(coordinator, now);
     return;
   }
+  if (!session_.master_on(event.stream).empty())
+    return session_.on_closed(event.stream, event.why, now);
   if (accepted_.forget(event.stream)) {
     if (master_) master_->on_agent_closed(event.stream);
     return;
@@ -71,6 +72,8 @@ void Node::on(const FrameArrived& event, Instant now) {
     if (node_asked(read->path) == options_.info.name) emit(AnswerRead{event.stream, 0, *read});
     return;
   }
+  if (!session_.master_on(event.stream).empty())
+    return session_.on_frame(event.stream, event.frame, now);
   if (const auto* peer = accepted_.find(event.stream))
     return on_peer_frame(event.stream, *peer, event.frame, now);
   if (master_ && master_->owns(event.stream)) {
@@ -99,6 +102,9 @@ void Node::on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer,
   }
   if (!master_) return;
   if (holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame)) {
+    // The Hello may have been accepted before this master became the coordinator.
+    if (const std::string why = why_revoked(stream); !why.empty())
+      return end_stream(stream, why, now);
     if (const auto shown = trust_.peer_of(stream)) master_->on_certificate_shown(*shown, now);
   }
   if (const auto* renew = get_if<rpc::Renew>(&frame)) {
@@ -116,6 +122,14 @@ void Node::on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer,
     master_->on_consensus(*peer.name, peer.master_id, member ? member->meta().rpc : Address{},
                           message->message, now);
   }
+}
+
+// Only the coordinator is sure to know of a node that has just joined again. Pre: master_.
+std::string Node::why_revoked(StreamId stream) const {
+  const auto peer = master_->active() ? trust_.peer_of(stream) : std::nullopt;
+  if (!peer || !identity::was_revoked_unseen(master_->state(), *peer)) return {};
+  return "node " + peer->name +
+         " was revoked: move its configuration file and data directory away, and join it again";
 }
 
 // Why a peer is not talked to; empty: it is.
@@ -138,11 +152,7 @@ std::string Node::objection(StreamId stream, const rpc::Hello& hello) const {
            "): give it an empty data_dir, or the right masters";
   }
   if (!master_) return options_.info.name + " is not a master: check `masters`";
-  // Only the coordinator is sure to know of a node that has just joined again.
-  const auto peer = master_->active() ? trust_.peer_of(stream) : std::nullopt;
-  if (peer && identity::was_revoked_unseen(master_->state(), *peer))
-    return "node " + peer->name +
-           " was revoked: move its configuration file and data directory away, and join it again";
+  if (std::string why = why_revoked(stream); !why.empty()) return why;
   // Two lists could make two clusters. Once the masters were changed the lists mean nothing more,
   // nor do they between nodes that already belong to the same cluster.
   const bool listed_once =

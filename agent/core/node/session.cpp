@@ -11,6 +11,7 @@ Session::Session(SessionOptions options, std::vector<std::pair<NodeName, Address
       masters_(std::move(masters), rng),
       heartbeats_(options.heartbeat_interval, options.silence_max),
       rumors_(options.word_interval, options.word_interval_cap),
+      standbys_(ids, rng),
       hello_(std::move(hello)),
       ids_(ids),
       rng_(rng),
@@ -25,9 +26,16 @@ void Session::connect(NodeName name, Address to, Instant now) {
     deadline_ = connect_not_before_;
     return;
   }
+  is_trying_once_ = is_second_try_ = false;
+  if (const auto coordinator = standbys_.coordinator_after(lease().epoch())) {
+    const StandbyStreams::Answered standby = standbys_.take(coordinator->first);
+    state_ = State::Asking;
+    stream_ = standby.stream;
+    peer_ = standby.master;
+    return on_reply(standby.reply, now);
+  }
   state_ = State::Connecting;
   stream_ = ids_.next();
-  is_trying_once_ = is_second_try_ = false;
   peer_ = std::move(name);
   deadline_ = now + options_.connect_timeout;
   effects_.emplace_back(OpenStream{stream_, std::move(to), options_.is_master || wants_leases()});
@@ -84,6 +92,7 @@ void Session::on_reached(StreamId stream, Instant now) {
 }
 
 void Session::on_opened(StreamId stream, Instant now) {
+  if (!standbys_.master_on(stream).empty()) effects_.emplace_back(SendFrame{stream, hello_});
   if (!owns(stream) || (state_ != State::Connecting && state_ != State::Shaking)) return;
   state_ = State::Asking;
   masters_.on_reached(peer_);
@@ -97,6 +106,7 @@ void Session::note_unreached(const std::string& why, Instant now) {
 }
 
 void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
+  if (!standbys_.master_on(stream).empty()) standbys_.on_closed(stream, now);
   if (!owns(stream)) return;
   note_unreached(why, now);
   // A firewall or a VPN may have reset it. If the coordinator is gone, its host says so at once.
@@ -118,8 +128,11 @@ void Session::on_closed(StreamId stream, const std::string& why, Instant now) {
 }
 
 void Session::on_frame(StreamId stream, const rpc::Frame& frame, Instant now) {
+  const auto* reply = get_if<rpc::HelloReply>(&frame);
+  if (reply != nullptr && !standbys_.master_on(stream).empty())
+    return on_standby_reply(stream, *reply, now);
   if (!owns(stream)) return;
-  if (const auto* reply = get_if<rpc::HelloReply>(&frame)) return on_reply(*reply, now);
+  if (reply != nullptr) return on_reply(*reply, now);
   const auto* ack = get_if<rpc::HeartbeatAck>(&frame);
   if (ack != nullptr && state_ == State::Registered) on_ack(*ack, now);
 }
@@ -132,6 +145,32 @@ void Session::on_ack(const rpc::HeartbeatAck& ack, Instant now) {
   }
   rumors_.on_ack(ack.sequence);
   if (heartbeats_.on_ack(ack, now)) beat_now(now);
+  keep_standbys(now);
+}
+
+void Session::keep_standbys(Instant now) {
+  const Duration spread = 2 * heartbeats_.busy_allowance();
+  std::vector<MasterList::Entry> others;
+  if (spread != Duration{0}) others = masters_.current();
+  std::erase_if(others, [&](const MasterList::Entry& one) { return one.first == peer_; });
+  standbys_.keep(others, spread, now);
+  drain_standbys();
+}
+
+void Session::on_standby_reply(StreamId stream, const rpc::HelloReply& reply, Instant now) {
+  standbys_.on_reply(stream, reply, now);
+  drain_standbys();
+  const auto next = standbys_.coordinator_after(lease().epoch());
+  if (!next || (registered() && peer_ == next->first)) return;
+  const std::string why = "the coordinator is " + next->first;
+  if (stream_ != 0) effects_.emplace_back(CloseStream{stream_, why});
+  drop(why, now, now);
+  connect(next->first, next->second, now);
+}
+
+void Session::drain_standbys() {
+  for (StandbyStreams::Effect& effect : standbys_.take_effects())
+    std::visit([&](auto& order) { effects_.emplace_back(std::move(order)); }, effect);
 }
 
 void Session::on_reply(const rpc::HelloReply& reply, Instant now) {
@@ -233,7 +272,16 @@ bool Session::send(rpc::Frame frame) {
   return true;
 }
 
+// Standby streams are opened only while there is a coordinator, so they never delay the search.
+Instant Session::deadline() const {
+  return registered() ? std::min(deadline_, standbys_.deadline()) : deadline_;
+}
+
 void Session::tick(Instant now) {
+  if (registered()) {
+    standbys_.tick(now);
+    drain_standbys();
+  }
   if (now < deadline_) return;
   switch (state_) {
     case State::Idle: return connect_next(now);

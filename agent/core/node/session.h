@@ -4,6 +4,7 @@
 // is; a master that does not know keeps the stream and answers again when it does. Registered, it
 // sends heartbeats; a broken or silent stream restarts the search. In a large cluster, the
 // coordinator asks agents without leases to send fewer heartbeats, and to wait before that search.
+// Those agents also keep standby streams to the other masters.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include "agent/core/node/heartbeats.h"
 #include "agent/core/node/leader_rumors.h"
 #include "agent/core/node/master_list.h"
+#include "agent/core/node/standby_streams.h"
 #include "agent/core/streams.h"
 #include "base/model/rpc.h"
 #include "base/rng.h"
@@ -76,6 +78,10 @@ class Session {
           rpc::Hello hello, StreamIds& ids, Rng& rng, Instant now);
 
   [[nodiscard]] bool owns(StreamId stream) const { return stream != 0 && stream == stream_; }
+  // The master at the other end of the current stream or of a standby stream; otherwise empty.
+  [[nodiscard]] NodeName master_on(StreamId stream) const {
+    return owns(stream) ? peer_ : standbys_.master_on(stream);
+  }
   // The host at the other end is there; the handshake is still to come.
   void on_reached(StreamId stream, Instant now);
   void on_opened(StreamId stream, Instant now);
@@ -128,7 +134,7 @@ class Session {
   bool send(rpc::Frame frame);
 
   void tick(Instant now);
-  [[nodiscard]] Instant deadline() const { return deadline_; }
+  [[nodiscard]] Instant deadline() const;
   [[nodiscard]] std::vector<SessionEffect> take_effects();
 
   [[nodiscard]] bool registered() const { return state_ == State::Registered; }
@@ -163,6 +169,9 @@ class Session {
   void lose_registration(const std::string& why, Instant now);
   void note_unreached(const std::string& why, Instant now);
   void on_reply(const rpc::HelloReply& reply, Instant now);
+  void keep_standbys(Instant now);
+  void on_standby_reply(StreamId stream, const rpc::HelloReply& reply, Instant now);
+  void drain_standbys();
   // `foreign`: whoever says it belongs to another cluster.
   void on_refusal(const std::string& why, bool foreign, Instant now);
 
@@ -170,6 +179,7 @@ class Session {
   MasterList masters_;
   Heartbeats heartbeats_;
   LeaderRumors rumors_;
+  StandbyStreams standbys_;
   bool is_trying_once_ = false;  // the last stream was for a master of try_once()
   bool is_second_try_ = false;   // of the coordinator whose stream has broken
   rpc::Hello hello_;

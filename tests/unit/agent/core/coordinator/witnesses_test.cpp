@@ -115,6 +115,28 @@ TEST_F(WitnessesTest, ANodeWithoutPowerStaysFailedAlthoughItsStreamIsOpen) {
   EXPECT_EQ(state.nodes.at("n7").state, NodeState::Alive);
 }
 
+TEST_F(WitnessesTest, ANodeThatIsKilledBeforeItRegistersOnItsStandbyStreamFails) {
+  form(20);
+  beating.erase(7);
+  coordinator.on_closed(7);
+  coordinator.on_agent(107, "n7", now);
+  pass(1s);
+  ASSERT_TRUE(verdicts.empty());
+  dead.insert("n7");
+  coordinator.on_closed(107);
+  pass(900ms);
+  ASSERT_EQ(verdicts.size(), 1U);
+  EXPECT_EQ(verdicts[0].at(0).node, "n7");
+}
+
+TEST_F(WitnessesTest, TheEndOfASecondStreamOfARegisteredNodeOpensNoCase) {
+  form(20);
+  coordinator.on_agent(107, "n7", now);
+  coordinator.on_closed(107);
+  pass(1s);
+  EXPECT_TRUE(requests.empty());
+}
+
 TEST_F(WitnessesTest, OneWitnessThatReachesTheNodeEndsTheCase) {
   form(20);
   reaches = [](StreamId witness, const rpc::WitnessTarget& target) {

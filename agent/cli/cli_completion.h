@@ -9,7 +9,7 @@
 
 #include "agent/cli/cli_client.h"
 
-namespace CLI {
+namespace CLI {  // NOLINT(readability-identifier-naming): the namespace of CLI11
 class App;
 }
 

@@ -12,6 +12,20 @@ find_nomad() {
   export MUSTER_NOMAD
 }
 
+# An optimized build of the last release, in build/last-release.
+build_last_release() {
+  local commit=6bab80fa tree=build/last-release/source # 0.11
+  if [[ ! -f build/last-release/$commit ]]; then
+    git cat-file -e "$commit" || die "this clone has no history back to $commit"
+    rm -rf build/last-release
+    mkdir -p "$tree"
+    git archive "$commit" | tar -x -C "$tree"
+    (cd "$tree" && ./run build release muster muster-hello muster-load) || die "$commit was not built: see above"
+    cp "$tree"/build/release/muster{,-hello,-load} build/last-release
+    touch "build/last-release/$commit"
+  fi
+}
+
 # What one of the benchmarks needs besides the usual packages.
 bench_packages() {
   case $1 in
@@ -41,6 +55,10 @@ bench() {
   fi
   build release muster muster-hello muster-load
   [[ ${1:-} != masters && ${1:-} != config ]] || build_grpc_load
+  if [[ ${1:-} == last-release ]]; then
+    build_last_release
+    exec /usr/bin/python3 -B tests/bench/last_release.py build/last-release build/release "${@:2}"
+  fi
   [[ ${1:-} != nomad ]] || find_nomad
   [[ ${1:-} != availability || " $* " == *" --no-peers "* ]] || find_nomad
   [[ ${1:-} != config ]] || build release bench_template

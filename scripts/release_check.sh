@@ -9,6 +9,7 @@ release_suites() {
     echo "$name test-$name"
   done
   echo "limits bench limits"
+  echo "cpu bench last-release"
   echo "torture torture"
   echo "fleet fleet --nodes 200 --minutes 11"
   echo "churn fleet --only churn"

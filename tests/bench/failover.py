@@ -16,10 +16,12 @@ import collections
 import contextlib
 import functools
 import itertools
+import os
 import pathlib
 import random
 import shutil
 import signal
+import subprocess
 import sys
 import time
 
@@ -28,12 +30,15 @@ import lan
 import pacemaker
 import postgresql
 import vrrp
+from peers import BOUND, steady
 
 sys.path.append(str(harness.ROOT / "tests/systemd"))
 import machines  # noqa: E402
 
 LIMIT = 20.0
 SETTINGS = "failover: {flaps: 0, brake_percent: 100}\n"
+TUNED_LEASE, TUNED_ADVERTISEMENTS = "1s", 0.1  # the shortest lease that is accepted; seconds
+BUSY_LOOPS_PER_CORE, BUSY_SECONDS_PER_TRIAL = 16, 12
 ON_WORKERS = ["role == worker"]
 Copy = collections.namedtuple("Copy", "start stop node file")  # as stamps.py writes them
 
@@ -88,8 +93,8 @@ def any_moment(period):
 
 
 # --- replicated work ---------------------------------------------------------------------------------------------
-def watch(cluster, known, wanted, started_at):
-    """Waits for `wanted` new processes of web; (started, ready) of the last, in seconds."""
+def watch(cluster, known, wanted, started_at, workload="web"):
+    """Waits for `wanted` new processes of the workload; (started, ready) of the last, in seconds."""
     started, ready, found = None, None, {}
     deadline = started_at + LIMIT
     while time.monotonic() < deadline:
@@ -97,7 +102,7 @@ def watch(cluster, known, wanted, started_at):
             # Only ids that were not there before: reading all of /proc would disturb the agents.
             for pid in harness.pids() - known:
                 name, process = harness.process_of(pid) or ("", None)
-                if name == cluster.name and process.workload == "web" and \
+                if name == cluster.name and process.workload == workload and \
                         str(cluster.hello) in process.command:
                     found.setdefault(process.group, process)
             if len(found) == wanted:
@@ -107,7 +112,7 @@ def watch(cluster, known, wanted, started_at):
             if not waiting:
                 ready = time.monotonic() - started_at
                 return started, ready
-        harness.pause(0.002)
+        harness.pause(max(0.002, (time.monotonic() - started_at) / 500))
     raise harness.Failure(f"{len(found)} of {wanted} replacements within {LIMIT:g} s\n"
                           + cluster.summary() + cluster.tail())
 
@@ -200,9 +205,9 @@ def address_trial(cluster, ip, strike, mend):
     return asker.unanswered(), asker.doubled()
 
 
-def keepalived(cluster):
+def keepalived(cluster, interval=1):
     """(its name, its address, its period, strike, mend)"""
-    peer = vrrp.Keepalived(cluster)
+    peer = vrrp.Keepalived(cluster, interval)
 
     def strike(fault, name):
         return peer.drain(name) if fault == "drained" else befall(cluster, fault, name)
@@ -210,15 +215,28 @@ def keepalived(cluster):
     def mend(fault, name):
         power(cluster, fault, name)
         peer.restore(name, fault)
-    return "keepalived", peer.address, 1.0, strike, mend
+    return "keepalived", peer.address, interval, strike, mend
 
 
-def address(figures, trials, say, bed=bed, peers=(keepalived,)):
+def false_failovers(systems, seconds):
+    """Keeps all cores busy, and injects no fault. Returns the Asker of each system's address, by the system's name."""
+    with contextlib.ExitStack() as stack:
+        for _ in range(BUSY_LOOPS_PER_CORE * len(os.sched_getaffinity(0))):
+            # With autogroups, the scheduler would treat the loops of one session as a single process.
+            loop = stack.enter_context(subprocess.Popen([*BOUND, "sh", "-c", "while :; do :; done"],
+                                                        start_new_session=True))
+            stack.callback(loop.kill)
+        askers = {name: stack.enter_context(lan.Asker(ip)) for name, ip, *_ in systems}
+        steady(seconds)
+    return askers
+
+
+def address(figures, trials, say, bed=bed, peers=(keepalived,), lease=None):
     """Of two copies, one has it; so it is with keepalived, whose turn comes after each of muster's."""
-    ip = f"{lan.NETWORK}50"
+    ip, tuned = f"{lan.NETWORK}50", "tuned_" if lease else ""
     with bed() as cluster:
         cluster.start().wait_whole(30)
-        cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=ON_WORKERS,
+        cluster.apply(cluster.spec("web", replicas=2, port=8080, constraints=ON_WORKERS, lease=lease,
                                    floatingAddress={"ip": f"{ip}/24", "interface": "eth0"}))
         cluster.wait_whole(30)
         systems = (("address", ip, 0.2, functools.partial(befall, cluster), functools.partial(recover, cluster)),
@@ -229,10 +247,13 @@ def address(figures, trials, say, bed=bed, peers=(keepalived,)):
                 gap, doubled = address_trial(cluster, its, functools.partial(strike, fault),
                                              functools.partial(mend, fault))
                 ours = name == "address"
-                figures.add(f"{name}_{fault}_unanswered", "s", gap,
+                figures.add(f"{tuned}{name}_{fault}_unanswered", "s", gap,
                             **({"p99": 1.2 if fault == "drained" else 3.0} if ours else {}))
-                figures.add(f"{name}_answered_by_two", "times", doubled, **({"max": 0} if ours else {}))
+                figures.add(f"{tuned}{name}_answered_by_two", "times", doubled, **({"max": 0} if ours else {}))
                 say(f"{name} {fault} {number + 1}/{trials}: unanswered {gap:.3f} answered by two {doubled}")
+        for name, asker in false_failovers(systems, BUSY_SECONDS_PER_TRIAL * trials).items() if tuned else ():
+            figures.add(f"tuned_{name}_busy_holder_changes", "times", len(asker.holders()) - 1)
+            figures.add(f"tuned_{name}_busy_answered_by_two", "times", asker.doubled())
 
 
 # --- PostgreSQL --------------------------------------------------------------------------------------------------
@@ -266,6 +287,8 @@ MODES = {
                                      whom=the_coordinator, role="master"),
     "exclusive": exclusive,
     "address": address,
+    "address-tuned": functools.partial(address, lease=TUNED_LEASE,
+                                       peers=[functools.partial(keepalived, interval=TUNED_ADVERTISEMENTS)]),
     "postgresql": database,
     "pacemaker": functools.partial(pacemaker.compare, bed),
 }

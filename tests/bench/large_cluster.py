@@ -1,4 +1,6 @@
-"""./run bench scale: three real masters, thousands of light agents, and two real workers with exclusive workloads.
+"""./run bench scale: three real masters, thousands of light agents, and three real workers.
+
+One worker runs exclusive workloads. The other two hold no lease, and one of them is killed in each failover.
 
 A light agent (muster-load) has its own TLS stream. It registers, sends heartbeats and reports its assigned
 instances as ready, but runs no process. All light agents of one muster-load process answer gossip from one
@@ -15,6 +17,7 @@ import time
 
 import cluster as harness
 import cpu_quota
+import failover
 import idle as usage
 import peers
 
@@ -22,7 +25,9 @@ INSTANCES_PER_AGENT = 20
 REPLICAS = 1000  # per workload
 LEASES = (2, 4, 8, 16, 32)  # seconds; one exclusive workload for each
 LOST_PERCENT = 45  # this share of the light agents runs in a second process, which is killed at the end
+LEASE_HOLDER = "n4"
 IDLE = 15.0
+REST_PER_AGENT = 0.008  # seconds
 CAP = 120.0
 
 
@@ -31,10 +36,12 @@ class Bed:
 
     def __init__(self, agents, quota):
         self.agents, self.quota = agents, quota
-        self.cluster = peers.SecuredCluster(agents, workers=2)
+        self.cluster = peers.SecuredCluster(agents, workers=3)
         self.lost = agents * LOST_PERCENT // 100
         self.loads = []
         self.first_term = 0
+        self.web = None  # the workload that is moved by the next failover
+        self.killed_workers = []
 
     def __enter__(self):
         return self
@@ -82,7 +89,9 @@ class Bed:
         raise harness.Failure(f"the agents did not register within {CAP:g} s\n{self.cluster.tail()}")
 
     def apply(self, specs):
-        body = "\n---\n".join(map(json.dumps, specs))
+        self.apply_text("\n---\n".join(map(json.dumps, specs)))
+
+    def apply_text(self, body):
         status, answer = self.cluster.request(self.coordinator().name, "POST", "/v1/workloads", body, CAP)
         if status != 200:
             raise harness.Failure(f"apply: {status} {answer[:300]!r}")
@@ -96,9 +105,9 @@ class Bed:
         return self.cluster.get(path, self.coordinator().name, 10)
 
     def failures(self):
-        """Counts the recent node-failed events of nodes that are not masters."""
-        masters = {f"node/{node.name}" for node in self.cluster.masters()}
-        return sum(one["kind"] == "node-failed" and one["subject"] not in masters
+        """Counts the recent node-failed events of nodes that were never killed."""
+        killed = {f"node/{name}" for name in (*self.killed_workers, *(node.name for node in self.cluster.masters()))}
+        return sum(one["kind"] == "node-failed" and one["subject"] not in killed
                    for one in self.read("/v1/events")["events"])
 
     def placed(self):
@@ -115,6 +124,29 @@ class Bed:
         for node in self.cluster.masters() if self.quota else ():
             self.quota.hold(node.name, node.agent.pid)
 
+    def start_web(self):
+        """Applies a workload with one instance. Each failover has a new one, so that no brake counts earlier moves."""
+        if self.web:
+            self.cluster.request(self.coordinator().name, "DELETE", f"/v1/workloads/{self.web}", timeout=CAP)
+            self.wait(lambda: not self.cluster.processes(self.web), f"{self.web} to end")
+        self.web = f"web-{len(self.killed_workers)}"
+        self.apply_text(self.cluster.spec(self.web, 1, constraints=["role == worker", f"node != {LEASE_HOLDER}"]))
+        self.wait(self.is_converged, self.web)
+
+    def kill_worker(self):
+        """Kills the node of the web instance. Returns the seconds until it is ready on the other worker, or inf."""
+        self.killed_workers.append(self.cluster.processes(self.web)[0].node)
+        known = harness.pids()
+        killed, _ = self.cluster.kill_node(self.killed_workers[-1])
+        try:
+            return failover.watch(self.cluster, known, 1, killed, self.web)[1]
+        except harness.Failure:
+            return math.inf
+
+    def rest(self):
+        """Gives agents that have just registered the time to open their standby streams."""
+        peers.steady(max(IDLE / 3, self.agents * REST_PER_AGENT))
+
     def exclusive_processes(self):
         return {lease: {one.group for one in self.cluster.processes(f"lease-{lease}")} for lease in LEASES}
 
@@ -130,20 +162,24 @@ def deploy(bed, add):
     bed.start_light_agents()
     add("all agents are registered", "s", bed.registered_after(began))
     bed.apply({"name": f"lease-{lease}", "command": ["/bin/sleep", "1h"], "exclusive": True, "lease": f"{lease}s",
-               "constraints": ["role == worker"]} for lease in LEASES)
-    bed.wait(bed.is_converged, "the exclusive workloads")
+               "constraints": [f"node == {LEASE_HOLDER}"]} for lease in LEASES)
+    bed.start_web()
+    bed.rest()
     pid, began = bed.coordinator().agent.pid, time.monotonic()
     before = usage.processor_seconds(pid)
     bed.apply({"name": f"app-{i}", "command": ["/bin/app"], "replicas": REPLICAS, "constraints": ["role == light"],
                "resources": {"cpu": "100m", "memory": "256MiB"}}
               for i in range(bed.agents * INSTANCES_PER_AGENT // REPLICAS))
+    bed.wait(lambda: bed.placed() >= bed.agents * INSTANCES_PER_AGENT / 10, "a tenth of the instances", 0.1)
+    add("a worker dies during the deployment", "s", bed.kill_worker(), max=1)
+    bed.start(bed.killed_workers[-1])
     bed.wait(bed.is_converged, "all instances")
     add("all instances are ready", "s", time.monotonic() - began, max=20)
     add("the coordinator's CPU for that", "s", usage.processor_seconds(pid) - before)
 
 
 def watch_idle(bed, add):
-    peers.steady(IDLE / 3)
+    bed.rest()
     node = bed.coordinator()
     before = usage.processor_seconds(node.agent.pid)
     peers.steady(IDLE)
@@ -153,13 +189,24 @@ def watch_idle(bed, add):
     add("longest delay of its loop, at most", "s", bed.longest_delay(node), max=0.1)
 
 
+def lose_worker(bed, add):
+    bed.start_web()
+    peers.steady(IDLE / 3)
+    add("a worker dies in the quiet cluster", "s", bed.kill_worker(), max=1)
+    bed.start(bed.killed_workers[-1])
+    bed.wait(bed.is_converged, "the worker to return")
+
+
 def lose_masters(bed, add):
+    bed.start_web()
     cluster, victim = bed.cluster, bed.coordinator().name
     before, term = bed.exclusive_processes(), bed.term()
     add("elections until then", "terms", term - bed.first_term, max=0)
     killed, _ = cluster.kill_node(victim)
+    peers.steady(killed + 2 - time.monotonic())
+    add("a worker dies 2 s after the coordinator", "s", bed.kill_worker(), max=3)
     add("coordinator killed: all registered", "s", bed.registered_after(killed), max=8)
-    bed.start(victim)
+    bed.start(victim, bed.killed_workers[-1])
     bed.wait(bed.is_converged, "the cluster to recover")
     after = bed.exclusive_processes()
     kept = [lease for lease in LEASES if before[lease] and before[lease] == after[lease]]
@@ -175,7 +222,7 @@ def lose_masters(bed, add):
 
 def lose_nodes(bed, add):
     before, term, began = bed.placed(), bed.term(), time.monotonic()
-    bed.loads[-1].kill()
+    bed.loads[-1].stdin.close()  # it exits at once, without a word to the cluster
     bed.wait(lambda: bed.read("/v1/brake")["engaged"], "the brake", 0.1)
     add(f"{LOST_PERCENT} % killed: the brake is engaged", "s", time.monotonic() - began)
     add(f"{LOST_PERCENT} % killed: moved before the brake", "%",
@@ -205,9 +252,9 @@ def measure(agents, share, figures, trials, say):
         with Bed(agents, share and cpu_quota.CpuQuota(share)) as bed:
             bed.start()
             bed.coordinator()
-            for act in (deploy, watch_idle, lose_masters, lose_nodes):
+            for act in (deploy, lose_worker, watch_idle, lose_masters, lose_nodes) if agents else (lose_worker,):
                 act(bed, add)
 
 
-MODES = {str(agents): functools.partial(measure, agents, None) for agents in (500, 2000, 5000)}
+MODES = {str(agents): functools.partial(measure, agents, None) for agents in (0, 500, 2000, 5000)}
 MODES["2000-quota"] = functools.partial(measure, 2000, 1 / 3)

@@ -1,4 +1,4 @@
-"""Runs keepalived on two extra hosts of a Lan, with one advertisement a second, for comparison with muster."""
+"""Runs keepalived on two extra hosts of a Lan, for comparison with muster."""
 import shutil
 import signal
 import subprocess
@@ -14,7 +14,7 @@ CONFIGURATION = f"""vrrp_instance bench {{
   interface eth0
   virtual_router_id 70
   priority 100
-  advert_int 1
+  TIMING
   virtual_ipaddress {{
     {ADDRESS}/24
   }}
@@ -26,11 +26,13 @@ class Keepalived:
     """keepalived on the hosts k1 and k2. Its processes are killed when the Lan closes."""
     address = ADDRESS
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, interval=1):
+        """`interval` is the time between advertisements, in seconds. Only VRRP version 3 allows less than one."""
         if not shutil.which("keepalived"):
             raise harness.Broken("keepalived is not there: ./run bench failover installs it")
         self.cluster, self.processes = cluster, {}
-        (cluster.directory / "keepalived.conf").write_text(CONFIGURATION)
+        timing = f"advert_int {interval}" + ("\n  version 3" if interval < 1 else "")
+        (cluster.directory / "keepalived.conf").write_text(CONFIGURATION.replace("TIMING", timing))
         for name in ("k1", "k2"):
             cluster.add_host(name)
         self.start("k1")

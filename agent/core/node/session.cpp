@@ -32,7 +32,10 @@ void Session::connect(NodeName name, Address to, Instant now) {
     state_ = State::Asking;
     stream_ = standby.stream;
     peer_ = standby.master;
-    return on_reply(standby.reply, now);
+    on_reply(standby.reply, now);
+    // This may be a tick, and the first heartbeat must follow the Register in a later one.
+    deadline_ = std::max(deadline_, now + std::chrono::milliseconds(1));
+    return;
   }
   state_ = State::Connecting;
   stream_ = ids_.next();

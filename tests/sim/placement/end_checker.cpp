@@ -96,13 +96,18 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
 
 void EndChecker::on_answer(const rpc::HeartbeatAck& ack, const Host& holder, Instant asked,
                            Instant now) {
+  // A member gives its lease back when its process ends, so what was asked for before its present
+  // process started is void. A partition may have delayed that request until now.
+  std::map<InstanceId, Instant> started;
+  for (const auto& [pid, process] : holder.processes) {
+    if (!process.exclusive) started[process.instance] = process.started;
+  }
   for (const rpc::LeaseAnswer& answer : ack.leases) {
-    // A heartbeat that a partition has delayed may ask for a member that has ended since.
-    const bool is_obsolete = std::ranges::any_of(holder.processes, [&](const auto& entry) {
-      const Process& process = entry.second;
-      return process.instance == answer.instance && !process.exclusive && process.started > asked;
-    });
-    if (answer.refusal.empty() && !is_obsolete) granted_[answer.instance][now] = asked;
+    const Instant valid_from = started[answer.instance];
+    for (auto& [granted_at, asked_at] : granted_[answer.instance]) {
+      if (asked_at < valid_from) asked_at = Instant::min();
+    }
+    if (answer.refusal.empty() && asked >= valid_from) granted_[answer.instance][now] = asked;
   }
 }
 

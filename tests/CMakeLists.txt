@@ -144,7 +144,11 @@ endforeach()
 # Those that begin with one master, as `muster init` does.
 muster_sim_test(consensus.one --mode consensus --masters 1 --seeds 1..100)
 muster_sim_test(leases --mode leases --seeds 1..100 --seconds 60)
-muster_sim_test(leases.without_margin --mode leases --seeds 1..200 --seconds 60 --without-margin --until-violation)
+# A member's process restarts during a partition, and the coordinator then learns that it gave its lease back.
+muster_sim_seeds(leases SEEDS 3892)
+# The margin matters only while a holder's agent is frozen. With all faults, one seed in 500 shows that.
+muster_sim_test(leases.without_margin --mode leases --seeds 1..200 --seconds 60 --faults freeze --without-margin
+                --until-violation)
 muster_sim_test(leases.thaw_unconfirmed --mode leases --seeds 1..200 --seconds 60 --thaw-unconfirmed --until-violation)
 set_tests_properties(sim.leases.without_margin PROPERTIES PASS_REGULAR_EXPRESSION "VIOLATION[^\n]*never two")
 set_tests_properties(sim.leases.thaw_unconfirmed

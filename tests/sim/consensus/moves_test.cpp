@@ -107,7 +107,7 @@ TEST_F(MovedMasters, TheOnlyMasterDoesNotMoveByItself) {
   world->start("n1");
   world->run_for(30s);
   EXPECT_EQ(world->node("n1").master()->state().masters.at("n1").rpc, recorded);
-  EXPECT_EQ(world->view("n2")->coordinator, "");
+  EXPECT_FALSE(world->view("n2")->registered);
 }
 
 // To n1, n3 could be a clone whose original has a quorum with n2 behind a partition.

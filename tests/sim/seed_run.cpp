@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/instance_index.h"
 #include "everything.h"
 #include "tests/sim/alerts/alerts_mode.h"
 #include "tests/sim/config/config_mode.h"
@@ -275,6 +276,20 @@ class SeedRun {
       if (record.roll.pause == Pause::Failed)
         world_->write(leader, SteerRollout{name, RolloutOrder::Resume});
       if (record.failed_release) world_->write(leader, Acknowledge{.workload = name, .node = {}});
+      // A drain does not hand over to a standby whose promotion has failed, unless it is repeated.
+      const Placements members = placements_of(state, name);
+      const auto active = std::ranges::find_if(members, &Placement::active);
+      const auto may_take_over = [](const Placement* one) {
+        return !one->active && one->failed_promotions == 0;
+      };
+      if (active == members.end() || members.size() < 2 ||
+          std::ranges::any_of(members, may_take_over))
+        continue;
+      const auto node = state.nodes.find((*active)->node);
+      if (node != state.nodes.end() && node->second.maintenance == Maintenance::Draining) {
+        world_->write(leader,
+                      MaintainNode{node->first, Maintenance::Draining, std::chrono::seconds(5)});
+      }
     }
   }
 

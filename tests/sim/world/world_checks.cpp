@@ -153,17 +153,19 @@ std::string World::masters_disagreement() const {
     if (workload.spec.group && std::none_of(running.begin(), running.end(), promoted)) {
       return "no member of " + name + " is active";
     }
-    if (workload.roll.open()) {
+    const auto details = [&, &name = name] {
       const auto waits = node(leader).master()->view().waits;
-      return "revision " + std::to_string(workload.revision) + " of " + name + " is " +
-             std::string(to_text(state_of(workload.roll))) +
-             (waits && waits->contains(name) ? ": " + waits->at(name) : "") +
+      return (waits && waits->contains(name) ? ": " + waits->at(name) : "") +
              copies_text(state, name);
+    };
+    if (workload.roll.open()) {
+      return "revision " + std::to_string(workload.revision) + " of " + name + " is " +
+             std::string(to_text(state_of(workload.roll))) + details();
     }
     const std::uint32_t wanted = failover::wanted_copies(state, workload);
     if (ready == wanted) continue;
     return std::to_string(ready) + " of " + std::to_string(wanted) + " copies of " + name +
-           " are ready";
+           " are ready" + details();
   }
   return {};
 }

@@ -174,7 +174,10 @@ class Week:
             if len(record.get("setbacks") or ()) >= 10:
                 self.fleet.ask("POST", f"/v1/nodes/{record['name']}/acknowledge")
         try:
-            self.fleet.until("every alert to resolve", lambda: summarize(self.alert_log.unresolved(time.time())))
+            # After repeated outages, a workload must serve for up to two minutes until it counts as recovered.
+            is_down = any(one.name == "WorkloadDown" for one in self.alert_log.unresolved(time.time()))
+            self.fleet.until("every alert to resolve", lambda: summarize(self.alert_log.unresolved(time.time())),
+                             longer=120 * is_down)
         except Stuck as stuck:
             self.verdicts.add("alerts", [str(stuck)])
             for alert in self.alert_log.unresolved(time.time()):

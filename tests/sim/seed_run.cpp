@@ -293,6 +293,15 @@ class SeedRun {
     }
   }
 
+  // Hooks go on failing, so an open rollout may still fail. disagreement() does not see that of a
+  // workload that is unplaceable for the moment.
+  [[nodiscard]] bool may_need_operator() const {
+    const NodeName leader = options_.mode == Mode::Leases ? world_->coordinator() : "";
+    return !leader.empty() &&
+           std::ranges::any_of(world_->node(leader).master()->state().workloads,
+                               [](const auto& entry) { return entry.second.roll.open(); });
+  }
+
   void converge(Instant calm, Instant end) {
     const Duration bound = membership_bounds({}, report_.nodes).down;
     const bool in_steps = options_.mode == Mode::Config || options_.mode == Mode::Rollouts;
@@ -301,7 +310,8 @@ class SeedRun {
     if (in_steps && !go_on(calm + std::chrono::seconds(5))) return;
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
-    while (!differ.empty() && world_->now() - calm < (apart.empty() ? rest : bound)) {
+    while ((!differ.empty() || may_need_operator()) &&
+           world_->now() - calm < (apart.empty() ? rest : bound)) {
       // To compare every table with every other costs the square of their number.
       const auto slices = static_cast<Duration::rep>(1 + report_.nodes / 16);
       if (!go_on(world_->now() + kSlice * slices)) return;

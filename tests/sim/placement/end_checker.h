@@ -21,8 +21,8 @@ class EndChecker {
   // Called when a coordinator sends `ack`. `asked` is when the heartbeat was sent; a lease counts
   // from that time.
   void on_answer(const rpc::HeartbeatAck& ack, const Host& holder, Instant asked, Instant now);
-  // Takes the state of any master and that master's current clocks. Returns the violations among
-  // the changes since the newest state that was passed before.
+  // Takes the state of any master and its coordinator's current clocks. Returns the violations
+  // among the changes since the newest state that was passed before.
   [[nodiscard]] std::vector<std::string> on_state(const ClusterState& state,
                                                   const WallAnchor& clock);
   // Describes the violation, or returns an empty string if stopping this process is justified.
@@ -42,8 +42,8 @@ class EndChecker {
   std::map<InstanceId, Instant> unwanted_;
   // For each workload: the instances below this ID were placed before it was last scaled down.
   std::map<std::string, InstanceId> scaled_down_below_;
-  // Instances whose node was drained. A stop may be committed just after the drain is cancelled.
-  std::set<InstanceId> drained_;
+  // Instances whose node was drained or cut off. A stop may be committed just after that has ended.
+  std::set<InstanceId> displaced_;
 };
 
 }  // namespace muster::sim

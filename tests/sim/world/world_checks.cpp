@@ -32,7 +32,10 @@ void World::observe(HostId id) {
   Host& host = hosts_[id];
   if (const agent::Master* master = host.node->master()) {
     consensus_.happened(id, *master, now());
-    for (std::string& wrong : ends_of_processes_.on_state(master->state(), {now(), wall(host)}))
+    // A new coordinator may commit decisions that its predecessor has dated by another clock.
+    const auto decider = std::ranges::find(names_, master->state().coordinator);
+    const WallTime clock = wall(decider == names_.end() ? host : hosts_[id_of(*decider)]);
+    for (std::string& wrong : ends_of_processes_.on_state(master->state(), {now(), clock}))
       violations_.add({now(),
                        "the masters stop an instance only for a reason",
                        std::move(wrong),

@@ -64,7 +64,7 @@ bool EndChecker::may_stop(const ClusterState& state, const Placement& placement)
   const BoxedOptional<FailedRelease>& release = record->second.failed_release;
   const bool is_called_back = release && release->called_off && release->node != placement.node &&
                               placement.exclusive && placement.status.pid == 0;
-  return spec.job || has_failed_node || is_called_back || displaced_.contains(placement.instance) ||
+  return spec.job || has_failed_node || is_called_back || drained_.contains(placement.instance) ||
          has_failed(record->second, placement) ||
          is_ordered(state, record->second, node->second, placement) ||
          is_needless(state, record->second, placement) ||
@@ -80,8 +80,8 @@ void EndChecker::check_stops(const ClusterState& state, std::vector<std::string>
       scaled_down_below_[was->first] = state.next_instance;
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* /*is*/) {
-    if (was == nullptr || !(was->second.vacates() || was->second.cut_off)) return;
-    for (const Placement* one : placements_on(state_, was->first)) displaced_.insert(one->instance);
+    if (was == nullptr || !was->second.vacates()) return;
+    for (const Placement* one : placements_on(state_, was->first)) drained_.insert(one->instance);
   });
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
     if (was == nullptr || is == nullptr || was->second.wanted == is->second.wanted) return;

@@ -42,8 +42,8 @@ class EndChecker {
   std::map<InstanceId, Instant> unwanted_;
   // For each workload: the instances below this ID were placed before it was last scaled down.
   std::map<std::string, InstanceId> scaled_down_below_;
-  // Instances whose node was drained or cut off. A stop may be committed just after that has ended.
-  std::set<InstanceId> displaced_;
+  // Instances whose node was drained. A stop may be committed just after the drain is cancelled.
+  std::set<InstanceId> drained_;
 };
 
 }  // namespace muster::sim

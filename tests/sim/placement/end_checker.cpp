@@ -32,18 +32,22 @@ bool has_failed(const WorkloadRecord& record, const Placement& placement) {
          (failover::is_failing(placement) && (record.replicas() > 1 || restart.attempts != 0));
 }
 
-// Whether the instance is a spare or a replacement, or is ready and one too many.
+// Whether the instance is a spare or a replacement, or is one too many. An original that is not
+// ready is kept beside its replacement, unless that has become the active member and must stay.
 bool is_needless(const ClusterState& state, const WorkloadRecord& record,
                  const Placement& placement) {
   const Placements all = placements_of(state, placement.workload);
   const auto is_original = [&](const Placement* other) {
     return other->instance == placement.replaces && other->wanted == Wanted::Run;
   };
+  const auto has_its_role = [&](const Placement* other) {
+    return other->replaces == placement.instance && other->active;
+  };
   const auto ready = std::ranges::count_if(all, [&](const Placement* other) {
     return other->instance != placement.instance && failover::is_ready(*other);
   });
   return placement.is_second || std::ranges::any_of(all, is_original) ||
-         (placement.status.phase == Phase::Ready &&
+         ((placement.status.phase == Phase::Ready || std::ranges::any_of(all, has_its_role)) &&
           std::cmp_greater_equal(ready, record.replicas()));
 }
 

@@ -146,7 +146,7 @@ muster_sim_test(consensus.one --mode consensus --masters 1 --seeds 1..100)
 muster_sim_test(leases --mode leases --seeds 1..100 --seconds 60)
 # Rare orders of events: a member that restarts during a partition (3892), promotions that keep failing in a rollout (4284)
 # and in a drain (5097), and a decision that the next coordinator commits (6131).
-muster_sim_seeds(leases SEEDS 3892 4284 5097 6131 9127)
+muster_sim_seeds(leases SEEDS 437 3892 4284 5097 6131 9127)
 # The margin matters only while a holder's agent is frozen. With all faults, one seed in 500 shows that.
 muster_sim_test(leases.without_margin --mode leases --seeds 1..200 --seconds 60 --faults freeze --without-margin
                 --until-violation)

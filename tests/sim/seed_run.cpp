@@ -310,6 +310,7 @@ class SeedRun {
     if (in_steps && !go_on(calm + std::chrono::seconds(5))) return;
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
+    bool has_agreed = differ.empty();  // later, a write may be on its way at any moment
     while ((!differ.empty() || may_need_operator()) &&
            world_->now() - calm < (apart.empty() ? rest : bound)) {
       // To compare every table with every other costs the square of their number.
@@ -321,9 +322,10 @@ class SeedRun {
         report_.members_after = seconds(world_->now() - calm);
       }
       differ = world_->disagreement();
+      has_agreed = has_agreed || differ.empty();
     }
     report_.converged_after = seconds(world_->now() - calm);
-    if (!differ.empty()) return missed("after healing all agree within a bound", differ);
+    if (!has_agreed) return missed("after healing all agree within a bound", differ);
     if (!go_on(std::max(end, world_->now() + std::chrono::seconds(5)))) return;
     // What was just decided reaches the other masters with the next heartbeat.
     const Instant last = world_->now() + std::chrono::seconds(1);

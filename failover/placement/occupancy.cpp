@@ -81,8 +81,8 @@ void Occupancy::follow(const ClusterState& state) {
   considered_ = 0;
   undo_tentative();
   state.placements.changes_since(state_.placements, [&](const auto* was, const auto* is) {
-    if (was != nullptr) remove(was->second);
-    if (is != nullptr) add(is->second);
+    if (was != nullptr && is != nullptr) return replace(was->second, is->second);
+    was != nullptr ? remove(was->second) : add(is->second);
   });
   state.nodes.changes_since(state_.nodes, [&](const auto* was, const auto* is) {
     follow_node((is != nullptr ? is : was)->first, is != nullptr ? &is->second : nullptr);
@@ -229,6 +229,22 @@ void Occupancy::add(const Placement& placement) {
   count_in_spread(placement, true);
   if (holds_room(placement))
     change_load(placement.node, [&](Load& load) { hold(load, placement); });
+}
+
+// Like remove() and add(), but sorts the node only once. Most changes are status reports.
+void Occupancy::replace(const Placement& was, const Placement& is) {
+  if (!holds_room(was) || !holds_room(is) || was.node != is.node) {
+    remove(was);
+    return add(is);
+  }
+  by_workload_.remove(was);
+  count_in_spread(was, false);
+  by_workload_.add(is);
+  count_in_spread(is, true);
+  change_load(is.node, [&](Load& load) {
+    release(load, was);
+    hold(load, is);
+  });
 }
 
 void Occupancy::remove(const Placement& placement) {

@@ -47,7 +47,8 @@ struct PlacementRequest {
   // Nodes that have data of the workload: true if the data belongs to an instance index that is
   // needed now, false if only to other indexes.
   std::map<NodeName, bool> homes{};
-  bool only_at_home = false;  // choose only a node that has the needed data
+  bool only_at_home = false;    // choose only a node that has the needed data
+  bool is_one_of_many = false;  // Choice::grounds names only the next best node
 };
 
 struct Choice {
@@ -244,6 +245,7 @@ class Occupancy {
   void count_in_spread(const Placement& placement, bool there) const;
   void add(const Placement& placement);
   void remove(const Placement& placement);
+  void replace(const Placement& was, const Placement& is);
   template <class Change>
   void change_load(const NodeName& node, const Change& change);
   static void hold(Load& load, const Placement& placement);

@@ -352,14 +352,15 @@ class Occupancy::Choosing {
   // Returns the reasons against the first nodes in search order, and against some closed nodes.
   [[nodiscard]] std::vector<std::string> grounds() const {
     std::vector<std::string> lines;
-    lines.reserve(kGroundsMax + 1);
-    const std::size_t open = kGroundsMax - std::min(nodes_.closed_.size(), kClosedGroundsMin);
+    const std::size_t most = request_.is_one_of_many ? 1 : kGroundsMax;
+    lines.reserve(most + 1);
+    const std::size_t open = most - std::min({nodes_.closed_.size(), kClosedGroundsMin, most - 1});
     in_order([&](const Load& load) {
       if (&load != chosen_) lines.push_back(ground(load));
       return lines.size() < open;
     });
     for (const auto& [name, load] : nodes_.closed_) {
-      if (lines.size() == kGroundsMax) break;
+      if (lines.size() == most) break;
       lines.push_back(ground(*load));
     }
     const std::size_t more = nodes_.state_.nodes.size() - 1 - lines.size();

@@ -17,6 +17,9 @@ namespace muster::failover {
 namespace {
 
 constexpr std::size_t kRejectionsMax = 200;  // nodes whose reasons are stored for one workload
+// The grounds are most of a placement's bytes. So a plan with more commands than this shortens
+// them for further new instances.
+constexpr std::size_t kFullyExplainedMax = 32;
 
 Placements stopping_and_old(const InstanceSets& instances) {
   Placements both = instances.stopping;
@@ -148,6 +151,8 @@ PlacementRequest Placer::request_for(const WorkloadRecord& record, const Instanc
                                      const Placement* replaces) const {
   PlacementRequest request;
   request.with_grounds = draft_.context().version >= kRelease0_9;
+  request.is_one_of_many = replaces == nullptr && !instances.current.empty() &&
+                           draft_.plan().commands.size() >= kFullyExplainedMax;
   request.after_loss = replaces != nullptr && draft_.nodes().has_lost(*replaces);
   if (replaces != nullptr && draft_.evicted().contains(replaces->instance))
     request.gone = replaces->node;

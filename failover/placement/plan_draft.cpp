@@ -33,12 +33,13 @@ void PlanDraft::begin_workload(const WorkloadRecord& record) {
   nodes_.hidden.clear();
   refusal_.reset();
   instances_.reset();
+  has_no_gap_ = false;
   unsettled_ = false;
   only_waits_ = true;
   stuck_ = false;
 }
 
-void PlanDraft::complete(PlaceInstance& place) const {
+void PlanDraft::complete(PlaceInstance& place) {
   const WorkloadRecord& record = before_.workloads.at(place.workload);
   const WorkloadSpec& spec = spec_of(record, place.revision);
   place.ports = spec.named_ports;
@@ -52,8 +53,15 @@ void PlanDraft::complete(PlaceInstance& place) const {
     place.port = place.ports.empty() ? occupancy_.free_port(place.node, scratch_.next_instance)
                                      : place.ports.front().port;
   }
-  if (!place.index)
-    place.index = next_index(record, occupancy_.instances_of(place.workload), place);
+  // next_index() reads all instances, which would be quadratic in a large deployment.
+  const Placements& placed = occupancy_.instances_of(place.workload);
+  const bool appends = !place.index && place.replaces == 0 && &record == current_ &&
+                       !keeps_data(record.spec) && placed.size() < record.replicas();
+  if (!place.index) {
+    place.index = appends && has_no_gap_ ? static_cast<std::uint32_t>(placed.size())
+                                         : next_index(record, placed, place);
+  }
+  has_no_gap_ = appends && !record.spec.exclusive && place.index == placed.size();
   if (context_.version < kRelease0_10) place.index.reset();
 }
 
@@ -90,6 +98,7 @@ bool PlanDraft::decide(CommandBody body, const Placements& changes) {
   } else {
     instances_.reset();
   }
+  has_no_gap_ = has_no_gap_ && fits && only_adds;
   return fits;
 }
 

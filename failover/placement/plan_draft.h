@@ -77,7 +77,7 @@ class PlanDraft {
   [[nodiscard]] bool is_stuck() const { return stuck_; }
 
  private:
-  void complete(PlaceInstance& place) const;  // fills in the ports and the index
+  void complete(PlaceInstance& place);  // fills in the ports and the index
 
   const ClusterState& before_;
   // Holds placements only while a command is applied, and only the affected ones, because some
@@ -93,6 +93,7 @@ class PlanDraft {
   std::optional<StartFailure> refusal_;
   const WorkloadRecord* current_ = nullptr;
   std::optional<InstanceSets> instances_;
+  bool has_no_gap_ = false;  // the N instances of the current workload have the indexes 0 to N - 1
   // A choice examines all nodes if most are full, unhealthy or miss an affinity. Only successful
   // choices count towards is_full(): the others recur in each plan, and would always fill it.
   std::size_t considered_for_placements_ = 0;

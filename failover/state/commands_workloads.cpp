@@ -292,12 +292,11 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   const bool was_given_up = take_over(state_, placement);
   note_placed(state_, placement);
   if (c.is_second) open_second_try(state_, placement, c.proven, at_);
-  std::string text =
-      events_.announce("placed", placement,
-                       {{"reason", c.reason},
-                        {"replaces", c.replaces == 0 ? "" : std::to_string(c.replaces)},
-                        {"replaced_gave_up", was_given_up ? "true" : ""}},
-                       c.grounds);
+  events_.add("placed", placement,
+              {{"reason", c.reason},
+               {"replaces", c.replaces == 0 ? "" : std::to_string(c.replaces)},
+               {"replaced_gave_up", was_given_up ? "true" : ""}},
+              c.grounds);
   if (placement.exclusive) stop_other_instances(*this, placement);
   if (interim::counts_setbacks(version_)) count_move(*this, placement);
   const bool meets_after = !stable && !spec.after.empty() && !record.after_met;
@@ -306,7 +305,7 @@ Applying::Said Applying::operator()(const PlaceInstance& c) {
   if (meets_after && keeps_conditions()) state_.workloads[c.workload].after_met = true;
   if (run != nullptr && !run->placed && keeps_conditions())
     std::ranges::find(state_.jobs[c.workload].runs, c.run, &JobRun::number)->placed = true;
-  return text;
+  return "placed";
 }
 
 Applying::Said Applying::operator()(const StopInstance& c) {

@@ -32,9 +32,10 @@ constexpr std::chrono::seconds kClockSetMin{2};  // less is what time services d
 
 }  // namespace
 
-Coordinator::Coordinator(CoordinatorOptions options, NodeName self)
+Coordinator::Coordinator(CoordinatorOptions options, NodeName self, std::string cluster)
     : options_(std::move(options)),
       self_(std::move(self)),
+      evidence_(std::move(cluster)),
       sessions_(options_, self_, sightings_, effects_,
                 {.on_registered =
                      [this](StreamId stream, const NodeName& node,

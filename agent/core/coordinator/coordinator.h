@@ -39,7 +39,7 @@ namespace muster::agent {
 
 class Coordinator {
  public:
-  Coordinator(CoordinatorOptions options, NodeName self);
+  Coordinator(CoordinatorOptions options, NodeName self, std::string cluster = {});
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 

@@ -56,7 +56,8 @@ OutageFinder::Evidence OutageEvidence::at(const WallAnchor& clock, Instant term_
     const auto at = of_node->second.find(instance.instance);
     return at == of_node->second.end() ? WallTime::max() : clock.wall_at(at->second);
   };
-  return {clock.wall, silent_since, absent_since, unattended_since, clock_ahead, stopped_serving};
+  return {clock.wall,  silent_since,    absent_since, unattended_since,
+          clock_ahead, stopped_serving, cluster_};
 }
 
 }  // namespace muster::agent

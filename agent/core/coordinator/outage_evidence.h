@@ -4,6 +4,8 @@
 #pragma once
 
 #include <map>
+#include <string>
+#include <utility>
 
 #include "agent/core/coordinator/agent_sessions.h"
 #include "agent/core/coordinator/outage_finder.h"
@@ -12,6 +14,8 @@ namespace muster::agent {
 
 class OutageEvidence {
  public:
+  explicit OutageEvidence(std::string cluster) : cluster_(std::move(cluster)) {}
+
   void on_silent_since(const NodeName& node, Instant since);
   void on_registered(const NodeName& node, const std::vector<rpc::LastSeen>& seen,
                      const Sightings& sightings, Instant now);
@@ -22,6 +26,7 @@ class OutageEvidence {
                                           const AgentSessions& sessions) const;
 
  private:
+  std::string cluster_;
   std::map<NodeName, Instant> silent_since_;
   // When each instance stopped serving before its node rebooted.
   std::map<NodeName, std::map<InstanceId, Instant>> stopped_serving_;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "alerting/availability_rules.h"
+#include "alerting/builtin_alerts.h"
 #include "alerting/outage_series.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
@@ -56,18 +57,17 @@ std::optional<Outage> resumed_outage(const ClusterState& state, const WorkloadRe
 
 // Returns the outage that the workload's first service ends, if WorkloadDown fired meanwhile. A
 // shorter wait is an ordinary start.
-std::optional<Outage> late_first_start(const ClusterState& state, const WorkloadSpec& spec) {
+std::optional<Outage> late_first_start(const ClusterState& state, const WorkloadSpec& spec,
+                                       const std::string& cluster) {
   if (state.outages.contains(spec.name) || !has_serving_instance(state, spec)) return std::nullopt;
-  for (const auto& [id, alert] : state.alerts) {
-    if (alert.over || alert.source != AlertSource::Cluster ||
-        text_in(alert.labels, "workload") != spec.name ||
-        text_in(alert.labels, "alertname") != "WorkloadDown")
-      continue;
-    const std::string cause =
-        "it had not served yet: " + std::string(text_in(alert.annotations, "description"));
-    return Outage{alert.starts_at - alerting::kDownFor, {}, shortened(cause)};
-  }
-  return std::nullopt;
+  const auto found =
+      state.alerts.find(fingerprint(alerting::builtin_labels("WorkloadDown", cluster, spec.name)));
+  if (found == state.alerts.end() || found->second.over) return std::nullopt;
+  const AlertRecord& alert = found->second;
+  if (alert.source != AlertSource::Cluster) return std::nullopt;
+  const std::string cause =
+      "it had not served yet: " + std::string(text_in(alert.annotations, "description"));
+  return Outage{alert.starts_at - alerting::kDownFor, {}, shortened(cause)};
 }
 
 }  // namespace
@@ -271,7 +271,8 @@ std::vector<Outage> OutageFinder::outages_of(const ClusterState& state,
   for (const Period& one : pending.former)
     covered_until_[name] = std::max(covered_until_[name], one.until);
   Outage next{std::min(pending.from, open_from), {}, open != nullptr ? open->cause : ""};
-  if (next.from == kOngoing) next = late_first_start(state, record.spec).value_or(next);
+  if (next.from == kOngoing)
+    next = late_first_start(state, record.spec, evidence.cluster).value_or(next);
   if (next.from == kOngoing) next = resumed_outage(state, record, evidence.now).value_or(next);
   if (next.from == kOngoing) return {};
   if (!is_wanted(state, record)) {

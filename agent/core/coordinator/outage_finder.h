@@ -31,6 +31,7 @@ class OutageFinder {
     // When the instance stopped serving, if the node's previous agent saw that while there was no
     // coordinator. Otherwise WallTime::max().
     std::function<WallTime(const Placement&)> stopped_serving;
+    std::string cluster{};  // its name, which is a label of its alerts
   };
 
   // `applied` is the replicated state. `next` also includes the coordinator's next commands.

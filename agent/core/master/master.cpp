@@ -43,7 +43,7 @@ Master::Master(MasterOptions options, const NodeInfo& self, rpc::Hello hello, ra
           [this](const Origin& origin, const Result<Outcome>& result) { finish(origin, result); }),
       leader_(self.name, options_.quorum_patience, options_.leaderless, wall.wall_at(now), now),
       disk_(options_.disk_patience),
-      coordinator_(options_.coordinator, self.name),
+      coordinator_(options_.coordinator, self.name, options_.rules.cluster),
       breaker_(options_.aborts, options_.coordinator.abort_recorder),
       issuing_(options_.issuing, options_.coordinator.vault),
       rotation_(issuing_, coordinator_.sessions(), wall, emitter()),
@@ -93,8 +93,10 @@ void Master::on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouch
     for (Effect& again : reads_.relays().on_registered(node, stream)) emit(std::move(again));
   } else if (const auto* beat = get_if<rpc::Heartbeat>(&frame)) {
     coordinator_.on_heartbeat(stream, *beat, now, wall_.wall_at(now));
+    if (beat->leases.empty()) return settle_soon(now);
   } else if (const auto* report = get_if<rpc::StatusReport>(&frame)) {
     coordinator_.on_status(stream, *report, now);
+    return settle_soon(now);
   } else if (const auto* witnessed = get_if<rpc::WitnessReport>(&frame)) {
     coordinator_.on_witness_report(stream, *witnessed, now);
   } else if (const auto* config = get_if<AgentsReport>(&frame)) {
@@ -276,7 +278,7 @@ void Master::watch_leader(Instant now) {
 Instant Master::deadline() const {
   return std::min({engine_->deadline(), coordinator_.deadline(), disk_.deadline(),
                    alerts_.deadline(), proposals_.deadline(), leader_.deadline(), reads_.deadline(),
-                   breaker_.deadline(), electorate_.search_deadline(),
+                   breaker_.deadline(), electorate_.search_deadline(), work_pauses_.reports_due(),
                    formation_ ? formation_->deadline() : kNever,
                    coordinating_ ? coordinating_->disks.deadline(disk_.waiting_since()) : kNever,
                    coordinating_ ? coordinating_->leases.deadline() : kNever,

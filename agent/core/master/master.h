@@ -17,6 +17,7 @@
 #include "agent/core/effects.h"
 #include "agent/core/events.h"
 #include "agent/core/master/cluster_formation.h"
+#include "agent/core/master/decision_notices.h"
 #include "agent/core/master/disk_comparison.h"
 #include "agent/core/master/disk_quorum.h"
 #include "agent/core/master/key_rotation.h"
@@ -73,6 +74,8 @@ class Master {
   void on_agent(StreamId stream, const NodeName& node, Instant now);
   // `vouched`: what the peer says of who asks is believed.
   void on_agent_frame(StreamId stream, const rpc::Frame& frame, bool vouched, Instant now);
+  // Whether routine reports wait for a tick that is a few milliseconds away.
+  [[nodiscard]] bool gathers_reports() const { return work_pauses_.reports_due() != kNever; }
   void on_agent_closed(StreamId stream);
   // `id`: of the sender's log. `rpc`: where membership says that `from` listens; may be empty.
   void on_consensus(const NodeName& from, MasterId id, const Address& rpc,
@@ -164,6 +167,7 @@ class Master {
 
   // master_settle.cpp
   void settle(Instant now);
+  void settle_soon(Instant now);
   bool drain_engine(Instant now);
   bool drain_links(Instant now);
   bool drain_coordinator(Instant now);
@@ -176,7 +180,7 @@ class Master {
   bool step_alerts(Instant now);  // false: nothing was proposed
   void pause_until(Instant until);
   void submit_own_commands(Instant now);
-  void on(const failover::Applied& applied, Instant now);
+  void on(const failover::Applied& applied, DecisionNotices& decisions, Instant now);
   void on(const failover::Restore& restore, Instant now);
   void on(const failover::WantSnapshot& want);
   void on(const failover::RoleChanged& role, Instant now);

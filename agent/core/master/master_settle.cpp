@@ -19,27 +19,13 @@ namespace {
 constexpr Duration kStalledAfter = std::chrono::milliseconds(1500);
 constexpr Duration kPlanningTurnWithin = std::chrono::milliseconds(20);  // after an evaluation
 
-// The journal has the coordinator's decisions. Pre: `command` has made the newest event.
-std::optional<Notice> notice_of_decision(const Command& command, const ClusterState& state) {
-  const auto is = [&]<class... Kinds>() { return (holds_alternative<Kinds>(command.body) || ...); };
-  if (!is.operator()<PlaceInstance, StopInstance, Activate, SetBrake>()) return std::nullopt;
-  // An exclusive instance's is followed by those of the instances that it ends.
-  const bool places = is.operator()<PlaceInstance>();
-  const auto event =
-      std::find_if(state.events.rbegin(), state.events.rend(),
-                   [&](const EventRecord& one) { return !places || one.kind == "placed"; });
-  if (event == state.events.rend()) return std::nullopt;
-  return Notice{event->kind == "brake-engaged" ? Level::Warning : Level::Info,
-                "decided: " + event->text(),
-                {.workload = event->workload()}};
-}
-
 }  // namespace
 
 // In this order until nobody has anything left to say: what consensus agreed on is applied, the
 // coordinator decides on the new state and proposes, consensus takes the proposal.
 void Master::settle(Instant now) {
   if (leader_.on_turn(now) > kStalledAfter) coordinator_.on_isolation_over(now);
+  work_pauses_.on_settled();
   bool proposed = false;
   do {
     drain_links(now);
@@ -59,6 +45,14 @@ void Master::settle(Instant now) {
     follow_holder(now);
   } while (drain_coordinator(now) || drain_engine(now) || replica_.is_changed() || proposed);
   drain_links(now);
+}
+
+// A large cluster sends thousands of routine reports a second. Each is answered at once, but the
+// cores look at them together.
+void Master::settle_soon(Instant now) {
+  if (!is_large_cluster(state(), coordinator_.members())) return settle(now);
+  drain_coordinator(now);
+  work_pauses_.gather_reports(now);
 }
 
 void Master::pause_until(Instant until) {
@@ -187,6 +181,7 @@ bool Master::step_alerts(Instant now) {
 
 bool Master::drain_engine(Instant now) {
   std::vector<failover::RaftEffect> effects = engine_->take_effects();
+  DecisionNotices decisions;
   for (failover::RaftEffect& effect : effects) {
     visit(Overloaded{
               [&](failover::SaveVote& vote) {
@@ -202,7 +197,7 @@ bool Master::drain_engine(Instant now) {
               [&](failover::SendRaft& message) {
                 links_.send(electorate_.name_of(message.to), std::move(message.message), now);
               },
-              [&](failover::Applied& applied) { on(applied, now); },
+              [&](failover::Applied& applied) { on(applied, decisions, now); },
               [&](failover::Restore& restore) { on(restore, now); },
               [&](failover::RoleChanged& role) { on(role, now); },
               [&](failover::ConfigurationChanged&) { refresh_electorate(); },
@@ -210,6 +205,7 @@ bool Master::drain_engine(Instant now) {
           },
           effect);
   }
+  if (auto summary = decisions.summary()) emit(std::move(*summary));
   return !effects.empty();
 }
 
@@ -259,7 +255,7 @@ bool Master::drain_coordinator(Instant now) {
   return !effects.empty();
 }
 
-void Master::on(const failover::Applied& applied, Instant now) {
+void Master::on(const failover::Applied& applied, DecisionNotices& decisions, Instant now) {
   std::optional<Proposal> own = proposals_.take(applied.proposal);  // none has the number 0
   Result<Command> command =
       own ? std::move(own->command) : proposals_.codec().decode_command(*applied.data);
@@ -277,7 +273,7 @@ void Master::on(const failover::Applied& applied, Instant now) {
   if (changed && breaker_.on_accepted(*command, applied.index, now)) resume_planner();
   if (coordinating_ && state().next_event != events_before) {
     measure(*command);
-    if (const auto notice = notice_of_decision(*command, state())) emit(*notice);
+    if (auto notice = decisions.of(*command, state())) emit(std::move(*notice));
   }
   if (changes_facts(command->body)) {
     facts_due_ = true;

@@ -29,13 +29,20 @@ class WorkPauses {
   }
   [[nodiscard]] bool is_slow(Instant now) const { return now < slow_until_; }
 
+  // In a large cluster, the cores look at the routine reports of a few milliseconds together.
+  void gather_reports(Instant now) { reports_due_ = std::min(reports_due_, now + kGatheredFor); }
+  void on_settled() { reports_due_ = kNever; }
+  [[nodiscard]] Instant reports_due() const { return reports_due_; }
+
  private:
+  static constexpr Duration kGatheredFor = std::chrono::milliseconds(5);
   static constexpr Duration kSlowFor = std::chrono::seconds(5);
   static constexpr Duration kUsualPauseMax = std::chrono::milliseconds(100);
   static constexpr Duration kPauseMax = std::chrono::seconds(1);
 
   Instant slow_until_ = Instant::min();
   Instant next_pause_ = Instant::min();
+  Instant reports_due_ = kNever;
 };
 
 }  // namespace muster::agent

@@ -83,7 +83,13 @@ Node::Node(NodeOptions options, Recovered recovered, Codec codec, WallTime wall,
 void Node::handle(const Event& event, Instant now) {
   if (effects_.halted()) return;
   visit([&](const auto& what) { on(what, now); }, event);
-  settle(now);
+  const auto* arrived = get_if<FrameArrived>(&event);
+  if (arrived != nullptr && is_routine_report(arrived->frame) && master_ &&
+      master_->gathers_reports()) {
+    drain_master(now);
+  } else {
+    settle(now);
+  }
 }
 
 void Node::on(const PacketArrived& event, Instant now) {

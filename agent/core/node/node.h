@@ -231,6 +231,10 @@ class Node {
 
   // node_settle.cpp
   void settle(Instant now);
+  // The frames that a master gets most often. They have no effect without a registration.
+  [[nodiscard]] static bool is_routine_report(const rpc::Frame& frame) {
+    return holds_alternative<rpc::Heartbeat>(frame) || holds_alternative<rpc::StatusReport>(frame);
+  }
   bool drain_swim(Instant now);
   bool drain_session(Instant now);
   bool drain_supervisor(Instant now);

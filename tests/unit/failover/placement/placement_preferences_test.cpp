@@ -370,6 +370,20 @@ TEST_F(PlacementPreferencesTest, TheGroundsExplainWhyEachOtherNodeWasNotChosen) 
                                       "n4: more is reserved: 2 %", "n3: it is failed"}));
 }
 
+TEST_F(PlacementPreferencesTest, MostInstancesOfALargeDeploymentNameOnlyTheNextBestNode) {
+  nodes(100);
+  fails("n7");
+  now(PutWorkload{spec("api", 50)});
+  now(PutWorkload{spec("web", 2)});
+  const auto placed = only<PlaceInstance>(plan(state, wall).commands);
+  ASSERT_EQ(placed.size(), 52U);
+  EXPECT_EQ(placed[31].grounds.size(), 9U);
+  ASSERT_EQ(placed[32].grounds.size(), 2U);
+  EXPECT_FALSE(placed[32].grounds[0].starts_with("n7:")) << placed[32].grounds[0];
+  EXPECT_EQ(placed[32].grounds[1], "and 98 more");
+  EXPECT_EQ(placed[50].grounds.size(), 9U) << "the first instance of each workload has them all";
+}
+
 TEST_F(PlacementPreferencesTest, TheGroundsAreBoundedAndNotForOlderMasters) {
   nodes(1000);
   fails("n7");

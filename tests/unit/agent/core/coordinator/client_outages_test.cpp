@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "agent/core/coordinator/outage_finder.h"
+#include "alerting/builtin_alerts.h"
 #include "base/model/instance_index.h"
 #include "base/serving/serving.h"
 #include "failover/traffic/traffic_table.h"
@@ -46,11 +47,12 @@ struct ClientOutagesTest : testing::Test {
                           {{now, wall()}, term.began, term.traffic.summaries(), true, reach, {}});
       const auto never = [](const auto&) { return WallTime::max(); };
       const OutageFinder::Evidence evidence{
-          wall(), never, never, never, [](const NodeName&) { return 0ms; }, never};
+          wall(), never, never, never, [](const NodeName&) { return 0ms; }, never, "prod"};
       for (const CommandBody& command :
-           term.finder.take_changes(state, state, kStateVersion, term.clients, evidence))
-        state.outages["web"].merge(get_if<RecordOutages>(&command)->found.at(0).outages,
-                                   kOutagesMax);
+           term.finder.take_changes(state, state, kStateVersion, term.clients, evidence)) {
+        for (const auto& found : get_if<RecordOutages>(&command)->found)
+          state.outages[found.workload].merge(found.outages, kOutagesMax);
+      }
     }
   }
   void set_ready(bool is_ready) {
@@ -82,6 +84,30 @@ TEST_F(ClientOutagesTest, AnOutageLastsFromTheFirstFailureToTheFirstSuccess) {
   EXPECT_EQ(lengths(), Lengths{40});
   EXPECT_EQ(last_outage(state, "web")->cause,
             "its instances answer with 5xx statuses, or not in full");
+}
+
+TEST_F(ClientOutagesTest, AFirstStartThatPagedIsAnOutage) {
+  const auto first_serves = [&](const std::string& name, InstanceId id) {
+    state.workloads[name] = state.workloads.at("web");
+    state.workloads[name].spec.name = name;
+    Placement instance = state.placements.at(1);
+    instance.instance = id;
+    instance.workload = name;
+    instance.status.first_served_at = instance.ready_at = wall();
+    state.placements.put(id, instance);
+  };
+  AlertRecord alert;
+  alert.source = AlertSource::Cluster;
+  alert.labels = alerting::builtin_labels("WorkloadDown", "prod", "late");
+  alert.starts_at = wall() - 10s;
+  state.alerts.put(fingerprint(alert.labels), alert);
+  first_serves("late", 2);
+  first_serves("prompt", 3);
+  run(1s, 0, 0);
+  ASSERT_TRUE(state.outages.contains("late"));
+  const Outage& outage = state.outages.at("late").outages.at(0);
+  EXPECT_EQ(outage.until - outage.from, 40s);
+  EXPECT_EQ(last_outage(state, "prompt"), nullptr);
 }
 
 TEST_F(ClientOutagesTest, AMinorityOfFailuresAndABurstOnAnIdleSiteAreNoOutage) {

@@ -29,6 +29,18 @@ struct MasterClassesTest : testing::Test {
   Emit emit = [this](Effect effect) { effects.push_back(std::move(effect)); };
 };
 
+TEST_F(MasterClassesTest, OneLineStandsForMostNewInstancesButNotForAReplacement) {
+  state.events.push_back({1, wall, "placed", "instance/1"});
+  DecisionNotices notices;
+  PlaceInstance place{"web", 1, "n1"};
+  for (int i = 0; i < 32; ++i) ASSERT_TRUE(notices.of({place, wall}, state));
+  EXPECT_FALSE(notices.summary());
+  for (int i = 0; i < 8; ++i) ASSERT_FALSE(notices.of({place, wall}, state));
+  place.replaces = 7;
+  EXPECT_TRUE(notices.of({place, wall}, state));
+  EXPECT_NE(notices.summary().value().text.find("placed, 8 more"), std::string::npos);
+}
+
 TEST_F(MasterClassesTest, ABatchIsDoneWithItsLastProposal) {
   Proposals proposals({});
   const auto numbered = proposals.begin({{InBatch{7}, "a", {}}, {InBatch{7}, "b", {}}});

@@ -55,11 +55,13 @@ void retransmit_promptly(tcp::socket& socket) {
 
 void probe_when_idle(tcp::socket& socket) {
   constexpr int kIdleSeconds = 60;
-  constexpr int kRepeatSeconds = 10;
+  // There is only one probe, because TCP_USER_TIMEOUT overrides their number. If it is lost, the
+  // idle stream is opened again.
+  constexpr int kAnswerSeconds = 10;
   asio::error_code ignored;
   socket.set_option(asio::socket_base::keep_alive(true), ignored);
   for (const auto& [name, value] :
-       {std::pair(TCP_KEEPIDLE, kIdleSeconds), std::pair(TCP_KEEPINTVL, kRepeatSeconds)})
+       {std::pair(TCP_KEEPIDLE, kIdleSeconds), std::pair(TCP_KEEPINTVL, kAnswerSeconds)})
     ::setsockopt(socket.native_handle(), IPPROTO_TCP, name, &value, sizeof value);
 }
 

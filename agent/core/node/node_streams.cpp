@@ -19,9 +19,12 @@ void Node::on(const StreamOpened& event, Instant now) {
   if (!own && master_) expected = master_->peer_of(event.stream);
   const std::string why = trust_.admit_master(event.stream, event.peer, expected);
   if (!why.empty()) {
-    emit(Notice{Level::Error,
-                "the stream to master " + expected + " is not used: " + why,
-                {.node = expected}});
+    const bool is_standby = own && !session_.owns(event.stream);  // the agent can do without it
+    if (!is_standby) {
+      emit(Notice{Level::Error,
+                  "the stream to master " + expected + " is not used: " + why,
+                  {.node = expected}});
+    }
     emit(CloseStream{event.stream, why});
     if (own) return session_.on_closed(event.stream, why, now);
     if (master_) master_->on_link_closed(event.stream, now);
@@ -101,10 +104,13 @@ void Node::on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer,
     return accepted_.close(stream, "a stream begins with a Hello");
   }
   if (!master_) return;
-  if (holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame)) {
-    // The Hello may have been accepted before this master became the coordinator.
+  // The Hello may have been accepted before this master became the coordinator.
+  if (peer.purpose == rpc::Purpose::Agent ? !is_routine_report(frame)
+                                          : holds_alternative<rpc::Renew>(frame)) {
     if (const std::string why = why_revoked(stream); !why.empty())
       return end_stream(stream, why, now);
+  }
+  if (holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame)) {
     if (const auto shown = trust_.peer_of(stream)) master_->on_certificate_shown(*shown, now);
   }
   if (const auto* renew = get_if<rpc::Renew>(&frame)) {

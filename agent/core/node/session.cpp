@@ -33,9 +33,11 @@ void Session::connect(NodeName name, Address to, Instant now) {
     stream_ = standby.stream;
     peer_ = standby.master;
     on_reply(standby.reply, now);
-    // This may be a tick, and the first heartbeat must follow the Register in a later one.
+    // This may be a tick, which must leave nothing due. The first heartbeat follows the Register
+    // in a later one.
     deadline_ = std::max(deadline_, now + std::chrono::milliseconds(1));
-    return;
+    standbys_.tick(now);
+    return drain_standbys();
   }
   state_ = State::Connecting;
   stream_ = ids_.next();
@@ -165,10 +167,15 @@ void Session::on_standby_reply(StreamId stream, const rpc::HelloReply& reply, In
   drain_standbys();
   const auto next = standbys_.coordinator_after(lease().epoch());
   if (!next || (registered() && peer_ == next->first)) return;
-  const std::string why = "the coordinator is " + next->first;
+  switch_to(next->first, next->second, now);
+}
+
+void Session::switch_to(const NodeName& coordinator, const Address& at, Instant now) {
+  const std::string why = "the coordinator is " + coordinator;
   if (stream_ != 0) effects_.emplace_back(CloseStream{stream_, why});
   drop(why, now, now);
-  connect(next->first, next->second, now);
+  coordinator_ = coordinator;
+  connect(coordinator, at, now);
 }
 
 void Session::drain_standbys() {
@@ -253,10 +260,7 @@ void Session::on_coordinator(const NodeName& name, Instant now) {
   if (name.empty() || (peer_ == name && state_ != State::Idle)) return;
   const auto to = masters_.address_of(name);
   if (!to) return;
-  if (stream_ != 0) effects_.emplace_back(CloseStream{stream_, "the coordinator is " + name});
-  drop("the coordinator is " + name, now, now);
-  coordinator_ = name;
-  connect(name, *to, now);
+  switch_to(name, *to, now);
 }
 
 void Session::on_leader_heard(const NodeName& name, std::uint64_t term, Instant now) {

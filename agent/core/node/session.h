@@ -161,6 +161,7 @@ class Session {
 
   void connect(NodeName name, Address to, Instant now);
   void connect_next(Instant now);
+  void switch_to(const NodeName& coordinator, const Address& at, Instant now);
   void drop(const std::string& why, Instant retry_at, Instant now);
   void give_up(const std::string& why, Instant now);
   void avoid_coordinator(Instant now);

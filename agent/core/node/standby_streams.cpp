@@ -36,14 +36,21 @@ void StandbyStreams::on_reply(StreamId stream, const rpc::HelloReply& reply, Ins
   }
   standby.reply = reply;
   standby.due = kNever;
+  standby.attempts = 0;
 }
 
 void StandbyStreams::on_closed(StreamId stream, Instant now) {
   open_later(standbys_.at(master_on(stream)), now);
 }
 
+Duration StandbyStreams::pause_of(const Standby& standby) const {
+  constexpr unsigned kDoublingsMax = 2;
+  return spread_ * (1U << std::min(standby.attempts, kDoublingsMax));
+}
+
 void StandbyStreams::open_later(Standby& standby, Instant now) {
-  standby = {standby.address, now + spread_ + rng_.below(spread_)};
+  const Duration pause = pause_of(standby);
+  standby = {standby.address, now + pause + rng_.below(pause), standby.attempts};
 }
 
 std::optional<MasterList::Entry> StandbyStreams::coordinator_after(std::uint64_t term) const {
@@ -70,7 +77,8 @@ void StandbyStreams::tick(Instant now) {
       continue;
     }
     standby.stream = ids_.next();
-    standby.due = now + spread_;
+    standby.due = now + pause_of(standby);
+    ++standby.attempts;
     effects_.emplace_back(OpenStream{standby.stream, standby.address});
   }
 }

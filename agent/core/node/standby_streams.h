@@ -54,10 +54,13 @@ class StandbyStreams {
  private:
   struct Standby {
     Address address;
-    Instant due{};        // to open the stream, or to give up waiting for its first reply
-    StreamId stream = 0;  // 0: none
+    Instant due{};          // to open the stream, or to give up waiting for its first reply
+    unsigned attempts = 0;  // since the last reply
+    StreamId stream = 0;    // 0: none
     rpc::HelloReply reply{};
   };
+  // Grows with each failed attempt, because the master may be too busy for all the handshakes.
+  [[nodiscard]] Duration pause_of(const Standby& standby) const;
   void open_later(Standby& standby, Instant now);
 
   StreamIds& ids_;

@@ -243,6 +243,44 @@ TEST_F(SecuredNode, AMasterIsRevokedOnlyAfterItWasTakenAway) {
   EXPECT_EQ(write(RevokeNode{"n9"}).error().code, Code::NotFound);
 }
 
+// An agent greets a master on its standby stream long before it registers there.
+TEST_F(SecuredNode, ANodeThatWasRevokedAfterItsHelloCanNeitherRegisterNorAsk) {
+  ASSERT_TRUE(write(PutAuthority{{"a1", "certificate", "key", kWall, true}}));
+  const StreamId stream = agent_stream(peer("n2", false));
+  const StreamId asking = agent_stream(peer("n2", false));
+  RecordCertificate other{"n2", "9"};  // the streams have the serial 5, which no master has seen
+  other.issued = kWall;
+  other.expires = kWall + 24h;
+  ASSERT_TRUE(write(other));
+  ASSERT_TRUE(write(RevokeNode{"n2"}));
+  ASSERT_EQ(closed_, std::vector<StreamId>{});
+  rpc::Register registration;
+  registration.info.name = "n2";
+  happen(FrameArrived{stream, registration});
+  EXPECT_EQ(read(asking, "/v1/nodes", ""), 0);
+  EXPECT_EQ(closed_, (std::vector<StreamId>{stream, asking}));
+}
+
+TEST_F(SecuredNode, ALargeClusterAnswersHeartbeatsAtOnceAndLooksAtThemSoon) {
+  for (int i = 0; i < 600; ++i) {
+    NodeInfo info;
+    info.name = "w" + std::to_string(i);
+    happen(WriteRequested{1, NodeUp{info}, "", {"root", "admin", ""}, {}});
+  }
+  pass(100ms);
+  ASSERT_GE(node_->view(now_)->master->state->nodes.size(), 600U);
+  const StreamId stream = registered("n2");
+  pass(20ms);
+  ASSERT_GT(node_->deadline(), now_ + 5ms);
+  node_->handle(FrameArrived{stream, rpc::Heartbeat{1}}, now_);
+  const std::vector<Effect> effects = node_->take_effects();
+  ASSERT_EQ(effects.size(), 1U);
+  EXPECT_TRUE(holds_alternative<rpc::HeartbeatAck>(get<SendFrame>(effects[0]).frame));
+  EXPECT_LE(node_->deadline(), now_ + 5ms);
+  pass(5ms);
+  EXPECT_GT(node_->deadline(), now_);
+}
+
 TEST_F(SecuredNode, AUsersCertificateIsMadeForAnAdminAndOnRecordUntilItIsRevoked) {
   const identity::SigningAuthority made = identity::make_authority("prod", kWall).value();
   const StreamId agent = agent_stream(peer("n2", false));

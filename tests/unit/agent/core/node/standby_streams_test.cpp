@@ -111,6 +111,32 @@ TEST_F(StandbyStreamsTest, OneThatBreaksIsOpenedAgainAfterAPause) {
   EXPECT_TRUE(session.registered());
 }
 
+TEST_F(StandbyStreamsTest, TheTickThatRegistersOnOneAlsoOpensAnotherThatIsOverdue) {
+  open_standbys();
+  session.on_closed(standbys.rbegin()->second, "reset", now);
+  session.on_closed(stream, "reset", now);
+  elect(next, 2);
+  ASSERT_FALSE(session.registered()) << "it lets lease holders go first";
+  now += 1min;
+  session.tick(now);
+  EXPECT_TRUE(session.owns(standbys.at(next)));
+  EXPECT_GT(session.deadline(), now);
+}
+
+TEST_F(StandbyStreamsTest, FailedAttemptsAreRepeatedMoreAndMoreSlowly) {
+  open_standbys();
+  StreamId failed = standbys.at(next);
+  for (const Duration least : {20s, 40s, 80s, 80s}) {
+    session.on_closed(failed, "refused", now);
+    const Instant since = now;
+    std::map<NodeName, StreamId> again;
+    while (again.empty() && now <= since + 2 * least) again = pass(100ms);
+    EXPECT_GE(now - since, least);
+    ASSERT_TRUE(again.contains(next));
+    failed = again.at(next);
+  }
+}
+
 TEST_F(StandbyStreamsTest, ARefusalClosesOnlyThatStream) {
   open_standbys();
   rpc::HelloReply refusal;

@@ -253,6 +253,7 @@ def address(figures, trials, say, bed=bed, peers=(keepalived,), lease=None):
                 say(f"{name} {fault} {number + 1}/{trials}: unanswered {gap:.3f} answered by two {doubled}")
         for name, asker in false_failovers(systems, BUSY_SECONDS_PER_TRIAL * trials).items() if tuned else ():
             figures.add(f"tuned_{name}_busy_holder_changes", "times", len(asker.holders()) - 1)
+            figures.add(f"tuned_{name}_busy_unanswered", "s", max(asker.unanswered(), asker.unanswered_at_end()))
             figures.add(f"tuned_{name}_busy_answered_by_two", "times", asker.doubled())
 
 

@@ -185,6 +185,8 @@ def watch_idle(bed, add):
     peers.steady(IDLE)
     add("idle coordinator: CPU", "%", 100 * (usage.processor_seconds(node.agent.pid) - before) / IDLE, max=30)
     add("idle coordinator: memory", "MiB", usage.resident_mib(node.agent.pid), max=1024)
+    follower = next(one for one in bed.cluster.masters() if one is not node)
+    add("idle follower: memory", "MiB", usage.resident_mib(follower.agent.pid), max=1024)
     add("idle coordinator: disk", "MiB", sum(file.stat().st_size for file in node.data.rglob("*")) / 2 ** 20)
     add("longest delay of its loop, at most", "s", bed.longest_delay(node), max=0.1)
 

@@ -271,3 +271,8 @@ class Asker(harness.Background):
         answered = [number for number, one in enumerate(rounds) if one.macs]
         return max((rounds[after].at - rounds[before].at for before, after in zip(answered, answered[1:])
                     if after > before + 1), default=0.0)
+
+    def unanswered_at_end(self) -> float:
+        """Returns the time from the last answer to the last query."""
+        rounds = list(self.rounds)
+        return rounds[-1].at - max((one.at for one in rounds if one.macs), default=rounds[0].at)

@@ -13,6 +13,7 @@
 #include "agent/runtime/host/posix_address.h"
 #include "base/io/posix_route.h"
 #include "discovery/names/sdbus_avahi.h"
+#include "failover/consensus/sqlite_log_store.h"
 #include "health/membership/keyring_file.h"
 #include "identity/join_json.h"
 #include "identity/openssl_authority.h"
@@ -263,9 +264,13 @@ Status join_again(const Target& target, JoinArguments from, const identity::Join
               [&](const Admission& admission) { return replace_identity(config, admission); });
   if (!done) return done;
   report.changed = true;
+  const std::string log = config.data_dir + "/consensus.db";
+  const std::string first = config.is_master() && failover::was_retired(log)
+                                ? "to make it a master again, remove " + log + ".retired*; then "
+                                : "";
   print_node(target, report,
-             from.name + " has a new certificate of cluster " + config.cluster +
-                 "\nNext: restart its agent, for example with `systemctl restart muster`\n");
+             from.name + " has a new certificate of cluster " + config.cluster + "\nNext: " +
+                 first + "restart its agent, for example with `systemctl restart muster`\n");
   return {};
 }
 

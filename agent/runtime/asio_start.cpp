@@ -256,6 +256,19 @@ Status find_workloads(const Config& config, Prepared& prepared) {
   return {};
 }
 
+// The first master's configuration names only itself. Without its log it would form a second
+// cluster, so it asks the masters that its data directory remembers.
+void prefer_remembered_masters(Prepared& prepared) {
+  const std::vector<rpc::MasterAddress>& remembered = prepared.recovered.masters;
+  NodeOptions& options = prepared.options;
+  const auto is_other = [&](const auto& master) { return master.name != options.info.name; };
+  if (!prepared.recovered.consensus.has_no_log() || options.masters.size() != 1 ||
+      std::ranges::none_of(remembered, is_other))
+    return;
+  options.masters.clear();
+  for (const rpc::MasterAddress& master : remembered) options.masters[master.name] = master.rpc;
+}
+
 }  // namespace
 
 Status await_addresses(const Config& config) {
@@ -333,6 +346,7 @@ Result<Prepared> prepare(const Config& config) {
   if (!consensus) return tl::unexpected(consensus.error());
   renew_from_log(config, *consensus, prepared);
   prepared.recovered.consensus = std::move(*consensus);
+  prefer_remembered_masters(prepared);
   if (prepared.history) prepared.recovered.leaderless = leaderless_of(*prepared.history);
   prepared.recovered.last_ran = last_alive_time(config.data_dir);
   return made;

@@ -121,6 +121,32 @@ class Moves(unittest.TestCase):
             self.start(name)
         self.wait(lambda: self.read("n2", "status")["registered"], "the worker to follow")
 
+    def test_the_first_master_forms_no_second_cluster_without_its_log(self):
+        data = self.lan.directory / "n1"
+        for name in ("n2", "n3"):
+            self.add(name, "master")
+        self.await_cluster()
+        self.on("n1", "kv", "put", "kept", "yes")
+        self.wait(lambda: self.on("n2", "masters", "remove", "n1"), "the removal")
+        self.wait(lambda: list(data.glob("consensus.db.retired*")), "n1 to give up its log")
+        self.stop("n1")
+        self.wait(lambda: self.on("n2", "revoke", "n1"), "the revocation")
+        token = self.read("n2", "token", "create", "--role", "master")["token"]
+        said = self.on("n1", "join", "--token", token, "-c", self.config("n1"), self.lan.hosts["n2"].address)
+        self.assertIn(f"remove {data}/consensus.db.retired*", said)
+        for file in data.glob("consensus.db.retired*"):
+            file.unlink()
+        self.start("n1")
+        self.await_cluster()
+        self.assertEqual(self.on("n1", "kv", "get", "kept").strip(), "yes")
+
+        self.stop("n1")
+        for file in data.glob("consensus.db*"):
+            file.unlink()
+        self.start("n1")
+        self.wait(lambda: "`muster masters remove n1`" in (self.lan.directory / "n1.log").read_text(),
+                  "n1 to refuse to vote")
+
     def test_join_refuses_an_address_that_the_masters_cannot_reach(self):
         host, token = self.lan.add_host("n2"), self.token("agent")
         host.ip("address add 172.17.0.1/32 dev lo")

@@ -32,7 +32,7 @@ struct MasterClassesTest : testing::Test {
 TEST_F(MasterClassesTest, OneLineStandsForMostNewInstancesButNotForAReplacement) {
   state.events.push_back({1, wall, "placed", "instance/1"});
   DecisionNotices notices;
-  PlaceInstance place{"web", 1, "n1"};
+  PlaceInstance place;
   for (int i = 0; i < 32; ++i) ASSERT_TRUE(notices.of({place, wall}, state));
   EXPECT_FALSE(notices.summary());
   for (int i = 0; i < 8; ++i) ASSERT_FALSE(notices.of({place, wall}, state));

@@ -257,16 +257,16 @@ Status find_workloads(const Config& config, Prepared& prepared) {
 }
 
 // The first master's configuration names only itself. Without its log it would form a second
-// cluster, so it asks the masters that its data directory remembers.
+// cluster, so it joins the other masters that its data directory remembers.
 void prefer_remembered_masters(Prepared& prepared) {
-  const std::vector<rpc::MasterAddress>& remembered = prepared.recovered.masters;
   NodeOptions& options = prepared.options;
-  const auto is_other = [&](const auto& master) { return master.name != options.info.name; };
-  if (!prepared.recovered.consensus.has_no_log() || options.masters.size() != 1 ||
-      std::ranges::none_of(remembered, is_other))
-    return;
-  options.masters.clear();
-  for (const rpc::MasterAddress& master : remembered) options.masters[master.name] = master.rpc;
+  const bool is_alone = options.masters.size() == 1 && options.masters.contains(options.info.name);
+  if (!is_alone || !prepared.recovered.consensus.has_no_log()) return;
+  std::map<NodeName, Address> others;
+  for (const rpc::MasterAddress& master : prepared.recovered.masters) {
+    if (master.name != options.info.name) others[master.name] = master.rpc;
+  }
+  if (!others.empty()) options.masters = std::move(others);
 }
 
 }  // namespace

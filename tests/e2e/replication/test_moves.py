@@ -144,8 +144,8 @@ class Moves(unittest.TestCase):
         for file in data.glob("consensus.db*"):
             file.unlink()
         self.start("n1")
-        self.wait(lambda: "`muster masters remove n1`" in (self.lan.directory / "n1.log").read_text(),
-                  "n1 to refuse to vote")
+        self.wait(lambda: self.read("n1", "status")["coordinator"] in ("n2", "n3"), "n1 to find the others")
+        self.assertEqual(self.wait(lambda: self.on("n1", "kv", "get", "kept"), "the key").strip(), "yes")
 
     def test_join_refuses_an_address_that_the_masters_cannot_reach(self):
         host, token = self.lan.add_host("n2"), self.token("agent")

@@ -104,13 +104,14 @@ void Node::on_peer_frame(StreamId stream, const AcceptedStreams::Peer& peer,
     return accepted_.close(stream, "a stream begins with a Hello");
   }
   if (!master_) return;
+  const bool shows_certificate =
+      holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame);
   // The Hello may have been accepted before this master became the coordinator.
-  if (peer.purpose == rpc::Purpose::Agent ? !is_routine_report(frame)
-                                          : holds_alternative<rpc::Renew>(frame)) {
+  if (shows_certificate || (peer.purpose == rpc::Purpose::Agent && !is_routine_report(frame))) {
     if (const std::string why = why_revoked(stream); !why.empty())
       return end_stream(stream, why, now);
   }
-  if (holds_alternative<rpc::Register>(frame) || holds_alternative<rpc::Renew>(frame)) {
+  if (shows_certificate) {
     if (const auto shown = trust_.peer_of(stream)) master_->on_certificate_shown(*shown, now);
   }
   if (const auto* renew = get_if<rpc::Renew>(&frame)) {

@@ -12,8 +12,9 @@
 #   $PGDATA.term       the term of the last promotion that this member took part in
 #   $PGDATA.rebuild    how the next start repairs the data: rewind or clone
 #   $PGDATA.rewinding  pg_rewind has made the data unusable; holds the state of the rewind's source
+#   $PGDATA.rewound    pg_rewind has finished, but the data is unusable until it has replayed the source's log
 #   $PGDATA.complete   a finished base backup that replaces the data
-#   $PGDATA.starts     one line for each start since the server last accepted connections
+#   $PGDATA.config     an archive of this member's configuration files, while a repair overwrites them
 #   $PGDATA.probe      overwritten by every check, to test the disk. $PGDATA.room is created and removed
 set -eu
 PATH=${PGBIN:-/usr/lib/postgresql/15/bin}:$PATH
@@ -221,7 +222,8 @@ required() { LC_ALL=C pg_controldata | sed -n 's/_xact/_transaction/; s/^\(max_.
 # Prints options that hold the settings at the required values, where the configuration is lower.
 held_settings() {
   for setting in $(required); do
-    [ "$(postgres -C "${setting%=*}")" -ge "${setting#*=}" ] || echo "--$setting"
+    configured=$(postgres -C "${setting%=*}") || return 1
+    [ "$configured" -ge "${setting#*=}" ] || echo "--$setting"
   done
 }
 
@@ -248,17 +250,65 @@ has_outdated_settings() {
     "count(*) > 1 from pg_stat_replication where application_name = 'member' and state = 'streaming'"
 }
 
+# --- This member's configuration -----------------------------------------------------------------------------------
+# config_files DIRECTORY ACTION...: applies the actions of `find` to the settings, certificates and keys.
+config_files() (
+  cd "$1" && shift
+  find . -type d \( -path ./base -o -path ./global -o -path './pg_*' -o -name lost+found \) -prune -o \
+    \( -name '*.conf' -o -name '*.d' -o -name '*.crt' -o -name '*.crl' -o -name '*.key' -o -name '*.pem' \) "$@"
+)
+remove_config() { config_files "$1" ! -type d -exec rm -f {} +; }
+
+save_config() {
+  files=$(config_files "$PGDATA" -print)
+  (umask 077 && printf '%s\n' "$files" | tar -cf "$PGDATA.config.tmp" -C "$PGDATA" --no-recursion -T -)
+  sync "$PGDATA.config.tmp"
+  mv "$PGDATA.config.tmp" "$PGDATA.config"
+  sync "${PGDATA%/*}"
+}
+
+# Replaces the configuration in directory $1 with the saved one.
+restore_config() {
+  remove_config "$1"
+  tar -xpf "$PGDATA.config" -C "$1"
+  config_files "$1" ! -type l -exec sync "$1" {} +
+  forget "$PGDATA.config"
+}
+
 # --- Start and repair ----------------------------------------------------------------------------------------------
 init() {
   initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
   printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
   echo 'wal_keep_size = 1GB' >>"$PGDATA/postgresql.conf" # also while pg_rewind recovers a primary that crashed
-  rm -rf "$PGDATA.rewinding" "$PGDATA.complete" "$PGDATA.rebuild" "$PGDATA.starts"
+  rm -rf "$PGDATA.rewinding" "$PGDATA.rewound" "$PGDATA.complete" "$PGDATA.rebuild" "$PGDATA.config"
   touch "$PGDATA/first"
 }
 
+# The server processes that work in the data directory. postmaster.pid can be missing, or name a reused process ID.
+server_pids() {
+  grep -lsxE 'postgres|postmaster' /proc/[0-9]*/comm | cut -d / -f 3 | sort -n | while read -r process; do
+    [ -z "$(find -L "/proc/$process/cwd" -maxdepth 0 -samefile "$PGDATA" 2>/dev/null)" ] || printf ' %s' "$process"
+  done
+}
+
+# muster has killed all processes of the previous start, so any server here was started by someone else.
+stop_other_server() {
+  deadline=0
+  if pid=$(head -n 1 "$PGDATA/postmaster.pid" 2>/dev/null) && has "$(server_pids) " " $pid "; then
+    echo "stopping the server with pid $pid, which muster did not start"
+    kill -INT "$pid" # a fast shutdown
+    deadline=$(($(now) + 60))
+  fi
+  while pids=$(server_pids) && [ -n "$pids" ]; do
+    [ "$(now)" -lt "$deadline" ] || fail "$PGDATA is in use by a server that muster did not start. Stop it: pid$pids"
+    sleep 0.1
+  done
+  rm -f "$PGDATA/postmaster.pid"
+}
+
 configure_standby() {
-  rm -f "$PGDATA/postmaster.pid" "$PGDATA"/muster.*  # muster has killed all processes of the previous start
+  stop_other_server
+  rm -f "$PGDATA"/muster.*
   save "$PGDATA/standby.signal" </dev/null
   settings=$(sed '/^primary_conninfo/d' "$PGDATA/postgresql.auto.conf")
   printf "%s\nprimary_conninfo = '%s'\n" "$settings" "$1" | save "$PGDATA/postgresql.auto.conf"
@@ -273,9 +323,14 @@ drop_unreached_timelines() {
 }
 
 install_clone() {
+  stop_other_server
+  if [ -e "$PGDATA/postgresql.conf" ]; then
+    save_config
+    restore_config "$PGDATA.complete"
+  fi
   rm -rf "$PGDATA.old"
   if [ -e "$PGDATA/PG_VERSION" ] || [ -e "$PGDATA/global" ]; then mv -T "$PGDATA" "$PGDATA.old"; fi
-  rm -f "$PGDATA.rewinding" "$PGDATA.first" "$PGDATA.rebuild" "$PGDATA.starts"
+  rm -f "$PGDATA.rewinding" "$PGDATA.rewound" "$PGDATA.first" "$PGDATA.rebuild"
   mv -T "$PGDATA.complete" "$PGDATA"
   sync "${PGDATA%/*}"
 }
@@ -284,6 +339,7 @@ install_clone() {
 clone() {
   source=$1 from=$(host_of "$1")
   echo "cloning the data from $from"
+  [ -e "$PGDATA/postgresql.conf" ] || echo "this member has no configuration yet, and takes that of $from"
   rm -rf "$PGDATA.new"
   ! is_a standby "$1" || checkpoint "$from"
   pg_basebackup --checkpoint=fast -d "host=$from $KEEPALIVE" -D "$PGDATA.new"
@@ -309,27 +365,65 @@ can_rewind() {
   esac
 }
 
-# Removes the changes that the primary in state $1 does not have. After a failure, the next start clones.
+# Removes the changes that the primary in state $1 does not have.
 rewind() {
-  source=$1 from=$(host_of "$1")
+  from=$(host_of "$1")
   need_room
   checkpoint "$from" # until then pg_rewind does not see the new timeline
+  stop_other_server
+  if [ "$(control 'Database cluster state')" = 'in production' ]; then
+    held=$(held_settings)
+    # shellcheck disable=SC2086 # a list of options
+    postgres --single $held template1 </dev/null >/dev/null # crash recovery
+  fi
+  save_config
+  remove_config "$PGDATA" # pg_rewind cannot overwrite a read-only file
+  rm -f "$PGDATA.rewound"
   echo "$1" | save "$PGDATA.rewinding"
-  pg_rewind --target-pgdata="$PGDATA" --source-server="host=$from $KEEPALIVE"
-  [ -e "$PGDATA/backup_label" ] || fail "pg_rewind has changed nothing"
-  # The data is usable only after a replay up to the source's present position, which this commit flushes.
+  status=0
+  output=$(LC_ALL=C pg_rewind --progress --target-pgdata="$PGDATA" --source-server="host=$from $KEEPALIVE" 2>&1) ||
+    status=$?
+  echo "$output" | sed '/ kB (.*) copied/d'
+  restore_config "$PGDATA"
+  if [ "$status" = 0 ] && [ -e "$PGDATA/backup_label" ]; then
+    save "$PGDATA.rewound" </dev/null
+    replay_rewound "$1"
+    return
+  fi
+  ! has "$output" 'need to copy' || exit 1 # pg_rewind prints this before it writes. The next start clones.
+  forget "$PGDATA.rewinding"
+  # The data is as it was. It is replaced only if it has diverged and cannot be rewound.
+  case $output in
+    *'Permission denied'*) exit 1 ;;
+    *'no rewind required'*) [ -z "$method" ] || clone "$1" ;;
+    *'WAL record'* | *'valid end point'* | *'common ancestor'* | *wal_log_hints*) clone "$1" ;;
+    *) exit 1 ;;
+  esac
+}
+
+# Whether the member at the host of state $1 is still the primary of that timeline. Sets `source` to its state.
+is_still_primary() { source=$(state "$(host_of "$1")") && is_a primary "$source" && is_ancestor "$source" "$1"; }
+
+has_recovered() { grep -qs '^ready' "$PGDATA/postmaster.pid"; }
+
+# Makes the data usable after a rewind from the primary in state $1. After a failure, the next start tries again.
+replay_rewound() {
+  source=$1 from=$(host_of "$1")
+  # The replay must reach the source's present position, which this commit flushes.
   ask "$from" -c 'set synchronous_commit = local' -c 'select pg_current_xact_id()' >/dev/null
   configure_standby "$(source_at "$from") application_name=rewind"
-  # shellcheck disable=SC2046 # a list of options
-  postgres -c listen_addresses='' -c unix_socket_directories="$PGDATA" -c wal_retrieve_retry_interval=100ms \
-    $(held_settings) &
-  until grep -qs '^ready' "$PGDATA/postmaster.pid"; do
-    kill -0 $! || fail "the rewound server does not start"
-    { source=$(state "$from") && is_a primary "$source" && is_ancestor "$source" "$1"; } || fail "$from was demoted"
+  held=$(held_settings)
+  # shellcheck disable=SC2086 # a list of options
+  postgres -c listen_addresses='' -c unix_socket_directories="$PGDATA" -c hot_standby=on \
+    -c primary_slot_name='' -c wal_retrieve_retry_interval=100ms $held &
+  until has_recovered; do
+    kill -0 $! 2>/dev/null || exit 1 # the server has printed the reason
+    is_still_primary "$1" || fail "$from was demoted"
     sleep 0.1
   done
   kill -INT $! && wait $!
   forget "$PGDATA.rewinding"
+  rm "$PGDATA.rewound"
 }
 
 # A member without usable data may have acknowledged any commit, so it needs the primary. After an interrupted rewind
@@ -351,8 +445,23 @@ refuse_other_system() {
     fail "$(host_of "$2") has a different database. Remove the data directory of the member that is wrong."
 }
 
+# Whether the control file is broken, or the log of the last checkpoint is gone. No server can start from such data.
+# A start that fails is no evidence: the cause may be the configuration or the machine.
+is_damaged() {
+  LC_ALL=C pg_controldata 2>&1 | grep -qE 'No such file|: read [0-9]+ of|CRC checksum' && return 0
+  segment=$(control "Latest checkpoint's REDO WAL file" | cut -c 9-)
+  [ -n "$segment" ] && files=$(find "$PGDATA/pg_wal/" -maxdepth 1 -name "????????$segment") && [ -z "$files" ]
+}
+
 # Repairs the data if necessary, and then sets `source` to the state of the member that provided the data.
 repair() {
+  method=
+  [ ! -e "$PGDATA.rebuild" ] || method=$(cat "$PGDATA.rebuild")
+  if [ -e "$PGDATA/PG_VERSION" ] && [ -e "$PGDATA.rewinding" ] && [ -e "$PGDATA.rewound" ] &&
+    [ "$method" != clone ] && is_still_primary "$(cat "$PGDATA.rewinding")"; then
+    replay_rewound "$source"
+    return
+  fi
   source=
   if [ ! -e "$PGDATA/PG_VERSION" ] || [ -e "$PGDATA.rewinding" ]; then
     echo "waiting for a member to clone"
@@ -366,15 +475,14 @@ repair() {
     return
   fi
   drop_unreached_timelines
-  method=
-  [ ! -e "$PGDATA.rebuild" ] || method=$(cat "$PGDATA.rebuild")
-  [ ! -e "$PGDATA.starts" ] || [ "$(wc -l <"$PGDATA.starts")" -lt 3 ] || method=clone
-  rm -f "$PGDATA.rebuild"
+  if is_damaged; then
+    echo "the control file or the log of the last checkpoint is lost"
+    method=clone
+  fi
   [ -n "$method" ] || [ ! -e "$PGDATA/standby.signal" ] || return 0
   mine=$(stored_state)
   primary=$(find_primary "$mine") || return 0
   refuse_other_system "$mine" "$primary"
-  rm -f "$PGDATA.starts"
   if [ "$method" != clone ] && can_rewind "$mine" "$primary"; then
     rewind "$primary"
   elif [ -n "$method" ]; then
@@ -382,19 +490,29 @@ repair() {
   fi
 }
 
+# PostgreSQL would start with only its IPv6 socket, where no member reaches it.
+need_port() {
+  ! grep -q ":$(printf %04X "${PGPORT:-5432}") 00000000:0000 0A" /proc/net/tcp ||
+    fail "another program listens on port ${PGPORT:-5432}"
+}
+
 # The server always starts as a standby.
 run() {
+  [ ! -e "$PGDATA" ] || ls "$PGDATA" >/dev/null # a directory that cannot be read is not empty
+  stop_other_server
+  [ -e "$PGDATA/PG_VERSION" ] || rm -f "$PGDATA.config"
+  [ ! -e "$PGDATA.config" ] || restore_config "$PGDATA"
   [ ! -e "$PGDATA.complete" ] || install_clone
   [ ! -e "$PGDATA/first" ] || mv "$PGDATA/first" "$PGDATA.first"
-  rm -f "$PGDATA/postmaster.pid"
+  [ ! -e "$PGDATA/postgresql.conf" ] || postgres -C port >/dev/null # no repair begins with invalid settings
+  need_port
   repair
-  rm -rf "$PGDATA.old" "$PGDATA.new"
+  rm -rf "$PGDATA.old" "$PGDATA.new" "$PGDATA.rebuild"
   conninfo=$DETACHED
   [ -z "$source" ] || is_a standby "$source" || conninfo=$(source_at "$(host_of "$source")")
-  echo >>"$PGDATA.starts"
   configure_standby "$conninfo"
   serve -c listen_addresses='*' -c unix_socket_directories='' -c synchronous_standby_names='ANY 1 (member)' \
-    -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
+    -c hot_standby=on -c wal_retrieve_retry_interval=100ms -c wal_receiver_status_interval=1s
 }
 
 # --- Promotion -----------------------------------------------------------------------------------------------------
@@ -511,7 +629,6 @@ check() {
     fail "cannot write to the disk of $PGDATA: ${outcome:-no answer within $TIMEOUT s}"
   fi
   pg_controldata >/dev/null # pg_isready also passes when the data is gone
-  [ ! -e "$PGDATA.starts" ] || rm -f "$PGDATA.starts"
   [ -e "$PGDATA/standby.signal" ] || return 0
   if is_streaming; then
     [ -e "$PGDATA/muster.verified" ] || : >>"$PGDATA/muster.verified"
@@ -552,6 +669,13 @@ replay_title() {
   grep -ls "^PPid:.$pid\$" /proc/[0-9]*/status | sed 's/status$/cmdline/' | xargs -r grep -ahos 'startup [[:print:]]*'
 }
 
+# Whether the primary in state $2 has removed the log that the standby in state $1 needs next.
+lacks_log() {
+  load "$1" "$2"
+  segment=$(printf %08X%08X $((a_replayed >> 32)) $((a_replayed >> 24 & 255)))
+  holds "$(host_of "$2")" "not exists (select from pg_ls_waldir() where substr(name, 9) = '$segment')"
+}
+
 # Attaches a standby to the primary, or stops it so that its next start repairs it.
 follows() {
   [ -e "$PGDATA/standby.signal" ] || { confirm || echo "no standby streams yet" && return 0; }
@@ -566,8 +690,10 @@ follows() {
     refuse_other_system "$mine" "$primary"
     can_follow "$mine" "$primary" || restart_to rewind "has diverged from the primary"
     set_source "$HERE" "$(source_at "$(host_of "$primary")")"
+    lacks_log "$mine" "$primary" || return 0
     progress=$mine probes=6
   else
+    if has_recovered && ! holds "$HERE" true; then return 0; fi # only the connection fails
     probes=15
     progress=$(replay_title 2>/dev/null | grep '[0-9A-F]\{24\}') || return 0
   fi

@@ -8,6 +8,7 @@
 #include "alerting/rules.h"
 #include "base/model/fitness.h"
 #include "base/model/instance_index.h"
+#include "base/model/legacy_texts.h"
 #include "base/model/restart_escalation.h"
 
 namespace muster::alerting {
@@ -35,6 +36,7 @@ Trouble trouble_of(const ClusterState& state, const WorkloadSpec& spec, const Pl
   const RuleOptions rules;
   const bool loops = has_crashed && instance.setbacks() >= rules.restarts_min &&
                      std::chrono::abs(now - status.at) < rules.settled_after;
+  if (status.why.starts_with(kUnitWasStopped)) return Trouble::Starting;
   if (status.phase == Phase::Backoff || loops) return Trouble::Crashes;
   if (status.standing == Standing::Unfit) return Trouble::ProbeFails;
   if (status.phase == Phase::Ready) return Trouble::None;

@@ -21,6 +21,13 @@ namespace muster {
 inline constexpr std::string_view kAdopted = "adopted";
 // InstanceStatus::why of a process that exited while its agent was down. Its outcome is unknown.
 inline constexpr const char* kUnwatched = "ended while no agent watched";
+// InstanceStatus::why of a ready instance whose processes exit early without an error.
+inline constexpr std::string_view kKeepsExiting =
+    "its last processes each exited with status 0 within seconds";
+// The start of InstanceStatus::why of an installed unit that has not failed, but was stopped.
+inline constexpr std::string_view kUnitWasStopped = "its unit was stopped";
+// Why the planner waits with a workload that has an entry in ClusterState::unplaceable.
+inline constexpr std::string_view kNoNodeCanTakeIt = "no node can take another instance";
 // The Outcome of PostAlerts when there was room for all alerts.
 inline constexpr std::string_view kAllAlertsTaken = "alerts taken";
 // StepRebalance::why of a rebalance that ends successfully.

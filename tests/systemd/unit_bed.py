@@ -12,6 +12,8 @@ UNITS = {
     "slow.service": "[Service]\nType=notify\nNotifyAccess=all\nExecStart=/bin/sh -c "
                     "'until test -e /run/go; do sleep 0.05; done; systemd-notify --ready; exec sleep infinity'\n",
     "plain.service": "[Service]\nExecStart=/usr/bin/sleep infinity\n",
+    "client.service": "[Unit]\nRequires=plain.service\nAfter=plain.service\n[Service]\nExecStart=/usr/bin/sleep 2d\n",
+    "outer.service": "[Unit]\nRequires=client.service\nWants=bound.service\n[Service]\nExecStart=/usr/bin/sleep 3d\n",
     "bound.service": "[Unit]\nBindsTo=plain.service\nAfter=plain.service\n[Service]\nExecStart=/usr/bin/sleep 1d\n",
     "limited.service": "[Unit]\nStartLimitIntervalSec=60\nStartLimitBurst=2\n"
                        "[Service]\nExecStart=/bin/sh -c 'exit 3'\nRestart=always\nRestartSec=50ms\n",

@@ -137,6 +137,20 @@ class Units(UnitBed):
         self.n2("systemctl kill -s KILL plain")
         self.wait_for("a restart", lambda: [one for one in self.instances_of("bound") if one["restarts"]])
 
+    def test_a_restart_brings_back_the_units_that_require_the_unit(self):
+        self.addCleanup(self.n2, "systemctl stop outer")
+        self.unit("plain", "plain.service", constraints=ON_N2)
+        self.ready("plain")
+        self.unit("user", "client.service", constraints=ON_N2)
+        before = self.ready("user")[0]["pid"]
+        self.n2("systemctl start outer bound; systemctl stop bound")  # it must not be pulled in again
+        self.muster("restart", "plain")
+        self.wait_for("its user", lambda: [
+            one for one in self.instances_of("user") if one["phase"] == "ready" and one["pid"] != before])
+        self.wait_for("the unit without a workload",
+                      lambda: self.n2("systemctl show -P ActiveState outer").strip() == "active")
+        self.assertEqual(self.n2("systemctl show -P ActiveState bound").strip(), "inactive")
+
     def check(self, name, **keys):
         self.addCleanup(self.muster, "check", "delete", name)
         self.apply(json.dumps({"kind": "Check", "name": name, "constraints": ON_N2, "periodSeconds": 0.3, **keys}))

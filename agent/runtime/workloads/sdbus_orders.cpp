@@ -212,13 +212,50 @@ bool refused_as_late(UnitInstances& instances, const std::string& unit, Instant 
   return true;
 }
 
-void on_not_stopped(UnitInstances& instances, const std::string& unit, sd_bus_message* answer) {
+// The answer to EnqueueUnitJob lists the other jobs that the stop has caused.
+void read_stopped_dependents(UnitInstances& instances, const std::string& unit,
+                             sd_bus_message* answer) {
+  if (sd_bus_message_skip(answer, "uosos") <= 0 ||
+      sd_bus_message_enter_container(answer, 'a', "(uosos)") <= 0)
+    return;
+  std::uint32_t id = 0;
+  const char *job = nullptr, *name = nullptr, *path = nullptr, *type = nullptr;
+  while (sd_bus_message_read(answer, "(uosos)", &id, &job, &name, &path, &type) > 0) {
+    if (std::string_view(type) == "stop" && name != unit)
+      instances.on_stopped_too(unit, name, control_now());
+  }
+}
+
+void on_stop_answered(UnitInstances& instances, const std::string& unit, sd_bus_message* answer) {
   const auto error = error_of(answer);
-  if (!error) return;
+  if (!error) return read_stopped_dependents(instances, unit, answer);
   if (error->code != Code::NotFound) {
     say(Level::Warning, "systemd does not stop " + unit + ": " + error->text);
   }
   instances.on_unstoppable(unit);
+}
+
+void stop_unit(SdbusSystemd& systemd, UnitInstances& instances, const StopUnit& stop) {
+  const Status sent = systemd.call(
+      kSystemdManagerPath, kSystemdManager, "EnqueueUnitJob",
+      [&](sd_bus_message* message) {
+        return sd_bus_message_append(message, "sss", stop.unit.c_str(), "stop",
+                                     stop.is_command ? "ignore-dependencies" : "replace");
+      },
+      [&systemd, &instances, unit = stop.unit](sd_bus_message* answer) {
+        if (!unanswered(systemd, answer)) on_stop_answered(instances, unit, answer);
+      });
+  if (!sent) systemd.fail_with(sent.error().text);
+}
+
+void start_dependent(SdbusSystemd& systemd, const StartDependent& start) {
+  if (control_now() > start.not_after) return;
+  // What else it requires may be an exclusive unit, whose lease another node has by now.
+  ask_manager(systemd, "StartUnit", start.unit, "ignore-requirements",
+              [unit = start.unit](sd_bus_message* answer) {
+                if (const auto error = error_of(answer))
+                  say(Level::Warning, "systemd does not start " + unit + " again: " + error->text);
+              });
 }
 
 }  // namespace
@@ -264,14 +301,8 @@ void carry_out(SdbusSystemd& systemd, UnitInstances& instances, const WorkloadCo
                        queued(systemd, instances, start.unit));
                    if (!sent) instances.on_queued(start.unit, tl::unexpected<Error>(sent.error()));
                  },
-                 [&](const StopUnit& stop) {
-                   ask_manager(systemd, "StopUnit", stop.unit,
-                               stop.is_command ? "ignore-dependencies" : "replace",
-                               [&systemd, &instances, unit = stop.unit](sd_bus_message* answer) {
-                                 if (!unanswered(systemd, answer))
-                                   on_not_stopped(instances, unit, answer);
-                               });
-                 },
+                 [&](const StartDependent& start) { start_dependent(systemd, start); },
+                 [&](const StopUnit& stop) { stop_unit(systemd, instances, stop); },
                  [&](const KillUnit& kill) {
                    const Status sent =
                        systemd.call(kSystemdManagerPath, kSystemdManager, "KillUnit",

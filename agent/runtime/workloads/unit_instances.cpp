@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/model/legacy_texts.h"
 #include "workloads/spec/unit_name.h"
 
 namespace muster::agent {
@@ -298,7 +299,28 @@ void UnitInstances::on_queued(const std::string& unit, const Result<std::string>
   at->second.job = *job;
   // An installed unit may take any time to start, and must be stoppable meanwhile, so report its
   // start now. For a command, wait: it is soon known whether it can be executed.
-  if (!at->second.command) report_started(at);
+  if (at->second.command) return;
+  start_dependents(unit);
+  report_started(at);
+}
+
+void UnitInstances::on_stopped_too(const std::string& unit, const std::string& dependent,
+                                   Instant now) {
+  const auto at = entries_.find(dependent);
+  dependents_[unit][dependent] = {at == entries_.end() ? 0 : at->second.instance, now};
+}
+
+void UnitInstances::start_dependents(const std::string& unit) {
+  constexpr std::chrono::minutes kRestartsWithin{5};
+  for (const auto& [dependent, was] : dependents_[unit]) {
+    const auto at = entries_.find(dependent);
+    const bool is_wanted = at == entries_.end()
+                               ? was.instance == 0 && strays_.state_of(dependent) == nullptr
+                               : at->second.instance == was.instance && !at->second.stopping;
+    if (is_wanted)
+      orders_.emplace_back(StartDependent{dependent, was.stopped_at + kRestartsWithin});
+  }
+  dependents_.erase(unit);
 }
 
 void UnitInstances::on_job_ended(const std::string& job, const std::string& result) {
@@ -386,7 +408,8 @@ void UnitInstances::evaluate(Entries::iterator at, bool read_now) {
   if (!summary.progress && entry.is_stopped_by_others && !entry.stopping) {
     if (entry.progress == Progress::Stopped) return;
     summary = {Progress::Stopped, false, ProcessExited::Next::Policy,
-               "its unit was stopped, and not by muster; `systemctl start " + at->first +
+               std::string(kUnitWasStopped) +
+                   " by others, or with a unit that it requires; `systemctl start " + at->first +
                    "` starts it now"};
   }
   // Only the agent restarts a command, so its failure needs no confirming read.

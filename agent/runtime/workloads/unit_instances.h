@@ -36,6 +36,10 @@ struct StartUnit {  // answered by on_queued()
   std::string unit;
   Instant not_after = kNever;  // as in StartProcess
 };
+struct StartDependent {  // not answered
+  std::string unit;
+  Instant not_after = kNever;
+};
 struct StartCommand {  // as a transient service; answered by on_queued()
   std::string unit;
   StartProcess order;
@@ -50,8 +54,8 @@ struct KillUnit {  // SIGKILL for all its processes; not answered
 struct ForgetFailure {  // resets a unit's failed state and start count; not answered
   std::string unit;
 };
-using UnitOrder =
-    std::variant<ReadUnit, StartUnit, StartCommand, StopUnit, KillUnit, ForgetFailure>;
+using UnitOrder = std::variant<ReadUnit, StartUnit, StartDependent, StartCommand, StopUnit,
+                               KillUnit, ForgetFailure>;
 
 struct UnitRules {
   std::string cluster;
@@ -85,6 +89,9 @@ class UnitInstances {
   void on_queued(const std::string& unit, const Result<std::string>& job);
   void on_job_ended(const std::string& job, const std::string& result);
   void on_unstoppable(const std::string& unit);
+  // The stop of `unit` also stops `dependent`, as through Requires=. systemd passes no start on, so
+  // a start of `unit` in the next five minutes is followed by one of `dependent`.
+  void on_stopped_too(const std::string& unit, const std::string& dependent, Instant now);
 
   // Oldest first. Each take function empties its queue.
   [[nodiscard]] std::vector<UnitOrder> take_orders();
@@ -118,12 +125,17 @@ class UnitInstances {
     UnitState state{};
     std::optional<UnitState> last_end{};  // as signalled; systemd may forget it at once
   };
+  struct Dependent {
+    InstanceId instance = 0;  // 0: it was none
+    Instant stopped_at{};
+  };
   using Entries = std::map<std::string, Entry>;
 
   void read(const std::string& unit);
   void review();
   void judge_stray(const std::string& unit, const UnitState& state);
   void begin(Entries::iterator at);
+  void start_dependents(const std::string& unit);
   void refuse(Entries::iterator at, Error error);
   void report_started(Entries::iterator at);
   void end_job(Entries::iterator at, const std::string& result);
@@ -141,6 +153,8 @@ class UnitInstances {
   std::deque<std::string> to_review_;  // to be read, though no change was signalled
   std::set<std::string> in_review_;    // taken from to_review_, and being read
   StrayUnits strays_;
+  // By the unit whose stop has stopped them.
+  std::map<std::string, std::map<std::string, Dependent>> dependents_;
   std::vector<std::string> warnings_;
   std::vector<UnitOrder> orders_;
   std::vector<Event> events_;

@@ -74,7 +74,8 @@ std::string why_down(const ClusterState& state, const WorkloadRecord& record,
       reasons.push_back(stuck->second[i]);
   } else if (context.waits != nullptr && context.waits->contains(name)) {
     const std::string& why = context.waits->at(name);
-    if (std::ranges::count(reasons, why) == 0) reasons.push_back(why);
+    std::erase_if(reasons, [&](const std::string& one) { return why.starts_with(one); });
+    reasons.push_back(why);
   }
   return join(reasons, "; ");
 }

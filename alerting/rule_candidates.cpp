@@ -12,7 +12,7 @@ bool is_candidate(const Placement& placement) {
   if (status.phase == Phase::Done || status.standing == Standing::Active) return true;
   if (placement.lost || placement.wanted != Wanted::Run) return false;
   return !status.address_conflict.empty() || status.phase != Phase::Ready || status.restarts != 0 ||
-         !placement.given_up_on.empty();
+         !placement.given_up_on.empty() || status.why == kKeepsExiting;
 }
 
 bool is_firing_for_workload(const AlertRecord& record) {
@@ -74,9 +74,8 @@ void RuleCandidates::follow(const ClusterState& state) {
     }
     if (is == nullptr) return;
     const JobRecord& job = is->second;
-    const JobRun* last = job.last_ended();
     const bool missed = !job.runs.empty() && job.runs.back().state == RunState::Missed;
-    if (missed || (last != nullptr && last->state == RunState::Failed)) troubled_.insert(is->first);
+    if (missed || job.failing_run() != nullptr) troubled_.insert(is->first);
     if (!job.suspended && job.next != WallTime{}) due_.emplace(job.next, is->first);
   });
   jobs_ = state.jobs;

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "alerting/availability_rules.h"
-#include "alerting/inactive_workloads.h"
+#include "alerting/workload_troubles.h"
 #include "base/model/instance_index.h"
 #include "base/model/restart_escalation.h"
 #include "base/quantity.h"
@@ -14,12 +14,6 @@
 
 namespace muster::alerting {
 namespace {
-
-constexpr std::size_t kListedMax = 10;  // lines in a description; a cluster may have thousands
-
-WallTime after(WallTime time, Duration d) {
-  return time + std::chrono::duration_cast<std::chrono::milliseconds>(d);
-}
 
 std::string joined(const std::vector<std::string>& lines) { return first_of(lines, kListedMax); }
 
@@ -76,6 +70,14 @@ bool lacks_ready_instances(const ClusterState& state, const std::string& workloa
   return settled < (record.spec.on_every_node ? nodes.size() : record.replicas());
 }
 
+// Whether the outage of a workload with an active instance goes on. An instance that is listed as
+// active may be paused, or its report may be stale.
+bool lacks_serving_active(const ClusterState& state, const std::string& workload) {
+  const auto found = state.workloads.find(workload);
+  return found != state.workloads.end() && has_active(found->second.spec) &&
+         is_down(state, found->second);
+}
+
 class Evaluation {
  public:
   Evaluation(const ClusterState& state, WallTime now, const RuleOptions& options,
@@ -100,12 +102,8 @@ class Evaluation {
   [[nodiscard]] std::vector<Alert> take() { return std::move(alerts_); }
 
  private:
-  struct Trouble {
-    WallTime since;
-    std::string text;
-  };
+  using Trouble = WorkloadTrouble;
   using Troubles = std::map<std::string, std::vector<Trouble>>;  // by workload
-  [[nodiscard]] std::optional<Trouble> trouble_of(const Placement& placement) const;
   [[nodiscard]] bool flaps(const Setbacks& setbacks) const {
     return flapping_until(setbacks, options_.brakes, now_) > now_;
   }
@@ -202,7 +200,11 @@ void Evaluation::group_failed_over() {
 void Evaluation::no_active_copy() {
   // Once it fires, a later start of the wait, such as a node's failure, must not resolve it.
   const std::set<std::string> firing = candidates_.firing("NoActiveCopy");
-  for (const auto& [name, inactive_since] : inactive_workloads(state_, candidates_)) {
+  std::map<std::string, WallTime> inactive = inactive_workloads(state_, candidates_);
+  for (const std::string& name : firing) {
+    if (lacks_serving_active(state_, name)) inactive.emplace(name, now_);
+  }
+  for (const auto& [name, inactive_since] : inactive) {
     const WallTime since = after(inactive_since, options_.inactive_for);
     if (now_ < since && !firing.contains(name)) continue;
     Alert& alert =
@@ -219,8 +221,8 @@ void Evaluation::jobs() {
   Troubles late;
   for (const std::string& name : candidates_.jobs(now_ - kOverdue)) {
     const JobRecord& job = state_.jobs.at(name);
-    if (const JobRun* run = job.last_ended(); run != nullptr && run->state == RunState::Failed)
-      failed[name].push_back({run->ended, "run " + std::to_string(run->number) + ": " + run->why});
+    if (const JobRun* run = job.failing_run())
+      failed[name].push_back({std::max(run->began, run->ended), run->failure_text()});
     if (job.suspended || job.next == WallTime{}) continue;
     if (!job.runs.empty() && job.runs.back().state == RunState::Missed) {
       const JobRun& run = job.runs.back();
@@ -304,60 +306,6 @@ void Evaluation::node_failed() {
   }
 }
 
-// `at` is by the agent's clock: one that is far ahead must not keep an alert for ever.
-WallTime since_of(const Placement& copy) { return std::max(copy.placed_at, copy.status.at); }
-
-std::string where_of(const Placement& copy) {
-  return "instance " + std::to_string(copy.instance) + " on " + copy.node + " ";
-}
-
-// How often it was started anew, and where it failed before; empty: that is nothing to speak of.
-std::string loop_of(const Placement& copy, std::uint32_t restarts_min) {
-  std::string text;
-  if (!copy.given_up_on.empty()) {
-    text = "was given up on " + joined(copy.given_up_on) + " and moved";
-  }
-  if (copy.status.restarts >= restarts_min) {
-    text += (text.empty() ? "was restarted " : ", restarted ") +
-            std::to_string(copy.status.restarts) + " times";
-  }
-  return text;
-}
-
-std::optional<Evaluation::Trouble> Evaluation::trouble_of(const Placement& placement) const {
-  const InstanceStatus& status = placement.status;
-  const Phase phase = status.phase;
-  // What had ended is not run again when its node is away, and so has still failed.
-  const bool replaced = placement.lost && phase != Phase::Done;
-  if (placement.wanted != Wanted::Run || replaced) return std::nullopt;
-  const WallTime since = since_of(placement);
-  const std::string where = where_of(placement);
-  std::string why = status.why.empty() ? "" : ": " + status.why;
-  if (why.find(status.probe) == why.npos) why += ": " + status.probe;
-  if (phase == Phase::Refused) return Trouble{since, where + "was refused" + why};
-  if (phase == Phase::Done && status.failed) {
-    switch (given_up(state_, placement)) {
-      case GivenUp::Everywhere: return std::nullopt;  // an alert of its own
-      case GivenUp::There: return Trouble{since, where + "is to be moved" + why};
-      case GivenUp::No: return Trouble{since, where + "failed and is not tried again" + why};
-    }
-  }
-  const bool settled = phase == Phase::Done || phase == Phase::Stopping ||
-                       phase == Phase::Stopped ||
-                       (phase == Phase::Ready && (now_ >= after(since, options_.settled_after) ||
-                                                  since > after(now_, options_.settled_after)));
-  const std::string loop = loop_of(placement, options_.restarts_min);
-  if (!loop.empty() && !settled) {
-    return Trouble{since, where + loop + ", now " + std::string(to_text(phase)) + why};
-  }
-  const bool unready = phase == Phase::Pending || phase == Phase::Starting ||
-                       phase == Phase::Running || phase == Phase::Backoff;
-  const WallTime unready_since = after(since, options_.unready_for);
-  if (!unready || now_ < unready_since) return std::nullopt;
-  return Trouble{unready_since,
-                 where + "is " + std::string(to_text(phase)) + " and does not get ready" + why};
-}
-
 void Evaluation::add_each(const char* name, const Troubles& troubles, const char* what,
                           const char* remedy) {
   for (const auto& [workload, copies] : troubles) {
@@ -386,13 +334,18 @@ void Evaluation::address_conflict() {
 void Evaluation::workload_failing() {
   Troubles failing;
   for (const auto& [id, copy] : candidates_.instances()) {
-    if (auto trouble = trouble_of(*copy)) {
+    if (auto trouble = trouble_of(state_, *copy, options_, now_)) {
       failing[copy->workload].push_back(std::move(*trouble));
     }
   }
+  if (!failing.empty()) {
+    for (const std::string& name : managed_since(state_, after(now_, -options_.unready_for)))
+      failing.erase(name);
+  }
   // A restart or a replacement begins an instance's wait again, and is no recovery.
   for (const std::string& name : candidates_.firing("WorkloadFailing")) {
-    if (!failing.contains(name) && lacks_ready_instances(state_, name))
+    if (!failing.contains(name) &&
+        (lacks_ready_instances(state_, name) || lacks_serving_active(state_, name)))
       failing[name].push_back({now_, "not all of its instances are ready yet"});
   }
   add_each("WorkloadFailing", failing, " is failing", "");

@@ -17,7 +17,9 @@ AfterExit RestartPolicy::on_exit(bool failed, Duration ran, Instant now, bool se
   const bool at_once = spec_.is_immediate() && served && ran >= good_run;
   const bool has_worked = !failed && served && ran >= kFirstGoodRun;
   if (at_once || has_worked || ran >= 2 * spec_.cap) start_over();
-  if (has_worked && spec_.is_immediate() && spec_.attempts == 0) return {Next::Continue};
+  const bool continues = has_worked && spec_.is_immediate() && spec_.attempts == 0;
+  short_runs_ = continues && ran < spec_.initial ? std::min(short_runs_ + 1, kShortRunsMax) : 0;
+  if (continues) return {Next::Continue};
   if (used_up(now)) return {Next::GiveUp};
   if (at_once) return start_after(Duration{0}, now);
   return start_after(take_wait(), now);

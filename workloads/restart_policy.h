@@ -36,6 +36,11 @@ class RestartPolicy {
   // The process ended after it `ran`. `failed`: exit status not 0, a signal, or ended for what it
   // failed, such as its liveness probe. `served`: it has been ready.
   [[nodiscard]] AfterExit on_exit(bool failed, Duration ran, Instant now, bool served = false);
+  // The last three processes each exited with 0 before `spec.initial`. That may be intended, or a
+  // shell may hide a failure. An explicit `immediate` says that it is intended.
+  [[nodiscard]] bool keeps_exiting() const {
+    return short_runs_ == kShortRunsMax && spec_.immediate == Switch::Default;
+  }
   void start_over() { wait_ = spec_.initial; }  // what made it fail is over
   void set_immediate(Switch immediate) { spec_.immediate = immediate; }
   // The machine could not start it, which says nothing of the process: never Done.
@@ -44,6 +49,8 @@ class RestartPolicy {
   [[nodiscard]] Duration on_refused() { return take_wait(); }
 
  private:
+  static constexpr int kShortRunsMax = 3;
+
   [[nodiscard]] Duration take_wait();
   [[nodiscard]] AfterExit start_after(Duration wait, Instant now);
   [[nodiscard]] bool used_up(Instant now);
@@ -51,6 +58,7 @@ class RestartPolicy {
   RestartSpec spec_;
   Duration wait_;  // before the next start
   bool has_exited_ = false;
+  int short_runs_ = 0;            // consecutive; counts up to kShortRunsMax
   std::uint32_t restarts_;        // without an interval: all; counts up to spec_.attempts
   std::deque<Instant> recent_{};  // with an interval: when each was; at most spec_.attempts
 };

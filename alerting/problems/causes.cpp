@@ -152,13 +152,13 @@ WorkloadCause Diagnosis::as(Kind kind, const std::string& text) {
 
 WorkloadCause Diagnosis::of_job() && {
   const auto job = state_.jobs.find(record_.spec.name);
-  const JobRun* run = job == state_.jobs.end() ? nullptr : job->second.last_ended();
+  const JobRun* run = job == state_.jobs.end() ? nullptr : job->second.failing_run();
   cause_.since = record_.applied_at;
   if (is_unplaceable_) return as(Kind::Unplaceable, obstacle_);
-  if (run == nullptr || run->state != RunState::Failed) return {};
-  cause_.since = run->ended;
+  if (run == nullptr) return {};
+  cause_.since = std::max(run->began, run->ended);
   cause_.instance = run->instance;
-  return as(Kind::JobFailed, "run " + std::to_string(run->number) + ": " + run->why);
+  return as(Kind::JobFailed, run->failure_text());
 }
 
 void Diagnosis::count(const Placement& instance) {

@@ -62,6 +62,26 @@ bool JobRecord::is_followed(const JobRun& run, const JobSpec& spec) const {
          });
 }
 
+std::string JobRun::failure_text() const {
+  std::string text = "run " + std::to_string(number);
+  if (state != RunState::Running) return text + ": " + why;
+  const auto worst = std::ranges::max_element(tasks, {}, &RunTask::failures);
+  text += " keeps failing";
+  if (worst != tasks.end() && !worst->node.empty()) text += " on " + worst->node;
+  return text + ", and is still retried" + (why.empty() ? "" : ": " + why);
+}
+
+const JobRun* JobRecord::failing_run() const {
+  constexpr std::uint32_t kFailuresMin = 3;
+  if (const JobRun* ended = last_ended(); ended != nullptr && ended->state == RunState::Failed)
+    return ended;
+  const auto found = std::ranges::find_if(runs, [](const JobRun& run) {
+    return std::ranges::any_of(run.tasks,
+                               [](const RunTask& task) { return task.failures >= kFailuresMin; });
+  });
+  return found == runs.end() ? nullptr : &*found;
+}
+
 const JobRun* JobRecord::last_ended() const {
   const JobRun* found = nullptr;
   for (const JobRun& run : runs) {

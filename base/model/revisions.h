@@ -132,6 +132,7 @@ struct JobRun {
   std::uint32_t missed = 0;  // with RunState::Missed: consecutive missed times, up to `scheduled`
   std::string why{};         // human-readable: the last failure, or why the run was missed
   bool placed = false;       // the run has had an attempt; since 0.10
+  [[nodiscard]] std::string failure_text() const;  // for JobRecord::failing_run()
   bool operator==(const JobRun&) const = default;
 };
 // The history limits of a Kubernetes CronJob. Replaced and missed runs have the same limit as
@@ -155,6 +156,8 @@ struct JobRecord {
   [[nodiscard]] bool is_followed(const JobRun& run, const JobSpec& spec) const;
   // The run that most recently succeeded or failed, or null if there is none.
   [[nodiscard]] const JobRun* last_ended() const;
+  // The last run that ended, if it failed. Else a run that goes on after three failed attempts.
+  [[nodiscard]] const JobRun* failing_run() const;
   bool operator==(const JobRecord&) const = default;
 };
 

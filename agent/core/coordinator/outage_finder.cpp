@@ -251,6 +251,9 @@ void OutageFinder::follow(const ClusterState& state, const Evidence& evidence) {
   });
   state.workloads.changes_since(before_->workloads, [&](const auto* was, const auto* is) {
     if (is == nullptr) covered_until_.erase(was->first);
+    // An agent may report a stop during that time only when the instance starts again.
+    if (is != nullptr && was != nullptr && was->second.unmanaged && !is->second.unmanaged)
+      covered_until_[is->first] = evidence.now;
     if (is != nullptr && state.outages.contains(is->first)) pending_[is->first];
   });
   before_->nodes = state.nodes;

@@ -260,6 +260,7 @@ void Instance::on(const ProcessChanged& event, Instant now) {
 void Instance::follow(Progress progress, const std::string& why, Instant now) {
   progress_ = progress;
   remark_ = progress == Progress::Up ? why : "";
+  if (remark_.empty() && policy_.keeps_exiting()) remark_ = kKeepsExiting;
   probes_.drop();
   // Until a member has stepped back, only the end of such a hook says what it is.
   const bool turns = hooks_.is(Hook::Promote) || hooks_.is(Hook::Demote);

@@ -53,6 +53,8 @@ void Instance::reassign(const rpc::Assignment& assignment, Instant now) {
   if (over()) return;
   if (!std::holds_alternative<Saving>(stage_)) save();
   if (std::holds_alternative<Awaiting>(stage_)) return launch(now);
+  if (is_up() && progress_ == Progress::Stopped && !assignment_.unmanaged)
+    return start_stopped(now);
   if (!std::holds_alternative<Up>(stage_) || progress_ != Progress::Up || post_start_due_) return;
   if (is_paused()) return;  // the probes restart when the instance resumes
   const bool ready = status_.phase == Phase::Ready;

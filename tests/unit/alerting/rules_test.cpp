@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/model/legacy_texts.h"
+
 namespace muster::alerting {
 namespace {
 
@@ -200,6 +202,13 @@ TEST_F(FiringWorkloadFailing, ContinuesAcrossARestartUntilTheInstanceIsReady) {
   state.alerts[id].over = true;
   place(1, "web", Phase::Running, kNow);
   EXPECT_FALSE(fires()) << "after its end, it waits again";
+}
+
+TEST_F(FiringWorkloadFailing, ContinuesWhileAReadyInstanceKeepsExitingWithZero) {
+  place(1, "web", Phase::Ready, kNow).status.why = kKeepsExiting;
+  EXPECT_TRUE(fires());
+  place(1, "web", Phase::Ready, kNow - hours(1)).status.why = kKeepsExiting;
+  EXPECT_FALSE(fires());
 }
 
 TEST_F(FiringWorkloadFailing, ContinuesWhileTheInstanceIsReplaced) {

@@ -117,5 +117,19 @@ TEST(RestartPolicyTest, AWorkerThatExitsWithZeroIsNotDelayedButObeysALimitOfAtte
     EXPECT_EQ(paced.on_exit(false, seconds(2), kNow, true), after(3));
 }
 
+TEST(RestartPolicyTest, ThreeShortRunsInARowAreReportedUnlessTheyAreIntended) {
+  RestartPolicy policy({});
+  for (int run = 0; run < 3; ++run) {
+    EXPECT_FALSE(policy.keeps_exiting());
+    EXPECT_EQ(policy.on_exit(false, seconds(2), kNow, true).next, Next::Continue);
+  }
+  EXPECT_TRUE(policy.keeps_exiting());
+  policy.set_immediate(Switch::On);
+  EXPECT_FALSE(policy.keeps_exiting());
+  policy.set_immediate(Switch::Default);
+  EXPECT_EQ(policy.on_exit(false, seconds(10), kNow, true).next, Next::Continue);
+  EXPECT_FALSE(policy.keeps_exiting());
+}
+
 }  // namespace
 }  // namespace muster::workloads

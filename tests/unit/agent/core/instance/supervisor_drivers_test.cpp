@@ -1,5 +1,6 @@
 // Tests instances whose driver does more than start a process: the driver also restarts them, and
 // reports when they can serve.
+#include "base/model/legacy_texts.h"
 #include "supervisor_fixture.h"
 
 namespace muster::agent {
@@ -195,6 +196,19 @@ TEST_F(SupervisorDrivers, AUnitThatSomebodyHasStoppedIsStartedAfterMaxDelay) {
   EXPECT_EQ(status().restarts, 0U);
 }
 
+TEST_F(SupervisorDrivers, AStoppedUnitStartsWhenItsWorkloadIsManagedAgain) {
+  started_as(Progress::Up);
+  rpc::Assignment item = run(1);
+  item.unmanaged = true;
+  assign({item});
+  changed(0, Progress::Stopped);
+  item.unmanaged = false;
+  assign({item});
+  ASSERT_EQ(only<SignalProcess>().size(), 1U);
+  ended(0, ProcessExited::Next::GiveUp);
+  EXPECT_EQ(only<StartProcess>().size(), 1U);
+}
+
 TEST_F(SupervisorDrivers, AWorkerThatExitsWithZeroStaysReadyAndCountsNoRestart) {
   running(run(1));
   for (std::int64_t pid = 100; pid < 105; ++pid) {
@@ -205,6 +219,7 @@ TEST_F(SupervisorDrivers, AWorkerThatExitsWithZeroStaysReadyAndCountsNoRestart) 
   }
   EXPECT_EQ(status().restarts, 0U);
   EXPECT_FALSE(status().failures);
+  EXPECT_EQ(status().why, kKeepsExiting);
 }
 
 }  // namespace

@@ -26,6 +26,7 @@ struct DeliveryOutcome {
   std::optional<Duration> retry_after;
   // The error, for logs. With a 2xx status, it says what was left out. Never contains a secret.
   std::string error;
+  bool is_unsent = false;  // the receiver cannot have got it
 };
 [[nodiscard]] constexpr bool succeeded(int status) { return status >= 200 && status < 300; }
 [[nodiscard]] constexpr bool worth_a_retry(int status) {

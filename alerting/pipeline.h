@@ -116,6 +116,7 @@ class Pipeline {
     bool outdated = false;              // its integration has other settings by now
     std::vector<std::string> firing{};  // fingerprints
     std::vector<std::string> resolved{};
+    std::vector<std::string> first_sent{};  // those of `firing` that were not `perhaps` before
   };
   struct Flow {
     DeliveryPath path;

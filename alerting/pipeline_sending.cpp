@@ -123,7 +123,7 @@ void Pipeline::send(Flow& flow, Instant now) {
       if (!is_update && (!firing || !state.accepted || tracked.alert.muted)) continue;
       if (!firing && !flow.path.to->send_resolved) continue;
       begins = begins || (is_update && firing);
-      state.perhaps = true;
+      if (!std::exchange(state.perhaps, true)) sending.first_sent.emplace_back(tracked.id);
       notification.alerts.push_back(
           {tracked.alert, std::string(tracked.id), firing, tracked.ends_at});
       (firing ? sending.firing : sending.resolved).emplace_back(tracked.id);
@@ -222,6 +222,10 @@ void Pipeline::on_failed(Flow& flow, const Sending& finished, const DeliveryOutc
                         ? again
                         : std::max(finished.at + flow.path.route->group_interval, again);
   if (outcome.retry_after) lanes_[flow.path.to->name].paused_until = again;
+  for (const std::string& id : finished.first_sent) {
+    NotificationState* const state = find_state(id, flow).second;
+    if (state != nullptr && outcome.is_unsent) state->perhaps = false;
+  }
   for (const std::string& id : finished.resolved) {
     const auto [tracked, state] = find_state(id, flow);
     if (state == nullptr) continue;

@@ -9,6 +9,7 @@
 #include "agent/api/alerts.h"
 #include "agent/api/api.h"
 #include "agent/net/posix_clock.h"
+#include "agent/runtime/host/posix_address.h"
 #include "agent/runtime/host/spdlog_journal.h"
 #include "alerting/routing.h"
 #include "base/problem.h"
@@ -65,15 +66,36 @@ void AsioNotifications::deliver(alerting::Deliver order,
   notifier_.deliver(std::move(order), ended);
 }
 
+void AsioNotifications::published(const View& view) {
+  const ClusterState* state = view.master ? view.master->state.get() : nullptr;
+  judges_alone_ = state == nullptr || (state->masters.size() <= 1 && state->nodes.size() > 1);
+}
+
+void AsioNotifications::look_at_link() {
+  is_offline_ = judges_alone_ && !interface_.empty() && is_link_down(interface_);
+  offline_.on_link(is_offline_, control_now());
+}
+
 void AsioNotifications::act(alerting::Deliver& effect) {
   const std::uint64_t id = effect.id;
-  deliver(std::move(effect), [this, id](alerting::DeliveryOutcome outcome) {
+  const std::string name = effect.to->name;
+  look_at_link();
+  if (!offline_.may_try(name, control_now())) {
+    return asio::post(io_, [this, id] {
+      happened_(DeliveryEnded{id, {0, {}, "this node's network link is down, or just back", true}});
+    });
+  }
+  deliver(std::move(effect), [this, id, name](alerting::DeliveryOutcome outcome) {
+    look_at_link();
+    // Otherwise the resolved notification is all that a receiver learns of the alert.
+    outcome.is_unsent = outcome.is_unsent && is_offline_;
+    if (outcome.is_unsent) offline_.on_unanswered(name, control_now());
     happened_(DeliveryEnded{id, std::move(outcome)});
   });
 }
 
 void AsioNotifications::test(const View& view, const std::string& receiver,
-                             std::function<void(ApiResponse)> done) {
+                             const std::function<void(ApiResponse)>& done) {
   if (!view.master) return done(no_coordinator(view));
   const alerting::Receiver* found =
       alerting::find_receiver(*view.master->alerting_config, receiver);

@@ -11,6 +11,7 @@
 #include "agent/runtime/asio_left_behind.h"
 #include "agent/runtime/asio_wiring.h"
 #include "agent/runtime/host/posix_abort_record.h"
+#include "agent/runtime/host/posix_address.h"
 #include "agent/runtime/host/posix_held_signals.h"
 #include "agent/runtime/host/posix_run_record.h"
 #include "agent/runtime/host/posix_self_inspection.h"
@@ -78,7 +79,8 @@ Runtime::Runtime(Config own, const LayeredConfig& first, Prepared prepared,
               const auto found = all.find(instance);
               return found == all.end() ? nullptr : &found->second;
             }),
-      notifications_(io_, instruments_, [this](const Event& event) { happened(event); }),
+      notifications_(io_, instruments_, interface_with(config_.advertised_host()),
+                     [this](const Event& event) { happened(event); }),
       samples_(publisher_.views(),
                [this](Readings readings) {
                  asio::post(io_,
@@ -167,6 +169,7 @@ void Runtime::publish() {
   metrics_.published(*view);
   http_.published(view);
   services_.published(view);
+  notifications_.published(*view);
   lifecycle_.published(*view);
 }
 
@@ -183,6 +186,7 @@ void Runtime::chores() {
   happened(WallRead{wall_now()});
   network_.log_pending_drops();
   const auto view = publisher_.views().read();
+  notifications_.look_at_link();
   storage_.look_after(view);
   identity_.look_after(view->master ? view->master->state : nullptr);
   workloads_.look_after(*view);

@@ -231,7 +231,11 @@ DeliveryOutcome send_mail(const Mail& mail, const Integration& how, const std::a
        ++i) {
     if (dialog.replies[dialog.replies.size() - to.size() + i] == '4') deferred.push_back(to[i]);
   }
-  return outcome_of(code, dialog, error_text.data());
+  DeliveryOutcome outcome = outcome_of(code, dialog, error_text.data());
+  curl_off_t connected_us = 0;
+  curl_easy_getinfo(handle.get(), CURLINFO_CONNECT_TIME_T, &connected_us);
+  outcome.is_unsent = code != CURLE_OK && connected_us == 0;
+  return outcome;
 }
 
 }  // namespace muster::alerting

@@ -349,6 +349,9 @@ void CurlRequest::fail_with(CURLcode code) {
                      (code == CURLE_SSL_CERTPROBLEM && !request_.certificate_pem.empty()) ||
                      code == CURLE_OUT_OF_MEMORY || (bad_url && redirects_ == 0) ||
                      (code == CURLE_COULDNT_CONNECT && no_room(static_cast<int>(error)));
+  long sent = 0;
+  curl_easy_getinfo(easy_.get(), CURLINFO_REQUEST_SIZE, &sent);
+  outcome_.unsent = sent == 0 && redirects_ == 0;
   outcome_.unproved = code == CURLE_PEER_FAILED_VERIFICATION;
   if (too_many_headers_) return fail("the answer's headers are longer than 64 KiB");
   if (late) {

@@ -103,6 +103,7 @@ struct HttpOutcome {
   // trusts.
   bool unproved = false;
   bool unresolved = false;  // with `unasked`: the cause is the host's name
+  bool unsent = false;      // it failed before any byte of a request was sent
   ServerChain chain{};
   std::size_t body_bytes = 0;  // that were read
   int redirects = 0;           // that were followed

@@ -9,8 +9,10 @@
 #include <ifaddrs.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 #include "agent/net/posix_clock.h"
@@ -61,16 +63,38 @@ bool has_address(const std::string& ip) {
   return ::bind(socket.get(), at.any(), at.size) == 0 || errno != EADDRNOTAVAIL;
 }
 
-std::vector<std::string> own_addresses() {
-  std::vector<std::string> found;
+// Calls `visit` with each address and its interface.
+template <class Visit>
+static void each_address(const Visit& visit) {
   ifaddrs* first = nullptr;
-  if (::getifaddrs(&first) != 0) return found;
+  if (::getifaddrs(&first) != 0) return;
   for (const ifaddrs* one = first; one != nullptr; one = one->ifa_next) {
     if (one->ifa_addr == nullptr) continue;
-    if (const auto ip = ip_of(*one->ifa_addr)) found.push_back(ip->text());
+    if (const auto ip = ip_of(*one->ifa_addr)) visit(ip->text(), one->ifa_name);
   }
   ::freeifaddrs(first);
+}
+
+std::vector<std::string> own_addresses() {
+  std::vector<std::string> found;
+  each_address([&](const std::string& ip, const char* /*interface*/) { found.push_back(ip); });
   return found;
+}
+
+std::string interface_with(const std::string& ip) {
+  std::string found;
+  each_address([&](const std::string& one, const char* interface) {
+    if (one == ip) found = interface;
+  });
+  return found;
+}
+
+bool is_link_down(const std::string& interface) {
+  ifreq request{};
+  interface.copy(request.ifr_name, sizeof request.ifr_name - 1);
+  const Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::ioctl(socket.get(), SIOCGIFFLAGS, &request) == 0 &&
+         (request.ifr_flags & IFF_RUNNING) == 0;
 }
 
 bool await_address(const std::string& ip, Duration at_most) {

@@ -4,6 +4,7 @@ import signal
 import unittest
 
 import cluster as harness
+import lan
 from configured import OwnCase
 from receiver import Receiver
 from secured import SecuredCase
@@ -57,6 +58,27 @@ class OnlyMaster(OwnCase):
         # The last master has ended last, so the other workers have waited longer.
         clusters["dies"].wait_for(lambda: hooks["dies"].alerts("NodeFailed", node="n1"), "the alert", 30)
         self.assertEqual([name for name, hook in hooks.items() if hook.alerts("NodeFailed")], ["dies"])
+
+
+@unittest.skipUnless(lan.possible(), "network namespaces take root")
+class PulledCable(unittest.TestCase):
+    def test_a_node_that_was_offline_does_not_report_the_other_one_when_it_returns(self):
+        cluster = lan.Lan(1, 1, label="cable")
+        self.addCleanup(cluster.close)
+        hook = self.enterContext(Receiver(lan.OWN))
+        cluster.start().wait_whole()
+        path = cluster.nodes["n1"].config.with_name("alerts.yaml")
+        path.write_text(json.dumps({"builtin_rules": False, "route": {"receiver": "hook"}, "receivers": [
+            {"name": "hook", "webhook_configs": [{"url": hook.url}]}]}))
+        cluster.muster("alerts", "apply", "-f", path, check=True)
+        cluster.cut("n1")
+        cluster.wait_for(lambda: "did not take a notification" in cluster.nodes["n1"].log.read_text(), "a try", 30)
+        cluster.plug("n1")
+        cluster.wait_whole()
+        cluster.apply(json.dumps({"name": "later", "command": ["/bin/false"], "job": {"retries": 0}}))
+        cluster.wait_for(lambda: hook.alerts("JobFailed"), "n1 to notify again", 60)
+        self.assertEqual([one for *_, body in hook.notifications for one in body["alerts"]
+                          if one["labels"].get("node") == "n2"], [])
 
 
 class Receivers(SecuredCase):

@@ -166,6 +166,16 @@ TEST_F(PipelineTest, WhatMayHaveBeenToldIsToldToBeOver) {
   EXPECT_EQ(pipeline->tracked(), 0U);
 }
 
+TEST_F(PipelineTest, AnAlertThatCouldNotBeSentGetsNoAllClear) {
+  active({node_failed("n1")});
+  const std::uint64_t id = next().id;
+  pipeline->on_delivery(id, {0, {}, "no link", true}, wall(), now);
+  drain();
+  active({});
+  EXPECT_TRUE(quiet_for(hours(5)));
+  EXPECT_EQ(pipeline->tracked(), 0U);
+}
+
 TEST_F(PipelineTest, AnEndDuringTheDeliveryIsToldAfterIt) {
   active({node_failed("n1")});
   const Deliver deliver = next();

@@ -1,6 +1,7 @@
 #include "failover/adoption.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "base/model/instance_index.h"
@@ -99,6 +100,46 @@ Adoptions adoptions(const ClusterState& state, const rpc::Register& registration
                                          "restored ones: apply those again"});
   }
   return out;
+}
+
+std::vector<CommandBody> adoptions_after_reboot(const ClusterState& state,
+                                                const rpc::Register& registration,
+                                                WallTime left_at) {
+  std::vector<CommandBody> commands;
+  const auto node = state.nodes.find(registration.info.name);
+  if (state.version < kRelease0_12 || node == state.nodes.end() || why_closed(node->second))
+    return commands;
+  std::map<std::string, std::uint32_t> adopted;
+  for (const rpc::RunningInstance& running : registration.running) {
+    const auto found = state.workloads.find(running.workload);
+    const InstanceStatus* status = status_of(registration, running.instance);
+    if (found == state.workloads.end() || status == nullptr || running.lease != Duration{0} ||
+        running.instance >= state.next_instance || state.placements.contains(running.instance))
+      continue;
+    const WorkloadRecord& record = found->second;
+    const Placements others = placements_of(state, running.workload);
+    const bool is_lacking =
+        record.spec.on_every_node
+            ? std::ranges::count(others, node->first, &Placement::node) == 0
+            : others.size() + adopted[running.workload] < record.replicas() &&
+                  std::ranges::count(others, running.index, &Placement::index) == 0;
+    if (!is_lacking || record.applied_at > left_at || record.roll.open() ||
+        why_unsuited(node->second, record.spec) ||
+        !is_adoptable(state, record, node->second, running, *status) ||
+        !runs_spec(running, record.spec, record.pins))
+      continue;
+    ++adopted[running.workload];
+    commands.emplace_back(
+        PlaceInstance{.workload = running.workload,
+                      .revision = record.revision,
+                      .node = node->first,
+                      .reason = "adopted: its node started it without a coordinator",
+                      .port = running.port,
+                      .ports = running.ports,
+                      .index = running.index,
+                      .adopted = running.instance});
+  }
+  return commands;
 }
 
 }  // namespace muster::failover

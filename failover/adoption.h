@@ -1,4 +1,6 @@
-// Adopts the instances that were placed after the snapshot from which the cluster was restored.
+// Adopts running instances that the state lacks: those that were placed after the snapshot from
+// which the cluster was restored, and those that a node started after a reboot without a
+// coordinator.
 //
 // Pure functions of the replicated state and of one agent's registration.
 #pragma once
@@ -21,5 +23,9 @@ struct Adoptions {
 
 // Pre: the node is alive in `state`.
 [[nodiscard]] Adoptions adoptions(const ClusterState& state, const rpc::Register& registration);
+// For a node that had left at `left_at`. Pre: as above. admit() must follow.
+[[nodiscard]] std::vector<CommandBody> adoptions_after_reboot(const ClusterState& state,
+                                                              const rpc::Register& registration,
+                                                              WallTime left_at);
 
 }  // namespace muster::failover

@@ -154,9 +154,10 @@ struct InstanceContext {
   health::BusyDetector busy{};  // whether this machine is overloaded
   configuration::ConfigCache cache{};
   discovery::Naming naming{};
-  std::string files_dir{};  // has a subdirectory for each instance with files
-  Instant started{};        // when this agent started
-  Instant alone_since{};    // since when there is no coordinator; kNever while registered
+  std::string files_dir{};         // has a subdirectory for each instance with files
+  Instant started{};               // when this agent started
+  Instant alone_since{};           // since when there is no coordinator; kNever while registered
+  bool masters_have_left = false;  // there is no coordinator, because they were stopped in order
   // Secrets for downloads that the coordinator has named, and that have not arrived yet.
   std::set<std::string> awaited_secrets{};
   Instant registered_at{};       // time of the last registration

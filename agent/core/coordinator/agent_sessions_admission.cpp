@@ -66,10 +66,16 @@ std::vector<StreamId> AgentSessions::add_registrations(CommandBatch& batch, std:
     rpc::Register registration{agent.info, {}};
     registration.info.service_ips = service_ips;
     for (const auto& [instance, status] : agent.reported) registration.instances.push_back(status);
+    const auto known = batch.scratch().nodes.find(agent.info.name);
+    const bool had_left =
+        known != batch.scratch().nodes.end() && known->second.state == NodeState::Left;
+    const WallTime left_at = had_left ? known->second.since : WallTime{};
     batch.add_all(failover::admit(batch.scratch(), registration));
-    if (batch.scratch().unrecorded_below == 0) continue;
+    if (batch.scratch().unrecorded_below == 0 && !had_left) continue;
     registration.running = agent.running;
     failover::Adoptions adopted = failover::adoptions(batch.scratch(), registration);
+    if (had_left && adopted.commands.empty())
+      adopted.commands = failover::adoptions_after_reboot(batch.scratch(), registration, left_at);
     if (adopted.commands.empty()) continue;
     batch.add_all(std::move(adopted.commands));
     batch.add_all(failover::admit(batch.scratch(), registration));

@@ -142,7 +142,7 @@ std::string Instance::why_not_yet(Instant now) const {
   }
   if (std::string why = files_ ? files_->why_not_ready() : ""; !why.empty()) return why;
   if (!spec().exclusive) return "";
-  if (!lease_->term().held(now)) return why_no_lease();
+  if (!lease_->term().held(now) || context_.masters_have_left) return why_no_lease();
   if (!spec().floating_address || lease_->term().has_address()) return "";
   const std::optional<AddressChanged> address = lease_->address();
   return "waits for its address" + (address ? ": " + address->why : "");
@@ -170,6 +170,9 @@ void Instance::align(Instant now) {
 void Instance::handle_lease(Instant now) {
   if (!lease_) return;
   lease_->renew_locally(is_up(), now);
+  // A paused process could only be killed, so use the rest of the lease for a clean stop.
+  if (context_.masters_have_left && spec().exclusive && is_up() && lease_->term().held(now))
+    fence(now, "most of the masters were shut down");
   if (!lease_->term().held(now) && !pause(now)) {
     if (hooks_.is_held()) demote(now);  // its promote hook has not begun, so it is still a standby
     if (runs() && needs().processes) fence(now);

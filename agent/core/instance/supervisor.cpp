@@ -280,6 +280,7 @@ void Supervisor::on(const gossip::LeaseMessage& message, Instant now) {
 
 void Supervisor::on_registering(Instant now) {
   context_.alone_since = kNever;
+  context_.masters_have_left = false;
   context_.registered_at = now;
   start_alone_at_ = kNever;
   for (auto& [id, instance] : instances_) {
@@ -294,6 +295,11 @@ void Supervisor::on_registering(Instant now) {
 void Supervisor::on_coordinator_lost(Instant last_heard, Instant now) {
   context_.alone_since = last_heard;
   if (!heard_ && !remembered_.empty()) start_alone_at_ = now + kCoordinatorWait;
+  for (auto& [id, instance] : instances_) changed(instance, now);
+}
+
+void Supervisor::on_masters_left(Instant now) {
+  if (context_.alone_since == kNever || std::exchange(context_.masters_have_left, true)) return;
   for (auto& [id, instance] : instances_) changed(instance, now);
 }
 

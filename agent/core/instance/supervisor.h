@@ -73,6 +73,7 @@ class Supervisor {
   void on(const gossip::LeaseMessage& message, Instant now);
   void on_registering(Instant now);  // its effects must be carried out before Register is sent
   void on_coordinator_lost(Instant last_heard, Instant now);
+  void on_masters_left(Instant now);  // a majority, in order; holds until the next registration
   void on_refused() { start_alone_at_ = kNever; }  // by a master: it starts nothing by itself
 
   void tick(Instant now);

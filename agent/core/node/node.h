@@ -207,6 +207,7 @@ class Node {
 
   void register_again(Instant now);  // NodeInfo has changed
   void follow_gossiped_masters();
+  void follow_departed_masters(Instant now);
   void announce_move(Instant now);  // of this master
   void join_masters(Instant now);   // in gossip: those that were last known
   void emit(Effect effect);

@@ -122,6 +122,16 @@ void Node::follow_gossiped_masters() {
   session_.on_masters_heard(masters, ours);
 }
 
+// A single master is usually back from a reboot while the instances are still paused.
+void Node::follow_departed_masters(Instant now) {
+  const std::vector<rpc::MasterAddress>& masters = cluster_.masters();
+  const auto left = std::ranges::count_if(masters, [&](const rpc::MasterAddress& one) {
+    const health::Member* member = swim().members().find(one.name);
+    return member != nullptr && member->state == gossip::MemberState::Left;
+  });
+  if (left > 1 && 2 * left > std::ssize(masters)) supervisor_.on_masters_left(now);
+}
+
 void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   const health::Member& member = change.now;
   membership_.record(change, now);
@@ -138,6 +148,7 @@ void Node::on_member_changed(const health::MemberChanged& change, Instant now) {
   }
   if (member.meta().master || (change.before && change.before->meta().master))
     follow_gossiped_masters();
+  if (member.meta().master) follow_departed_masters(now);
   // Whoever turned out to be of another cluster says nothing about the node of its name in this
   // one.
   const std::uint64_t whose = member.meta().cluster_id;
@@ -185,6 +196,7 @@ bool Node::drain_session(Instant now) {
                             {.node = down.coordinator}});
                 requests_.on_coordinator_lost(down.why);
                 supervisor_.on_coordinator_lost(down.last_heard, now);
+                follow_departed_masters(now);
                 shutdown_.on_coordinator_lost(now);
                 watcher_.on_coordinator_lost(down.last_heard, now);
                 membership_.witness().on_coordinator_lost();

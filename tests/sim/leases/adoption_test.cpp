@@ -130,5 +130,44 @@ TEST_F(Adoption, AWorkloadThatTheSnapshotLacksIsStopped) {
   EXPECT_EQ(world->processes("web").size(), 2U);
 }
 
+TEST_F(Adoption, AnInstanceThatANodeStartedAloneAfterItsRebootKeepsRunning) {
+  form();
+  WorkloadSpec spec = web();
+  spec.replicas = 1;
+  spec.constraints = {{"node", true, "n4"}};
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(15s);
+  world->leave("n4");
+  world->run_for(15s);
+  ASSERT_TRUE(running().empty());
+  world->partition({"n4"});
+  world->start("n4");
+  world->run_for(30s);
+  before = running();
+  ASSERT_EQ(before.size(), 1U);
+  world->heal();
+  world->run_for(60s);
+  EXPECT_EQ(running(), before);
+  EXPECT_EQ(world->state()->placements.size(), 1U);
+}
+
+TEST_F(Adoption, AnExclusiveInstanceIsNotPausedWhenMostMastersAreShutDown) {
+  form();
+  WorkloadSpec spec = web();
+  spec.replicas = 1;
+  spec.exclusive = true;
+  spec.constraints = {{"node", true, "n4"}};
+  ASSERT_TRUE(ask(PutWorkload{spec}));
+  world->run_for(15s);
+  for (const char* master : {"n1", "n2"}) {
+    ASSERT_EQ(running().size(), 1U);
+    world->leave(master);
+    world->run_for(10s);
+  }
+  EXPECT_TRUE(running().empty());
+  world->start("n1");
+  EXPECT_TRUE(world->run_until([&] { return running().size() == 1; }, 15s));
+}
+
 }  // namespace
 }  // namespace muster::sim

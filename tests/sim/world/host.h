@@ -93,8 +93,9 @@ struct Host {
   std::uint64_t life = 0;  // of the agent; what was meant for an older one is lost
   bool off = false;        // the whole machine
   bool leaving = false;
-  Instant started{};  // the agent
-  Duration ran{};     // agents of earlier lives
+  Instant left_until = Instant::min();  // its start after the last leave; kNever before that start
+  Instant started{};                    // the agent
+  Duration ran{};                       // agents of earlier lives
 
   bool frozen = false;
   Duration cost{};  // of each event

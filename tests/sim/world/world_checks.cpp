@@ -49,6 +49,14 @@ void World::observe(HostId id) {
 
 void World::check_end(HostId id, Process& process) {
   if (std::exchange(process.judged, true)) return;
+  // Without a majority of the masters, an exclusive process gets the rest of its lease to exit.
+  constexpr std::chrono::seconds kReturnIsKnownAfter{2};
+  const auto masters =
+      std::ranges::count_if(hosts_, [](const Host& one) { return one.options.info.master; });
+  const auto left = std::ranges::count_if(hosts_, [&](const Host& one) {
+    return one.options.info.master && one.left_until > now() - kReturnIsKnownAfter;
+  });
+  if (process.exclusive && left > 1 && 2 * left > masters) return;
   std::string wrong = ends_of_processes_.judge(hosts_[id], process, now());
   if (!wrong.empty())
     violations_.add(

@@ -107,6 +107,7 @@ void World::start(const NodeName& name) {
   host.off = false;
   ++host.life;
   host.started = now();
+  host.left_until = std::min(host.left_until, now());
   host.armed_at = kNever;
   host.busy_until = now();
   host.woken = false;
@@ -199,6 +200,7 @@ void World::power_off(const NodeName& name) {
 
 void World::leave(const NodeName& name) {
   trace_.add(now(), name, "** told to leave");
+  host(name).left_until = kNever;
   ask_to_go(name, agent::LeaveRequested{});
 }
 

@@ -178,5 +178,19 @@ TEST(ReleaseNotice, RepeatedNoticesFromTwoSendersAreIgnored) {
   }
 }
 
+TEST_F(SupervisorPauses, AnInstanceGetsSigtermAtOnceWhenTheMastersAreShutDown) {
+  leased(exclusive());
+  started(1, 1, 100);
+  supervisor->on_coordinator_lost(now, now);
+  supervisor->on_masters_left(now);
+  take();
+  EXPECT_EQ(only<SignalProcess>().at(0).signal, Signal::Terminate);
+  exited(100, false, "exit 0");
+  EXPECT_TRUE(only<StartProcess>().empty()) << "not for the rest of the lease";
+  supervisor->on_registering(now);
+  grant();
+  EXPECT_EQ(only<StartProcess>().size(), 1U);
+}
+
 }  // namespace
 }  // namespace muster::agent

@@ -70,6 +70,8 @@ SignOrder order_of(const ClusterState& state, const AuthorityRecord& authority,
                    const std::vector<std::string>& hosts, const Issuer& issuer, WallTime now) {
   SignOrder order;
   order.hosts = hosts_of(state, name.name, std::get<NodeRole>(name.role), hosts);
+  if (std::get<NodeRole>(name.role) == NodeRole::Master && !issuer.coordinator_ip.empty())
+    add_host(order.hosts, issuer.coordinator_ip);
   order.authority = {authority.certificate, authority.key};
   order.request = request;
   order.name = std::move(name);

@@ -52,6 +52,7 @@ struct Issuer {
   std::string cluster;                                  // its name
   std::function<std::string(std::string_view)> sha256;  // in lower-case hexadecimal
   Duration life = kNodeLife;
+  std::string coordinator_ip{};  // the masters' certificates have it; empty if there is none
 };
 
 // What must be signed and recorded for one node.

@@ -19,7 +19,8 @@ struct OwnCertificate {
   std::string serial;
   WallTime begins{};
   WallTime ends{};
-  bool lacks_address = false;  // it is not valid for the address that the node advertises
+  bool lacks_address = false;         // it is not valid for the address that the node advertises
+  bool lacks_coordinator_ip = false;  // nor for failover.coordinator_address
 };
 
 class Renewing {
@@ -37,6 +38,11 @@ class Renewing {
   // certificate without it is renewed once: the coordinator may have a reason to leave it out.
   void on_admitted() {
     if (!std::exchange(was_admitted_, true) && own_ && own_->lacks_address) demand();
+  }
+
+  // This master is the coordinator, so its own settings decide what a certificate contains.
+  void on_leading() {
+    if (!std::exchange(has_led_, true) && own_ && own_->lacks_coordinator_ip) demand();
   }
 
   // `connected`: to a coordinator. A Send is asked for until sent() is said.
@@ -73,6 +79,7 @@ class Renewing {
   std::uint64_t asked_ = 0;
   bool demanded_ = false;
   bool was_admitted_ = false;
+  bool has_led_ = false;
   unsigned failures_ = 0;
   std::string failure_;
   Duration pause_{};

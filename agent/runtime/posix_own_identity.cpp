@@ -54,6 +54,8 @@ OwnIdentity::OwnIdentity(const Config& config, identity::Credentials credentials
       cluster_(config.cluster),
       node_(config.node.name),
       host_(config.advertised_host()),
+      coordinator_ip_(config.failover.coordinator_address.ip.substr(
+          0, config.failover.coordinator_address.ip.find('/'))),
       life_(config.identity.certificate_life),
       credentials_(std::move(credentials)),
       tls_(std::move(tls)) {}
@@ -83,12 +85,13 @@ Result<std::unique_ptr<OwnIdentity>> OwnIdentity::open(const Config& config) {
 OwnCertificate OwnIdentity::certificate() const {
   const identity::CertificateFacts own = tls_->own();
   return {own.serial, own.begins, own.ends,
-          identity::lacks_address(credentials_.certificate, host_)};
+          identity::lacks_address(credentials_.certificate, host_),
+          identity::lacks_address(credentials_.certificate, coordinator_ip_)};
 }
 
 Result<IssuingOptions> OwnIdentity::issuing() const {
   IssuingOptions options;
-  options.issuer = {cluster_, identity::sha256, life_};
+  options.issuer = {cluster_, identity::sha256, life_, coordinator_ip_};
   options.sign = identity::sign;
   options.new_authority = [cluster = cluster_](WallTime now) -> Result<AuthorityRecord> {
     auto made = identity::make_authority(cluster, now);

@@ -58,8 +58,9 @@ class OwnIdentity {
   std::string keyring_;
   std::string cluster_;
   NodeName node_;
-  std::string host_;  // advertised
-  Duration life_;     // of what is signed here
+  std::string host_;            // advertised
+  std::string coordinator_ip_;  // empty if there is none
+  Duration life_;               // of what is signed here
   identity::Credentials credentials_;
   std::shared_ptr<identity::OpensslTls> tls_;
   std::string new_key_;  // a secret

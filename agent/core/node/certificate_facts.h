@@ -41,7 +41,10 @@ class CertificateFacts {
   void on_renewed(const rpc::WriteReply& reply, Instant now);
   void on(const CertificateRequestMade& event, Instant now);
   void on(const CertificateStored& event, Instant now);
-  void on_admitted() { renewing_.on_admitted(); }
+  void on_admitted(bool is_coordinator) {
+    renewing_.on_admitted();
+    if (is_coordinator) renewing_.on_leading();
+  }
   void on_coordinator_lost(Instant now) { renewing_.on_disconnected(now); }
   [[nodiscard]] std::optional<WallTime> certificate_ends() const { return renewing_.ends(); }
 

@@ -281,7 +281,7 @@ void Node::on_facts(const rpc::Facts& facts, Instant now) {
 
 void Node::on_coordinator_frame(const rpc::Frame& frame, Instant now) {
   if (const auto* assignments = get_if<rpc::Assignments>(&frame)) {
-    facts_.on_admitted();
+    facts_.on_admitted(session_.coordinator() == options_.info.name);
     assignments_.on_assignments(*assignments, shutdown_.leaving(), now);
     health_.conditions().follow(supervisor_.instances(), now);
   } else if (const auto* request = get_if<rpc::WitnessRequest>(&frame)) {

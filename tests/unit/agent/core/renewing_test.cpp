@@ -35,6 +35,16 @@ TEST(Renewing, ACertificateWithoutTheNodesAddressIsRenewedOnceAfterAdmission) {
   EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::None);
 }
 
+TEST(Renewing, AMasterGetsTheCoordinatorsFloatingIpWhenItLeads) {
+  OwnCertificate own = certificate("1", kIssued);
+  own.lacks_coordinator_ip = true;
+  Renewing renewing("n1", own);
+  renewing.on_admitted();
+  EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::None);
+  renewing.on_leading();
+  EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::MakeRequest);
+}
+
 TEST(Renewing, AfterTwoThirdsAKeyIsMadeSentAndItsCertificateKept) {
   Renewing renewing = young();
   EXPECT_EQ(renewing.next(true, kIssued, kStart), Step::None);

@@ -7,11 +7,6 @@
 #include "base/problem.h"
 
 namespace muster {
-namespace {
-
-constexpr long kCaCacheSeconds = 60;
-
-}  // namespace
 
 long curl_tls_versions(int least, int most) {
   constexpr int kMaxShift = 16;  // converts a version to CURL_SSLVERSION_MAX_*
@@ -96,7 +91,7 @@ void CurlRequest::set_tls() {
     // libcurl caches the CA file in memory only if no CA directory is set. Reading the file takes
     // 30 ms or more.
     set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
-    set(CURLOPT_CA_CACHE_TIMEOUT, kCaCacheSeconds);
+    set(CURLOPT_CA_CACHE_TIMEOUT, static_cast<long>(ca_cache_lifetime(request_.ca_file).count()));
   }
 }
 

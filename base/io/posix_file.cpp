@@ -56,6 +56,17 @@ std::string ca_file_or_default(const std::string& given) {
   return given.empty() ? found : given;
 }
 
+std::chrono::seconds ca_cache_lifetime(const std::string& given) {
+  constexpr std::chrono::seconds kLongest{60};
+  const std::string file = ca_file_or_default(given);
+  struct stat status {};
+  if (::stat(file.empty() ? "/etc/ssl/certs/ca-certificates.crt" : file.c_str(), &status) != 0)
+    return kLongest;
+  const auto age = std::chrono::system_clock::now() -
+                   std::chrono::system_clock::from_time_t(status.st_ctime + 1);
+  return std::min(std::chrono::floor<std::chrono::seconds>(std::chrono::abs(age)), kLongest);
+}
+
 bool read_file(const std::string& path, std::size_t most, std::string& into) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0) return false;

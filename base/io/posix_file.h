@@ -4,6 +4,7 @@
 // words what could not be done.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -48,6 +49,10 @@ class Descriptor {
 // `given`, unless it is empty. Else the machine's CA certificates, if they are not where Debian has
 // them: there the libraries of the packages look by themselves, and this is empty.
 [[nodiscard]] std::string ca_file_or_default(const std::string& given);
+
+// For how long the CA certificates that were read from `given` or from the machine's file may be
+// used: a minute, but not from before the file's last change.
+[[nodiscard]] std::chrono::seconds ca_cache_lifetime(const std::string& given);
 
 // "." for a name without a directory.
 [[nodiscard]] std::string directory_of(const std::string& path);

@@ -17,7 +17,7 @@ namespace {
 
 using Context = std::shared_ptr<SSL_CTX>;
 
-constexpr std::chrono::minutes kContextLifetime{1};  // then the CA files are read again
+constexpr std::chrono::minutes kUnusedContextKept{2};
 
 std::string openssl_reason(const char* otherwise) {
   const unsigned long code = ERR_get_error();
@@ -61,19 +61,20 @@ Result<Context> context_for(const std::string& ca_file) {
   static std::mutex mutex;
   static std::map<std::string, std::pair<ProbeDeadline::Clock::time_point, Context>> cache;
   const auto now = ProbeDeadline::Clock::now();
+  const std::chrono::seconds lifetime = ca_cache_lifetime(ca_file);
   {
     const std::lock_guard lock(mutex);
     if (const auto found = cache.find(ca_file); found != cache.end()) {
-      if (now < found->second.first) return found->second.second;
-      found->second.first = now + kContextLifetime;  // other threads use the old context meanwhile
+      if (now < found->second.first + lifetime) return found->second.second;
+      found->second.first = now;  // other threads use the old context meanwhile
     }
   }
   Result<Context> made = make_context(ca_file);
   const std::lock_guard lock(mutex);
   std::erase_if(cache, [&](const auto& one) {
-    return one.first == ca_file || one.second.first + kContextLifetime < now;
+    return one.first == ca_file || one.second.first + kUnusedContextKept < now;
   });
-  if (made) cache[ca_file] = {now + kContextLifetime, *made};
+  if (made) cache[ca_file] = {now, *made};
   return made;
 }
 

@@ -32,10 +32,11 @@ class PlanningRound {
  private:
   // The planning order: higher priorities first. Within a priority, a workload that has just made
   // room for its own next instance comes first, because another workload would otherwise take that
-  // room.
-  using Turn = std::tuple<std::uint32_t, bool, std::string_view>;
+  // room. Workloads that have lost all their instances follow, because room may be short.
+  using Turn = std::tuple<std::uint32_t, bool, bool, std::string_view>;
   [[nodiscard]] Turn turn_of(const WorkloadRecord& record) const;
   void reopen(const std::string& workload);  // one of its instances has changed
+  void find_wholly_lost();
   void forget_ended();
   [[nodiscard]] bool postpones(const WorkloadRecord& record);
   void note_outcome(const std::string& workload);
@@ -58,6 +59,7 @@ class PlanningRound {
   std::map<Turn, const WorkloadRecord*> reopened_;  // not planned yet
   std::set<std::string>
       made_room_;  // Workloads in which an instance of an earlier revision has just stopped.
+  std::set<std::string> wholly_lost_;  // when the plan began
 };
 
 Plan PlanningRound::run() {
@@ -67,10 +69,12 @@ Plan PlanningRound::run() {
       agenda_.take(draft_.occupancy(), draft_.context().idle_max);
   // Each command is large, and there may be thousands.
   draft_.plan().commands.reserve(listed.size());
+  find_wholly_lost();
   forget_ended();
   // Most workloads have no priority, and are already in order.
   const auto others = std::stable_partition(listed.begin(), listed.end(), [&](const auto* one) {
-    return one->spec.priority != 0 || made_room_.contains(one->spec.name);
+    return one->spec.priority != 0 || made_room_.contains(one->spec.name) ||
+           wholly_lost_.contains(one->spec.name);
   });
   std::sort(listed.begin(), others,
             [&](const auto* a, const auto* b) { return turn_of(*a) < turn_of(*b); });
@@ -200,7 +204,8 @@ bool PlanningRound::may_be_active_elsewhere(const WorkloadRecord& record,
 }
 
 PlanningRound::Turn PlanningRound::turn_of(const WorkloadRecord& record) const {
-  return {~record.spec.priority, !made_room_.contains(record.spec.name), record.spec.name};
+  return {~record.spec.priority, !made_room_.contains(record.spec.name),
+          !wholly_lost_.contains(record.spec.name), record.spec.name};
 }
 
 // Only instances of a lower priority are stopped for another workload, so `workload` comes later in
@@ -210,6 +215,16 @@ void PlanningRound::reopen(const std::string& workload) {
   if (found == draft_.state().workloads.end()) return;
   reopened_.emplace(turn_of(found->second), &found->second);
   agenda_.keep(workload);
+}
+
+void PlanningRound::find_wholly_lost() {
+  std::set<std::string_view> seen;
+  for (const InstanceId id : agenda_.departing()) {
+    const Placement& placement = draft_.state().placements.at(id);
+    if (!placement.lost || !seen.insert(placement.workload).second) continue;
+    if (std::ranges::all_of(draft_.occupancy().instances_of(placement.workload), &Placement::lost))
+      wholly_lost_.insert(placement.workload);
+  }
 }
 
 void PlanningRound::forget_ended() {

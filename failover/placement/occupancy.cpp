@@ -31,6 +31,27 @@ const Placement* unit_owner(const ClusterState& state, const Placements& placeme
   return nullptr;
 }
 
+// The instance of another revision that listens on the Unix socket of `spec`. A new one would take
+// the path over, and the old one would remove it when it stops. Several on a node do not listen
+// there, nor does one with `port: auto`.
+const Placement* socket_owner(const ClusterState& state, const Placements& placements,
+                              const WorkloadSpec& spec) {
+  const auto socket_of = [](const WorkloadSpec& one) {
+    return !one.auto_port && one.readiness && one.readiness->kind == ProbeKind::Tcp
+               ? options_of(*one.readiness).file
+               : "";
+  };
+  const auto record =
+      socket_of(spec).empty() ? state.workloads.end() : state.workloads.find(spec.name);
+  if (record == state.workloads.end() ||
+      std::ranges::count(placements, spec.name, &Placement::workload) != 1)
+    return nullptr;
+  const Placement* const old = *std::ranges::find(placements, spec.name, &Placement::workload);
+  const bool is_owner = !is_new(record->second, *old) &&
+                        socket_of(spec_of(record->second, old->revision)) == socket_of(spec);
+  return is_owner ? old : nullptr;
+}
+
 constexpr std::size_t kAutoPorts = kAutoPortLast - kAutoPortFirst + 1;
 
 template <class Visit>
@@ -324,6 +345,8 @@ Occupancy::Obstacle Occupancy::obstacle(const Load& load, const WorkloadSpec& sp
   using Kind = Obstacle::Kind;
   if (const Placement* owner = unit_owner(state_, load.placements, spec))
     return {Kind::Unit, owner};
+  if (const Placement* owner = socket_owner(state_, load.placements, spec))
+    return {Kind::Socket, owner};
   if (spec.port != 0 || !spec.named_ports.empty()) {
     const auto taken = spec.named_ports.empty()
                            ? std::ranges::find(load.ports, spec.port)
@@ -367,6 +390,7 @@ std::optional<std::string> Occupancy::why_no_room(const Load& load,
     case Obstacle::Kind::Unit:
       return spec.unit + " is " + holder +
              " there: only of a template, such as web@.service, a node runs several";
+    case Obstacle::Kind::Socket: return options_of(*spec.readiness).file + " is taken by " + holder;
     case Obstacle::Kind::Port:
       return "port " + std::to_string(found.port) + " is taken by " + holder;
     case Obstacle::Kind::AutoPorts:

@@ -218,6 +218,7 @@ class Occupancy {
     enum class Kind {
       None,
       Unit,
+      Socket,
       Port,
       AutoPorts,
       Member,

@@ -179,6 +179,7 @@ TEST_F(RandomEventsTest, ALargeDeploymentTakesSeveralPlansAndHoldsUpNoFailover) 
   EXPECT_EQ(placements_of(state, "z").size(), 2U);
   EXPECT_TRUE(placements_of(state, "b").empty());
   EXPECT_TRUE(plan_once());
+  EXPECT_TRUE(plan_once());
   EXPECT_FALSE(plan_once());
   EXPECT_EQ(placements_of(state, "c").size(), 5U);
 

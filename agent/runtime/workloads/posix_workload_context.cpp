@@ -35,14 +35,28 @@ std::string real(const std::string& path) {
 }
 
 // Identifies the directory by device and inode, because an agent in a container may use the same
-// path.
+// path. A reboot may renumber the devices, so the first ID is stored. A copy of the directory has
+// another inode or time of birth, and gets its own.
 std::string id_of(const std::string& data_dir) {
   struct stat info {};
   if (::stat(data_dir.c_str(), &info) != 0) return {};
   char text[17];
+  const std::string path = data_dir + "/agent_id";
+  struct statx born {};
+  if (::statx(AT_FDCWD, data_dir.c_str(), 0, STATX_BTIME, &born) != 0 ||
+      (born.stx_mask & STATX_BTIME) == 0)
+    born = {};
+  const std::string inode = " " + std::to_string(info.st_ino) + " " +
+                            std::to_string(born.stx_btime.tv_sec) + "." +
+                            std::to_string(born.stx_btime.tv_nsec) + "\n";
+  if (std::string stored; read_file(path, 128, stored) &&
+                          stored.find_first_not_of("0123456789abcdef") == sizeof text - 1 &&
+                          stored.substr(sizeof text - 1) == inode)
+    return stored.substr(0, sizeof text - 1);
   std::snprintf(text, sizeof text, "%016llx",
                 static_cast<unsigned long long>(
                     fnv1a64(std::to_string(info.st_dev) + ":" + std::to_string(info.st_ino))));
+  if (!replace_file(path, text + inode)) say(Level::Warning, path + " cannot be written");
   return text;
 }
 

@@ -35,6 +35,19 @@ TEST_F(WorkloadContextTest, TheAgentIdFollowsTheDataDirectoryAndNotItsPath) {
   EXPECT_EQ(workload_context(config_).agent_id, id);
 }
 
+TEST_F(WorkloadContextTest, TheAgentIdOutlastsANewDeviceNumberButIsNotCopied) {
+  const std::string id = workload_context(config_).agent_id;
+  const std::string stored = read_file(config_.data_dir + "/agent_id");
+  ASSERT_TRUE(stored.starts_with(id));
+  const std::string inode = stored.substr(id.size());
+  const std::string on_former_device = "0123456789abcdef";
+  write_file(config_.data_dir + "/agent_id", on_former_device + inode);
+  EXPECT_EQ(workload_context(config_).agent_id, on_former_device);
+  std::filesystem::copy(config_.data_dir, dir_.file("copy"));
+  config_.data_dir = dir_.file("copy");
+  EXPECT_NE(workload_context(config_).agent_id, on_former_device);
+}
+
 TEST_F(WorkloadContextTest, HasTheAgentsAddressInTheFormatOfTheCli) {
   EXPECT_EQ(workload_context(config_).env.at("MUSTER_HTTP_ADDRESS"), "127.0.0.1:7948");
   EXPECT_FALSE(workload_context(config_).env.contains("MUSTER_CA"));

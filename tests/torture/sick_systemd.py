@@ -80,11 +80,7 @@ class UnitBed(SystemdBed):
 
 
 class PodmanBed(SystemdBed):
-    """Runs the workloads as containers on their node's network.
-
-    The agent then mistakes the listen queue of a hung program for a broken port mapping, and restarts the
-    container. SAMPLE therefore has no podman cell that hangs.
-    """
+    """Runs the workloads as containers on their node's network."""
 
     def install(self, name: str, disk: pathlib.Path) -> None:
         systemd_nodes.install_podman(disk)

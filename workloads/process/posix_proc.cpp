@@ -94,6 +94,14 @@ std::optional<std::string> environment_of(std::int64_t pid) {
   return environment;
 }
 
+bool shares_namespace(std::int64_t pid, const std::string& kind) {
+  struct stat ours {};
+  struct stat its {};
+  return ::stat(("/proc/self/ns/" + kind).c_str(), &ours) == 0 &&
+         ::stat((directory_of_process(pid) + "/ns/" + kind).c_str(), &its) == 0 &&
+         ours.st_ino == its.st_ino && ours.st_dev == its.st_dev;
+}
+
 }  // namespace
 
 // Files of /proc are consistent only when read in one go, and do not report their size.
@@ -209,10 +217,8 @@ std::vector<std::int64_t> children_of(const std::set<std::int64_t>& parents) {
 }
 
 int open_other_mounts(std::int64_t pid) {
-  const std::string path = "/proc/" + std::to_string(pid) + "/ns/mnt";
-  std::error_code error;
-  if (pid == 0 || std::filesystem::equivalent(path, "/proc/self/ns/mnt", error)) return -1;
-  return ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (pid == 0 || shares_namespace(pid, "mnt")) return -1;
+  return ::open((directory_of_process(pid) + "/ns/mnt").c_str(), O_RDONLY | O_CLOEXEC);
 }
 
 std::optional<std::uint32_t> user_of(std::int64_t pid) {
@@ -225,12 +231,8 @@ std::optional<std::uint32_t> user_of(std::int64_t pid) {
   return id;
 }
 
-bool in_our_pid_namespace(std::int64_t pid) {
-  struct stat ours {};
-  struct stat its {};
-  return ::stat("/proc/self/ns/pid", &ours) == 0 &&
-         ::stat((directory_of_process(pid) + "/ns/pid").c_str(), &its) == 0 &&
-         ours.st_ino == its.st_ino && ours.st_dev == its.st_dev;
-}
+bool in_our_pid_namespace(std::int64_t pid) { return shares_namespace(pid, "pid"); }
+
+bool in_our_network_namespace(std::int64_t pid) { return shares_namespace(pid, "net"); }
 
 }  // namespace muster::workloads

@@ -58,6 +58,8 @@ bool read_environment(std::int64_t pid,
 
 // True if the process is in our pid namespace, which a container's processes are not.
 [[nodiscard]] bool in_our_pid_namespace(std::int64_t pid);
+// True if the process uses this node's own network, as a container with `netns = "host"` does.
+[[nodiscard]] bool in_our_network_namespace(std::int64_t pid);
 
 // Opens the mount namespace of `pid`; the caller closes the descriptor. Returns -1 if the namespace
 // is ours, or if `pid` is 0 or gone.

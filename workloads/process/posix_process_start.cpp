@@ -243,6 +243,19 @@ bool too_late(const Plan& plan) {
          std::chrono::seconds(now.tv_sec) + Duration(now.tv_nsec) > plan.not_after;
 }
 
+// Returns why the program cannot run. One that the agent has just written stays busy until each
+// child that another thread forked meanwhile has reached its own exec.
+int execute(const Plan& plan, const char* program) {
+  constexpr timespec kPause{0, 10'000'000};
+  for (int tries_left = 100;; --tries_left) {
+    if (too_late(plan)) give_up(plan, Step::Late, ETIMEDOUT);
+    ::execve(program, const_cast<char* const*>(plan.argv.data()),
+             const_cast<char* const*>(plan.envp.data()));
+    if (errno != ETXTBSY || tries_left == 0) return errno;
+    ::nanosleep(&kPause, nullptr);
+  }
+}
+
 [[noreturn]] void run_child(const Plan& plan) {
   reset_signals();
   if (plan.not_after != Duration{0}) kill_unless_executed_by(plan.not_after + kExecGracePeriod);
@@ -260,12 +273,10 @@ bool too_late(const Plan& plan) {
   int error = ENOENT;
   for (const char* candidate : plan.candidates) {
     if (candidate == nullptr) break;
-    if (too_late(plan)) give_up(plan, Step::Late, ETIMEDOUT);
-    ::execve(candidate, const_cast<char* const*>(plan.argv.data()),
-             const_cast<char* const*>(plan.envp.data()));
-    if (errno == ENOENT || errno == ENOTDIR) continue;
-    error = errno;
-    if (errno != EACCES) break;
+    const int why = execute(plan, candidate);
+    if (why == ENOENT || why == ENOTDIR) continue;
+    error = why;
+    if (why != EACCES) break;
   }
   give_up(plan, Step::Exec, error);
 }

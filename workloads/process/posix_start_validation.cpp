@@ -78,6 +78,10 @@ std::string directory_trouble(const std::string& directory, bool was_full) {
   struct statvfs found {};
   if (::access(directory.c_str(), W_OK) != 0 || ::statvfs(directory.c_str(), &found) != 0)
     return its + " cannot be written: " + std::generic_category().message(errno);
+  // A file system that has given up after an error may still be mounted for writing.
+  const Descriptor probe(::open(directory.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600));
+  if (!probe.good() && (errno == EROFS || errno == EIO))
+    return its + " cannot be written: " + std::generic_category().message(errno);
   const bool root = ::geteuid() == 0;
   const std::uint64_t margin = was_full ? 2 : 1;
   constexpr std::uint64_t kKeptByExt4 = 4096;  // blocks, at most, that root cannot use either

@@ -1,6 +1,7 @@
 #include "agent/runtime/workloads/asio_container_network.h"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 #include <asio/io_context.hpp>
@@ -42,11 +43,21 @@ std::string forwarding_fault(const workloads::ContainerNetwork& network) {
          " is drop, and no rule accepts new connections to " + network.subnet.text();
 }
 
-// True if a test connection lands in conmon's accept queue, or if that queue is full.
+// podman listens with the kernel's longest queue, which may have been raised since.
+bool is_full(std::uint32_t queue) {
+  constexpr std::uint32_t kKernelDefault = 4096;
+  std::uint32_t longest = kKernelDefault;
+  const std::string text = text_in("/proc/sys/net/core/somaxconn", 32);
+  std::from_chars(text.data(), text.data() + text.size(), longest);
+  return queue >= std::min(longest, kKernelDefault);
+}
+
+// True if a test connection lands in conmon's accept queue, or if that queue is full. A timeout
+// alone may come from a busy container.
 bool reaches_conmon(const Address& address) {
   const std::uint32_t before = read_accept_queues()[address.port];
   const Status reached = try_connecting({address}, "", kConnectWithin).front();
-  if (!reached) return reached.error().code == Code::Timeout && before > 0;
+  if (!reached) return reached.error().code == Code::Timeout && is_full(before);
   return read_accept_queues()[address.port] > before;
 }
 

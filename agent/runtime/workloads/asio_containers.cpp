@@ -15,6 +15,7 @@
 #include "base/percent.h"
 #include "base/text.h"
 #include "workloads/process/posix_limits.h"
+#include "workloads/process/posix_proc.h"
 #include "workloads/spec/container.h"
 
 namespace muster::agent {
@@ -415,6 +416,8 @@ void AsioContainers::inspect_network() {
   std::map<InstanceId, Address> ports;
   for (const auto& [id, entry] : entries_) {
     if (!entry.started || entry.ended) continue;
+    // On the node's network there are no rules to lose, and the listening socket is the program's.
+    if (workloads::in_our_network_namespace(entry.process.pid)) continue;
     for (const workloads::PublishedPort& port : workloads::published_ports(entry.spec)) {
       const Address at{workloads::served_at(entry.spec, port.node, address_), port.node};
       if (!port.udp && !is_ipv6(at.host)) ports.emplace(id, at);

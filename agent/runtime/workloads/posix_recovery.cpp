@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 #include <csignal>
-#include <filesystem>
 #include <set>
 #include <thread>
 #include <utility>
@@ -43,11 +42,9 @@ InstanceId instance_by_variables(std::int64_t pid, const WorkloadContext& contex
   });
   if (variables["MUSTER_CLUSTER"] != context.cluster || variables["MUSTER_NODE"] != context.node)
     return 0;
-  std::error_code error;
   const bool has_address = context.env.contains(kAddressVariable) &&
                            variables[kAddressVariable] == context.env.at(kAddressVariable) &&
-                           std::filesystem::equivalent("/proc/" + std::to_string(pid) + "/ns/net",
-                                                       "/proc/self/ns/net", error);
+                           workloads::in_our_network_namespace(pid);
   const bool is_ours = has_address || variables[kAgentVariable] == context.agent_id;
   return is_ours && workloads::in_our_pid_namespace(pid)
              ? number_in(variables["MUSTER_INSTANCE_ID"])

@@ -132,6 +132,26 @@ class Network(ContainerNode):
         self.wait(self.serves, "an answer with the rule of the manual")
         self.wait(lambda: reported not in self.muster("workloads", "web"), "the report to end", 60)
 
+    def test_a_busy_container_on_the_nodes_network_is_left_alone(self):
+        self.begin()
+        self.podman.stop()
+        settings = self.podman.directory / "containers.conf"
+        settings.write_text(settings.read_text().replace('"bridge"', '"host"'))
+        self.podman.start()
+        self.run_container(command=[*HTTPD, "0.0.0.0:8080"], port=8080)
+        self.wait(self.serves, "an answer", 60)
+
+        def processes():
+            return self.podman.run("ps", "--filter", "label=muster.workload=web", "--format", "{{.Pid}}").stdout.split()
+        pid, = processes()
+        os.kill(int(pid), signal.SIGSTOP)
+        for _ in range(24):  # each waits for half a second, so the queue grows during several inspections
+            self.assertRaises(TimeoutError, self.serves)
+        self.assertEqual(processes(), [pid])
+        os.kill(int(pid), signal.SIGCONT)
+        self.wait(self.serves, "an answer", 60)
+        self.assertNotIn("firewall", self.cluster.nodes["n1"].log.read_text())
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,6 +1,7 @@
 #include "workloads/process/posix_processes.h"
 
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 
 #include <fcntl.h>
@@ -81,6 +82,23 @@ class Processes : public testing::Test {
 
 bool says(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
+}
+
+TEST_F(Processes, AProgramStartsAlthoughAnotherChildStillHasItOpenForWriting) {
+  const std::string program = dir_.file("true");
+  std::filesystem::copy_file("/bin/true", program);
+  const int written = ::open(program.c_str(), O_WRONLY | O_CLOEXEC);
+  ASSERT_GE(written, 0);
+  const pid_t slow_child = ::fork();
+  if (slow_child == 0) {
+    ::usleep(200'000);
+    ::_exit(0);
+  }
+  ::close(written);
+  ProcessStart start = shell("");
+  start.command = {program};
+  EXPECT_EQ(wait_for_exit(run(start)), (Exit{0, 0}));
+  EXPECT_EQ(::waitpid(slow_child, nullptr, 0), slow_child);
 }
 
 TEST_F(Processes, AppendWhatTheyWriteToTheirOutputFile) {

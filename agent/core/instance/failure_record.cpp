@@ -78,11 +78,11 @@ bool FailureRecord::follow(const WorkloadSpec& spec, Instant lease_ends, Instant
     read_at_ = before == Phase::Ready ? now : now + read_after_;
   }
   const bool serves = serving_of(spec, status_) == Serving::Yes;
-  const Instant failing_since = std::exchange(failing_since_, kNever);
   const bool is_undecided = phase_ == Phase::Running && status_.probe.empty() &&
                             (!has_active(spec) || status_.standing == Standing::Active);
   if (!serves && !is_undecided) adopted_from_ = kNever;
   if (std::exchange(serves_, serves) == serves) return has_failed;
+  const Instant failing_since = std::exchange(failing_since_, kNever);
   if (serves) {
     close_gap(now);
   } else {

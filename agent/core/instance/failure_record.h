@@ -20,8 +20,7 @@ class FailureRecord {
   // Call if the process ran under an earlier agent. It may have served since it was started.
   void adopt(Instant started_at) { adopted_from_ = started_at; }
 
-  // Call when a probe reaches its failure threshold. A gap that this opens began with the first
-  // failed run.
+  // Call after each run of a probe. A gap began with the first failed run, whatever opens it.
   void on_failing_since(Instant since) { failing_since_ = since; }
 
   // The next three return true if the status has changed.
@@ -46,7 +45,7 @@ class FailureRecord {
   bool serves_ = false;
   Phase phase_ = Phase::Pending;
   Instant adopted_from_ = kNever;
-  Instant failing_since_ = kNever;  // until the next follow()
+  Instant failing_since_ = kNever;
   // While probes fail, the instance's output and the probe's response are recorded at growing
   // intervals, because each change is a replicated write.
   Instant read_at_{};

@@ -212,9 +212,8 @@ std::vector<InstanceProbes::Action> InstanceProbes::take_actions(ProbeRole role,
   std::vector<Action> actions;
   for (const health::ProbeEffect& effect : entry.probe.take_effects()) {
     if (const auto* verdict = std::get_if<health::VerdictChanged>(&effect)) {
-      actions.emplace_back(Verdict{role, verdict->passing, entry.answer,
-                                   entry.resolved.termination_grace,
-                                   readiness_ ? readiness_->failing_since : entry.failing_since});
+      actions.emplace_back(
+          Verdict{role, verdict->passing, entry.answer, entry.resolved.termination_grace});
       continue;
     }
     const auto& start = std::get<health::StartCheck>(effect);

@@ -24,9 +24,6 @@ class InstanceProbes {
     bool passing;
     std::string answer;
     Duration termination_grace;  // the probe's own setting; 0 means the workload's
-    // When the first of the failed runs was started; kNever if there is none. They are the runs of
-    // the readiness probe if there is one, because an instance that passes it serves.
-    Instant failing_since;
   };
   // For an exec probe, the caller must still fill in the spec and env of the RunProbe.
   using Action = std::variant<RunProbe, Verdict>;
@@ -65,6 +62,11 @@ class InstanceProbes {
   [[nodiscard]] bool was_alive() const { return !liveness_ || liveness_->probe.has_passed(); }
   // When the last completed readiness probe was started, if it passed; otherwise Instant::min().
   [[nodiscard]] Instant ready_at() const;
+  // When the first of the latest failed runs was started; kNever if there is none. They are the
+  // runs of the readiness probe if there is one, because an instance that passes it serves.
+  [[nodiscard]] Instant failing_since() const {
+    return readiness_ ? readiness_->failing_since : liveness_ ? liveness_->failing_since : kNever;
+  }
   [[nodiscard]] std::optional<Probed> probed() const;  // nothing if no probe has a result yet
 
   // These three copy probe results into the replicated status. A change is reported at once, but

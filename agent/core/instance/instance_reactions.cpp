@@ -14,6 +14,7 @@ Phase Instance::phase_up() const {
 
 void Instance::on(const ProbeEnded& event, bool late, Instant now) {
   if (!probes_.on(event, late, now)) return;
+  failures_.on_failing_since(probes_.failing_since());
   carry_out(probes_.take_actions(event.role, now), now);
   report_probes(now);
   if (event.result != health::CheckResult::Failed) return;
@@ -87,8 +88,7 @@ void Instance::carry_out(std::vector<InstanceProbes::Action> actions, Instant no
 }
 
 void Instance::on_verdict(const InstanceProbes::Verdict& verdict, Instant now) {
-  const auto& [role, passing, answer, grace, failing_since] = verdict;
-  if (!passing) failures_.on_failing_since(failing_since);
+  const auto& [role, passing, answer, grace] = verdict;
   if (role == health::ProbeRole::Readiness) {
     if (!is_up()) return;
     if (status_.phase == Phase::Running && passing) enter(Up{}, Phase::Ready, "", now);

@@ -86,6 +86,22 @@ TEST_F(SupervisorTest, AnInstanceThatStaysReadyServesUntilItsLivenessProbeStopsI
   EXPECT_EQ(status().failures->gaps[0].from, wall.wall_at(now));
 }
 
+TEST_F(SupervisorTest, TheOutageOfAnInstanceThatHangsAndThenExitsBeginsWithItsFirstFailedProbe) {
+  rpc::Assignment item = run(1);
+  item.spec.readiness = probe(3);
+  running(item);
+  for (const bool passes : {true, false}) {
+    for (next(); only<RunProbe>().empty();) next();
+    check(only<RunProbe>()[0], passes);
+  }
+  ASSERT_EQ(phase(), Phase::Ready);
+  const WallTime failed_at = wall.wall_at(now);
+  now += 300ms;
+  exited(100, true, "exit 11");
+  ASSERT_TRUE(status().failures && status().failures->gaps.size() == 1);
+  EXPECT_EQ(status().failures->gaps[0].from, failed_at);
+}
+
 TEST_F(SupervisorTest, ACleanEndAfterAFailedLivenessIsAFailureAllTheSame) {
   rpc::Assignment item = run(1);
   item.spec.liveness = probe(1);

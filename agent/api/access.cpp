@@ -43,6 +43,11 @@ json changed_json(const Outcome& outcome) {
 
 }  // namespace
 
+std::string_view token_description(const ClusterState& state, const std::string& id) {
+  const auto token = state.tokens.find(id);
+  return token == state.tokens.end() ? std::string_view() : token->second.description;
+}
+
 json silence_json(const std::string& id, const SilenceRecord& silence, WallTime now) {
   json matchers = json::array();
   for (const Matcher& matcher : silence.matchers) {
@@ -100,6 +105,7 @@ ApiResponse silence_list(const ViewRead& read) {
   json list = json::array();
   for (const auto& [id, silence] : master.state->silences) {
     list.push_back(silence_json(id, silence, read.view.now));
+    list.back()["created_by_description"] = token_description(*master.state, silence.created_by);
   }
   return listing("silences", std::move(list), master);
 }

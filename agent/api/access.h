@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include <nlohmann/json_fwd.hpp>
 
@@ -15,6 +16,8 @@ namespace muster::agent {
 
 // /v1/self: who the caller is to this agent.
 [[nodiscard]] ApiResponse self_response(const Actor& actor, bool secured);
+// Says who uses the token with this ID; empty if there is no such token.
+[[nodiscard]] std::string_view token_description(const ClusterState& state, const std::string& id);
 [[nodiscard]] ApiResponse token_list(const ViewRead& read);
 // Those that are good now.
 [[nodiscard]] ApiResponse user_certificate_list(const ViewRead& read);

@@ -7,6 +7,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/api/access.h"
 #include "agent/api/json.h"
 #include "alerting/availability_rules.h"
 #include "alerting/intake.h"
@@ -135,10 +136,8 @@ std::vector<ShownAlert> alerts_now(const View& view) {
   for (ShownAlert& one : all) {
     one.muted = muting.of(one.alert);
     one.state = state_of(one, view.now);
-    if (one.record != nullptr && one.record->acknowledged) {
-      const auto token = state.tokens.find(one.record->acknowledged->by);
-      if (token != state.tokens.end()) one.token_description = token->second.description;
-    }
+    if (one.record != nullptr && one.record->acknowledged)
+      one.token_description = token_description(state, one.record->acknowledged->by);
     const alerting::Labels& labels = one.alert.labels;
     order.emplace_back(text_in(labels, "alertname"), text_in(labels, "node"),
                        text_in(labels, "workload"), order.size());
@@ -198,6 +197,7 @@ json alert_details(const View& view, const std::string& id) {
     if (!details.is_null()) return {};
     details = alert_json(one, view.now);
     details["ways"] = deliveries_json(one, view);
+    details["forwarded"] = view.master && !view.master->alerting_config->alertmanagers.empty();
   }
   return details;
 }

@@ -19,6 +19,7 @@
 namespace muster::agent {
 
 inline constexpr std::size_t kLogLinesMax = 10'000;
+inline constexpr std::size_t kLogBytesMax = std::size_t{1} << 20;  // of one answer
 inline constexpr Duration kLogSinceMax = std::chrono::hours(24 * 365);
 // The value of `after` that requests the whole log.
 inline constexpr std::string_view kLogBeginning = "0-0";

@@ -4,6 +4,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "agent/api/access.h"
 #include "agent/api/json.h"
 #include "agent/api/write_handlers.h"
 #include "agent/api/writes.h"
@@ -19,15 +20,10 @@ using nlohmann::json;
 json number_or_null(std::uint64_t number) { return number == 0 ? json() : json(number); }
 
 json revision_json(const ClusterState& state, const Revision& one, std::string_view outcome) {
-  const auto token = state.tokens.find(one.by);
-  json out{{"revision", one.number},
-           {"at", time_json(one.at)},
-           {"by", one.by},
-           {"by_description", token == state.tokens.end() ? "" : token->second.description},
-           {"comment", one.comment},
-           {"outcome", outcome},
-           {"why", one.failure},
-           {"spec", workloads::to_json(one.spec)}};
+  json out{{"revision", one.number}, {"at", time_json(one.at)},
+           {"by", one.by},           {"by_description", token_description(state, one.by)},
+           {"comment", one.comment}, {"outcome", outcome},
+           {"why", one.failure},     {"spec", workloads::to_json(one.spec)}};
   out.update(versions_json(one.pins));
   return out;
 }

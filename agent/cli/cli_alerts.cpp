@@ -137,15 +137,15 @@ std::string alert_text(const json& alert) {
   if (const std::string by = words_in(alert, "inhibited_by"); !by.empty() && by != "-")
     out += "inhibited by " + by + "\n";
   if (const json& acknowledgement = field(alert, "acknowledged"); acknowledgement.is_object()) {
-    std::string by = text(acknowledgement, "by");
-    if (const std::string person = text(acknowledgement, "description"); !person.empty())
-      by = person + " (" + by + ")";
+    const std::string by = actor_text(acknowledgement, "by", "description");
     const std::string comment = text(acknowledgement, "comment");
     out += "acknowledged until " + moment(acknowledgement, "until") +
-           (by.empty() ? "" : " by " + by) + (comment.empty() ? "" : ": " + comment) + "\n";
+           (by == "-" ? "" : " by " + by) + (comment.empty() ? "" : ": " + comment) + "\n";
   }
   const auto integrations = objects(alert, "ways");
-  if (integrations.empty()) return out + "no receiver matches this alert\n";
+  const bool is_forwarded = yes(alert, "forwarded");
+  if (is_forwarded) out += "alerts are forwarded to the Alertmanagers\n";
+  if (integrations.empty()) return is_forwarded ? out : out + "no receiver matches this alert\n";
   TextTable table({"TO", "ROUTE", "STATE"});
   for (const json& integration : integrations)
     table.add({text(integration, "way"), text(integration, "route"),

@@ -266,4 +266,11 @@ json differences_json(const std::vector<Difference>& all) {
   return changes;
 }
 
+std::string actor_text(const nlohmann::json& from, const char* key, const char* description_key) {
+  const std::string id = text(from, key);
+  const std::string description = text(from, description_key);
+  if (id.empty()) return "-";
+  return description.empty() ? id : description + " (" + id + ")";
+}
+
 }  // namespace muster::agent

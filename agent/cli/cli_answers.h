@@ -71,4 +71,8 @@ void print_differences(const std::vector<Difference>& all);
 // A line that says so of an answer that no quorum stands behind; else nothing.
 [[nodiscard]] std::string stale_line(const nlohmann::json& body);
 
+// The token ID at `key`, after the description at `description_key` if there is one; "-" for none.
+[[nodiscard]] std::string actor_text(const nlohmann::json& from, const char* key,
+                                     const char* description_key);
+
 }  // namespace muster::agent

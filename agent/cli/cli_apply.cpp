@@ -178,11 +178,21 @@ void warn_of_single_master(const AgentClient& client, const std::vector<Workload
     const bool may_take_over = has_active(spec) && !spec.group;
     const bool stays = has_active(spec) && spec.without_quorum == WithoutQuorum::Stay;
     std::fprintf(stderr,
-                 "muster: warning: %s%s %s while a master is down, "
-                 "because the rest have no quorum: use three masters%s\n",
+                 "muster: warning: %s%s %s, because the rest have no quorum: use three masters%s\n",
                  spec.floating_address ? "the floating IP of " : "", spec.name.c_str(),
-                 stays ? "cannot fail over" : "is down",
+                 stays ? "may not survive the loss of a master" : "is down while a master is down",
                  may_take_over ? ", or write withoutQuorum: takeover" : "");
+  }
+}
+
+// In monit, a check belongs to the machine on which it is written.
+void warn_of_actions_everywhere(const std::vector<CheckSpec>& checks) {
+  for (const CheckSpec& check : checks) {
+    if (!check.on_failure || !is_per_node(check) || !check.constraints.empty()) continue;
+    std::fprintf(stderr,
+                 "muster: warning: check %s runs on every node, and so does its onFailure: select "
+                 "nodes with constraints\n",
+                 check.name.c_str());
   }
 }
 
@@ -233,6 +243,7 @@ Exit apply_files(const Target& target, const ApplyArguments& from,
   if (!body) return complain(body.error(), Exit::BadConfiguration);
   const std::vector<WorkloadSpec>& specs = manifest->workloads;
   warn_of_shell_syntax(specs);
+  warn_of_actions_everywhere(manifest->checks);
   const AgentClient client(target);
   if (from.dry)
     return show_changes(target, *manifest, client.post("/v1/dry-run" + query_of(from), *body));

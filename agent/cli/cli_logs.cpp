@@ -212,6 +212,12 @@ Result<std::string> read_once(const Meant& agent, const Copy& copy, const LogArg
   }
 }
 
+// An answer that has reached its size limit lacks a part of one line.
+bool is_full_answer(std::string_view log) {
+  return log.size() > kLogBytesMax / 16 * 15 ||
+         std::cmp_greater_equal(std::ranges::count(log, '\n'), kLogLinesMax);
+}
+
 json log_json(const Copy& copy, const std::string& printed) {
   return {{"instance", copy.instance},
           {"workload", copy.workload},
@@ -239,6 +245,12 @@ Exit print_once(const Target& target, const LogArguments& from, const std::vecto
                                           " on " + copy.node + " is missing: " + log.error().text},
                    exit_of(log.error().code));
       continue;
+    }
+    if (!from.since.empty() && is_full_answer(*log)) {
+      complain({Code::Exhausted, "note: this may be only the end of that period for instance " +
+                                     std::to_string(copy.instance) +
+                                     "; `--tail all` without `--since` prints all output"},
+               Exit::Done);
     }
     if (target.json()) {
       logs.push_back(log_json(copy, *log));

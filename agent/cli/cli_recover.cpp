@@ -125,6 +125,8 @@ std::string explanation_of(const Config& config, const Survivor& survivor) {
   return out + "What this does: " + config.node.name +
          " becomes the only master and goes on from there.\n"
          "What may be lost: what the others acknowledged and this one had not heard of yet.\n"
+         "What is down: exclusive workloads, groups and floating IPs, until about 15 s after the "
+         "agent starts.\n"
          "What may come true: what this one had stored and no majority had agreed on yet.\n"
          "What must be certain: the others never run again with what they have now. Each of them, "
          "or\n"

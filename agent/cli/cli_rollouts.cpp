@@ -49,10 +49,7 @@ std::string revisions_text(const json& body) {
   TextTable table({"REVISION", "APPLIED", "BY", "FILES", "OUTCOME", "COMMENT"});
   std::string failures;
   for (const json& one : objects(body, "revisions")) {
-    std::string by = text(one, "by");
-    if (const std::string person = text(one, "by_description"); !person.empty())
-      by += " (" + person + ")";
-    table.add({digits(one, "revision"), moment(one, "at"), by.empty() ? "-" : by,
+    table.add({digits(one, "revision"), moment(one, "at"), actor_text(one, "by", "by_description"),
                versions_text(one), text(one, "outcome"), text(one, "comment")});
     if (!text(one, "why").empty())
       failures += "revision " + digits(one, "revision") + ": " + text(one, "why") + "\n";

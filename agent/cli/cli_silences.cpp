@@ -59,8 +59,9 @@ Exit list(const Target& target, const SilenceArguments&) {
     if (!body.is_object() || !body.contains("silences")) return std::optional<std::string>();
     TextTable table({"ID", "STATE", "UNTIL", "BY", "ALERTS", "DOWNTIME", "COMMENT"});
     for (const json& one : body["silences"]) {
-      table.add({word(one, "id"), word(one, "state"), word(one, "ends"), word(one, "created_by"),
-                 matchers_text(one), downtime_text(one), word(one, "comment")});
+      table.add({word(one, "id"), word(one, "state"), word(one, "ends"),
+                 actor_text(one, "created_by", "created_by_description"), matchers_text(one),
+                 downtime_text(one), word(one, "comment")});
     }
     table.drop_unused({"DOWNTIME"});
     return std::optional(table.text());

@@ -19,6 +19,7 @@
 #include "agent/cli/text_table.h"
 #include "base/ids.h"
 #include "base/json_text.h"
+#include "base/model/legacy_texts.h"
 #include "base/problem.h"
 #include "base/value_text.h"
 #include "workloads/spec/command_warnings.h"
@@ -211,7 +212,7 @@ std::string reasons_of(const json& workload) {
     out += text(workload, "name") + " cannot be placed: " + shown(reason.get<std::string>()) + "\n";
   }
   const std::string waiting = text(workload, "waiting");
-  const bool is_said = !out.empty() && waiting.starts_with("no node can take another instance");
+  const bool is_said = !out.empty() && waiting.starts_with(kNoNodeCanTakeIt);
   if (!waiting.empty() && !is_said) out += text(workload, "name") + " waits: " + waiting + "\n";
   return out;
 }

@@ -17,8 +17,7 @@ namespace muster::agent {
 namespace {
 
 constexpr auto kRecordInterval = std::chrono::seconds(5);  // the precision of `since`
-constexpr std::size_t kBytesMax = std::size_t{1} << 20;
-constexpr std::size_t kLastLines = 100;  // more than most stack traces
+constexpr std::size_t kLastLines = 100;                    // more than most stack traces
 constexpr std::size_t kLastBytesMax = std::size_t{16} << 10;
 
 }  // namespace
@@ -53,7 +52,7 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
   if (query.since) since = wall_now() - std::chrono::ceil<WallTime::duration>(*query.since);
   const std::string unit = workloads::unit_of_output(directory_, instance);
   if (!unit.empty()) {
-    auto piece = workloads::read_unit_log(unit, {query.after, query.lines}, since, kBytesMax);
+    auto piece = workloads::read_unit_log(unit, {query.after, query.lines}, since, kLogBytesMax);
     if (!piece) return tl::unexpected<Error>(piece.error());
     return LogText{std::move(piece->text), std::move(piece->position), piece->skipped};
   }
@@ -61,7 +60,7 @@ Result<LogText> AsioLogs::read(InstanceId instance, const LogQuery& query) {
   workloads::await_output(path);
   workloads::LogWanted wanted{query.after, query.lines, since.value_or(WallTime{})};
   if (query.since) wanted.after = marks_.position(instance, control_now() - *query.since);
-  auto piece = workloads::read_log(path, wanted, kBytesMax);
+  auto piece = workloads::read_log(path, wanted, kLogBytesMax);
   if (!piece) {
     if (piece.error().code != Code::NotFound) return tl::unexpected<Error>(piece.error());
     if (view_()->instances.contains(instance)) return LogText{};  // no output yet

@@ -118,6 +118,8 @@ void AsioReloader::record_changes(const ReloadedConfig& renewed) {
   if (!applied.empty()) done.push_back(source_.file + ": in force now: " + listed(applied));
   if (applied.empty() && restarts.empty()) done.push_back(source_.file + ": nothing has changed");
   for (const std::string& line : done) say(Level::Info, line);
+  targets_.happened(
+      ComponentChanged{"configuration.restart", restarts.empty() ? "" : listed(restarts)});
   if (restarts.empty()) return;
   done.push_back(source_.file + ": needs a restart of the agent: " + listed(restarts));
   say(Level::Warning, done.back());

@@ -50,6 +50,8 @@ constexpr std::array kComponents{
               "set snapshots.interval; `muster snapshot save` takes one now", false},
     Component{"configuration", "the agent would not start again with its configuration file",
               Severity::Info, "correct the file; `muster validate -f FILE` checks it", false},
+    Component{"configuration.restart", "changed settings need a restart of the agent",
+              Severity::Info, "`systemctl restart muster` there; workloads keep running", false},
     Component{"unit", "the agent would not start after a reboot", Severity::Info,
               "`systemctl enable muster`", false},
 };

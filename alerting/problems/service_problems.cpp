@@ -54,6 +54,14 @@ ClusterProblem described(const std::string& name, const WorkloadCause& cause) {
   return as("workload-not-ready", name + " is not ready", logs);
 }
 
+bool is_in_downtime(const ClusterState& state, const std::string& workload, WallTime now) {
+  const auto log = state.outages.find(workload);
+  return log != state.outages.end() &&
+         std::ranges::any_of(log->second.planned, [&](const TimeSpan& one) {
+           return one.from <= now && now < one.until;
+         });
+}
+
 class WorkloadProblems {
  public:
   WorkloadProblems(const Situation& situation, ProblemList& list)
@@ -143,6 +151,18 @@ void WorkloadProblems::add(const WorkloadRecord& record) {
   problem.instance = cause.instance;
   problem.node = cause.node;
   problem.is_outage = cause.is_down;
+  if (cause.kind == Kind::CannotStart && !record.spec.artifacts.empty())
+    problem.remedy += "; the path of a file in an archive includes the archive's directories";
+  const auto node = situation_.state.nodes.find(cause.node);
+  if (cause.kind == Kind::CannotStart && node != situation_.state.nodes.end() &&
+      !node->second.info.takes_workloads)
+    problem.remedy =
+        "`muster node drain " + cause.node + "` moves it, without any data that it has there";
+  if (is_in_downtime(situation_.state, name, situation_.now)) {
+    problem.severity = Severity::Note;
+    problem.title += " during planned downtime";
+    problem.is_outage = false;
+  }
   const std::string key =
       cause.kind == Kind::Unplaceable ? "unplaceable " + cause.text : "workload " + name;
   list_.explain("workload", name,

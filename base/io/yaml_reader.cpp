@@ -149,7 +149,9 @@ bool YamlNode::require(std::string_view how) const {
 void YamlNode::mismatch(std::string_view expected) const {
   Item& item = tree_->items[item_];
   if (!std::exchange(item.complained, true)) {
-    wrong("expected " + std::string(expected) + ", found " + describe(item));
+    const bool may_mean_empty = item.kind == Kind::Null && expected == "text";
+    wrong("expected " + std::string(expected) + ", found " + describe(item) +
+          (may_mean_empty ? "; write \"\" for empty text" : ""));
   }
 }
 

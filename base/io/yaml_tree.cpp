@@ -297,13 +297,15 @@ std::optional<Failure> build_tree(std::string_view text, YamlTree& tree) {
                     "not YAML: what begins here is never closed (" + error.msg + ")");
     }
     const YamlPosition at = position(error.mark);
-    const auto first =
-        text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
+    const std::string_view first =
+        error.msg == YAML::ErrorMsg::ALIAS_NOT_FOUND
+            ? "*"
+            : text.substr(std::min(text.size(), static_cast<std::size_t>(error.mark.pos)), 1);
     if (error.msg.starts_with(YAML::ErrorMsg::INVALID_UNICODE))  // as writers of JSON have them
       return refuse(at,
                     "not YAML: it has no surrogates such as \\ud83d: write the character itself");
     // As a crontab's lines begin.
-    const std::string why = first == "*" || first == "@"
+    const std::string why = first.find_first_of("*@%`") == 0
                                 ? "; text that begins with " + std::string(first) + " needs quotes"
                                 : cause_before(tree.odd, at.line);
     Failure failure = refuse(at, "not YAML: " + error.msg + why);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/model/legacy_texts.h"
 #include "failover/placement/instance_numbers.h"
 #include "failover/state/commands.h"
 #include "failover/state/revisions.h"
@@ -159,7 +160,7 @@ void PlanDraft::evict(const Placement& placement, std::string why) {
 void PlanDraft::unplaceable(const WorkloadRecord& record, std::vector<std::string> reasons) {
   const std::string& name = record.spec.name;
   stuck_ = true;
-  wait(record, "no node can take another instance");
+  wait(record, std::string(kNoNodeCanTakeIt));
   if (reasons.empty()) reasons.emplace_back("no node is registered");
   const auto known = scratch_.unplaceable.find(name);
   if (known != scratch_.unplaceable.end() && known->second == reasons) return;

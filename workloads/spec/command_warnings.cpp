@@ -35,6 +35,12 @@ std::string shell_syntax_in(const std::vector<std::string>& command) {
   return found == command.end() ? "" : *found;
 }
 
+bool has_moving_tag(std::string_view image) {
+  const std::string_view name = image.substr(image.rfind('/') + 1);
+  return !image.empty() && !image.starts_with("localhost/") &&
+         (name.find(':') == name.npos || name.ends_with(":latest"));
+}
+
 // A gRPC probe of the main port makes HTTP/2 the default of all routes. Returns a route to another
 // port that gets HTTP/2 only through this default, or null.
 const HttpRoute* route_that_may_not_speak_grpc(const WorkloadSpec& spec) {
@@ -75,6 +81,11 @@ std::vector<std::string> command_warnings(const WorkloadSpec& spec) {
   if (const std::uint64_t bytes = spec.resources.memory_bytes; bytes != 0 && bytes < (1U << 17)) {
     warnings.push_back("resources.memory of " + spec.name + " is only " + std::to_string(bytes) +
                        " bytes: write a unit, such as " + std::to_string(bytes) + "MiB");
+  }
+  if (has_moving_tag(spec.image)) {
+    warnings.push_back("image of " + spec.name +
+                       " names no version, and each node keeps the one that it pulled first: give "
+                       "each version its own tag");
   }
   // cron and systemd timers never repeat a run.
   if (spec.job && !spec.job->schedule.empty() && spec.job->retries == JobSpec{}.retries) {

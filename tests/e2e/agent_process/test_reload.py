@@ -199,8 +199,10 @@ class Refused(ReloadCase):
             self.configure(cluster="another", name="n9", masters=[("n9", node.address)])
             self.assertIn(": needs a restart of the agent: cluster, node.name, masters\n", self.reload())
             self.assertEqual(self.cluster.status()["cluster"], self.cluster.name)
+        self.cluster.wait_for(lambda: "need a restart" in self.cluster.muster("status").stdout, "the problem")
         self.configure()
         self.assertNotIn("restart", self.reload())
+        self.cluster.wait_for(lambda: "need a restart" not in self.cluster.muster("status").stdout, "its end")
 
     def test_without_an_agent_that_can_reload_no_signal_is_sent(self):
         with tempfile.TemporaryDirectory() as directory:

@@ -383,6 +383,12 @@ class Commands(ClusterCase):
         self.assertEqual(self.muster("logs", "--since", "1ms", "talk"), "")
         self.assertEqual(self.muster("logs", "--since", "1h", "talk"), "early\nlate\n")
 
+    def test_logs_since_a_time_say_when_they_are_cut_short(self):
+        self.apply("name: talk\ncommand: [/bin/sh, -c, 'seq 20000; exec sleep 600']\n", "--wait")
+        self.wait(lambda: "20000" in self.muster("logs", "talk"), "the last line", 30)
+        self.assertIn("only the end", self.cluster.muster("logs", "--since", "1h", "talk").stderr)
+        self.assertEqual(self.cluster.muster("logs", "--since", "1h", "--tail", "5", "talk").stderr, "")
+
     def test_text_from_users_is_escaped_on_a_terminal_and_unchanged_in_a_pipe(self):
         self.muster("kv", "put", "evil", EVIL)
         self.assertEqual(self.muster("kv", "get", "evil"), EVIL)

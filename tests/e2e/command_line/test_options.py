@@ -315,7 +315,11 @@ class Tokens(SecuredCase):
         file = self.directory / "idle.yaml"
         file.write_text("{name: idle, command: [sleep, 1d], replicas: 0}")
         self.ask("apply", "-f", file, token=self.token("operator", "--description", "releases"), status=0)
-        self.assertIn(" (releases) ", self.ask("rollout", "history", "idle", status=0).stdout)
+        self.assertIn(" releases (", self.ask("rollout", "history", "idle", status=0).stdout)
+
+    def test_a_silence_shows_the_description_of_its_token(self):
+        self.ask("silence", "add", "Quiet", token=self.token("operator", "--description", "night shift"), status=0)
+        self.assertIn(" night shift (", self.ask("silence", "list", status=0).stdout)
 
     def test_a_join_token_is_named_as_such(self):
         self.assertIn("is for joining", self.ask("nodes", token=self.token("agent")).stderr)

@@ -189,6 +189,21 @@ class Monitoring(Checking, unittest.TestCase):
         self.wait(lambda: b"broken</h3><p class=quiet>Down since" in self.page().body, "the outage to be shown")
         self.assertEqual(re.findall(rb"repaired</h3><p class=quiet>(\w+)", self.page().body), [b"Planned"])
 
+    def test_a_workload_that_is_down_during_planned_downtime_is_only_a_note(self):
+        flag = self.write("up", "")
+        self.addCleanup(self.cluster.remove, "shop")
+        self.muster("apply", "--wait", "-f", self.write("shop.yaml", json.dumps({
+            "name": "shop", "command": ["/bin/sh", "-c", f"while test -e {flag}; do sleep 0.1; done; exit 1"]})))
+        self.muster("silence", "add", "--downtime", "workload=shop", "--for", "1h")
+        os.unlink(flag)
+        self.wait(lambda: re.search("note +shop .* during planned downtime", self.muster("status")), "the note")
+
+    def test_apply_warns_of_an_action_on_every_node(self):
+        check = {"kind": "Check", "name": "all", "file": {"path": "/"}, "onFailure": {"run": ["/bin/true"]}}
+        for keys, warns in (({}, True), ({"constraints": ["node == n1"]}, False)):
+            done = self.run_muster("apply", "--dry-run", "-f", self.write("all.yaml", json.dumps(check | keys)))
+            self.assertEqual("runs on every node" in done.stderr, warns, done.stderr)
+
     def test_a_check_behind_a_workload_that_is_down_is_part_of_its_problem(self):
         check = {"kind": "Check", "name": "front", "file": {"path": "/no/file"}, "dependsOn": ["back"], **QUICK}
         self.addCleanup(self.cluster.remove, "back")

@@ -72,7 +72,7 @@ class TwoNodes(unittest.TestCase):
         self.wait(lambda: not runs(pid), "the hook to be killed")
 
     def test_apply_warns_that_the_address_depends_on_the_only_master(self):
-        self.assertIn("or write withoutQuorum: takeover", self.apply().stderr)
+        self.assertRegex(self.apply().stderr, "may not survive the loss of a master.*or write withoutQuorum: takeover")
 
     def test_apply_warns_that_a_singleton_depends_on_the_only_master(self):
         file = self.lan.directory / "billing.yaml"

@@ -138,6 +138,7 @@ class Compatibility(AlertingCase):
             others = [real.url + "/", {"url": self.receiver.root + "/first"}, {"url_file": f"{self.files}/url"}]
             self.apply(receivers=[{"name": "nobody"}], rules=rules, alertmanagers=others)
             self.assertEqual(self.wait_alert("Busy")["fingerprint"], self.listed("Busy")[0]["fingerprint"])
+            self.assertIn("forwarded", self.muster("alerts", "show", self.listed("Busy")[0]["fingerprint"]))
             ends = json.loads(self.came("/second/api/v2/alerts").body)[0]["endsAt"]
             self.assertTrue(stamp(200) < ends < stamp(241), ends)
             since = time.time()

@@ -314,7 +314,8 @@ TEST(YamlConfig, BadInputIsRefusedWithItsPlaceAndPath) {
        "f.yaml:4:18: resources.cpu: \"lots\" is not a CPU amount: write thousandths of a core such "
        "as 500m, or cores with up to three decimals such as 1.5"},
       {"insecure: yes\n", "f.yaml:4:11: insecure: expected true or false, found \"yes\""},
-      {"data_dir:\n", "f.yaml:4:1: data_dir: expected text, found nothing"},
+      {"data_dir:\n",
+       "f.yaml:4:1: data_dir: expected text, found nothing; write \"\" for empty text"},
       {"gossip: {keyring: ring}\n",
        "f.yaml:4:19: gossip.keyring: \"ring\" is not an absolute path"},
       {"metrics: {listen: 9100}\n",

@@ -37,6 +37,7 @@ class AsioReloaderTest : public ::testing::Test {
   const Config first_ = first_config();
   Result<Config> file_ = first_;
   std::vector<std::string> applied_;
+  std::vector<std::string> need_restart_;  // what each reload has reported
   asio::io_context io_;
   AsioWorker disk_{io_};
   AsioIdentity identity_{first_, io_, disk_, nullptr, nullptr, {}};
@@ -45,13 +46,14 @@ class AsioReloaderTest : public ::testing::Test {
                          {},
                          apply_layers(first_, {}).value(),
                          disk_,
-                         {identity_,
-                          std::make_shared<Gate>(),
+                         {identity_, std::make_shared<Gate>(),
                           [this](const ReloadedConfig& renewed, const auto& /*collectors*/) {
                             applied_ = renewed.applied;
                           },
                           [](const auto& /*done*/) { return false; },
-                          {}}};
+                          [this](const Event& event) {
+                            need_restart_.push_back(get<ComponentChanged>(event).trouble);
+                          }}};
 };
 
 TEST_F(AsioReloaderTest, AppliesAChangedSetting) {
@@ -62,7 +64,16 @@ TEST_F(AsioReloaderTest, AppliesAChangedSetting) {
   ASSERT_EQ(results.size(), 1U);
   EXPECT_TRUE(results[0].changed);
   EXPECT_EQ(applied_, std::vector<std::string>{"leave_on_terminate"});
+  EXPECT_EQ(need_restart_, std::vector<std::string>{""});
   EXPECT_NE(reloader_.config().leave_on_terminate, first_.leave_on_terminate);
+}
+
+TEST_F(AsioReloaderTest, ReportsASettingThatNeedsARestart) {
+  reloader_.start();
+  file_->data_dir = "/var/lib/other";
+  reloader_.reload();
+  await_reloads(1);
+  EXPECT_EQ(need_restart_, std::vector<std::string>{"data_dir"});
 }
 
 TEST_F(AsioReloaderTest, AnInvalidFileChangesNothing) {

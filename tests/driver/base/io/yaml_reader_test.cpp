@@ -144,7 +144,7 @@ TEST(YamlReader, WrongTypesSayWhatIsExpectedAndWhatIsThere) {
             "such as 500ms, 10s, 5m, 1h or 7d"});
   std::string text;
   EXPECT_EQ(problems_of("k: ~", [&](const YamlNode& r) { r.key("k").read(text); }),
-            Texts{"f.yaml:1:1: k: expected text, found nothing"});
+            Texts{"f.yaml:1:1: k: expected text, found nothing; write \"\" for empty text"});
   EXPECT_EQ(problems_of("k: 1", [&](const YamlNode& r) { (void)r.key("k").key("a"); }),
             Texts{"f.yaml:1:4: k: expected a mapping of keys to values, found \"1\""});
   EXPECT_EQ(problems_of("- 1", [&](const YamlNode& r) { (void)r.key("k").key("a"); }),
@@ -160,6 +160,9 @@ TEST(YamlReader, TextThatIsNotPlainYamlIsRefusedWithItsPlace) {
       {"a: *x",
        "f.yaml:1:4: a: not YAML: the referenced anchor is not defined; text that begins with * "
        "needs quotes"},
+      {"a: %Y", "f.yaml:1:4: a: not YAML: unknown token; text that begins with % needs quotes"},
+      {"a: *\n",
+       "f.yaml:1:5: a: not YAML: alias not found after *; text that begins with * needs quotes"},
       {"a: @daily", "f.yaml:1:4: a: not YAML: unknown token; text that begins with @ needs quotes"},
       {"a: &x 1\nb: [*x]", "f.yaml:2:5: b[0]: aliases (*name) are not taken: write the value out"},
       {"a: !!int 3", "f.yaml:1:4: a: tags are not taken: remove \"tag:yaml.org,2002:int\""},

@@ -56,5 +56,17 @@ TEST(CommandWarnings, MemoryWithoutAUnitIsNamed) {
   EXPECT_TRUE(command_warnings(spec).empty());
 }
 
+TEST(CommandWarnings, AnImageWithoutAVersionGetsAWarning) {
+  WorkloadSpec spec;
+  for (const char* image : {"registry.example:5000/shop", "docker.io/library/nginx:latest"}) {
+    spec.image = image;
+    EXPECT_EQ(command_warnings(spec).size(), 1U) << image;
+  }
+  for (const char* image : {"registry.example/shop:1.4", "registry.example/shop@sha256:0a"}) {
+    spec.image = image;
+    EXPECT_TRUE(command_warnings(spec).empty()) << image;
+  }
+}
+
 }  // namespace
 }  // namespace muster::workloads

@@ -175,7 +175,13 @@ std::vector<InstanceStatus> news(const ClusterState& state, const NodeName& node
     if (found == state.placements.end() || found->second.node != node) continue;
     // How it ended was said once: an agent that was restarted since has forgotten it.
     const bool told = found->second.status.phase == Phase::Done && status.phase == Phase::Done;
-    if (found->second.status == status || told || only_adopted(found->second, status)) continue;
+    if (only_adopted(found->second, status)) {
+      // The new agent knows at once whether the instance is paused.
+      const bool paused = status.paused;
+      status = found->second.status;
+      status.paused = paused;
+    }
+    if (found->second.status == status || told) continue;
     fresh.push_back(status);
     // Older agents report an unknown outcome as a success.
     if (status.phase == Phase::Done && status.why == kUnwatched) fresh.back().failed = true;

@@ -161,6 +161,10 @@ muster_sim_test(operations --mode operations --seeds 1..480)
 muster_sim_seeds(operations SEEDS 3477 3508 3657 3878 6306)
 # Each sickness twice.
 muster_sim_test(healing --mode healing --seeds 1..186)
+# The predecessor of an exclusive instance hangs in the kernel.
+muster_sim_seeds(healing SEEDS 538)
+# A canary crashes after its node's clock has jumped.
+muster_sim_seeds(agents SEEDS 802)
 muster_sim_test(alerts --mode alerts --seeds 1..200 --seconds 45)
 muster_sim_test(services --mode services --seeds 1..200 --seconds 45)
 muster_sim_test(config --mode config --seeds 1..100)
@@ -168,11 +172,14 @@ muster_sim_test(everything --mode everything --seeds 1..100)
 muster_sim_test(rollouts --mode rollouts --seeds 1..100)
 # They found loops of placing and stopping, repairs that waited, and an address that outlasted its lease.
 muster_sim_seeds(everything SEEDS 732 953 1116 1722 2108 2645 3209 3495 4054 6977)
+# An instance that stays on a sick node (113, 846), a paused rollout (456), an all-clear during an outage (193, 324, 476),
+# and a new instance in the place of a repair (792).
+muster_sim_seeds(everything SEEDS 113 193 324 456 476 792 846)
 muster_sim_test(week --mode week --nodes 100)
 # A node that was passed over is left without a copy; a new spec comes as the canary gets healthy;
-# one that has left waits to join again.
-muster_sim_seeds(rollouts SEEDS 3268 796)
-muster_sim_seeds(config SEEDS 4740)
+# one that has left waits to join again; a canary dies with its node; an old instance's second instances keep ending.
+muster_sim_seeds(rollouts SEEDS 3268 796 362 631)
+muster_sim_seeds(config SEEDS 544 4740)
 # An end that went unheard: in the write that upgrades, and by a coordinator that was deposed.
 muster_sim_seeds(alerts SEEDS 559 1675 2824 4858 OPTIONS --seconds 45)
 # What `./run test` runs without optimization.

@@ -122,7 +122,8 @@ void Healer::settle(const Placement& second, bool spares_standbys) {
     return draft_.stop(second, instance_text(*first) + " is ready after all");
   if (!second.active && has_failed(*first, second))
     return draft_.stop(second, "it is no better than " + instance_text(*first));
-  if (!serves(second) || serves(*first) || first->active) return draft_.set_aside(second, second);
+  // A first instance that is up soon either counts as ready, or has crashed again.
+  if (!serves(second) || is_ready(*first) || first->active) return draft_.set_aside(second, second);
   if (!may_be_replaced(record_.spec, *first)) {
     add_wait_reason(instance_status_text(*first) + "; " + instance_text(second) +
                     " is a spare until it is ready again");
@@ -274,9 +275,10 @@ std::string Healer::why_no_second(const Placement& first, bool has_steady_instan
   if (record_.spec.restart.elsewhere == true) return "";
   if (first.exclusive && first.status.pid != 0 && !is_failing(first))
     return std::string("its exclusive process is not stopped while it runs; ") + kUnreadyRemedy;
-  // Clients could write to both, and only one of them stays.
-  if (has_data_volume(record_.spec) && is_replaced_at_home(record_.spec) && first.status.pid != 0 &&
-      !is_failing(first) && !record_.spec.group)
+  // Clients could write to both, and only one of them stays. Replicas expect siblings.
+  if (record_.replicas() == 1 && has_data_volume(record_.spec) &&
+      is_replaced_at_home(record_.spec) && first.status.pid != 0 && !is_failing(first) &&
+      !record_.spec.group)
     return "it keeps data, so it gets no second instance while it runs";
   if (first.was_ready && !has_steady_instance)
     return "it gets no spare while no other instance is ready";

@@ -151,12 +151,16 @@ std::string RolloutJudge::what_is_awaited(const WorkloadRecord& record, const Pl
   if (draft_.context().version < kRelease0_12) return "";
   const Placements& all = draft_.occupancy().instances_of(record.spec.name);
   const auto ending = std::ranges::find_if(all, [&](const Placement* one) {
+    // One without a process ends at once. In a crash loop it would keep restarting the deadline.
     return !is_new(record, *one) && !done(*one) && !one->lost &&
-           !draft_.nodes().cut_off.contains(one->node) &&
+           (one->status.pid != 0 || one->leased()) && !draft_.nodes().cut_off.contains(one->node) &&
            (one->wanted == Wanted::Stop || one->status.standing == Standing::Demoting);
   });
+  const auto& lease_ends = draft_.context().lease_ends;
   const auto is_unproven = [&](const Placement* one) {
-    const bool waits_for_lease = one->exclusive && one->status.pid == 0 && ending != all.end();
+    // An old instance that hangs in the kernel is still listed after its lease has moved on.
+    const bool waits_for_lease = one->exclusive && one->status.pid == 0 && ending != all.end() &&
+                                 !(lease_ends && lease_ends(*one) > draft_.now());
     return one->rollout_health != RolloutHealth::Healthy && !waits_for_lease;
   };
   if (std::ranges::any_of(fresh, is_unproven)) return "";

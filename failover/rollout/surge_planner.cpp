@@ -142,8 +142,10 @@ bool SurgePlanner::repair(const WorkloadRecord& record, SurgeStep step, const Su
   Choice choice = placer_.choose(record, stable().spec,
                                  {.with_grounds = true, .revision = stable().number}, replaces);
   if (choice.node.empty() || choice.last_resort) return false;
-  // A repair must not take the capacity that an old instance frees for the new revision.
-  if (step != SurgeStep::RepairWithStable && !draft_.instances_of(record).stopping.empty())
+  // A repair must not take the capacity that an old instance frees for the new revision, unless
+  // an instance was lost: a new one in its place would leave no room for the repair.
+  if (step != SurgeStep::RepairWithStable && !tally.lost_stable &&
+      !draft_.instances_of(record).stopping.empty())
     return false;
   if (tally.is_promoted && !repairs_after_promotion(tally) && choice.node != record.roll.refused_on)
     return false;

@@ -302,6 +302,21 @@ class SeedRun {
                                [](const auto& entry) { return entry.second.roll.open(); });
   }
 
+  // A new instance that has crashed must stay ready for up to a quarter of its rollout's deadline.
+  [[nodiscard]] Duration longest_proof() const {
+    const NodeName leader = world_->coordinator();
+    if (leader.empty()) return {};
+    const ClusterState& state = world_->node(leader).master()->state();
+    Duration longest{};
+    for (const auto& [id, placement] : state.placements) {
+      const auto record = state.workloads.find(placement.workload);
+      if (record != state.workloads.end() && record->second.roll.open() &&
+          placement.revision == record->second.revision && placement.status.restarts != 0)
+        longest = std::max(longest, update_of(record->second.spec).deadline / 4);
+    }
+    return longest;
+  }
+
   void converge(Instant calm, Instant end) {
     const Duration bound = membership_bounds({}, report_.nodes).down;
     const bool in_steps = options_.mode == Mode::Config || options_.mode == Mode::Rollouts;
@@ -311,8 +326,10 @@ class SeedRun {
     std::string apart = world_->membership_disagreement();
     std::string differ = world_->disagreement();
     bool has_agreed = differ.empty();  // later, a write may be on its way at any moment
+    Duration proof{};
     while ((!differ.empty() || may_need_operator()) &&
-           world_->now() - calm < (apart.empty() ? rest : bound)) {
+           world_->now() - calm < (apart.empty() ? rest + proof : bound)) {
+      proof = std::max(proof, longest_proof());
       // To compare every table with every other costs the square of their number.
       const auto slices = static_cast<Duration::rep>(1 + report_.nodes / 16);
       if (!go_on(world_->now() + kSlice * slices)) return;

@@ -84,6 +84,12 @@ bool OutageChecker::has_recovered(const ClusterState& state, const Firing& firin
   const std::string workload(text_in(firing.alert.labels, "workload"));
   const auto record = state.workloads.find(workload);
   if (record == state.workloads.end() || !is_wanted(state, record->second)) return true;
+  // It may have been stopped and applied again since the last look.
+  if (std::ranges::any_of(state.events, [&](const EventRecord& event) {
+        return event.sequence > firing.after_event && event.kind == "workload-stopped" &&
+               event.workload() == workload;
+      }))
+    return true;
   const Instant served = clients_.at(workload).last_served;
   return served != kNever && served >= firing.since - kTolerance;
 }
@@ -106,8 +112,8 @@ void OutageChecker::check_alerts(const ClusterState& state) {
   });
   for (const auto& [id, record] : state.alerts) {
     if (record.over) continue;
-    firing_.try_emplace(id, Firing{record, world_.now()}).first->second.alert.notifications =
-        record.notifications;
+    const Firing fresh{record, world_.now(), state.events.back().sequence};
+    firing_.try_emplace(id, fresh).first->second.alert.notifications = record.notifications;
   }
 }
 

@@ -35,6 +35,7 @@ class OutageChecker {
   struct Firing {
     AlertRecord alert;
     Instant since{};
+    std::uint64_t after_event = 0;  // the sequence number of the newest event at that time
   };
   [[nodiscard]] bool is_served(const WorkloadSpec& spec) const;
   [[nodiscard]] bool has_recovered(const ClusterState& state, const Firing& firing) const;

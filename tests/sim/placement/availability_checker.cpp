@@ -90,7 +90,16 @@ bool AvailabilityChecker::is_held_with_alert(const ClusterState& state,
                                              const WorkloadRecord& record) const {
   if (state.brake) return fires(state, "alertname", "BrakeEngaged");
   const bool flaps = record.setbacks.size() >= Brakes().flaps;
-  return (flaps || needs_operator(state, record.spec)) &&
+  // A single instance that has been ready stays on its node, and so does one with data.
+  const bool stays = std::ranges::any_of(placements_of(state, record.spec.name), [&](auto* one) {
+    const bool is_single = record.replicas() == 1 && record.spec.restart.elsewhere != true;
+    return !one->lost && sick_.contains(one->node) && one->status.phase != Phase::Ready &&
+           ((is_single && one->was_ready) || keeps_data(record.spec));
+  });
+  // A paused rollout keeps the new revision of a member that it has replaced on its own node.
+  const bool is_paused =
+      record.roll.pause != Pause::No && record.spec.group && is_replaced_at_home(record.spec);
+  return (flaps || stays || is_paused || needs_operator(state, record.spec)) &&
          fires(state, "workload", record.spec.name);
 }
 

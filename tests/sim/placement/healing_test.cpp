@@ -186,15 +186,18 @@ TEST_F(Heals, AnExclusiveProcessIsNotStoppedInItsFirstStartOnANode) {
   EXPECT_NE(alert("WorkloadDown").find(kUnreadyRemedy), std::string::npos);
 }
 
-TEST_F(Heals, AnInstanceWithAVolumeGetsNoSecondOneWhileItRuns) {
-  WorkloadSpec notes = on_n4(service("web"), false);
-  notes.host_volumes = {"data"};
-  form({notes});
-  unready = {"n5"};
-  world->power_off("n4");
-  world->run_for(10min);
-  EXPECT_EQ(nodes_of(), Nodes{"n5"});
-  EXPECT_EQ(extra(), 1U);
+TEST_F(Heals, OnlyAReplicaWithAVolumeGetsASecondInstanceWhileItRuns) {
+  for (const std::uint32_t replicas : {1U, 2U}) {
+    WorkloadSpec notes = on_n4(service("web", replicas));
+    notes.host_volumes = {"data"};
+    notes.port = 8080;
+    form({notes});
+    unready = {replicas == 1 ? "n5" : "n6"};
+    world->power_off("n4");
+    world->run_for(10min);
+    EXPECT_EQ(nodes_of(), replicas == 1 ? Nodes{"n5"} : (Nodes{"n5", "n7"}));
+    EXPECT_EQ(extra(), replicas);
+  }
 }
 
 TEST_F(Heals, AnInstanceThatMayMoveIsReplacedButNeverDoubledOnItsOwnNode) {

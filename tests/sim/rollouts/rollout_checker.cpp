@@ -191,10 +191,20 @@ void RolloutChecker::check_end(const ClusterState& state, const WorkloadRecord& 
   const auto is_down = [&](const auto& master) { return !world_.alive(master.first); };
   if (state.coordinator == wrong_clock_ && std::ranges::any_of(state.masters, is_down))
     progress_at_ = world_.now();
+  // A new instance that has died with its node proves nothing, so the next one may get a deadline.
+  const auto has_died = [&](const Placement* one) {
+    return one->revision == record.revision && !one->lost && !world_.alive(one->node) &&
+           one->rollout_health == RolloutHealth::None;
+  };
+  if (std::ranges::any_of(placements_of(state, record.spec.name), has_died))
+    progress_at_ = world_.now();
   const Duration still = world_.now() - std::max(progress_at_, clocks_set_at_ + kClocksReadWithin);
   const std::string which = "revision " + std::to_string(record.revision);
   if (roll.open() && roll.pause == Pause::No && still > record.spec.update->deadline + 2s)
-    report_violation("each rollout finishes", which + " stands still");
+    report_violation("each rollout finishes",
+                     which + " stands still with " +
+                         of_wanted(placements_of(state, record.spec.name).size(),
+                                   failover::wanted_copies(state, record), record, state));
   const bool fires = std::any_of(state.alerts.begin(), state.alerts.end(), [](const auto& one) {
     return !one.second.over && text_in(one.second.labels, "alertname") == "RolloutFailed";
   });

@@ -242,6 +242,7 @@ class World {
   [[nodiscard]] bool mutual(HostId a, HostId b) const { return reaches(a, b) && reaches(b, a); }
   void port_unreachable(HostId sender, const Address& to);
   void send_datagram(HostId from, HostId to, gossip::Packet packet);
+  void send_sync(std::uint64_t exchange, gossip::Sync sync, Duration wait);
   void end_exchange(std::uint64_t exchange, std::optional<gossip::Sync> sync);
   void end_ping(std::uint64_t exchange, std::optional<gossip::Packet> answer);
   void connect(HostId from, StreamId stream, HostId to, Duration wait);

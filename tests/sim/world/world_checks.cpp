@@ -173,6 +173,13 @@ std::string World::masters_disagreement() const {
       return "revision " + std::to_string(workload.revision) + " of " + name + " is " +
              std::string(to_text(state_of(workload.roll))) + details();
     }
+    // The count below can be right by chance until one of the two instances is stopped.
+    const auto is_undecided = [&name = name](const auto& entry) {
+      const Placement& one = entry.second;
+      return one.workload == name && one.is_second && one.wanted == Wanted::Run && !one.lost;
+    };
+    if (std::ranges::any_of(state.placements, is_undecided))
+      return name + " still has a second instance" + details();
     const std::uint32_t wanted = failover::wanted_copies(state, workload);
     if (ready == wanted) continue;
     return std::to_string(ready) + " of " + std::to_string(wanted) + " copies of " + name +

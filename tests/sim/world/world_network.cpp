@@ -100,9 +100,23 @@ void World::act(HostId id, Host& host, health::StartSync& effect) {
   if (trace_.on()) trace_.add(now(), names_[id], "asks " + names_[to] + " for its table");
   exchanges_[exchange] = {id, host.life, effect.id, to};
   at(now() + kExchange, [this, exchange] { end_exchange(exchange, std::nullopt); });
-  if (found == gossip_addresses_.end() || !mutual(id, to)) return;
-  at(now() + network_.stream_trip(id, to, rng_),
-     [this, exchange, to, sync = std::move(effect.sync)]() mutable {
+  if (found != gossip_addresses_.end()) send_sync(exchange, std::move(effect.sync), kFirstSyn);
+}
+
+// An exchange uses TCP, so its SYN is sent again like that of a stream.
+void World::send_sync(std::uint64_t exchange, gossip::Sync sync, Duration wait) {
+  const auto found = exchanges_.find(exchange);
+  if (found == exchanges_.end()) return;
+  const HostId from = found->second.requester;
+  const HostId to = found->second.answerer;
+  if (hosts_[from].life != found->second.life) return;
+  if (!mutual(from, to)) {
+    return at(now() + wait, [this, exchange, sync = std::move(sync), wait]() mutable {
+      send_sync(exchange, std::move(sync), 2 * wait);
+    });
+  }
+  at(now() + network_.stream_trip(from, to, rng_),
+     [this, exchange, to, sync = std::move(sync)]() mutable {
        Host& answerer = hosts_[to];
        if (!exchanges_.contains(exchange) || answerer.off) return;
        if (!answerer.node) return end_exchange(exchange, std::nullopt);  // refused

@@ -158,6 +158,11 @@ TEST_F(ReconcileTest, AReadyCopyStaysSoUntilTheProbeOfItsNewAgentSaysOtherwise) 
   adopted.why = kAdopted;
   EXPECT_TRUE(news(state, "n1", {adopted}).empty());
 
+  state.version = kRelease0_11;
+  InstanceStatus paused = adopted;
+  paused.paused = ready.paused = true;
+  EXPECT_EQ(news(state, "n1", {paused}), std::vector{ready});
+
   InstanceStatus asked = adopted;
   asked.probe = "GET /readyz: status 503";
   EXPECT_EQ(news(state, "n1", {asked}).size(), 1U);

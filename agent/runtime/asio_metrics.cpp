@@ -11,6 +11,7 @@
 #include "agent/runtime/asio_start.h"
 #include "agent/runtime/history_families.h"
 #include "agent/runtime/host/spdlog_journal.h"
+#include "alerting/rules.h"
 #include "collector/node/collectors.h"
 #include "collector/systemd/sdbus_units.h"
 
@@ -116,9 +117,11 @@ void AsioMetrics::published(const View& view) {
   instances_->publish(instances_of(view));
   // A restarted master learns from its history whether it had a leader, so record a change
   // promptly.
-  std::optional<std::pair<WallTime, bool>> leaderless;
+  decltype(leaderless_) leaderless;
   if (view.master && view.master->leaderless_since) {
-    leaderless.emplace(*view.master->leaderless_since, view.master->quorum_lost);
+    const WallTime since = *view.master->leaderless_since;
+    leaderless.emplace(since, view.master->quorum_lost,
+                       view.now >= since + alerting::kLeaderlessFor);
   }
   if (leaderless == std::exchange(leaderless_, leaderless)) return;
   history_.hurry();

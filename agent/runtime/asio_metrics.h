@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include <asio/io_context.hpp>
@@ -94,8 +95,9 @@ class AsioMetrics {
   collector::OwnProcess own_process_{own_fs_};
   collector::OwnProcess recorded_process_{own_fs_};
   Scrapes scrapes_;
-  // from the last view: since when there is no leader, and whether the quorum counts as lost
-  std::optional<std::pair<WallTime, bool>> leaderless_;
+  // From the last view: since when there is no leader, whether the quorum counts as lost, and
+  // whether QuorumLost fires.
+  std::optional<std::tuple<WallTime, bool, bool>> leaderless_;
   collector::SdbusFailedUnits failed_units_;  // used on the history thread
   PosixRules rules_;
   AsioHistory history_;

@@ -180,7 +180,8 @@ class FieldWriter {
   void text(int number, std::string_view text) {
     if (std::uint8_t* at = room(prefix_bytes(number, text.size()) + text.size())) {
       at = Out::WriteVarint64ToArray(text.size(), tagged(number, 2, at));
-      Out::WriteRawToArray(text.data(), static_cast<int>(text.size()), at);
+      // An empty view may be null, which memcpy does not allow.
+      if (!text.empty()) Out::WriteRawToArray(text.data(), static_cast<int>(text.size()), at);
     }
   }
   template <class Inside>

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <map>
 #include <string>
 #include <string_view>
 
@@ -96,7 +97,7 @@ Result<Families> collect_power_supply(const HostFs& fs, Complaints& complaints) 
     const std::string directory = std::string(kDirectory) + '/' + supply;
     const auto files = sys.names(directory);
     if (files.empty()) continue;
-    SampleLabels labels{{"power_supply", supply}};
+    std::map<std::string, std::string> labels{{"power_supply", supply}};
     for (const std::string& file : files) {
       const std::string path = directory + '/' + file;
       const auto number = std::find_if(kNumbers.begin(), kNumbers.end(),
@@ -105,12 +106,11 @@ Result<Families> collect_power_supply(const HostFs& fs, Complaints& complaints) 
         add_number(sys, path, *number, supply, families);
       } else if (std::find(kTexts.begin(), kTexts.end(), file) != kTexts.end()) {
         const std::string text = sys.text(path).value_or("");
-        if (!text.empty()) labels.emplace_back(file, text);
+        if (!text.empty()) labels.emplace(file, text);
       }
     }
-    std::sort(labels.begin(), labels.end());
     families.add("node_power_supply_info", "info of /sys/class/power_supply/<power_supply>.",
-                 MetricType::Gauge, std::move(labels), 1);
+                 MetricType::Gauge, SampleLabels(labels.begin(), labels.end()), 1);
   }
   return families.take();
 }

@@ -86,13 +86,13 @@ template <class Texts>
 
 // Two lower-case digits for each byte.
 [[nodiscard]] inline std::string to_hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
+  constexpr std::string_view kLowerHex = "0123456789abcdef";
   std::string text;
   text.reserve(2 * bytes.size());
   for (const char c : bytes) {
     const std::size_t byte = static_cast<unsigned char>(c);
-    text += kDigits[byte / 16];
-    text += kDigits[byte % 16];
+    text += kLowerHex[byte / 16];
+    text += kLowerHex[byte % 16];
   }
   return text;
 }

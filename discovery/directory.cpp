@@ -46,7 +46,7 @@ void Directory::on_nodes(const NodeUpdate& update, WallTime wall) {
   list_.nodes.changes_since(before, [&](const auto* was, const auto* is) {
     if (was != nullptr && is != nullptr && was->second == is->second) return;
     list_.index = index;
-    touch((is != nullptr ? is : was)->first);
+    if (const auto* entry = is != nullptr ? is : was) touch(entry->first);
   });
 }
 

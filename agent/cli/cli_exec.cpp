@@ -164,7 +164,7 @@ Exit exec_in_instance(const Target& target, const ExecArguments& typed) {
   json body = window_json();
   body["instance"] = number(*instance, "instance");
   body["command"] = typed.command.empty() ? std::vector<std::string>{"/bin/sh"} : typed.command;
-  const char* const term = std::getenv("TERM");
+  const char* const term = ::secure_getenv("TERM");
   if (terminal) body["term"] = term != nullptr && *term != '\0' ? term : "xterm";
   const std::string path = "/v1/nodes/" + text(*instance, "node") + "/exec";
   const auto started = client.post(path, write_json(body));

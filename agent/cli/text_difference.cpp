@@ -15,7 +15,7 @@ using nlohmann::json;
 void flatten(const json& value, const std::string& path, std::map<std::string, std::string>& out) {
   if (value.is_object() && (!value.empty() || path.empty())) {
     for (const auto& [key, below] : value.items()) {
-      flatten(below, path.empty() ? key : path + "." + key, out);
+      flatten(below, path.empty() ? key : (path + ".").append(key), out);
     }
     return;
   }

@@ -85,7 +85,8 @@ std::string CatalogEntry::id() const {
 }
 
 const std::string& CatalogEntry::name() const {
-  return endpoint.registered ? endpoint.registered->service.name : listed_as;
+  const ListedRegistration* const registered = endpoint.registered.operator->();
+  return registered != nullptr ? registered->service.name : listed_as;
 }
 
 const std::string& CatalogEntry::node() const {

@@ -65,7 +65,7 @@ data names_of(const Notification& whole, std::size_t most) {
 // finishes quickly.
 class BoundedContext : public library::context<std::string> {
  public:
-  explicit BoundedContext(const data* names) : context(names) {}
+  explicit BoundedContext(const data* names) { context::push(names); }
   const data* get(const std::string& name) const override {
     const data* found = spent_ < kRenderedBytesMax ? context::get(name) : nullptr;
     spent_ += 1 + (found != nullptr && found->is_string() ? found->string_value().size() : 0);
@@ -82,7 +82,9 @@ class ValidatingContext : public library::context<std::string> {
  public:
   ValidatingContext(const data* names, std::function<bool(const std::string&, bool)> is_allowed,
                     bool present)
-      : context(names), is_allowed_(std::move(is_allowed)), present_(present) {}
+      : is_allowed_(std::move(is_allowed)), present_(present) {
+    context::push(names);
+  }
 
   void push(const data* one) override {
     lists_.push_back(one->is_object() && one->get("fingerprint") != nullptr);

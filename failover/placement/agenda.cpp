@@ -18,7 +18,8 @@ void Agenda::follow(const ClusterState& state, const Occupancy& occupancy, std::
   if (!same) unseen_ = parked_.size();
   state.workloads.changes_since(state_.workloads, [&](const auto* was, const auto* is) {
     if (was != nullptr) everywhere_.erase(was->first);
-    if (is == nullptr) return unpark(was->first);
+    if (was != nullptr && is == nullptr) unpark(was->first);
+    if (is == nullptr) return;
     if (is->second.spec.on_every_node && !is->second.spec.job) everywhere_.insert(is->first);
     changed_.push_back(&is->second);
   });

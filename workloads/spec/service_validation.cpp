@@ -171,10 +171,9 @@ void check_service_ports(const WorkloadSpec& spec, const ServiceSpec& service,
                                                   : kDefaultServicePort};
   for (const auto& [name, port] : further_service_ports(spec)) {
     if (port == 0) {
+      std::string text = "port " + name + " is auto, and needs a number at the service IP: ";
       out.push_back(
-          {"service.ports", "port " + name +
-                                " is auto, and needs a number at the service IP: write ports: {" +
-                                name + ": NUMBER}"});
+          {"service.ports", text.append("write ports: {").append(name).append(": NUMBER}")});
     } else if (!taken.insert(port).second) {
       out.push_back(
           {"service.ports", "the service IP would have port " + std::to_string(port) + " twice"});

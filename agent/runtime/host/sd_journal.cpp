@@ -10,7 +10,7 @@
 namespace muster::agent {
 
 bool stderr_is_journal() {
-  const char* const stream = std::getenv("JOURNAL_STREAM");
+  const char* const stream = ::secure_getenv("JOURNAL_STREAM");
   const auto own = stamp_of("/proc/self/fd/2");
   return stream != nullptr && own &&
          std::to_string(own->device) + ":" + std::to_string(own->number) == stream;

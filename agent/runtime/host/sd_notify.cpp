@@ -7,7 +7,7 @@
 namespace muster::agent {
 
 bool systemd_listens() {
-  const char* const socket = std::getenv("NOTIFY_SOCKET");
+  const char* const socket = ::secure_getenv("NOTIFY_SOCKET");
   return socket != nullptr && *socket != '\0';
 }
 

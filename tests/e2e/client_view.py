@@ -158,8 +158,9 @@ class ClientViewCase(Configuring, unittest.TestCase):
         self.clients()
         done = self.release(self.spec(env={"BEHAVIOUR": share}), "--wait")
         self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertRegex(done.stdout + done.stderr,
-                         r"it failed \d+% of \d+ requests; the old revision failed 0% of \d+")
+        # A canary that is taken out at once has too few intervals beside the old revision.
+        self.assertRegex(done.stdout + done.stderr, r"it failed \d+% of \d+ requests; "
+                         r"(the old revision|before the change, the workload) failed 0% of \d+")
         self.wait(lambda: self.ready() == old, "only the old instances to be left", 30)
 
     def assert_floating_ip_moves(self, rule, words):

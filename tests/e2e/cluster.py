@@ -463,7 +463,7 @@ class Cluster:
             "resources": {"cpu": "50m", "memory": "16MiB"},
             "restart": {"policy": "always", "initialDelay": "200ms", "maxDelay": "2s"},
             "readiness": {"httpGet": {"path": "/readyz"}, "periodSeconds": 0.1},
-            "liveness": {"httpGet": {"path": "/healthz"}, "periodSeconds": 0.2,
+            "liveness": {"httpGet": {"path": "/healthz"}, "periodSeconds": SCALE / 5,
                          "failureThreshold": 2},
             "stopGracePeriod": "2s",
         }

@@ -52,8 +52,8 @@ int answer(mg_connection* connection, int status, std::string_view text) {
   return status;
 }
 
-int serve(mg_connection* connection, void* user) {
-  auto& service = *static_cast<Service*>(user);
+int serve(mg_connection* connection) {
+  auto& service = *static_cast<Service*>(mg_get_request_info(connection)->user_data);
   const std::string_view path = mg_get_request_info(connection)->local_uri;
   if (path == "/healthz") {
     return service.healthy ? answer(connection, 200, "ok")
@@ -131,13 +131,14 @@ int main(int argc, char** argv) {
       "listening_ports",    listen.c_str(), "num_threads", "3", "tcp_nodelay", "1",
       "request_timeout_ms", "5000",         nullptr};
   mg_init_library(0);
-  const mg_callbacks callbacks{};
-  mg_context* server = mg_start(&callbacks, nullptr, const_cast<const char**>(settings.data()));
+  // A handler can be set only after mg_start(), and a probe in between would get a 404.
+  mg_callbacks callbacks{};
+  callbacks.begin_request = serve;
+  mg_context* server = mg_start(&callbacks, &service, const_cast<const char**>(settings.data()));
   if (server == nullptr) {
     std::fprintf(stderr, "muster-hello: cannot listen on %s\n", listen.c_str());
     return 1;
   }
-  mg_set_request_handler(server, "**", serve, &service);
   std::printf("%s listening on %s, pid %d\n", service.greeting.c_str(), listen.c_str(), getpid());
   std::fflush(stdout);
 

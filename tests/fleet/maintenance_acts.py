@@ -8,10 +8,10 @@ import settled
 from failure_acts import hand_over, other_master
 from agents import Node
 from api import HttpError, Api
-from catalogue import LEASED, SERVICES
+from catalogue import GROUP, LEASED, SERVICES
 from fleet_cluster import summarize
 from reused import pause
-from verdicts import Stuck
+from verdicts import Stuck, Violated
 from week import Week
 
 QUIET = 10  # seconds
@@ -65,16 +65,25 @@ def deploy_bad(week: Week) -> str:
 
 
 def drain(week: Week) -> str:
+    """A member of the group keeps data, so it must wait for the node, and start there again after the drain."""
     fleet, node = week.fleet, week.draw_worker()
+    members = int(node in week.hosts_of(GROUP))
     fleet.ask("POST", f"/v1/nodes/{node}/drain", {"deadline": "1h"})
+    week.wanted[GROUP] -= members
     try:
         fleet.until(f"{node} to be empty", lambda: summarize(
             name for name, workload in settled.read_workloads(fleet).items()
             if any(one["node"] == node.name for one in workload["instances"])), 0.5)
         week.settle()
     finally:
+        week.wanted[GROUP] += members
         fleet.ask("POST", f"/v1/nodes/{node}/uncordon")
-    return node.name
+    if not members:
+        return node.name
+    week.settle()
+    if node not in week.hosts_of(GROUP):
+        raise Violated("converges", f"the member of {GROUP} has not returned to {node}")
+    return f"{node}, with a member of {GROUP}"
 
 
 def reboot(week: Week) -> str:

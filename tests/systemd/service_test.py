@@ -2,6 +2,7 @@
 import contextlib
 import json
 import threading
+import time
 
 import bed
 
@@ -195,6 +196,7 @@ class Service(bed.Bed):
 
     def test_a_transient_service_outlasts_a_shutdown_until_its_replacement_is_ready(self):
         self.addCleanup(self.muster, "delete", "api")
+        began = time.time()  # other tests kill agents during this boot
         self.muster("apply", "-f", "-", "--wait", input=json.dumps({
             "name": "api", "driver": "systemd", "constraints": ["role == worker"],
             "command": ["sleep", "infinity"], "postStart": ["sleep", "3"]}))
@@ -206,7 +208,8 @@ class Service(bed.Bed):
         self.bed("start", node)
         self.wait_for("the node", lambda: self.states()[node] == "alive")
         self.assertEqual((api()["ready"], api()["outages"]), (1, []))
-        journal = self.bed("sh", node, "journalctl", "--boot=-1", "--output=cat")
+        journal = self.bed("sh", node, "journalctl", "--boot=-1", "--output=cat", f"--since=@{began:.3f}")
+        self.assertIn("left the cluster", journal)
         self.assertNotIn("SIGKILL", journal)
 
     def test_a_unit_that_is_not_enabled_is_a_problem(self):

@@ -57,15 +57,15 @@ class Host:
     """A network namespace, held by a process that ends when this one does."""
 
     def __init__(self, name, number):
-        self.name, self.address = name, f"{NETWORK}{number}"
+        self.name, self.address, self.port = name, f"{NETWORK}{number}", f"port{number}"
         self.deaf_to = set()
         self.holder = subprocess.Popen(["unshare", "--net", "sh", "-c", "echo; exec cat"],
                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.holder.stdout.readline()
         self.inside = ["nsenter", f"--net=/proc/{self.holder.pid}/ns/net", "--"]
         run(["ip", "-batch", "-"],
-            f"link add port{number} type veth peer name eth0 netns {self.holder.pid}\n"
-            f"link set port{number} master bed0 up\n")
+            f"link add {self.port} type veth peer name eth0 netns {self.holder.pid}\n"
+            f"link set {self.port} master bed0 up\n")
         run([*self.inside, "ip", "-batch", "-"],
             f"link set lo up\nlink set eth0 up\naddr add {self.address}/24 dev eth0\n")
         run([*self.inside, "nft", "-f", "-"], RULES)
@@ -82,6 +82,7 @@ class Host:
         self.deaf_to = wanted
 
     def close(self):
+        run(["ip", "link", "delete", self.port])  # the kernel would do it later, when the next bed needs the name
         self.holder.stdin.close()
         self.holder.wait()
 

@@ -6,11 +6,21 @@ from system import request
 
 
 class Background:
-    """Runs `loop` in a thread during a with block. `loop` must return when self.ended is set."""
+    """Runs `loop` in a thread during a with block. `loop` must return when self.ended is set.
+
+    If `loop` raises, so does the block: a test must not pass because its observer has died.
+    """
 
     def __init__(self, loop):
         self.ended = threading.Event()
-        self.thread = threading.Thread(target=loop, daemon=True)
+        self.thread = threading.Thread(target=self._run, args=[loop], daemon=True)
+        self._error = None
+
+    def _run(self, loop):
+        try:
+            loop()
+        except Exception as error:
+            self._error = error
 
     def __enter__(self):
         self.thread.start()
@@ -19,6 +29,8 @@ class Background:
     def __exit__(self, *_):
         self.ended.set()
         self.thread.join()
+        if self._error:
+            raise self._error
 
 
 class Sampler(Background):

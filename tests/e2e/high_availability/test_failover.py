@@ -1,4 +1,6 @@
 """Does the cluster heal when nodes die, and does it stay calm when they come back?"""
+import time
+
 import cluster as harness
 from shared import ClusterCase
 
@@ -33,8 +35,8 @@ class NodeDeath(ClusterCase):
             cluster.start(*victims)
             cluster.wait_whole(20)
             # Long enough for a second opinion: whatever would be started late starts by then.
-            members = len(sampler.samples) + 100
-            harness.wait_for(lambda: len(sampler.samples) >= members, "100 more samples", 20)
+            later = time.monotonic() + 2 * harness.SCALE
+            harness.wait_for(lambda: sampler.samples[-1][0] >= later, "the samples of two more seconds", 20)
         self.assertGreaterEqual(sampler.fewest_ready(), self.wanted)
         self.assertEqual(len(cluster.processes("web")), self.wanted)
         self.assertTrue(cluster.whole())

@@ -8,10 +8,14 @@ import functools
 import inspect
 import types
 
+from system import SCALE
+
 # 2 s is the most that the default lease allows.
 SLOW = "membership: {suspicion_mult: 9}\nconsensus: {election_timeout: 1500ms}\n"
 FAULTS = {"kill_node", "kill_agent", "SIGSTOP", "SIGKILL", "SIGTERM", "kill", "terminate", "stop", "cut", "silence",
           "part", "filter", "send_signal"}
+if SCALE > 1:  # with a sanitizer, an agent takes about 0.8 s to start again
+    FAULTS.remove("kill_agent")
 OWN_SETTINGS = {"membership:", "consensus:"}
 # These inject their faults through other modules, or follow the manual to the letter.
 ALWAYS_DEFAULT = ("high_availability.", "replication.test_slow_", "documentation.", "observability.test_incidents_all",

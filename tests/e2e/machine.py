@@ -39,6 +39,7 @@ class Machine:
         """Runs a shell command on the machine and returns its stdout. Raises Failure if the command fails."""
         environment = {"PATH": f"{self.directory}/bin:{os.environ['PATH']}",
                        "AGENT_LOG": str(self.log), "HOME": "/root"}
+        environment |= {key: value for key, value in os.environ.items() if key.endswith("SAN_OPTIONS")}
         done = subprocess.run(
             ["nsenter", "-t", self.inside, "-n", "-m", "-p", "--", "sh", "-c", command],
             capture_output=True, text=True, env=environment, timeout=timeout * harness.SCALE,

@@ -83,12 +83,15 @@ class Trees(SharedCase):
     def test_many_small_files_take_little_memory(self):
         for number in range(256):
             self.write(f"many/{number}", "x")
-        done = subprocess.run(["/usr/bin/python3", "-c", "import resource, subprocess, sys\n"
-                               "subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)\n"
-                               "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)", self.cluster.binary,
-                               "--address", f"{self.cluster.nodes['n1'].address}:{harness.HTTP}", "config", "put",
-                               "many", self.here / "many"], capture_output=True, text=True, check=True)
-        self.assertLess(int(done.stdout), (100 << 10) * harness.SCALE)
+
+        def peak_kib(*arguments):
+            return int(subprocess.check_output([
+                "/usr/bin/python3", "-c", "import resource, subprocess, sys\n"
+                "subprocess.run(sys.argv[1:], check=True, stdout=subprocess.DEVNULL)\n"
+                "print(resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss)", self.cluster.binary, *arguments]))
+        peak = peak_kib("--address", f"{self.cluster.nodes['n1'].address}:{harness.HTTP}", "config", "put", "many",
+                        self.here / "many")
+        self.assertLess(peak - peak_kib("version"), (50 << 10) * harness.SCALE)
 
     def test_a_template_and_a_command_can_use_the_instances_variables(self):
         self.put("app", conf="{{env MUSTER_PORT}} {{env MUSTER_PORT_PEER}} {{env MUSTER_INDEX}} {{env MUSTER_FILES}}",

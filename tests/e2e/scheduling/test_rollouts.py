@@ -105,7 +105,8 @@ class Rollouts(Rolling, ClassCase):
 
     def test_an_operator_promotes_pauses_resumes_and_rolls_back(self):
         self.place(self.spec(1))
-        self.apply(self.spec(2, update={**MANUAL, "canary": 2, "maxSurge": 2, "minReady": "1s"}))
+        self.apply(self.spec(2, update={**MANUAL, "canary": 2, "maxSurge": 2,
+                                        "minReady": f"{harness.SCALE:.0f}s"}))
         self.assertIn("not healthy yet", self.muster("rollout", "promote", "web", status=1))
         self.assertEqual(self.reach("awaits-promotion")["new"], 2)
         self.wait_metric("muster_rollout_state", "web", lambda value: value == STATES.index("awaits-promotion"))

@@ -62,6 +62,13 @@ CommandBody RandomCommands::next(const ClusterState& state, WallTime now) {
   now_ = now;
   if (state.index < nodes_) return join_node();
   if (state.workloads.empty() && rng_.chance(50)) return put_workload();
+  // These are accepted only in states that the other actions seldom meet.
+  if (state.brake && rng_.chance(50)) return ReleaseBrake{};
+  if (state.silences.contains("nights") && rng_.chance(15))
+    return MoveSilence{"nights", now_ + hours(1), now_ + hours(2)};
+  if (!state.kv.empty() && rng_.chance(2)) return DeleteKey{state.kv.begin()->first};
+  if (!state.authorities.empty() && rng_.chance(3))
+    return RetireAuthority{state.authorities.begin()->first};
   return (this->*actions_[below(actions_.size())])();
 }
 
@@ -117,7 +124,6 @@ CommandBody RandomCommands::remove_node() {
 
 CommandBody RandomCommands::maintain_node() {
   const auto effect = rng_.chance(50) ? TaintEffect::NoSchedule : TaintEffect::NoExecute;
-  if (state_->brake && rng_.chance(50)) return ReleaseBrake{};
   switch (below(8)) {
     case 0: return MarkNode{node(), {{"kind", rng_.chance(50) ? "w" : ""}}};
     case 1: return MarkNode{node(), {}, {{"gpu", "", effect}}};
@@ -321,7 +327,6 @@ CommandBody RandomCommands::change_checks() {
                        .is_downtime = true,
                        .during = "nights"}};
   }
-  if (rng_.chance(15)) return MoveSilence{"nights", now_ + hours(1), now_ + hours(2)};
   const auto state = static_cast<CheckState>(below(4));
   return ChangeChecks{
       {{name, known->second.version, state, "why", {{node(), state, "seen", "done"}}}}};

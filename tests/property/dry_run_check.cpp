@@ -4,6 +4,7 @@
 #include <string>
 
 #include "agent/api/dry_run.h"
+#include "base/text.h"
 #include "failover/state/commands.h"
 
 namespace muster::property {
@@ -18,13 +19,24 @@ std::optional<ApplyManifest> manifest_of(const CommandBody& body) {
   return std::nullopt;
 }
 
+// A service that waits because the range is full gets an IP that another one frees. That is no
+// change of its workload, just as a waiting instance gets room that has become free.
+bool only_gets_freed_ip(WorkloadRecord was, const WorkloadRecord& is) {
+  if (is.address_number == 0 || is.address_number >= was.address_number) return false;
+  was.address_number = is.address_number;
+  return was == is;
+}
+
 std::set<std::string> changed_workloads(const ClusterState& before, const ClusterState& after) {
   std::set<std::string> names;
   const auto add = [&](const auto* was, const auto* is) {
     if (was == nullptr || is == nullptr || was->second != is->second)
       names.insert((was != nullptr ? was : is)->first);
   };
-  after.workloads.changes_since(before.workloads, add);
+  after.workloads.changes_since(before.workloads, [&](const auto* was, const auto* is) {
+    if (was == nullptr || is == nullptr || !only_gets_freed_ip(was->second, is->second))
+      add(was, is);
+  });
   after.jobs.changes_since(before.jobs, add);
   return names;
 }
@@ -52,8 +64,10 @@ Status check_dry_run(const ClusterState& state, Command command) {
     if (one.kind != "service" && exists == (one.result == "would be deleted"))
       return fail(Code::Internal, "the dry run is wrong about " + one.name + ": " + one.result);
   }
-  if (announced == changed_workloads(state, after)) return {};
-  return fail(Code::Internal, "apply changes other workloads than its dry run: " + dry->text);
+  const std::set<std::string> changed = changed_workloads(state, after);
+  if (announced == changed) return {};
+  return fail(Code::Internal, "apply changes " + join(changed, ", ") + " (" + real->text +
+                                  "), but its dry run says: " + dry->text);
 }
 
 }  // namespace muster::property

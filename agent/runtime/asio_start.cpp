@@ -303,6 +303,7 @@ Result<Prepared> prepare(const Config& config) {
   auto here = circumstances(config);
   if (!here) return tl::unexpected(here.error());
   prepared.options = node_options(config, *here);
+  prepared.options.check_probes_at_once = check_probes_at_once();
   if (Status own = load_identity(config, prepared); !own) {
     return tl::unexpected<Error>(own.error());
   }

@@ -234,37 +234,40 @@ void CheckRunner::tick(Instant now) {
   }
 }
 
-void CheckRunner::start(Check& check, Instant now) {
-  check.is_late = false;
-  if (check.order->spec.probe.kind == ProbeKind::Exec) {
-    if (program_runs_.size() >= kProgramsAtOnce) {
-      if (!std::exchange(check.is_queued, true))
-        queued_.at(check.is_quick ? 1 : 0).push_back(check.order->spec.name);
-      return;
-    }
-    program_runs_.insert(last_run_ + 1);
-  }
-  ++check.running;
-  check.started_at = now;
-  effects_.emplace_back(RunCheck{check.order, ++last_run_});
+RunSlots& CheckRunner::slots_for(ProbeKind kind) {
+  if (kind == ProbeKind::Exec) return programs_;
+  return is_local(kind) ? local_probes_ : network_probes_;
 }
 
-void CheckRunner::start_queued(Instant now) {
-  while (!(queued_[0].empty() && queued_[1].empty()) && program_runs_.size() < kProgramsAtOnce) {
-    std::deque<std::string>& queue = queued_.at(next_queue_++ % 2);
-    if (queue.empty()) continue;
-    const auto found = checks_.find(queue.front());
-    queue.pop_front();
+void CheckRunner::start(Check& check, Instant now) {
+  check.is_late = false;
+  RunSlots& slots = slots_for(check.order->spec.probe.kind);
+  if (slots.is_full()) {
+    if (!std::exchange(check.is_queued, true))
+      slots.enqueue(check.order->spec.name, check.is_quick);
+    return;
+  }
+  check.is_queued = false;  // its kind may have changed while it waited for another slot
+  ++check.running;
+  check.started_at = now;
+  slots.take(++last_run_);
+  effects_.emplace_back(RunCheck{check.order, last_run_});
+}
+
+void CheckRunner::start_queued(RunSlots& slots, Instant now) {
+  while (const std::optional<std::string> name = slots.dequeue()) {
+    const auto found = checks_.find(*name);
     if (found == checks_.end() || !std::exchange(found->second.is_queued, false)) continue;
     const CheckSpec& spec = found->second.order->spec;
-    if (spec.probe.kind == ProbeKind::Exec && why_check_forbidden(spec, rights_).empty())
-      start(found->second, now);
+    if (!is_ttl(spec) && why_check_forbidden(spec, rights_).empty()) start(found->second, now);
   }
 }
 
 void CheckRunner::on(const CheckEnded& event, Instant now) {
-  program_runs_.erase(event.run);
-  start_queued(now);
+  for (RunSlots* slots : {&programs_, &network_probes_, &local_probes_}) {
+    slots->release(event.run);
+    start_queued(*slots, now);
+  }
   const auto found = checks_.find(event.check);
   if (found == checks_.end() || event.run < found->second.first_run) return;
   Check& check = found->second;

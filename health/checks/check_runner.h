@@ -6,7 +6,6 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,6 +19,7 @@
 #include "base/model/check.h"
 #include "health/checks/check_action.h"
 #include "health/checks/run_history.h"
+#include "health/checks/run_slots.h"
 #include "health/probes/probe_result.h"
 #include "health/probes/quoted_answer.h"
 
@@ -76,10 +76,13 @@ using LastRuns = CowMap<std::string, LastRun>;  // by check name
 
 class CheckRunner {
  public:
-  static constexpr std::size_t kProgramsAtOnce = 256;  // further programs are queued
+  static constexpr std::size_t kProgramsAtOnce = 256;
+  static constexpr std::size_t kProbesAtOnceMax = 4096;
 
-  // Pre: `wall` outlives this object.
-  explicit CheckRunner(const WallAnchor& wall) : wall_(wall) {}
+  // `probes_at_once` applies to network probes and to local probes separately. Further runs wait
+  // for their turn, as programs do. Pre: `wall` outlives this object.
+  explicit CheckRunner(const WallAnchor& wall, std::size_t probes_at_once = kProbesAtOnceMax)
+      : wall_(wall), network_probes_(probes_at_once), local_probes_(probes_at_once) {}
 
   void set_rights(ProgramRights rights) { rights_ = rights; }
   // Loads the checks that were stored before the agent restarted. They start to run after a short
@@ -117,7 +120,7 @@ class CheckRunner {
     std::uint32_t running = 0;
     Instant started_at{};    // start of the newest run
     bool is_late = false;    // a run was due while too many were running
-    bool is_queued = false;  // the check is in queued_
+    bool is_queued = false;  // the check waits for a slot
     bool is_quick = false;   // the last run was shorter than kQuickRunMax
     Duration advance{};  // moves one run earlier by this much, to the check's offset in the period
     bool unreported = false;  // the check is in unreported_
@@ -143,7 +146,8 @@ class CheckRunner {
   void follow_restored(Instant now);
   void schedule(Check& check, Instant due);
   void start(Check& check, Instant now);
-  void start_queued(Instant now);
+  void start_queued(RunSlots& slots, Instant now);
+  [[nodiscard]] RunSlots& slots_for(ProbeKind kind);
   void apply_result(Check& check, ProbeResult result, Instant now);
   void record_run(Check& check, const ProbeResult& result, Instant now) const;
   [[nodiscard]] static Instant start_of_state(const Check& check, Instant now);
@@ -162,11 +166,9 @@ class CheckRunner {
   std::set<std::pair<Instant, std::string_view>> due_times_;  // the names point into the orders
   Instant next_first_run_{};
   std::uint64_t last_run_ = 0;
-  std::set<std::uint64_t> program_runs_;  // runs of exec checks that have not ended
-  // Checks whose programs wait to start, indexed by Check::is_quick. The two queues take turns, so
-  // hanging programs delay a quick program only until the next few of them exit.
-  std::array<std::deque<std::string>, 2> queued_;
-  std::size_t next_queue_ = 0;
+  RunSlots programs_{kProgramsAtOnce};
+  RunSlots network_probes_;
+  RunSlots local_probes_;
   std::vector<std::string> unreported_;
   Instant report_at_ = kNever;
   LastRuns last_runs_;

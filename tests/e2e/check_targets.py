@@ -187,7 +187,7 @@ class Targets(contextlib.ExitStack):
             for name, port in TLS.items()]
         paths = "".join(f"{one}_temp_path .;" for one in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
         (self.directory / "nginx.conf").write_text(
-            "daemon off; master_process off; pid nginx.pid; events { worker_connections 900; }\n"
+            "daemon off; master_process off; pid nginx.pid; events { worker_connections 16384; }\n"
             f"http {{ access_log off; {paths}\n" + "".join(f"server {{ {one} {LOCATIONS} }}" for one in servers) + "}")
         self.nginx = self.enter_context(running("/usr/sbin/nginx", "-p", self.directory, "-c", "nginx.conf", "-e",
                                                 "stderr"))

@@ -70,6 +70,7 @@ struct NodeOptions {
   std::string files_dir{};    // InstanceContext::files_dir
   bool wants_nodes = false;   // ServiceList::nodes, for Consul's API
   bool serves_https = false;  // its load balancer does
+  std::size_t check_probes_at_once = health::CheckRunner::kProbesAtOnceMax;
 };
 
 // What the runtime found on the disk.
@@ -269,7 +270,7 @@ class Node {
   Supervisor supervisor_;
   AssignmentReceiver assignments_{options_.serves_https, supervisor_, effects_};
   OwnHealth health_{wall_, membership_.swim(), session_, effects_};
-  health::CheckRunner checks_{wall_};
+  health::CheckRunner checks_{wall_, options_.check_probes_at_once};
   health::ReachProber reach_{options_.seed};
   discovery::Directory directory_;
   Traffic traffic_{{options_.info.name, effects_}};

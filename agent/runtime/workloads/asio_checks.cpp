@@ -16,17 +16,11 @@ namespace {
 
 using health::ProbeResult;
 
-constexpr std::size_t kCheckProbesMax = 4096;  // at once
 // CheckRunner starts at most half of these. The rest is room for plugins that survive being killed.
 constexpr std::size_t kPluginsMax = 2 * health::CheckRunner::kProgramsAtOnce;
 constexpr Duration kActionTimeout = std::chrono::minutes(1);
 // a hanging disk must not block an action
 constexpr Duration kSaveTimeout = std::chrono::seconds(2);
-
-// Limits the concurrent probes, so that hanging targets leave descriptors for the rest of the
-// agent. A probe holds at most three, and AsioProber applies the limit to each of three groups of
-// probes.
-std::size_t probes_at_once() { return std::min(kCheckProbesMax, health::descriptor_limit() / 16); }
 
 ProbeResult plugin_result(const Result<workloads::CommandEnd>& end, const ProbeSpec& probe) {
   if (!end) return health::not_run(end.error().text);
@@ -45,6 +39,12 @@ void apply_consul_rules(ProbeResult& result) {
 
 }  // namespace
 
+// Hanging targets must leave descriptors for the rest of the agent. A probe holds at most three,
+// and CheckRunner applies the limit to each of two groups of probes.
+std::size_t check_probes_at_once() {
+  return std::min(health::CheckRunner::kProbesAtOnceMax, health::descriptor_limit() / 16);
+}
+
 health::CheckFiles check_files(const WorkloadContext& context) {
   return {context.data_dir + "/checks", context.files_dir + "/own/checks"};
 }
@@ -55,7 +55,8 @@ AsioChecks::AsioChecks(asio::io_context& io, const WorkloadContext& context, Hap
       cluster_(context.cluster),
       node_(context.node),
       gate_(context.gate),
-      prober_(io, probes_at_once(), opener_for(context)),
+      // Local and network probes may share its threads, and ReachProber's probes need room too.
+      prober_(io, 2 * check_probes_at_once(), opener_for(context)),
       plugins_(context, kPluginsMax),
       actions_(context),
       files_(check_files(context)),

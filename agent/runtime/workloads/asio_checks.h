@@ -19,6 +19,8 @@
 
 namespace muster::agent {
 
+// How many probes CheckRunner may start at once on this machine.
+[[nodiscard]] std::size_t check_probes_at_once();
 [[nodiscard]] health::CheckFiles check_files(const WorkloadContext& context);
 
 class AsioChecks {

@@ -1,6 +1,7 @@
 """Tests checks that run on several nodes: the resulting state, the notifications and their timing, and what is
 stored.
 """
+import collections
 import threading
 import time
 import unittest
@@ -253,6 +254,24 @@ class Restarts(Checking, OwnCase):
 
 
 class Steady(Checking, unittest.TestCase):
+    def assert_all_pass(self, count):
+        """Compares counts, because the diff of two long lists can take hours."""
+        results = self.results(60).values()
+        self.assertEqual(collections.Counter((one["state"], one["message"]) for one in results),
+                         {("passing", ""): count})
+
+    def test_more_slow_targets_than_a_node_can_ask_at_once_all_pass(self):
+        self.prepare()
+        self.cluster = self.enterContext(harness.Cluster(masters=1, workers=0, label="crowded"))
+        agent = self.cluster.command(self.cluster.nodes["n1"])
+        self.cluster.command = lambda _: ["prlimit", "--nofile=1024", *agent]  # 64 probes at once
+        self.cluster.start().wait_whole()
+        server = self.enterContext(Receiver(self.cluster.network + "200"))
+        server.answers["/"] = lambda _: harness.pause(1) or False
+        self.apply_checks({f"c{i}": {} for i in range(150)}, httpGet={"url": server.root}, failureThreshold=1,
+                          periodSeconds=3600, timeoutSeconds=30)
+        self.assert_all_pass(150)
+
     def test_ten_thousand_steady_checks_cause_no_writes(self):
         self.prepare()
         self.cluster = self.enterContext(harness.Cluster(masters=3, workers=0, label="steady")).start()
@@ -267,7 +286,7 @@ class Steady(Checking, unittest.TestCase):
                                               "/v1/checks", text, timeout=60).status == 200, "checks to be stored", 120)
         with futures.ThreadPoolExecutor(20) as pool:
             list(pool.map(post, range(0, 10_000, 250)))
-        self.assertEqual([one["state"] for one in self.results(60).values()], 10_000 * ["passing"])
+        self.assert_all_pass(10_000)
         before, served = self.check("c0"), targets.requests()
         self.cluster.wait_for(lambda: targets.requests() > served + 20_000, "two more runs of each", 60, 0.2)
         after = self.check("c0")

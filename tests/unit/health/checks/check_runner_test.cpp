@@ -204,6 +204,59 @@ TEST_F(CheckRunnerTest, AQuickProgramDoesNotWaitForAllHangingPrograms) {
   EXPECT_TRUE(next[0].order->spec.name == "quick" || next[1].order->spec.name == "quick");
 }
 
+struct CrowdedRunnerTest : CheckRunnerTest {
+  // Takes all slots for network probes, so that the check `last` waits.
+  CrowdedRunnerTest() {
+    spec.probe.kind = ProbeKind::Http;
+    spec.probe.period = 1h;
+    for (std::size_t i = 0; i < CheckRunner::kProbesAtOnceMax; ++i) {
+      spec.name = "hangs-" + std::to_string(i);
+      order();
+    }
+    spec.name = "last";
+    order();
+    hanging = advance(1min);
+  }
+  std::vector<RunCheck> end_one() {
+    runner.on(CheckEnded{hanging.back().order->spec.name, hanging.back().run, {Failing}}, now);
+    hanging.pop_back();
+    std::vector<RunCheck> next;
+    take(next);
+    return next;
+  }
+
+  std::vector<RunCheck> hanging;
+};
+
+TEST_F(CrowdedRunnerTest, ANetworkProbeWaitsForASlotAndHasNoResultMeanwhile) {
+  ASSERT_EQ(hanging.size(), CheckRunner::kProbesAtOnceMax);
+  EXPECT_FALSE(runner.last_runs().contains("last"));
+  const std::vector<RunCheck> next = end_one();
+  ASSERT_EQ(next.size(), 1U);
+  EXPECT_EQ(next[0].order->spec.name, "last");
+  EXPECT_TRUE(end_one().empty());
+}
+
+TEST_F(CrowdedRunnerTest, ALocalProbeDoesNotWaitForNetworkProbes) {
+  spec.name = "file";
+  spec.probe.kind = ProbeKind::File;
+  order();
+  EXPECT_EQ(advance(1s).size(), 1U);
+}
+
+TEST_F(CrowdedRunnerTest, AWaitingCheckThatBecomesAProgramRunsOnce) {
+  spec.probe.kind = ProbeKind::Exec;
+  order(2);
+  EXPECT_EQ(advance(1s).size(), 1U);
+  EXPECT_TRUE(end_one().empty());
+}
+
+TEST_F(CrowdedRunnerTest, AWaitingCheckThatBecomesATtlCheckDoesNotRun) {
+  spec.probe.kind = ProbeKind::Heartbeat;
+  order(2);
+  EXPECT_TRUE(end_one().empty());
+}
+
 TEST_F(CheckRunnerTest, ForgetsStoredChecksThatTheCoordinatorDoesNotOrder) {
   runner.restore({{{spec, 1}}}, now);
   saved.put("stale", {});
@@ -302,9 +355,11 @@ TEST_F(CheckRunnerTest, ManyNewChecksAreSpreadOverTheirPeriod) {
   }
   std::size_t started = 0;
   for (int second = 0; second < 29; ++second) {
-    const std::size_t more = advance(1s).size();
-    EXPECT_LE(more, 600U);
-    started += more;
+    const std::vector<RunCheck> probes = advance(1s);
+    EXPECT_LE(probes.size(), 600U);
+    started += probes.size();
+    for (const RunCheck& one : probes)
+      runner.on(CheckEnded{one.order->spec.name, one.run, {Passing}}, now);
   }
   EXPECT_EQ(started, 10'000U);
 }

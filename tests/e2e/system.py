@@ -119,6 +119,12 @@ def send(pid, number, group=False):
         pass
 
 
+def set_session_nice(pid: int, nice: int) -> None:
+    """Sets the nice value of the process's session, if the kernel schedules by session (autogroup)."""
+    if (share := pathlib.Path(f"/proc/{pid}/autogroup")).exists():
+        share.write_text(str(nice))
+
+
 def free_network():
     """A prefix 127.a.b. on which nothing listens yet, different for processes side by side."""
     free_network.count += 1

@@ -6,7 +6,8 @@ from typing import Any, Optional
 
 import yaml  # type: ignore[import]
 
-from machines import DISK, Machine, set_session_nice
+from machines import DISK, Machine
+from reused import set_session_nice
 from verdicts import Stuck, Violated
 
 MASTERS = 5

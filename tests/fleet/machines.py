@@ -16,7 +16,7 @@ from typing import Iterable, Iterator, Optional
 
 from confinement import GROUPS, joining, remove_group
 from lines import ZONES
-from reused import HERE, enter
+from reused import HERE, enter, set_session_nice
 
 OPERATOR, OPERATOR_MAC = "10.80.0.1", "02:00:00:00:00:01"
 DISK = "/run/disk"  # where a machine sees its own disk
@@ -53,12 +53,6 @@ def run(command: list[str], text: str = "") -> None:
 
 def ip(commands: Iterable[str], inside: Iterable[str] = ()) -> None:
     run([*inside, "ip", "-batch", "-"], "".join(f"{command}\n" for command in commands))
-
-
-def set_session_nice(pid: int, nice: int) -> None:
-    """Sets the nice value of the process's session, if the kernel schedules by session (autogroup)."""
-    if (share := pathlib.Path(f"/proc/{pid}/autogroup")).exists():
-        share.write_text(str(nice))
 
 
 def sever(ports: Iterable[str]) -> None:

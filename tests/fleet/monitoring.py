@@ -7,8 +7,8 @@ import types
 from typing import Any
 
 from fleet_cluster import Fleet, summarize
-from machines import OPERATOR, set_session_nice
-from reused import HTTP, Prometheus
+from machines import OPERATOR
+from reused import HTTP, Prometheus, set_session_nice
 
 
 class Monitoring:

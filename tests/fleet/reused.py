@@ -11,7 +11,7 @@ from lan import enter  # type: ignore[import]  # noqa: E402
 from prometheus import Prometheus  # type: ignore[import]  # noqa: E402
 from receiver import Receiver  # type: ignore[import]  # noqa: E402
 from services import within  # type: ignore[import]  # noqa: E402
-from system import HTTP, ROOT, Failure, Load, pause, process_of  # type: ignore[import]  # noqa: E402
+from system import HTTP, ROOT, Failure, Load, pause, process_of, set_session_nice  # type: ignore[import]  # noqa: E402
 
 __all__ = ["FINDINGS", "HERE", "HTTP", "ROOT", "Failure", "Figures", "Load", "Prometheus", "Receiver", "enter",
-           "pause", "process_of", "within"]
+           "pause", "process_of", "set_session_nice", "within"]

@@ -9,6 +9,7 @@ import unittest
 
 import cluster as harness
 from shared import ClusterCase
+from system import set_session_nice
 
 
 class AgentDeath(ClusterCase):
@@ -28,6 +29,8 @@ class AgentDeath(ClusterCase):
         for victim in victims:
             cluster.kill_agent(victim)
             cluster.start(victim)
+            if os.geteuid() == 0:  # it must be back within 0.8 s, so it gets the unit's CPUWeight=1000
+                set_session_nice(cluster.nodes[victim].agent.pid, -10)
             cluster.wait_whole(20)
         self.assertEqual(sorted(cluster.processes()), before)
         for name, places in placed.items():

@@ -167,7 +167,7 @@ class Maintenance(OperatorCase):
         well.touch()
         self.sleeper("db", liveness={"exec": {"command": ["/bin/sh", "-c", f"echo >> {asked}; test -e {well}"]},
                                      "periodSeconds": 0.1, "timeoutSeconds": 5, "failureThreshold": 1})
-        (process,) = self.cluster.processes("db")
+        (process,) = (one for one in self.cluster.processes("db") if one.instance)  # a probe has no instance ID
         self.wait(asked.exists, "db to be probed")
         self.assertIn("neither probed, restarted nor moved", self.muster("unmanage", "db"))
         self.assertIn("db is not managed", self.muster("workloads"))

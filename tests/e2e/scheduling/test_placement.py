@@ -46,7 +46,8 @@ class Placement(unittest.TestCase):
         self.settle(name)
 
     def where(self, name):
-        return sorted(process.node for process in self.cluster.processes(name))
+        """Returns the node of each instance's process. A probe has no instance ID."""
+        return sorted(process.node for process in self.cluster.processes(name) if process.instance)
 
     def waits(self, name, words):
         self.cluster.wait_for(lambda: words in (self.cluster.workload(name)["waiting"] or ""),

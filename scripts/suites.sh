@@ -85,7 +85,7 @@ test_upgrade() {
   [[ -x $released && -f $(dirname "$released")/muster.service ]] ||
     die "test-upgrade: $released is no binary with a muster.service beside it"
   if [[ -z ${MUSTER_PREVIOUS:-} ]]; then
-    deps libsimdjson-dev                              # only that release needs it
+    deps libsimdjson-dev libnetfilter-conntrack-dev   # only old releases need these
     tests/systemd/released.sh build/previous af877dba # 0.9
   fi
   [[ -f $previous && -x $previous ]] || die "test-upgrade: $previous is no binary"
@@ -94,7 +94,7 @@ test_upgrade() {
   as_root env MUSTER_RELEASED="$released" MUSTER_PREVIOUS_PACKAGE="${previous%/*}/muster.deb" \
     /usr/bin/python3 tests/systemd/upgrade_test.py || failed=1
   if [[ -z ${MUSTER_LAST:-} ]]; then
-    deps libnetfilter-conntrack-dev               # only that release needs it
+    deps libnetfilter-conntrack-dev               # only old releases need it
     tests/systemd/released.sh build/last 90484a98 # 0.10
   fi
   as_root env MUSTER_PREVIOUS="$previous" MUSTER_LAST="${MUSTER_LAST:-build/last/muster}" \

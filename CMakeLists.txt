@@ -1,7 +1,15 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(muster LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+# Clang builds the quick tests and the fuzzers, with the standard library of the same GCC.
+if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 16) AND
+   NOT (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22))
+  message(FATAL_ERROR "muster needs GCC 16 or Clang 22, but ${CMAKE_CXX_COMPILER} is "
+                      "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
+endif()
+
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan would preprocess every source once more
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 option(MUSTER_TESTS "build the tests" ON)
@@ -47,6 +55,11 @@ find_library(BZ2_LIBRARY bz2 REQUIRED)
 find_library(UTF8PROC_ARCHIVE libutf8proc.a REQUIRED)  # nodes need no package of it, and its soname changes
 find_path(MUSTACHE_HEADER kainjow/mustache.hpp REQUIRED)
 find_path(DTL_HEADER dtl/dtl.hpp REQUIRED)
+# dtl 1.20 assigns to a member in a const function, which compilers refuse even though nothing calls it.
+file(COPY ${DTL_HEADER}/dtl DESTINATION ${PROJECT_BINARY_DIR}/libraries PATTERN Diff.hpp EXCLUDE)
+file(READ ${DTL_HEADER}/dtl/Diff.hpp dtl_diff)
+string(REPLACE "void enableTrivial () const" "void enableTrivial ()" dtl_diff "${dtl_diff}")
+file(CONFIGURE OUTPUT libraries/dtl/Diff.hpp CONTENT "@dtl_diff@" @ONLY)
 # Archives: for one function, every agent would else map a dozen shared libraries.
 foreach(part time time_zone civil_time strings strings_internal int128 raw_logging_internal base throw_delegate)
   find_library(ABSL_${part} libabsl_${part}.a REQUIRED)
@@ -82,6 +95,8 @@ target_compile_options(muster_options INTERFACE -fsigned-char)
 # GCC collects its garbage from 128 MiB on, which the headers alone fill.
 target_compile_options(muster_options INTERFACE $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=786432>)
 target_include_directories(muster_options INTERFACE ${PROJECT_SOURCE_DIR})
+# Debian's Abseil and ldns include <ciso646> and <cstdbool>, which warn that they are obsolete.
+target_compile_options(muster_options INTERFACE -Wno-cpp)
 # How Asio allocates would else depend on whether another header of C++ comes before its own: one source would free
 # what another one allocated otherwise.
 target_compile_definitions(muster_options INTERFACE ASIO_STANDALONE ASIO_NO_DEPRECATED
@@ -232,6 +247,8 @@ muster_folder(agent PURE_LINK collector_core health_core identity_core failover_
               configuration_core alerting_core
               DRIVER_LINK collector health identity workloads failover discovery configuration alerting ${CIVETWEB_LIBRARY}
               PkgConfig::SPDLOG PkgConfig::RE2 PkgConfig::CRYPT Threads::Threads)
+
+target_include_directories(agent SYSTEM PRIVATE ${PROJECT_BINARY_DIR}/libraries)
 
 # What every agent serves as it is: docs/openapi.yaml and the page.
 set(embedded ${PROJECT_BINARY_DIR}/gen/embedded.cpp)

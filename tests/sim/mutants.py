@@ -89,7 +89,7 @@ def main():
             if text.count(old) != 1:
                 sys.exit(f"{file} no longer has {old!r} once")
             source.write_text(with_its_batch(build, file, text.replace(old, new)))
-            subprocess.run([compiler, "-std=c++20", "-w", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition",
+            subprocess.run([compiler, "-std=c++23", "-w", f"-I{ROOT}", source, "-Wl,--allow-multiple-definition",
                             *words, "-fsigned-char"], cwd=build, check=True)
             said = subprocess.run([program, *options], capture_output=True, text=True, check=False).stdout
             found = [line for line in said.splitlines() if line.startswith(sign)]

@@ -12,12 +12,12 @@ only the compiler's warnings.
 from __future__ import annotations
 
 import concurrent.futures
+import functools
 import json
 import os
 import pathlib
 import re
 import shlex
-import shutil
 import subprocess
 import sys
 from collections.abc import Iterable
@@ -158,6 +158,12 @@ def plan_jobs(files: set[str], latest: list[str], flags: dict[str, tuple[str, ..
                                                   for part in sorted(parts, key=len, reverse=True) if part]
 
 
+@functools.cache
+def gcc_directory() -> str:
+    """Where g++ is installed. By itself, clang finds only the standard library of Debian's GCC."""
+    return os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))
+
+
 def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], bool]:
     """Returns the findings with their files, and whether the unit compiled.
 
@@ -171,13 +177,13 @@ def run_tidy(job: Job, unit: pathlib.Path) -> tuple[list[tuple[str, Finding]], b
         lines += own
     unit.write_text("\n".join(lines), encoding="utf-8")
     headers = "|".join(re.escape(f"/{name}") for name in job.headers)
-    command = [shutil.which("clang-tidy-14") or "clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy",
+    command = ["clang-tidy-22", "--quiet", f"--config-file={ROOT}/.clang-tidy",
                f"--header-filter=({headers or '^'})$", *([WARNINGS_ONLY] if job.old else [])]
     # By default, if one source of the batch calls a function of another, the analyzer examines that function only with
     # the arguments of that call.
     every_function = ("-Xclang", "-analyzer-inlining-mode=all") if len(job.files) > 1 else ()
-    done = subprocess.run([*command, unit, "--", *job.flags, *CLANG_FLAGS, *every_function], text=True,
-                          capture_output=True, check=False)
+    flags = (*job.flags, *CLANG_FLAGS, f"--gcc-install-dir={gcc_directory()}", *every_function)
+    done = subprocess.run([*command, unit, "--", *flags], text=True, capture_output=True, check=False)
     found = []
     for path, line, message, checks in FINDING.findall(done.stdout):
         name, number = owners[int(line) - 1] if path == str(unit) else (os.path.relpath(path, ROOT), int(line))

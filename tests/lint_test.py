@@ -9,8 +9,10 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 GOOD = "int fine() { return 1; }\n"
 BAD = "int BadName() { return 1; }\n"
 EXCEPTION = "base/new.cpp: invalid case style for function 'BadName' [readability-identifier-naming]\n"
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 file(GLOB sources agent/*.cpp base/*.cpp)
 add_library(sample STATIC ${sources})
 target_include_directories(sample PUBLIC .)

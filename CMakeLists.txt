@@ -7,6 +7,15 @@ if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERS
   message(FATAL_ERROR "muster needs GCC 16 or Clang 22, but ${CMAKE_CXX_COMPILER} is "
                       "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")  # by itself, it finds only Debian's GCC
+  execute_process(COMMAND g++ -dumpversion OUTPUT_VARIABLE gcc_version OUTPUT_STRIP_TRAILING_WHITESPACE)
+  if(NOT gcc_version VERSION_GREATER_EQUAL 16)
+    message(FATAL_ERROR "Clang needs the standard library of GCC 16, but g++ is version '${gcc_version}'")
+  endif()
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_directory)
+  string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${gcc_directory}")
+endif()
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and the scan would preprocess every source once more

@@ -1,4 +1,5 @@
-// Three functions that Debian 12's libgcc_s, libstdc++ and libcrypt call, and glibc 2.34 lacks.
+// Three functions that glibc 2.34 lacks. Debian 12's libcrypt calls one, and libgcc_s and libstdc++
+// call the others if they were built on a newer glibc.
 //
 // bundle.py makes those libraries load this one. The loader searches glibc first, so a function
 // from here is used only where glibc has none.

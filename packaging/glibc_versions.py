@@ -1,7 +1,7 @@
 """Makes bundled libraries load on glibc 2.34, which RHEL 9 has. A module of bundle.py.
 
 A library that calls a function of glibc_compat.c is changed in three ways: the symbol loses its version, the library
-stops requiring that version, and it loads libmuster-compat.so. Its code stays as Debian built it.
+stops requiring that version, and it loads libmuster-compat.so. Its code does not change.
 """
 from __future__ import annotations
 

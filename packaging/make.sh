@@ -17,7 +17,7 @@ rm -rf "$work"
 stage() {
   DESTDIR=$1 cmake --install "$build" --prefix "$2"
   "$triplet-strip" "$1$2/bin/muster"
-  packaging/bundle.py "$1$2" "$sysroot" all "$triplet-gcc"
+  packaging/bundle.py "$1$2" "$sysroot" "$build" all "$triplet-gcc"
   cp debian/copyright "$1$2/share/doc/muster/"
 }
 

@@ -6,12 +6,14 @@ import re
 import shutil
 import subprocess
 import sys
+import sysconfig
 import time
 import unittest
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
 BINARY = ROOT / "build/release/muster"
+LIBRARIES = pathlib.Path("/usr/lib", sysconfig.get_config_var("MULTIARCH"))
 CONFIG = """cluster: bed
 insecure: true
 node: {{name: n{i}, labels: {{role: {role}}}}}
@@ -55,9 +57,12 @@ class Nodes(unittest.TestCase):
 
     @classmethod
     def copy_libraries(cls, binary, disk):
+        """Copies the missing libraries. Those of a compiler from outside Debian take the place of Debian's."""
         for path in cls.missing_libraries(binary):
-            (disk / path[1:]).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(path, disk / path[1:])
+            source = pathlib.Path(path)
+            target = disk / (source if source.is_relative_to("/usr/lib") else LIBRARIES / source.name).relative_to("/")
+            target.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(source, target)
 
     def runs(self, node, pid):
         return subprocess.run([HERE / "bed.sh", self.directory, "sh", node, "test", "-d", f"/proc/{pid}"],

@@ -67,12 +67,23 @@ class Files(unittest.TestCase):
             "share/muster/prometheus/muster_alerts.yml", "share/muster/grafana/provisioning/datasources/muster.yml",
             "share/muster/monitoring-only.conf") if not (prefix / name).stat().st_size], [])
 
+    def assert_has_the_runtime_of_the_compiler(self, prefix):
+        loaded = dict(re.findall(r"(\S+) => (\S+)", run("ldd", prefix / "bin/muster")))
+        for name in ("libstdc++.so.6", "libgcc_s.so.1"):
+            self.assertTrue((prefix / "lib/muster" / name).samefile(loaded[name]), loaded[name])
+        sections = run("readelf", "--dynamic", prefix / "bin/muster", *(prefix / "lib/muster").glob("*.so*"))
+        self.assertEqual(re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", sections), ["$ORIGIN/../lib/muster"])
+        licences = prefix / "share/doc/muster/bundled"
+        self.assertIn("GCC RUNTIME LIBRARY EXCEPTION", (licences / "gcc-runtime").read_text())
+        self.assertTrue((licences / "common/GPL-3").exists())
+
     def test_the_package_has_all_files_except_a_configuration(self):
         package = built("muster_*_{deb}.deb")
         with tempfile.TemporaryDirectory() as root:
             run("dpkg-deb", "--extract", package, root)
             self.assertEqual([one.name for one in pathlib.Path(root).iterdir()], ["usr"])
             self.assert_whole(pathlib.Path(root, "usr"), ".gz")
+            self.assert_has_the_runtime_of_the_compiler(pathlib.Path(root, "usr"))
         self.assertNotIn("raft", run("dpkg-deb", "--field", package, "Depends"))
         self.assertIn("raft (= ", run("dpkg-deb", "--field", package, "Built-Using"))
 
@@ -82,6 +93,7 @@ class Files(unittest.TestCase):
             run("tar", "xf", built("muster-*-linux-{deb}.tar.gz"), "-C", root)
             prefix, = pathlib.Path(root).glob("*/files")
             self.assert_whole(prefix)
+            self.assert_has_the_runtime_of_the_compiler(prefix)
             libraries = dict(re.findall(r"(\S+) => (\S+)", run("ldd", prefix / "bin/muster")))
             self.assertLessEqual({name for name, path in libraries.items() if not path.startswith(root)},
                                  {"libc.so.6", "libm.so.6", "libresolv.so.2", "libdl.so.2", "libpthread.so.0"})

@@ -20,7 +20,9 @@ build_last_release() {
     rm -rf build/last-release
     mkdir -p "$tree"
     git archive "$commit" | tar -x -C "$tree"
-    (cd "$tree" && ./run build release muster muster-hello muster-load) || die "$commit was not built: see above"
+    # That release is written for Debian's own compiler and CMake.
+    (cd "$tree" && PATH=/usr/bin:$PATH CXX=/usr/bin/g++ ./run build release muster muster-hello muster-load) ||
+      die "$commit was not built: see above"
     cp "$tree"/build/release/muster{,-hello,-load} build/last-release
     touch "build/last-release/$commit"
   fi

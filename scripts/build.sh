@@ -1,10 +1,14 @@
 # shellcheck shell=bash
 # Builds, installs and packages muster.
 
-# The installed versions of the compiler and the libraries, as a checksum.
+# The installed versions of the compilers and the libraries, as a checksum. GCC and CMake need not be Debian's.
 toolchain() {
-  dpkg-query -W -f '${db:Status-Status} ${Package} ${Version}\n' "${TO_BUILD[@]}" libc6-dev linux-libc-dev \
-    'libstdc++-*-dev' 'clang-[0-9]*' 2>/dev/null | grep '^installed ' | cksum || true
+  {
+    "${CXX:-c++}" -v 2>&1 || true
+    cmake --version || true
+    dpkg-query -W -f '${db:Status-Status} ${Package} ${Version}\n' "${TO_BUILD[@]}" libc6-dev linux-libc-dev \
+      clang-22 | grep '^installed ' || true
+  } 2>/dev/null | cksum
 }
 
 # build PRESET [TARGET...]: compiler warnings are errors if MUSTER_WERROR is ON.
@@ -20,7 +24,7 @@ build() {
     rm -f "$directory/settings"
     cmake --preset "$preset" >"$directory/configure.log" 2>&1 || {
       cat "$directory/configure.log" >&2
-      rm "$directory/configure.log"
+      rm -f "$directory"/{configure.log,CMakeCache.txt} # the cache would keep a compiler that was refused
       die "cmake --preset $preset failed: see above"
     }
     echo "$settings" >"$directory/settings"
@@ -57,7 +61,7 @@ show_progress() {
 }
 
 demo() {
-  build_deps prometheus clang lld
+  build_deps prometheus "${CLANG[@]}"
   build quick muster muster-hello | show_progress building
   exec /usr/bin/python3 -B tests/e2e/demo.py --binaries build/quick "$@"
 }
@@ -76,16 +80,25 @@ install_files() {
   echo "installed $(/usr/bin/muster --version). Next: muster init or muster join, docs/INSTALLING.md"
 }
 
-# The cross compiler, and the libraries of the build for arm64 in build/sysroot-arm64.
+# Checks the cross compiler, and puts the libraries of the build for arm64 in build/sysroot-arm64.
 arm64_deps() {
-  local package packages=(libc6-dev libstdc++6)
-  build_deps g++-aarch64-linux-gnu qemu-user
+  local compiler=aarch64-linux-gnu-g++ version library package packages=(libc6-dev libstdc++6)
+  version=$("$compiler" -dumpversion 2>/dev/null) || true
+  if [[ ! $version =~ ^[0-9]+ ]] || ((BASH_REMATCH[0] < 16)); then
+    die "a build for arm64 needs $compiler of GCC 16 on the PATH (found: ${version:-none}), which Debian 12 and 13" \
+      "lack. Install one, or build on an arm64 machine"
+  fi
+  build_deps qemu-user
   for package in "${TO_BUILD[@]}"; do
     [[ $package != libraft-dev ]] || packages+=("libraft0=$(dpkg-query -W -f '${Version}' libraft-dev)")
     [[ $package != libraft-dev ]] || package+="=$(dpkg-query -W -f '${Version}' libraft-dev)"
     [[ $package != *-dev* ]] || packages+=("$package")
   done
   packaging/sysroot.sh build/sysroot-arm64 arm64 "${packages[@]}" || die "the libraries for arm64 cannot be fetched"
+  for library in libstdc++.so.6 libgcc_s.so.1; do # for qemu: Debian's are too old
+    find build/sysroot-arm64 -name "$library" \
+      -exec cp --remove-destination "$("$compiler" "-print-file-name=$library")" {} \;
+  done
 }
 
 # package [--arch ARCHITECTURE] [VERSION [FORMAT...]]: without a version, that of debian/changelog.

@@ -4,8 +4,7 @@
 mapfile -t PRODUCT < <(sed -nE 's|.*"room": "([a-z]+)["/].*|\1|p' cmake/rooms.json | sort -u)
 
 check_deps() {
-  # shellcheck disable=SC2046
-  deps $(clang_packages) flake8 git mypy shellcheck node-typescript
+  deps "$(clang_format_package)" clang-tidy-22 flake8 git mypy shellcheck node-typescript
 }
 
 # check [REVISION | all [FOLDER]], or check --record

@@ -8,6 +8,8 @@ TO_TEST=(dbus-daemon python3-yaml python3-jsonschema python3-grpcio openssl prom
   haproxy bind9-dnsutils unbound dnsmasq-base avahi-daemon avahi-utils curl iptables nginx-light
   prometheus-blackbox-exporter monitoring-plugins-basic etcd-server etcd-client patroni python3-consul
   redis-server lego pebble python3-redis python3-psycopg2)
+# shellcheck disable=SC2034 # for the commands that build the quick preset
+CLANG=(clang-22 lld-22) # clang finds the lld of its own version
 BROWSER=(chromium chromium-driver python3-selenium)
 RAFT_AT_LEAST=0.22.1
 APT_DIRECTORY=${APT_DIRECTORY:-/etc/apt}
@@ -203,19 +205,22 @@ build_deps() {
 deps() { build_deps "${TO_TEST[@]}" "$@"; }
 
 # Debian 12 has version 14; where it is gone, the release's own serves.
-clang_packages() {
-  if [[ -n $(apt-cache pkgnames clang-tidy-14 2>/dev/null) || -x /usr/bin/clang-tidy-14 ]]; then
-    echo clang-format-14 clang-tidy-14
+clang_format_package() {
+  if [[ -n $(apt-cache pkgnames clang-format-14 2>/dev/null) || -x /usr/bin/clang-format-14 ]]; then
+    echo clang-format-14
   else
-    echo clang-format clang-tidy
+    echo clang-format
   fi
 }
 
-# A browser, and the npm packages of the tests in build/axe. A Node from elsewhere has its own
-# npm, with which Debian's conflicts.
+# A browser, and the npm packages of the tests in build/axe.
 page_deps() {
+  local node
+  node=$(node --version 2>/dev/null) || true
+  if [[ ! $node =~ ^v([0-9]+) ]] || ((BASH_REMATCH[1] < 26)) || ! command -v npm >/dev/null; then
+    die "the tests need Node.js 26 or later with its npm on the PATH; found: ${node:-none}"
+  fi
   deps "${BROWSER[@]}"
-  command -v npm >/dev/null || deps npm
   if [[ ! -d build/axe/node_modules ]] || ! cmp -s {tests/e2e,build}/axe/package-lock.json; then
     mkdir -p build/axe
     cp tests/e2e/axe/package*.json build/axe
@@ -224,7 +229,7 @@ page_deps() {
 }
 
 # What boots nodes with their own systemd, and what builds the packages for them.
-systemd_deps() { deps systemd-container mmdebstrap procps debhelper patchelf rpm "$@"; }
+systemd_deps() { deps systemd-container mmdebstrap procps debhelper rpm "$@"; }
 
 # from_conda_forge PACKAGE: prints the path of a program that Debian lacks, or says why not and returns 77.
 from_conda_forge() {

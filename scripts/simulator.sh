@@ -95,7 +95,7 @@ fuzz() {
   [[ -n $name && $seconds =~ ^[0-9]+$ ]] || die "usage: ./run fuzz NAME SECONDS"
   [[ -f tests/fuzz/${name}_fuzz.cpp ]] ||
     die "fuzz: no tests/fuzz/${name}_fuzz.cpp; there are: $(cd tests/fuzz && echo *_fuzz.cpp)"
-  deps clang libclang-rt-dev
+  deps clang-22 libclang-rt-22-dev
   build fuzz "${name}_fuzz"
   # What it learns is kept for the next run; the seeds and what was found stay as they are. To weigh
   # inputs by how rare their features are takes several times as long as a script takes to play.

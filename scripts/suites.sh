@@ -74,7 +74,7 @@ test_old_glibc() {
     [[ -d $glibc ]] || micromamba create -q -y -p "$prefix" -c conda-forge sysroot_linux-64=2.34 ||
       die "glibc 2.34 cannot be fetched: see above"
   fi
-  build_deps patchelf
+  build_deps
   /usr/bin/python3 -B tests/e2e/old_glibc.py "${tarballs[0]}" "$glibc"
 }
 

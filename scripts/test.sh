@@ -5,13 +5,14 @@
 # count_ctest LOG: names the skipped and the failed tests, and prints the counts. A run without a summary has failed.
 count_ctest() {
   local line failed all skipped
-  line=$(grep -sE 'tests passed, [0-9]+ tests? failed out of [0-9]+' "$1" | tail -n 1) || true
-  if [[ ! $line =~ ([0-9]+)\ tests?\ failed\ out\ of\ ([0-9]+) ]]; then
+  local summary='^[0-9]+% tests passed(, ([0-9]+) tests? failed)? out of ([0-9]+)' # failures only if there are any
+  line=$(grep -sE "$summary" "$1" | tail -n 1) || true
+  if [[ ! $line =~ $summary ]]; then
     tail -n 20 "$1" 2>/dev/null || true
     echo "$1 has no summary: these tests were not built, or did not finish"
     return 1
   fi
-  failed=${BASH_REMATCH[1]} all=${BASH_REMATCH[2]}
+  failed=${BASH_REMATCH[2]:-0} all=${BASH_REMATCH[3]}
   sed -nE 's/^\s+[0-9]+ - (.*) \((Skipped|Disabled)\)$/skipped: \1/p' "$1"
   if ((failed)); then
     echo "Failures:"
@@ -42,7 +43,7 @@ build_tests() {
 }
 
 test_deps() {
-  deps clang lld
+  deps "${CLANG[@]}"
   page_deps
 }
 
@@ -121,7 +122,7 @@ sanitized_tests() {
 
 sanitize() {
   [[ ${1:-} =~ ^(asan|tsan)$ ]] || die "sanitize: asan or tsan, not '${1:-}'"
-  deps libclang-rt-dev
+  deps libclang-rt-22-dev
   test_deps
   if [[ $1 == asan ]]; then
     # Some tests preload a library, which then comes before the sanitizer's own.

@@ -7,6 +7,8 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+# The compiler and CMake of the build, and otherwise Debian's programs.
+PATH = ":".join([*(str(pathlib.Path(shutil.which(tool)).parent) for tool in ("c++", "cmake")), "/usr/bin", "/bin"])
 
 
 class InDirectory(unittest.TestCase):
@@ -23,7 +25,7 @@ class InDirectory(unittest.TestCase):
         self.write({name: (ROOT / name).read_text() for name in names})
 
     def bash(self, script, status=0):
-        done = subprocess.run(["bash", "-c", script], cwd=self.directory, env={"PATH": "/usr/bin:/bin"}, text=True,
+        done = subprocess.run(["bash", "-c", script], cwd=self.directory, env={"PATH": PATH}, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False,
                               timeout=300)
         self.assertEqual(done.returncode, status, done.stdout)
@@ -85,6 +87,13 @@ class Progress(WithScripts):
         lines = self.bash("source ./run; count_ctest log", 1).splitlines()
         self.assertEqual([lines[0], lines[-1]], ["skipped: driver.ipv6", "8 passed, 1 failed, 1 skipped"])
         self.assertIn("has no summary", self.bash("source ./run; count_ctest missing", 1))
+
+    def test_the_summaries_of_the_real_ctest_are_counted(self):
+        self.write({"CTestTestfile.cmake": "add_test(good true)\nadd_test(bad false)\nadd_test(absent false)\n"
+                                           "set_tests_properties(absent PROPERTIES SKIP_RETURN_CODE 1 LABELS unit)\n"})
+        for options, failed in (("-E bad", 0), ("", 1)):
+            lines = self.bash(f"ctest {options} >log 2>&1; source ./run; count_ctest log", failed).splitlines()
+            self.assertEqual([lines[0], lines[-1]], ["skipped: absent", f"1 passed, {failed} failed, 1 skipped"])
 
 
 class CpuLimit(InDirectory):

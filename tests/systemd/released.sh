@@ -4,6 +4,7 @@
 # DIRECTORY/muster.service and, if that release has a package, DIRECTORY/muster.deb. Does nothing if they exist.
 # The build is unoptimised and batched, which is much faster.
 set -euo pipefail
+export PATH=/usr/bin:$PATH CXX=/usr/bin/g++  # those releases are written for Debian's own compiler and CMake
 FIRST=2e9f99a
 BATCHES=0634be2  # a commit whose cmake/batches.py is known to work for the first release
 directory=$(readlink -m "${1:?usage: released.sh DIRECTORY [COMMIT]}")

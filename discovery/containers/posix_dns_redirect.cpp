@@ -2,195 +2,115 @@
 
 #include <array>
 #include <cerrno>
-#include <cstdint>
+#include <csignal>
+#include <cstddef>
+#include <cstdio>
 #include <string_view>
 #include <system_error>
-#include <vector>
+#include <utility>
 
-// The headers of the kernel leave out what this one has defined, so it must come first.
-#include <netinet/in.h>
-// The other system headers:
-#include <linux/netfilter.h>
-#include <linux/netfilter/nf_tables.h>
-#include <linux/netfilter/nfnetlink.h>
-#include <net/if.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
-#include "base/io/posix_netlink.h"
-#include "discovery/names/dns_message.h"
+#include "discovery/containers/posix_dns_table.h"
 
 namespace muster::discovery {
 namespace {
 
-constexpr const char* kRedirectTable = "muster-dns";
+constexpr const char* kTableHelperName = "muster-dns-nft";
+// An abstract socket, because its scope is the network namespace, like that of the table.
+constexpr std::string_view kTableLockName = "muster-dns";
+// Limits the load if a write keeps failing, or if another program keeps deleting the table.
+constexpr int kTableWritePauseMs = 50;
 
-// The priorities of the chains.
-constexpr int kBeforePublishedPorts = -110;
-constexpr int kAfterFirewalls = 1000;
-constexpr int kBeforeConnectionTracking = -400;
-
-// Offsets in the IPv4 header, and in the headers of UDP and TCP.
-constexpr std::uint32_t kSourceIpAt = 12, kDestinationIpAt = 16;
-constexpr std::uint32_t kSourcePortAt = 0, kDestinationPortAt = 2;
-constexpr std::uint32_t kUdpChecksumAt = 6, kTcpChecksumAt = 16;
-
-std::string in_network_order(std::uint32_t number, int bytes) {
-  std::string out;
-  append_number(out, number, bytes);
-  return out;
-}
-std::string nft_number(std::uint16_t type, std::uint32_t number) {
-  return netlink_attribute(type, in_network_order(number, 4));
-}
-std::string nft_name(std::uint16_t type, const std::string& name) {
-  return netlink_attribute(type, name + '\0');
-}
-std::string nft_nested(std::uint16_t type, const std::string& attributes) {
-  return netlink_attribute(static_cast<std::uint16_t>(type | NLA_F_NESTED), attributes);
+tl::unexpected<Error> redirect_failure(const char* what) {
+  const int error = errno;
+  return fail(Code::Internal, std::string(what) + ": " + std::generic_category().message(error));
 }
 
-// The next functions return expressions of a rule. All of them use the same register.
-std::string nft_expression(const char* name, const std::string& attributes) {
-  return nft_nested(NFTA_LIST_ELEM,
-                    nft_name(NFTA_EXPR_NAME, name) + nft_nested(NFTA_EXPR_DATA, attributes));
+// Returns a listening socket. Any user can bind the name, so only a holder with the caller's user
+// ID is a conflict. With another holder the result is an invalid descriptor.
+Result<Descriptor> lock_table() {
+  sockaddr_un name{AF_UNIX, {}};
+  const auto size =
+      static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 +
+                             kTableLockName.copy(name.sun_path + 1, sizeof name.sun_path - 1));
+  const auto* at = reinterpret_cast<const sockaddr*>(&name);
+  Descriptor lock(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (lock.good() && ::bind(lock.get(), at, size) == 0 && ::listen(lock.get(), SOMAXCONN) == 0)
+    return lock;
+  if (errno != EADDRINUSE) return redirect_failure("cannot lock the nftables table");
+  ucred holder{};
+  socklen_t holder_size = sizeof holder;
+  if (::connect(lock.get(), at, size) == 0 &&
+      ::getsockopt(lock.get(), SOL_SOCKET, SO_PEERCRED, &holder, &holder_size) == 0 &&
+      holder.uid == ::geteuid()) {
+    return fail(Code::Conflict,
+                "another DNS relay redirects port 53: does another agent run on this machine?");
+  }
+  std::fputs("another program holds the socket @muster-dns; a second relay would go unnoticed\n",
+             stderr);
+  return Descriptor();
 }
 
-std::string load_value(std::string_view value) {
-  return nft_expression(
-      "immediate", nft_number(NFTA_IMMEDIATE_DREG, NFT_REG_1) +
-                       nft_nested(NFTA_IMMEDIATE_DATA, netlink_attribute(NFTA_DATA_VALUE, value)));
+// Returns when the other end of the pipe `relay` is closed.
+void maintain_table(PosixDnsTable& table, const Descriptor& lock, const Descriptor& relay) {
+  std::array<pollfd, 3> all{
+      {{relay.get(), 0, 0}, {lock.get(), POLLIN, 0}, {table.monitor(), POLLIN, 0}}};
+  for (Status written; all[0].revents == 0;) {
+    if (::poll(all.data(), all.size(), written ? -1 : 0) < 0) continue;
+    if (all[1].revents != 0) Descriptor(::accept(lock.get(), nullptr, nullptr)).reset();
+    if (!table.take_changes() && written) continue;
+    const Status before = std::exchange(written, table.write());
+    if (before && !written)
+      std::fprintf(stderr, "%s; trying again\n", written.error().text.c_str());
+    ::poll(all.data(), 1, kTableWritePauseMs);
+  }
 }
 
-std::string match_loaded(std::string_view value) {
-  return nft_expression("cmp",
-                        nft_number(NFTA_CMP_SREG, NFT_REG_1) + nft_number(NFTA_CMP_OP, NFT_CMP_EQ) +
-                            nft_nested(NFTA_CMP_DATA, netlink_attribute(NFTA_DATA_VALUE, value)));
-}
-
-std::string match_meta(std::uint32_t key, std::string_view value) {
-  return nft_expression("meta",
-                        nft_number(NFTA_META_DREG, NFT_REG_1) + nft_number(NFTA_META_KEY, key)) +
-         match_loaded(value);
-}
-
-std::string header_field(std::uint32_t header, std::uint32_t offset, std::size_t bytes) {
-  return nft_number(NFTA_PAYLOAD_BASE, header) + nft_number(NFTA_PAYLOAD_OFFSET, offset) +
-         nft_number(NFTA_PAYLOAD_LEN, static_cast<std::uint32_t>(bytes));
-}
-
-std::string match_field(std::uint32_t header, std::uint32_t offset, std::string_view value) {
-  return nft_expression("payload", nft_number(NFTA_PAYLOAD_DREG, NFT_REG_1) +
-                                       header_field(header, offset, value.size())) +
-         match_loaded(value);
-}
-
-std::string match_port(std::uint8_t protocol, std::uint32_t offset, std::uint16_t port) {
-  return match_meta(NFT_META_L4PROTO, in_network_order(protocol, 1)) +
-         match_field(NFT_PAYLOAD_TRANSPORT_HEADER, offset, in_network_order(port, 2));
-}
-
-std::string rewrite_port(std::uint8_t protocol, std::uint32_t offset, std::uint16_t port) {
-  const std::uint32_t checksum = protocol == IPPROTO_TCP ? kTcpChecksumAt : kUdpChecksumAt;
-  return load_value(in_network_order(port, 2)) +
-         nft_expression("payload", nft_number(NFTA_PAYLOAD_SREG, NFT_REG_1) +
-                                       header_field(NFT_PAYLOAD_TRANSPORT_HEADER, offset, 2) +
-                                       nft_number(NFTA_PAYLOAD_CSUM_TYPE, NFT_PAYLOAD_CSUM_INET) +
-                                       nft_number(NFTA_PAYLOAD_CSUM_OFFSET, checksum));
-}
-
-std::string translate_destination(const IpAddress& to) {
-  return load_value(netlink_bytes(to)) +
-         nft_expression("nat", nft_number(NFTA_NAT_TYPE, NFT_NAT_DNAT) +
-                                   nft_number(NFTA_NAT_FAMILY, NFPROTO_IPV4) +
-                                   nft_number(NFTA_NAT_REG_ADDR_MIN, NFT_REG_1));
-}
-
-// The next functions return messages of a transaction.
-std::string nft_message(int type, int flags, const std::string& attributes) {
-  const std::string body = in_network_order(NFPROTO_IPV4, 1) + in_network_order(NFNETLINK_V0, 1) +
-                           in_network_order(NFNL_SUBSYS_NFTABLES, 2) + attributes;
-  const nlmsghdr head{static_cast<std::uint32_t>(NLMSG_LENGTH(body.size())),
-                      static_cast<std::uint16_t>(type),
-                      static_cast<std::uint16_t>(NLM_F_REQUEST | flags), 1, 0};
-  return std::string(netlink_bytes(head)) + body;
-}
-
-std::string nft_create(int what, int flags, const std::string& attributes) {
-  return nft_message(NFNL_SUBSYS_NFTABLES << 8 | what, NLM_F_CREATE | flags, attributes);
-}
-
-std::string new_chain(const char* name, const char* type, std::uint32_t hook, int priority) {
-  return nft_create(
-      NFT_MSG_NEWCHAIN, 0,
-      nft_name(NFTA_CHAIN_TABLE, kRedirectTable) + nft_name(NFTA_CHAIN_NAME, name) +
-          nft_name(NFTA_CHAIN_TYPE, type) +
-          nft_nested(NFTA_CHAIN_HOOK,
-                     nft_number(NFTA_HOOK_HOOKNUM, hook) +
-                         nft_number(NFTA_HOOK_PRIORITY, static_cast<std::uint32_t>(priority))));
-}
-
-std::string new_rule(const char* chain, const std::string& expressions) {
-  return nft_create(NFT_MSG_NEWRULE, NLM_F_APPEND,
-                    nft_name(NFTA_RULE_TABLE, kRedirectTable) + nft_name(NFTA_RULE_CHAIN, chain) +
-                        nft_nested(NFTA_RULE_EXPRESSIONS, expressions));
-}
-
-std::string redirect_rules(std::string bridge, const IpAddress& gateway, std::uint8_t protocol,
-                           std::uint16_t port) {
-  bridge.resize(IF_NAMESIZE);
-  const std::string is_query =
-      match_meta(NFT_META_IIFNAME, bridge) +
-      match_field(NFT_PAYLOAD_NETWORK_HEADER, kDestinationIpAt, netlink_bytes(gateway)) +
-      match_port(protocol, kDestinationPortAt, kDnsPort);
-  const std::string is_reply =
-      match_field(NFT_PAYLOAD_NETWORK_HEADER, kSourceIpAt, netlink_bytes(gateway)) +
-      match_port(protocol, kSourcePortAt, port);
-  // The translation changes nothing. But only the first translation of a connection counts, so it
-  // keeps podman's rule for a published port 53 from taking the query.
-  return new_rule("prerouting", is_query + translate_destination(gateway)) +
-         new_rule("input", is_query + rewrite_port(protocol, kDestinationPortAt, port)) +
-         new_rule("output", is_reply + rewrite_port(protocol, kSourcePortAt, kDnsPort));
-}
-
-// Returns 0 or an errno. The kernel has finished when send() returns, and reports only errors.
-int commit_transaction(const Descriptor& kernel, const std::string& messages) {
-  const std::string batch =
-      nft_message(NFNL_MSG_BATCH_BEGIN, 0, "") + messages + nft_message(NFNL_MSG_BATCH_END, 0, "");
-  if (::send(kernel.get(), batch.data(), batch.size(), 0) < 0) return errno;
-  std::array<char, sizeof(nlmsghdr) + sizeof(int)> answer{};
-  if (::recv(kernel.get(), answer.data(), answer.size(), MSG_DONTWAIT) < 0)
-    return errno == EAGAIN ? 0 : errno;
-  return -netlink_value<int>({answer.data() + sizeof(nlmsghdr), sizeof(int)});
-}
-
-bool has_redirect_table() {
-  return ask_netlink(NETLINK_NETFILTER, NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETTABLE, 0,
-                     std::string(netlink_bytes(nfgenmsg{NFPROTO_IPV4, NFNETLINK_V0, 0})) +
-                         nft_name(NFTA_TABLE_NAME, kRedirectTable)) == 0;
+[[noreturn]] void become_table_helper(PosixDnsTable& table, const Descriptor& lock,
+                                      const Descriptor& relay) {
+  // systemd signals all processes of a scope, and the helper must outlive the relay.
+  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGPIPE}) ::signal(number, SIG_IGN);
+  ::prctl(PR_SET_NAME, kTableHelperName, 0, 0, 0);
+  if (::chdir("/") != 0) std::perror("cannot leave the data directory");
+  maintain_table(table, lock, relay);
+  const Status removed = table.remove();
+  if (!removed) std::fprintf(stderr, "%s\n", removed.error().text.c_str());
+  ::_exit(removed ? 0 : 1);
 }
 
 }  // namespace
 
 Result<Descriptor> redirect_dns(const std::string& bridge, const IpAddress& gateway,
                                 DnsPorts ports) {
-  const std::string table =
-      nft_create(NFT_MSG_NEWTABLE, NLM_F_EXCL,
-                 nft_name(NFTA_TABLE_NAME, kRedirectTable) +
-                     nft_number(NFTA_TABLE_FLAGS, NFT_TABLE_F_OWNER)) +
-      new_chain("prerouting", "nat", NF_INET_PRE_ROUTING, kBeforePublishedPorts) +
-      new_chain("input", "filter", NF_INET_LOCAL_IN, kAfterFirewalls) +
-      new_chain("output", "filter", NF_INET_LOCAL_OUT, kBeforeConnectionTracking) +
-      redirect_rules(bridge, gateway, IPPROTO_UDP, ports.udp) +
-      redirect_rules(bridge, gateway, IPPROTO_TCP, ports.tcp);
-  Descriptor kernel(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
-  const int error = kernel.good() ? commit_transaction(kernel, table) : errno;
-  if (error == 0) return kernel;
-  if (has_redirect_table()) {
-    return fail(Code::Conflict, std::string("the nftables table ") + kRedirectTable +
-                                    " exists already: does another agent run on this machine?");
+  const auto lock = lock_table();
+  if (!lock) return tl::unexpected(lock.error());
+  auto table = PosixDnsTable::open(bridge, gateway, ports);
+  if (!table) return tl::unexpected(table.error());
+  std::array<int, 2> ends{-1, -1};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return redirect_failure("cannot create a pipe");
+  const Descriptor helper_end(ends[0]);
+  Descriptor relay_end(ends[1]);
+  if (Status written = table->write(); !written) return tl::unexpected(written.error());
+  const pid_t helper = ::fork();
+  if (helper > 0) return relay_end;
+  if (helper == 0) {
+    relay_end.reset();
+    become_table_helper(*table, *lock, helper_end);
   }
-  return fail(Code::Unavailable,
-              "cannot redirect port 53 with nftables: " + std::generic_category().message(error));
+  const auto failure = redirect_failure("cannot start the helper for nftables");
+  if (Status removed = table->remove(); !removed) return tl::unexpected(removed.error());
+  return failure;
+}
+
+bool has_lost_helper(const Descriptor& redirect) {
+  pollfd end{redirect.get(), 0, 0};
+  return ::poll(&end, 1, 0) > 0;
 }
 
 }  // namespace muster::discovery

@@ -74,7 +74,7 @@ class DnsRelay {
   std::optional<DnsPorts> agent_ports_;
   std::map<std::string_view, std::uint64_t> forwarded_;  // by record type
   std::unique_ptr<PosixDnsServer> server_;
-  Descriptor redirect_;  // closed first, so that a successor can create its own
+  Descriptor redirect_;  // invalid if the server listens on port 53
 };
 
 // The answer to a query that is not forwarded. NXDOMAIN would be wrong, and clients may cache it.
@@ -110,7 +110,7 @@ Status DnsRelay::open_server(std::uint16_t port) {
       .map([this](auto server) { server_ = std::move(server); });
 }
 
-// Also gives up the rights of root, which nothing needs afterwards.
+// Also gives up the rights of root, which only the helper of redirect_dns() needs afterwards.
 Status DnsRelay::open_socket() {
   sockaddr_un at{AF_UNIX, {}};
   std::string_view(kDnsRelaySocket).copy(at.sun_path, sizeof at.sun_path - 1);
@@ -161,6 +161,8 @@ bool DnsRelay::answer_agent() {
   std::string arguments;
   std::getline(words >> ports.udp >> ports.tcp >> std::ws, arguments);
   if (arguments != options_.arguments) return false;
+  // Checked only here, because a relay without its helper is better than none while no agent runs.
+  if (has_lost_helper(redirect_)) return false;
   std::string answer = "forwarded";
   const std::lock_guard lock(mutex_);
   agent_ports_ = ports;

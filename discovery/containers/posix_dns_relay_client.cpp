@@ -29,23 +29,41 @@ constexpr auto kDnsRelayRetryDelay = std::chrono::seconds(10);
 constexpr auto kDnsRelayPollInterval = std::chrono::milliseconds(10);
 constexpr std::size_t kDnsRelayLogBytesMax = 4096;
 
-std::optional<workloads::Process> find_dns_relay(const std::string& agent_id) {
-  const auto found = workloads::find_by_environment({{kDnsRelayVariable, agent_id}});
-  return found.empty() ? std::nullopt : std::optional(found.front());
+// Returns the relay and its helper (posix_dns_redirect.h).
+std::vector<workloads::Process> find_dns_processes(const std::string& agent_id) {
+  return workloads::find_by_environment({{kDnsRelayVariable, agent_id}});
 }
 
-// Waits for the exit, because the relay holds its nftables table until then.
-void kill_dns_relay(const std::optional<workloads::Process>& relay) {
-  if (!relay) return;
-  const auto [pid, start_time] = *relay;
-  std::ignore = workloads::signal_process(pid, start_time, SIGKILL);  // fails if it has exited
+std::optional<workloads::Process> find_dns_relay(const std::string& agent_id) {
+  for (const workloads::Process& one : find_dns_processes(agent_id)) {
+    if (workloads::leads_session(one.pid)) return one;
+  }
+  return std::nullopt;
+}
+
+bool await_dns_exit(const workloads::Process& process) {
   const auto until = std::chrono::steady_clock::now() + kDnsRelayExitTimeout;
-  while (!workloads::has_ended(pid, start_time)) {
-    if (std::chrono::steady_clock::now() > until) return;
+  while (!workloads::has_ended(process.pid, process.start_time)) {
+    if (std::chrono::steady_clock::now() > until) return false;
     std::this_thread::sleep_for(kDnsRelayPollInterval);
   }
+  return true;
+}
+
+void kill_dns_process(const workloads::Process& process) {
+  const auto [pid, start_time] = process;
+  std::ignore = workloads::signal_process(pid, start_time, SIGKILL);  // fails if it has exited
+  if (!await_dns_exit(process)) return;
   const bool is_zombie = workloads::start_time_of(pid) == start_time;
-  if (is_zombie && !workloads::reap(pid)) std::ignore = workloads::reap_kept(*relay);
+  if (is_zombie && !workloads::reap(pid)) std::ignore = workloads::reap_kept(process);
+}
+
+// Also waits for the helper, which deletes the nftables table, and holds its lock until then.
+void kill_dns_relay(const std::optional<workloads::Process>& relay, const std::string& agent_id) {
+  if (relay) kill_dns_process(*relay);
+  for (const workloads::Process& helper : find_dns_processes(agent_id)) {
+    if (!await_dns_exit(helper)) kill_dns_process(helper);
+  }
 }
 
 }  // namespace
@@ -65,10 +83,10 @@ Result<PosixDnsRelayClient::Forwarded> PosixDnsRelayClient::keep_running(
     if (auto forwarded = exchange(packet)) return std::move(*forwarded);
   }
   if (std::chrono::steady_clock::now() < retry_at_) return tl::unexpected(failure_);
-  kill_dns_relay(process_);
+  kill_dns_relay(process_, agent_id_);
   const Status started = start(arguments);
   if (auto forwarded = started ? exchange(packet) : std::nullopt) return std::move(*forwarded);
-  kill_dns_relay(process_);
+  kill_dns_relay(process_, agent_id_);
   failure_ = started ? Error{Code::Internal, "the DNS relay does not answer"} : started.error();
   retry_at_ = std::chrono::steady_clock::now() + kDnsRelayRetryDelay;
   return tl::unexpected(failure_);
@@ -145,6 +163,8 @@ Status PosixDnsRelayClient::start(const std::vector<std::string>& arguments) {
   return {};
 }
 
-void stop_dns_relay(const std::string& agent_id) { kill_dns_relay(find_dns_relay(agent_id)); }
+void stop_dns_relay(const std::string& agent_id) {
+  kill_dns_relay(find_dns_relay(agent_id), agent_id);
+}
 
 }  // namespace muster::discovery

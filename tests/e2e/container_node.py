@@ -73,11 +73,12 @@ class ContainerNode(Configuring, unittest.TestCase):
     def serves(self, port=8080):
         return harness.request(self.host.address, "HEAD", "/busybox", port=port, timeout=10).status == 200
 
-    def relays(self):
-        """Returns the IDs of the node's DNS relays."""
+    def relays(self, name="muster-dns"):
+        """Returns the IDs of the node's DNS relays, or of their helpers."""
         def is_relay(pid):
             try:
-                return pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1:2] == ["relay-dns"]
+                return (pathlib.Path(f"/proc/{pid}/cmdline").read_text().split("\0")[1:2] == ["relay-dns"]
+                        and pathlib.Path(f"/proc/{pid}/comm").read_text() == f"{name}\n")
             except OSError:
                 return False
         return list(filter(is_relay, self.host.pids()))

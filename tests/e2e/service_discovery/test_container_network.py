@@ -13,6 +13,7 @@ import lan
 from container_node import DATABASE, ContainerNode
 from services import dig, metric, running, within
 
+HELPER = "muster-dns-nft"
 HTTPD = ["/bin/busybox", "httpd", "-f", "-h", "/bin", "-p"]
 # The rules of the installation page that matter for DNS.
 FIREWALL = """table inet filter {
@@ -35,6 +36,11 @@ class Network(ContainerNode):
     def nft(self, *words, **options):
         return subprocess.run([*self.host.inside, "nft", *words], check=True, text=True, stdout=subprocess.PIPE,
                               **options).stdout
+
+    def dns_table(self, *options):
+        """Returns the relay's table, or an empty string if there is none."""
+        return subprocess.run([*self.host.inside, "nft", *options, "list", "table", "ip", "muster-dns"], text=True,
+                              capture_output=True, check=False).stdout
 
     def look_up_over_tcp(self, name):
         """Asks from the network namespace of the container web. Returns the addresses."""
@@ -65,9 +71,9 @@ class Network(ContainerNode):
     def test_the_dns_relay_is_replaced_if_it_fails_and_leaves_nothing_behind(self):
         self.begin()
         self.run_container()
-        for number in (signal.SIGKILL, signal.SIGSTOP):
+        for name, number in (("muster-dns", signal.SIGKILL), ("muster-dns", signal.SIGSTOP), (HELPER, signal.SIGKILL)):
             relay, = self.relays()
-            os.kill(relay, number)
+            os.kill(*self.relays(name), number)
             self.wait(lambda relay=relay: set(self.relays()) - {relay}, "another relay", 60)
             self.wait_for_service_names()
             self.assertFalse(os.path.exists(f"/proc/{relay}"))
@@ -75,6 +81,48 @@ class Network(ContainerNode):
         self.cluster.kill_agent("n1")
         self.podman.run("rm", "--all", "--force", "--time", "0", check=True)
         self.wait(lambda: not self.relays() and "muster" not in self.nft("list", "tables"), "the relay to exit", 30)
+        self.wait(lambda: not self.relays(HELPER), "the helper to exit")
+
+    def test_a_saved_ruleset_loads_while_the_dns_relay_runs(self):
+        self.begin()
+        self.run_container()
+        self.nft("-f", "-", input=FIREWALL)
+        saved = self.nft("list", "ruleset")
+        self.nft("-f", "-", input=f"flush ruleset\n{saved}")
+        self.wait_for_service_names()
+
+        first, = self.relays()
+        os.kill(first, signal.SIGKILL)  # the next relay has other ports, so the saved rules are stale
+        self.wait(lambda: set(self.relays()) - {first}, "another relay", 60)
+        self.wait_for_service_names()
+        relays, table = self.relays(), self.dns_table()
+        self.cluster.kill_agent("n1")
+        # An older release saved this flag. The kernel deletes such a table without a notification when nft exits.
+        owned = "table ip muster-dns { flags owner; }\n"
+        # The notifications of these rules overflow the helper's queue.
+        large = "table ip large { chain rules {\n" + "tcp dport 1 accept\n" * 5000 + "}\n}\n"
+        for script in ("flush ruleset", "flush table ip muster-dns", f"flush ruleset\n{owned}",
+                       f"{large}delete table ip muster-dns", f"flush ruleset\n{saved}", saved):
+            self.nft("-f", "-", input=script)
+            self.wait(lambda: self.dns_table() == table, f"the table after {script[:40]!r}")
+        handles = self.dns_table("--handle")
+        self.nft("add", "table", "ip", "other")
+        self.assertIn(lan.OWN, self.look_up("outside.example"))
+        self.cluster.start().wait_whole()
+        self.wait_for_service_names()
+        self.assert_names_resolve()
+        self.assertIn("policy drop", self.nft("list", "table", "inet", "filter"))
+        self.assertEqual((self.relays(), self.dns_table("--handle")), (relays, handles))
+
+    def test_a_second_dns_relay_leaves_the_table_alone(self):
+        self.begin()
+        self.run_container()
+        table = self.dns_table("--handle")
+        command = [harness.binary("muster", "MUSTER_BINARY"), "relay-dns", "podman0", "10.88.0.1", "10.88.0.0/16", "x"]
+        second = subprocess.run([*self.host.inside, *command], cwd=self.here, capture_output=True, text=True,
+                                timeout=30, check=False)
+        self.assertIn("does another agent run on this machine?", second.stderr)
+        self.assertEqual((second.returncode, self.dns_table("--handle")), (1, table))
 
     def test_the_dns_relay_makes_way_when_the_data_directory_is_moved(self):
         self.begin()

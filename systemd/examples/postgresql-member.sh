@@ -17,6 +17,8 @@
 #   $PGDATA.config     an archive of this member's configuration files, while a repair overwrites them
 #   $PGDATA.probe      overwritten by every check, to test the disk. $PGDATA.room is created and removed
 set -eu
+# A server that has ended needs no demotion, because every start is a standby. The disk may be hung, so this is first.
+[ "${1:-}" != demote ] || [ -z "${MUSTER_PROCESS_ENDED:-}" ] || exit 0
 PATH=${PGBIN:-/usr/lib/postgresql/15/bin}:$PATH
 export PGDATA="${PGDATA:-/var/lib/postgresql/group}" PGCONNECT_TIMEOUT=2 PGDATABASE=postgres
 ACTIVE=${MUSTER_FLOATING_ADDRESS:-}

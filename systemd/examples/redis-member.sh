@@ -12,6 +12,8 @@
 #   members  the other members at each start since this member last had a primary
 #   force    created by an operator: promote this member, although others may have newer data. It is used once.
 set -eu
+# A server that has ended needs no demotion, because every start is a standby. A new one may be running already.
+[ "${1:-}" != demote ] || [ -z "${MUSTER_PROCESS_ENDED:-}" ] || exit 0
 DATA=${REDIS_DATA:-/var/lib/redis/group}
 HERE=${MUSTER_ADDRESS:?} PORT=${MUSTER_PORT:?} ACTIVE=${MUSTER_FLOATING_ADDRESS:?}
 MEMBERS=${MUSTER_MEMBERS:-}

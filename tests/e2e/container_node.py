@@ -26,10 +26,10 @@ done >>$0
 
 @unittest.skipUnless(lan.possible(), "network namespaces take root")
 class ContainerNode(Configuring, unittest.TestCase):
-    def begin(self, workers=0, resolver=lan.OWN):
+    def begin(self, workers=0, resolver=lan.OWN, settings=""):
         """Starts the cluster. The node's resolver runs outside the node, unless it has a loopback address."""
         self.prepare()
-        self.cluster = self.enterContext(lan.Lan(1, workers))
+        self.cluster = self.enterContext(lan.Lan(1, workers, settings))
         self.host = self.cluster.hosts["n1"]
         self.podman = RealPodman(self.host.inside)
         self.addCleanup(self.podman.close)

@@ -9,6 +9,7 @@ import subprocess
 import unittest
 
 import cluster as harness
+import firewall_page
 import lan
 from container_node import DATABASE, ContainerNode
 from services import dig, metric, running, within
@@ -175,9 +176,8 @@ class Network(ContainerNode):
         self.assertIn(reported, self.run_muster("doctor").stdout)
         self.assertRaises(OSError, self.serves)
         self.assertIn(reported, self.muster("status"))
-        subprocess.run([*self.host.inside, "iptables", "-I", "FORWARD", "-m", "conntrack", "--ctstate", "DNAT", "-j",
-                        "ACCEPT"], check=True)
-        self.wait(self.serves, "an answer with the rule of the manual")
+        firewall_page.run(self.host, firewall_page.commands("iptables")[0])
+        self.wait(self.serves, "an answer with the rules of the manual")
         self.wait(lambda: reported not in self.muster("workloads", "web"), "the report to end", 60)
 
     def test_a_busy_container_on_the_nodes_network_is_left_alone(self):

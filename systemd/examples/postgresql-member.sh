@@ -1,8 +1,13 @@
 #!/bin/sh
 # One member of a group of three PostgreSQL servers: the command and the hooks of postgresql-group.yaml.
 #
-#   postgresql-member.sh init NETWORK   once, as postgres, on one node: creates the data, and trusts NETWORK
+#   postgresql-member.sh init NETWORK... <FILE   once, as postgres, on one node: creates the data. The user postgres
+#                                                may connect from each NETWORK, with the password in FILE
+#   postgresql-member.sh password <FILE          prints the SQL that sets this password in an existing database
 #   postgresql-member.sh run | promote | demote | check | follows | stop
+#
+# The members connect to each other as postgres. The clients here, and the server's WAL receiver, take the password from
+# the environment variable PGPASSWORD.
 #
 # A commit waits for one standby, so two of the three members have it. A member is promoted only when its log is at
 # least as recent as that of one other member. docs/reference/failover.md has the complete argument.
@@ -40,11 +45,11 @@ forget() { rm -f "$1" && sync "${1%/*}"; }
 ask() {
   ask_host=$1 && shift
   PGOPTIONS='-c idle_session_timeout=10s' timeout --foreground 5 \
-    psql -XAtq -F ' ' -v ON_ERROR_STOP=1 -d "host=$ask_host replication=database" "$@"
+    psql -XAtqw -F ' ' -v ON_ERROR_STOP=1 -d "host=$ask_host replication=database" "$@"
 }
 holds() { [ "$(ask "$1" -c "select $2" 2>/dev/null)" = t ]; }
 run_on() { ask "$1" -c "copy (select where false) to program \$command\$$2\$command\$"; } # HOST COMMAND
-checkpoint() { psql -Xq -d "host=$1 $KEEPALIVE" -c 'set statement_timeout = 0' -c checkpoint; }
+checkpoint() { psql -Xqw -d "host=$1 $KEEPALIVE" -c 'set statement_timeout = 0' -c checkpoint; }
 
 # Two tests of a disk, as commands that also run on other members. WRITE syncs a block in place, as a commit does, and
 # allocates new blocks. A writer that hangs in the kernel survives SIGKILL and keeps the lock, so no second one starts.
@@ -277,10 +282,44 @@ restore_config() {
   forget "$PGDATA.config"
 }
 
+# --- The password --------------------------------------------------------------------------------------------------
+# Keys are in hexadecimal. They pass only through pipes and the shell's builtins, so that no command line shows them.
+unhex() { tr a-f A-F | basenc --base16 --decode; }
+hex() { basenc --base16 --wrap=0; }
+sha256() { sha256sum | cut -c 1-64; }
+padded() ( # KEY MASK
+  for _ in $(seq 64); do
+    byte=${1%"${1#??}"} && set -- "${1#??}" "$2"
+    printf %02x $((0x${byte:-0} ^ $2))
+  done
+)
+hmac() { { padded "$1" 0x5c && { padded "$1" 0x36 && hex; } | unhex | sha256; } | unhex | sha256; } # KEY <MESSAGE
+
+# Reads the password from standard input, and prints its SCRAM verifier (RFC 5802) with one iteration.
+# PostgreSQL 15 would use 4096, which each of a promotion's many connections repeats. Iterations only slow down the
+# guessing of a weak password, so a long one is required instead.
+verifier() (
+  password=
+  [ -t 0 ] || IFS= read -r password || true
+  printf '%s\n' "$password" | LC_ALL=C grep -qx '[ -~]\{32,\}' ||
+    fail "standard input must have the password of postgres: 32 or more random ASCII characters," \
+      "as from \`openssl rand -hex 24\`"
+  key=$(printf %s "$password" | hex)
+  [ ${#password} -le 64 ] || key=$(printf %s "$password" | sha256)
+  salt=$(head -c 16 /dev/urandom | hex)
+  key=$(echo "${salt}00000001" | unhex | hmac "$key")
+  stored=$(printf 'Client Key' | hmac "$key" | unhex | sha256 | unhex | base64)
+  server=$(printf 'Server Key' | hmac "$key" | unhex | base64)
+  echo "SCRAM-SHA-256\$1:$(echo "$salt" | unhex | base64)\$$stored:$server"
+)
+
 # --- Start and repair ----------------------------------------------------------------------------------------------
 init() {
-  initdb --data-checksums --auth-local=peer --auth-host=trust >/dev/null
-  printf 'host %s postgres %s trust\n' all "$1" replication "$1" >>"$PGDATA/pg_hba.conf"
+  secret=$(verifier)
+  echo "$secret" | initdb --data-checksums --auth-local=peer --auth-host=scram-sha-256 --pwfile=/dev/stdin >/dev/null
+  for network in "$@"; do
+    printf 'host %s postgres %s scram-sha-256\n' all "$network" replication "$network" >>"$PGDATA/pg_hba.conf"
+  done
   echo 'wal_keep_size = 1GB' >>"$PGDATA/postgresql.conf" # also while pg_rewind recovers a primary that crashed
   rm -rf "$PGDATA.rewinding" "$PGDATA.rewound" "$PGDATA.complete" "$PGDATA.rebuild" "$PGDATA.config"
   touch "$PGDATA/first"
@@ -344,7 +383,7 @@ clone() {
   [ -e "$PGDATA/postgresql.conf" ] || echo "this member has no configuration yet, and takes that of $from"
   rm -rf "$PGDATA.new"
   ! is_a standby "$1" || checkpoint "$from"
-  pg_basebackup --checkpoint=fast -d "host=$from $KEEPALIVE" -D "$PGDATA.new"
+  pg_basebackup --no-password --checkpoint=fast -d "host=$from $KEEPALIVE" -D "$PGDATA.new"
   load "$1" "$1"
   [ "$(control "Latest checkpoint's TimeLineID" "$PGDATA.new")" -ge "$a_timeline" ] ||
     [ "$(control "Min recovery ending loc's timeline" "$PGDATA.new")" -ge "$a_timeline" ] ||
@@ -637,7 +676,10 @@ check() {
     need_room
     return
   fi
-  mine=$(settled_state "$HERE") || fail "is replaying its log"
+  if ! mine=$(settled_state "$HERE"); then
+    ask "$HERE" -c select >/dev/null # fails with the reason if the password is wrong
+    fail "is replaying its log"
+  fi
   is_a standby "$mine" || return 0
   # shellcheck disable=SC2086 # a list of addresses
   others=$(survey $MEMBERS)
@@ -706,11 +748,12 @@ follows() {
 }
 
 case ${1:-} in
-  init) init "${2:?which network may connect? For example 10.0.0.0/24}" ;;
+  init) : "${2:?which network may connect? For example 10.0.0.0/24}" && shift && init "$@" ;;
+  password) secret=$(verifier) && echo "alter role postgres password '$secret';" ;;
   run | promote | check | follows) "$1" ;;
   # The next start makes the server a standby. Mode `fast` would wait for standbys that can no longer reach the floating
   # IP. A server on a hung disk never stops; muster kills it when this hook fails.
   demote) pg_ctl stop --mode=immediate --timeout=5 ;;
   stop) pg_ctl stop --mode=fast ;;
-  *) echo "usage: $0 init NETWORK | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
+  *) echo "usage: $0 init NETWORK... | password | run | promote | demote | check | follows | stop" >&2 && exit 2 ;;
 esac

@@ -75,6 +75,7 @@ class Inserts:
             if not self.connection:
                 socket.create_connection((self.hosts[0], 5432), TIMEOUT).close()  # libpq would wait for 2 s
                 self.connection = self.driver.connect(host=self.hosts[0], user="postgres", connect_timeout=2,
+                                                      password=postgresql.PASSWORD,
                                                       tcp_user_timeout=int(1000 * TIMEOUT), keepalives_idle=1,
                                                       keepalives_interval=1, keepalives_count=1)
                 self.connection.autocommit = True

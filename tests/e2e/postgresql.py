@@ -3,6 +3,7 @@ import itertools
 import json
 import os
 import pathlib
+import secrets
 import shutil
 import subprocess
 import tempfile
@@ -17,14 +18,16 @@ import lan
 EXAMPLES = harness.ROOT / "systemd/examples"
 SCRIPT = EXAMPLES / "postgresql-member.sh"
 ADDRESS = f"{lan.NETWORK}50"
+PASSWORD = secrets.token_hex(24)
 PROGRAMS = max(pathlib.Path("/usr/lib/postgresql").glob("*/bin/postgres"), default=pathlib.Path()).parent
 
 
 def ask(host, question, timeout=10.0):
     """Runs an SQL statement. Returns its output, or None if it fails or times out."""
     try:
-        done = subprocess.run([PROGRAMS / "psql", "-XAtq", "-h", host, "-U", "postgres", "-c", question],
-                              capture_output=True, text=True, timeout=timeout, check=False)
+        done = subprocess.run([PROGRAMS / "psql", "-XAtqw", "-h", host, "-U", "postgres", "-c", question],
+                              env={**os.environ, "PGPASSWORD": PASSWORD}, capture_output=True, text=True,
+                              timeout=timeout, check=False)
     except subprocess.TimeoutExpired:
         return None
     return done.stdout.strip() if done.returncode == 0 else None
@@ -38,6 +41,7 @@ class Database:
         self.members = [name for name, node in cluster.nodes.items() if not node.master]
         text = (EXAMPLES / "postgresql-group.yaml").read_text()
         text = text.replace("/usr/local/bin/postgresql-member.sh", str(self.prepare())).replace("10.0.0.50", ADDRESS)
+        text = text.replace("{secret: postgresql-password}", f'"{PASSWORD}"')  # a plain cluster refuses secrets
         self.spec = json.dumps({**yaml.safe_load(text.replace("database", "worker")), **keys})
         cluster.apply(self.spec)
 
@@ -54,7 +58,7 @@ class Database:
                           f'exec {self.directory}/member-$MUSTER_NODE.sh "$@"\n')
         member.chmod(0o755)
         subprocess.run([member, "init", f"{lan.NETWORK}0/24"], user="postgres", cwd=self.directory, check=True,
-                       env={"PATH": os.environ["PATH"], "MUSTER_NODE": self.members[0]})
+                       env={"PATH": os.environ["PATH"], "MUSTER_NODE": self.members[0]}, input=PASSWORD.encode())
         return member
 
     def make_disk(self, path):

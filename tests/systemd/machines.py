@@ -90,8 +90,8 @@ class Machines(lan.Lan):
             bed.Nodes.copy_libraries(program, disk)
 
     @staticmethod
-    def shell(name, script):
-        return bed.Nodes.bed("sh", name, "sh", "-ec", script)
+    def shell(name, script, **options):
+        return bed.Nodes.bed("sh", name, "sh", "-ec", script, **options)
 
     def boot(self, name):
         mounts = [] if self.nodes[name].master else [f"--bind-ro={path}" for path in self.worker_mounts]
@@ -163,7 +163,8 @@ class Database(postgresql.Database):
         for node in self.cluster.nodes.values():
             if not node.master:
                 self.cluster.shell(node.name, "useradd --system --create-home --home-dir /var/lib/postgresql postgres")
-        self.cluster.shell("n4", f"cd /; runuser -u postgres -- env -i PATH=/usr/bin {MEMBER} init {lan.NETWORK}0/24")
+        self.cluster.shell("n4", f"cd /; runuser -u postgres -- env -i PATH=/usr/bin {MEMBER} init {lan.NETWORK}0/24",
+                           input=postgresql.PASSWORD)
         return MEMBER
 
     def close(self):

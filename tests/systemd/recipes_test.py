@@ -208,13 +208,15 @@ class AllRecipes(test_recipes.Recipe, bed.Nodes):
 
     def play_postgresql(self):
         self.follow("Open the firewall")
+        self.follow("Create the password")
+        self.copy_to("n1", "postgresql-password")
         self.follow("Install PostgreSQL")
         self.follow("Start the group")
         self.switch_over("db")
-        self.fail_over("n2", {'psql -h 10.0.0.52 -U postgres -c "insert': "^INSERT 0 1$"})
+        self.fail_over("n2", {f'{test_recipes.PSQL} -h 10.0.0.52 -U postgres -c "insert': "^INSERT 0 1$"})
 
     def ask_postgresql(self):
-        psql = "PGCONNECT_TIMEOUT=5 psql -XAt -h 10.0.0.52 -U postgres -c"
+        psql = f"PGCONNECT_TIMEOUT=5 {test_recipes.PSQL} -XAt -h 10.0.0.52 -U postgres -c"
         self.repeat(self.workstation, f"{psql} \"insert into orders values ('ink')\"", "^INSERT 0 1$")
         self.repeat(self.workstation, f"{psql} 'select distinct item from orders order by 1'", r"\Abook\nink\npen\n\Z")
         return {"db": 3}

@@ -1,8 +1,12 @@
 """The PostgreSQL example on a test cluster, clients that write to it, and a check of their acknowledged commits."""
+import base64
 import collections
 import contextlib
+import hashlib
+import hmac
 import itertools
 import pathlib
+import secrets
 import socket
 import struct
 import subprocess
@@ -13,7 +17,7 @@ import bed
 import cluster as harness
 import lan
 import postgresql
-from postgresql import ADDRESS, SCRIPT
+from postgresql import ADDRESS, PASSWORD, SCRIPT
 
 RELEASED_SCRIPT = harness.ROOT / "tests/fixtures/postgresql/member-af877dba.sh"
 WRITE_EVERY = 0.05  # seconds, for each client
@@ -23,6 +27,7 @@ NO_BRAKES = "failover: {flaps: 0, brake_percent: 100}\n"
 SMALL_SERVER = "wal_keep_size = 64MB\nmin_wal_size = 32MB\nmax_wal_size = 64MB\nshared_buffers = 16MB\njit = off\n"
 QUERIES_HOLD_REPLAY = "max_standby_streaming_delay = -1\n"  # so a failover that waits for a query never ends
 INSERT = "insert into written values ({}) returning left(pg_walfile_name(pg_current_wal_lsn()), 8)"
+SASL_BEGIN, SASL_CONTINUE = 10, 11
 
 Commit = collections.namedtuple("Commit", "number began host timeline")
 
@@ -69,14 +74,31 @@ class Connection:
             raise ConnectionError("the server closed the connection")
         return data
 
-    def exchange(self, kind, body):
+    def send(self, kind, body):
         self.socket.sendall(kind + struct.pack("!I", len(body) + 4) + body)
+
+    def authenticate(self, step, challenge):
+        """Answers the server's requests for SCRAM-SHA-256 (RFC 5802)."""
+        if step == SASL_BEGIN:
+            self.greeting = b"n=,r=" + secrets.token_hex(12).encode()
+            self.send(b"p", b"SCRAM-SHA-256\0" + struct.pack("!I", len(self.greeting) + 3) + b"n,," + self.greeting)
+        elif step == SASL_CONTINUE:
+            nonce, salt, iterations = (field[2:] for field in challenge.split(b","))
+            salted = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), base64.b64decode(salt), int(iterations))
+            key, answer = hmac.digest(salted, b"Client Key", "sha256"), b"c=biws,r=" + nonce
+            signed = hmac.digest(hashlib.sha256(key).digest(), b",".join([self.greeting, challenge, answer]), "sha256")
+            self.send(b"p", answer + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signed))))
+
+    def exchange(self, kind, body):
+        self.send(kind, body)
         values, errors = [], []
         while True:
             kind, size = struct.unpack("!cI", self.read(5))
             body = self.read(size - 4)
             if kind == b"D":
                 values.append(body[6:].decode())
+            elif kind == b"R":
+                self.authenticate(int.from_bytes(body[:4], "big"), body[4:])
             # A commit that stopped waiting for its standby ends with a warning. It is not acknowledged.
             elif kind == b"E" or (kind == b"N" and b"VWARNING\0" in body):
                 errors.append(body.replace(b"\0", b" ").decode())
@@ -104,11 +126,11 @@ class Group(postgresql.Database):
 
     @classmethod
     @contextlib.contextmanager
-    def started(cls, masters=3, script=SCRIPT):
+    def started(cls, masters=3, script=SCRIPT, **keys):
         with contextlib.ExitStack() as stack:
             cluster = stack.enter_context(lan.Lan(masters=masters, workers=3, settings=NO_BRAKES, label="torture"))
             group = cls(cluster.start().wait_whole(), script, lease=f"{2 + harness.SCALE:g}s",
-                        restart={"initialDelay": "300ms", "maxDelay": "1s"}, update={"minReady": "1s"})
+                        restart={"initialDelay": "300ms", "maxDelay": "1s"}, update={"minReady": "1s"}, **keys)
             stack.callback(group.close)
             stack.callback(cluster.close)
             group.wait_whole()

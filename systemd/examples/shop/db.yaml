@@ -4,6 +4,7 @@ name: db
 labels: {stack: shop}
 user: postgres
 port: 5432
+env: {PGPASSWORD: {secret: postgresql-password}}
 service: {lossThreshold: 10%}
 x-script: &script /usr/local/bin/postgresql-member.sh
 command: [*script, run]

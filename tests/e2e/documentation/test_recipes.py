@@ -20,6 +20,7 @@ from recipe_pages import RECIPES, steps_of
 
 TOKEN, FLOATING_IP = "MUSTER-1-...", "10.0.0.50"
 ADDRESSES = {"n1": "10.0.0.1", "n2": "10.0.0.2", "n3": "10.0.0.3", "web1": "10.0.0.11", "web2": "10.0.0.12"}
+PSQL = "PGPASSWORD=$(cat postgresql-password) psql"
 
 SUDO = """#!/bin/sh
 [ "$1" != -u ] || { user=$2; shift 2; exec setpriv --reuid "$user" --regid "$user" --init-groups "$@"; }
@@ -165,6 +166,10 @@ class Recipe:
             return "\n".join(f"--- {name}\n{node.journal()[-3000:]}" for name, node in self.nodes.items())
         return harness.wait_for(condition, what, 60, 0.1, journals)
 
+    def copy_to(self, name, file):
+        """Copies a file from the workstation to a node, where a page asks the reader to do that."""
+        self.nodes[name].run(f"umask 077; cat >{file}", self.workstation.run(f"cat {file}"))
+
     def hosts(self, where):
         if where in ("your workstation", "a client"):
             return [self.workstation]
@@ -305,24 +310,65 @@ class PostgreSQL(Recipe, unittest.TestCase):
 
     def wait_primary(self, name):
         question = "select count(*) from pg_stat_replication where state = 'streaming'"
-        self.repeat(self.workstation, f'psql -XAt -h {self.nodes[name].address} -U postgres -c "{question}"', "^2$")
+        self.repeat(self.workstation, f'{PSQL} -XAt -h {self.nodes[name].address} -U postgres -c "{question}"', "^2$")
         self.assertEqual(self.holder(), name)
+
+    def assert_password_is_required(self):
+        clients = [(self.workstation, self.floating_ip), *((node, node.address) for node in self.nodes.values()),
+                   (self.nodes["n1"], "127.0.0.1"), (self.nodes["n2"], "::1")]
+        for client, host in clients:
+            for kind in ("false", "true"):
+                psql = f"psql -Xw -d 'host={host} user=postgres replication={kind}' -c 'show port' 2>&1"
+                self.assertIn("no password supplied", client.run(f"! {psql}"))
+                self.assertIn("password authentication failed", client.run(f"! PGPASSWORD=wrong {psql}"))
+        self.assertIn("password authentication failed", self.nodes["n2"].run(
+            "! PGPASSWORD=wrong MUSTER_ADDRESS=10.0.0.2 sudo -u postgres postgresql-member.sh check 2>&1"))
+
+    def assert_password_is_hidden(self):
+        password = self.workstation.run("cat postgresql-password")
+        self.assertNotIn(password, self.admin.run("muster logs db"))
+        for node in self.nodes.values():
+            self.assertNotIn(password, node.journal())
+            self.assertEqual(node.run("grep -rlFf - /var/lib/postgresql || [ $? = 1 ]", password), "")
+
+    def change_password(self):
+        reference = (harness.ROOT / "docs/reference/failover.md").read_text()
+        commands = re.search(r"^To change the password.*\n\n((?: {4}.*\n)+)", reference, re.MULTILINE)[1]
+        old = self.workstation.run("cat postgresql-password")
+        self.workstation.run(f"set -e; openssl rand -hex 24 | tr -d '\\n' >new\n{commands}", seconds=180)
+        self.assertIn("password authentication failed", self.workstation.run(
+            f"! PGPASSWORD=$(cat) psql -h {self.floating_ip} -U postgres -c select 2>&1", old))
+        self.wait_primary(self.holder())
 
     def test_rows_survive_a_switch_and_a_failover(self):
         self.create_cluster()
         self.follow("Open the firewall")
+        self.follow("Create the password")
+        self.copy_to("n1", "postgresql-password")
         self.follow("Install PostgreSQL")
         self.follow("Start the group")
         self.wait_primary("n1")
+        self.assert_password_is_required()
         self.follow("Switch over", {"muster workloads": r"3 of 3 ready(.*\n)*.* n2 .* active "})
         self.wait_primary("n2")
+        self.assert_password_is_hidden()
 
         self.power_off("n2")
         self.assertNotEqual(self.holder(), "n2")
-        outputs = self.follow("Test a failover", {'psql -h 10.0.0.52 -U postgres -c "insert': "^INSERT 0 1$"})
+        outputs = self.follow("Test a failover", {f'{PSQL} -h 10.0.0.52 -U postgres -c "insert': "^INSERT 0 1$"})
         rows = next(output for command, output in outputs.items() if "select" in command)
         self.assertRegex(rows, r" book\n pen\n\(2 rows\)")
         self.assert_all_was_run()
+
+    def test_the_password_is_changed_while_the_group_runs(self):
+        self.create_cluster()
+        self.follow("Open the firewall")
+        self.follow("Create the password")
+        self.copy_to("n1", "postgresql-password")
+        self.follow("Install PostgreSQL")
+        self.follow("Start the group")
+        self.wait_primary("n1")
+        self.change_password()
 
 
 @unittest.skipUnless(shutil.which("redis-server"), "redis-server is not installed")

@@ -23,7 +23,8 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
         return self.workstation.run(command, seconds=600)
 
     def sql(self, statement, database="shop"):
-        return self.workstation.run(f"psql -XAt -v ON_ERROR_STOP=1 -h 10.0.0.50 -U postgres {database}", statement)
+        return self.workstation.run(f"{test_recipes.PSQL} -XAt -v ON_ERROR_STOP=1 -h 10.0.0.50 -U postgres {database}",
+                                    statement)
 
     def workload(self, name):
         return json.loads(self.admin.run(f"muster workloads {name} -o json"))
@@ -48,9 +49,10 @@ class Stack(test_recipes.Recipe, unittest.TestCase):
             node.share_muster()
             self.admin.run(f"muster node label {name} role=database")
         self.ca = Pebble(self, LOAD_BALANCERS)
+        self.follow_page("postgresql.md", "Create the password")
+        self.copy_to("n1", "postgresql-password")
         self.follow_page("postgresql.md", "Install PostgreSQL")
-        self.nodes["n1"].run("sed -i '1i host shop all all scram-sha-256' /var/lib/postgresql/group/pg_hba.conf && "
-                             "sed -i '1i host all postgres 10.0.0.0/24 trust' /var/lib/postgresql/group/pg_hba.conf")
+        self.nodes["n1"].run("sed -i '1i host shop all all scram-sha-256' /var/lib/postgresql/group/pg_hba.conf")
         self.follow_page("redis.md", "Install Redis", "Start the group")
         self.follow_page("https.md", "Install the programs", "Prepare the job")
         self.workstation.run("cp -r /usr/share/doc/muster/shop . && muster config put shop shop/shop.py")

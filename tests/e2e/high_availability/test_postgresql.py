@@ -1,5 +1,8 @@
 """Tests that the example group behaves as docs/recipes/postgresql.md says. Needs root and Debian's PostgreSQL."""
+import json
 import random
+import re
+import subprocess
 import time
 import unittest
 
@@ -47,8 +50,8 @@ class PostgreSQL(unittest.TestCase):
         self.assertEqual(writer.lost(), [])
         self.assertEqual(asker.holders(), [cluster.hosts[name].mac for name in (first, second, first)])
 
-    def test_members_with_data_of_the_earlier_script_are_upgraded_one_by_one(self):
-        with tortured.Group.started(script=tortured.RELEASED_SCRIPT) as group:
+    def test_members_with_data_of_the_earlier_script_are_upgraded_one_by_one_and_closed(self):
+        with tortured.Group.started(script=tortured.RELEASED_SCRIPT, env={}) as group:
             faults = database_faults.Faults(group, random.Random(1))
             self.assertEqual(group.check_whole(), "n4")
 
@@ -70,4 +73,29 @@ class PostgreSQL(unittest.TestCase):
             group.install("n6", postgresql.SCRIPT)
             faults.diverge("n6")
             faults.heal()
+            group.check_whole()
+            self.require_password(group)
+            faults.diverge(group.primary())
+            faults.heal()
             group.check_end()
+
+    def require_password(self, group):
+        """Follows the steps in docs/reference/failover.md."""
+        def without_password(name):
+            return subprocess.run([postgresql.PROGRAMS / "psql", "-XAtw", "-h", group.address(name), "-U", "postgres",
+                                   "-c", "select 'admitted'"], stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                                  text=True, check=False).stdout
+        self.assertEqual({without_password(name) for name in group.members}, {"admitted\n"})
+        tortured.query(postgresql.ADDRESS, subprocess.check_output(["sh", postgresql.SCRIPT, "password"],
+                                                                   input=postgresql.PASSWORD, text=True))
+        before = {one["instance"] for one in group.cluster.instances("db")}
+        group.cluster.apply(json.dumps({**json.loads(group.spec), "env": {"PGPASSWORD": postgresql.PASSWORD}}))
+        group.wait(lambda: before.isdisjoint(one["instance"] for one in group.cluster.instances("db")), "new members")
+        group.check_whole()
+        reference = (harness.ROOT / "docs/reference/failover.md").read_text()
+        commands = re.search(r"sudo (sed .*pg_hba.conf\n) *sudo -u postgres \S+/(pg_ctl reload .*)", reference)
+        for name in group.members:
+            script = f"{commands[1]}{postgresql.PROGRAMS}/{commands[2]}"
+            subprocess.run(["sh", "-ec", script.replace("/var/lib/postgresql/group", str(group.data(name)))],
+                           user="postgres", cwd=group.directory, stdout=subprocess.DEVNULL, check=True)
+            group.wait(lambda: "no password supplied" in without_password(name), f"{name} to require the password")
